@@ -10,13 +10,13 @@
 export { bannerLines, buildPatientBanner, type PatientBannerData } from './summary/patient-banner.ts';
 export { ENGLISH_DISPLAY_MESSAGES, type DisplayMessages } from './english.ts';
 export { upcomingAppointments, type UpcomingAppointment } from './summary/upcoming-appointments.ts';
+export { buildKeyInformation, sectionLines, type KeyInformationLine } from './summary/key-information.ts';
 export {
-  buildKeyInformation,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
-  keyInformationPhrases,
   type KeyInformationSectionId,
-} from './summary/key-information.ts';
+} from './summary/sections.ts';
+export { summaryQuotes, xmlOriginalsOf } from './summary/document-sections.ts';
 export { headPhrase, renderDisplayLine, timePhrase, valuePhrase } from './line.ts';
 export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
 export { renderPhrase, renderPhraseInline, type Phrase } from './phrase.ts';

@@ -1,7 +1,7 @@
 /** The views of a record (list, latest values, trends and summaries) as lines of plain text. */
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessageKey, DisplayMessages } from './english.ts';
-import { buildKeyInformation, keyInformationPhrases } from './summary/key-information.ts';
+import { buildKeyInformation, sectionLines } from './summary/key-information.ts';
 import { flagsPhrase, renderDisplayLine } from './line.ts';
 import { decimalText } from './datatypes/decimal.ts';
 import { boundedText } from './resources/observation.ts';
@@ -108,8 +108,8 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
 /** The key information, each line under the name of its section. */
 export const keyInformationLines = (context: RecordContext, words: DisplayMessages): string[] =>
   buildKeyInformation(context).flatMap((group) =>
-    keyInformationPhrases(group).map((phrase) =>
-      renderPhraseInline([keyedPhrase(`section.${group.section}`), ': ', phrase], words),
+    sectionLines(group).map(({ text }) =>
+      renderPhraseInline([keyedPhrase(`section.${group.section}`), ': ', text], words),
     ),
   );
 
@@ -122,6 +122,6 @@ export const emergencyViewLines = (context: RecordContext, words: DisplayMessage
 
 /** The sections of a patient summary, each line under the title of its section. */
 export const patientSummaryLines = (context: RecordContext, words: DisplayMessages): string[] =>
-  patientSummarySections(context, words).flatMap(({ title, lines }) =>
-    lines.map((line) => `${title}: ${line}`),
+  patientSummarySections(context, words).flatMap(({ title, lines, quotes, omitted }) =>
+    [...lines, ...quotes, ...omitted].map((line) => `${title}: ${line}`),
   );

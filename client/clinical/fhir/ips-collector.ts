@@ -1,10 +1,7 @@
-import { keyInformationSectionFor } from '../display/summary/key-information.ts';
-import {
-  createRecordContext,
-  ENGLISH_DISPLAY_MESSAGES,
-  patientSummarySections,
-  type RecordContext,
-} from '../display/index.ts';
+import { isDocument, xmlOriginalsOf } from '../display/summary/document-sections.ts';
+import { countFindings, type FindingCounts } from '../display/summary/patient-summary.ts';
+import { keyInformationSectionFor } from '../display/summary/sections.ts';
+import { createRecordContext, ENGLISH_DISPLAY_MESSAGES, patientSummarySections } from '../display/index.ts';
 import { resourceSubject } from '../display/record-context.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
 import { linkSummaryEntries } from './ips-entries.ts';
@@ -28,12 +25,12 @@ type RecordInit = Omit<Parameters<typeof linkSummaryEntries>[1], 'nowMs'>;
 export class SummaryCollector<Name> {
   readonly #read: (name: Name) => readonly Resource[];
   readonly #nowMs: number;
-  readonly #alone: RecordContext;
   readonly #names: Name[] = [];
   /** Places among the names. */
   readonly #byId = new Map<string, number[]>();
   readonly #always: number[] = [];
   readonly #findings: number[] = [];
+  #counts: FindingCounts = { results: 0, vitals: 0 };
   /** For each resource as little as says whom it is about; the same for all that say the same. */
   readonly #subjects: Resource[] = [];
   readonly #stubs = new Map<string, Resource>();
@@ -42,22 +39,18 @@ export class SummaryCollector<Name> {
   constructor(read: (name: Name) => readonly Resource[], nowMs: number) {
     this.#read = read;
     this.#nowMs = nowMs;
-    this.#alone = createRecordContext([], { nowMs });
   }
 
   add(name: Name, resources: readonly Resource[]): void {
     const place = this.#names.push(name) - 1;
+    const { results, vitals } = countFindings(resources);
+    this.#counts = { results: this.#counts.results + results, vitals: this.#counts.vitals + vitals };
     for (const resource of resources) {
       const { resourceType } = resource;
       const id = textOf(resource['id']);
       if (id !== undefined) this.#byId.set(id, [...(this.#byId.get(id) ?? []), place]);
       this.#subjects.push(WHOSE.has(resourceType) ? resource : this.#stubOf(resource));
-      // An empty list may say that there is no allergy.
-      if (
-        WHOSE.has(resourceType) ||
-        resourceType === 'List' ||
-        keyInformationSectionFor(resource, this.#alone)
-      )
+      if (WHOSE.has(resourceType) || isDocument(resource) || keyInformationSectionFor(resource))
         this.#always.push(place);
       else if (FINDINGS.has(resourceType)) this.#findings.push(place);
     }
@@ -67,7 +60,7 @@ export class SummaryCollector<Name> {
   async record(
     init: RecordInit,
     onStep: (done: number, total: number) => Promise<void> | void = () => undefined,
-  ): Promise<ReturnType<typeof linkSummaryEntries>> {
+  ): Promise<ReturnType<typeof linkSummaryEntries> & { findings: FindingCounts }> {
     const nowMs = this.#nowMs;
     // Whose record it is goes by how many name her, so it is asked of the whole.
     const known = init.known ?? createRecordContext(this.#subjects, { nowMs }).patient ?? undefined;
@@ -84,7 +77,7 @@ export class SummaryCollector<Name> {
       newest = namedIn(record, nowMs).flatMap((url) => found.get(url)?.place ?? []);
       await onStep(from + some.length, this.#findings.length);
     }
-    return recordOf([...this.#always, ...newest]).record;
+    return { ...recordOf([...this.#always, ...newest]).record, findings: this.#counts };
   }
 
   #at(place: number): readonly Resource[] {
@@ -98,7 +91,10 @@ export class SummaryCollector<Name> {
     for (const place of wanted) {
       const resources = this.#at(place);
       read.set(place, resources);
-      for (const id of resources.flatMap((one) => [textOf(one['id']) ?? '', ...idsNamedIn(one)]))
+      for (const id of resources.flatMap((one) => [
+        textOf(one['id']) ?? '',
+        ...idsNamedIn([one, xmlOriginalsOf(one).map((reference) => ({ reference }))]),
+      ]))
         for (const other of this.#byId.get(id) ?? []) wanted.add(other);
     }
     const found = new Map<string, { resource: Resource; place: number }>();

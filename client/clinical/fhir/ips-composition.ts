@@ -4,6 +4,8 @@ import {
   patientSummarySections,
   type SummarySection,
 } from '../display/index.ts';
+import { SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
+import type { FindingCounts } from '../display/summary/patient-summary.ts';
 import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from './encode-resource.ts';
@@ -21,6 +23,20 @@ export function listNarrative(lines: readonly string[]) {
   return {
     status: 'generated' as const,
     div: `<div xmlns="http://www.w3.org/1999/xhtml"><ul>${items}</ul></div>`,
+  };
+}
+
+/** Quotes and counts are in no entry, so they get paragraphs that a reader of the summary can find again. */
+function sectionNarrative(lines: readonly string[], { quotes, omitted }: SummarySection) {
+  const paragraphs = (name: string, texts: readonly string[]): string =>
+    texts.map((text) => `<p class="${name}">${escapeMarkup(text)}</p>`).join('');
+  const notes =
+    paragraphs(SUMMARY_NOTE_CLASSES.text, quotes) + paragraphs(SUMMARY_NOTE_CLASSES.count, omitted);
+  const list = listNarrative(lines);
+  if (notes === '') return list;
+  return {
+    status: 'additional' as const,
+    div: list.div.replace('<ul></ul>', '').replace(/<\/div>$/, () => `${notes}</div>`),
   };
 }
 
@@ -54,7 +70,7 @@ function othersOf(entries: readonly SummaryEntry[]) {
     {
       title: 'Coded entries',
       code: { text: 'Coded entries' },
-      text: listNarrative(['the coded form of advance directives, alerts and devices that are listed above']),
+      text: listNarrative(['the coded form of other entries that are listed above']),
       entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })),
     },
   ];
@@ -77,7 +93,8 @@ export function summaryPatient(patient: Resource): Resource {
   };
 }
 
-function sectionOf({ title, code, lines, empty }: SummarySection, all: readonly SummaryEntry[]) {
+function sectionOf(section: SummarySection, all: readonly SummaryEntry[]) {
+  const { title, code, lines, empty } = section;
   const entries = all.filter((entry) => fits(code, entry));
   const shown = lines.slice(0, LINES_MAX);
   if (lines.length > LINES_MAX) shown.push(`and ${lines.length - LINES_MAX} more in the coded entries`);
@@ -86,8 +103,8 @@ function sectionOf({ title, code, lines, empty }: SummarySection, all: readonly 
   });
   return {
     title,
-    code: { coding: [{ system: 'http://loinc.org', code }] },
-    text: listNarrative(shown),
+    code: code === '' ? { text: title } : { coding: [{ system: 'http://loinc.org', code }] },
+    text: sectionNarrative(shown, section),
     ...(entries.length > 0 ? { entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })) } : {}),
     ...(empty !== null
       ? { emptyReason: emptyReason(empty) }
@@ -106,11 +123,13 @@ export interface SummaryInit {
   readonly author: string;
   readonly timeMs: number;
   readonly entries: readonly SummaryEntry[];
+  /** How many findings the whole record has, if `entries` holds only the newest. */
+  readonly findings?: FindingCounts;
 }
 
 /**
  * The Composition of an International Patient Summary, and the entries that it names, in order. Its text is what
- * `patientSummarySections` reads: nothing that was struck, refuted or ended, and "none" only where somebody said so.
+ * `patientSummarySections` reads: what was refuted or has ended is only counted, and "none" only where somebody said so.
  */
 export function composeSummary(init: SummaryInit): {
   composition: Authored<'Composition'>;
@@ -124,12 +143,14 @@ export function composeSummary(init: SummaryInit): {
     urls,
     known: init.patient.resource,
   });
-  const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES).map((section) => ({
-    section,
-    entries: section.resources
-      .slice(0, SECTION_ENTRIES_MAX)
-      .flatMap((resource) => entryOf.get(resource) ?? []),
-  }));
+  const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
+    (section) => ({
+      section,
+      entries: section.resources
+        .slice(0, SECTION_ENTRIES_MAX)
+        .flatMap((resource) => entryOf.get(resource) ?? []),
+    }),
+  );
   const date = new Date(init.timeMs).toISOString();
   const composition: Authored<'Composition'> = {
     resourceType: 'Composition',

@@ -40,7 +40,7 @@ export const REJECT_TEXTS = {
   deleted: 'was deleted where the file comes from',
   'more-pages': 'is one page of several: get the others as well, the records on them are not in this file',
   'document-alone':
-    'is a clinical document: it is stored to be read, with the original; its allergies, drugs and results stand in its text and are no records of their own',
+    'is a clinical document: it is stored to be read, with the original; its allergy, medication and problem sections are quoted in the summaries, but do not become separate records',
   'other-person': 'is about somebody else',
   'file-unknown': 'is a file or a sheet that is not read here',
 } as const satisfies Record<RejectCode, string>;

@@ -1,10 +1,12 @@
 /** The emergency summary: an International Patient Summary of the key information, in the category `emergency`. */
 import { normaliseKeyword, toHex } from '#crypto';
 import {
+  at,
   encodeSummary,
   isObject,
   KEY_INFORMATION_KEYWORDS,
   objectsOf,
+  summaryQuotes,
   textOf,
   type JsonObject,
   type Resource,
@@ -26,6 +28,8 @@ const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Whether writing this record can change the summary. A new version may replace anything. */
 export function mayChangeSummary({ category, keywords, amends }: QueuedRecord): boolean {
   if (amends !== undefined || category === EMERGENCY_COMPARTMENT.category) return true;
+  // The original of a CDA document may arrive after the document.
+  if (keywords.some((one) => normaliseKeyword(one) === 'type:binary')) return true;
   return (
     SUMMARY_SOURCE_CATEGORIES.includes(category) ||
     keywords.some((one) => SUMMARY_SOURCE_KEYWORDS.has(normaliseKeyword(one)))
@@ -65,7 +69,10 @@ export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   const [was, is] = [before === undefined ? [] : contentsOf(before.resource), contentsOf(resource)];
   const kept = new Set(is);
   const isAllKept = was.every((one) => kept.has(one));
-  if (isAllKept ? kept.size === new Set(was).size : !init.isComplete) return undefined;
+  const isGrown = isAllKept && kept.size > new Set(was).size;
+  // Counts and "none known" are only in the text, and only a client that sees the whole record can tell them.
+  const isReworded = before !== undefined && textsOf(before.resource) !== textsOf(resource);
+  if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
   return {
     resource,
     category: EMERGENCY_COMPARTMENT.category,
@@ -92,11 +99,19 @@ function compose({ patient, sources, before, timeMs }: SummaryInit): Uint8Array 
   });
 }
 
-/** What a summary says, without its date and ids. */
+/** The entries of a summary, and what it quotes from documents. */
 const contentsOf = (summary: Uint8Array): string[] =>
+  resourcesIn(summary).flatMap((resource) =>
+    resource.resourceType === 'Composition' ? summaryQuotes(resource) : [JSON.stringify(resource)],
+  );
+
+/** The narrative of a summary's sections, line by line in no particular order. */
+const textsOf = (summary: Uint8Array): string =>
   resourcesIn(summary)
-    .filter(({ resourceType }) => resourceType !== 'Composition')
-    .map((resource) => JSON.stringify(resource));
+    .flatMap(({ section }) => objectsOf(section))
+    .flatMap(({ text }) => textOf(at(text, 'div'))?.split(/<[^>]*>/) ?? [])
+    .toSorted()
+    .join('\n');
 
 const resourcesIn = (summary: Uint8Array): Resource[] =>
   objectsOf(jsonOf(summary)?.['entry']).flatMap(({ resource }) => objectsOf(resource) as Resource[]);

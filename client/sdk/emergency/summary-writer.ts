@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
 import { CATEGORIES, KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from '#client/clinical';
+import { findDocumentOriginals } from '../records/document-originals.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -48,7 +49,10 @@ export class SummaryWriter {
     const byCategory = await find({ categories: SUMMARY_SOURCE_CATEGORIES });
     const doses = new Set((await find({ categories: ['medication'], anyOf: SINGLE_DOSES })).hits.map(idOf));
     const hits = [...byKeyword.hits, ...byCategory.hits.filter((hit) => !doses.has(idOf(hit)))];
-    const opened = await this.#open([...summaries.hits, ...hits], options);
+    const records = await this.#open([...summaries.hits, ...hits], options);
+    const originals = await findDocumentOriginals(records, async (query) => (await find(query)).hits);
+    const opened = [...records, ...(await this.#open(originals, options))];
+    this.#opened = new Map(opened.map((record) => [idOf(record.hit), record]));
     const isSummary = ({ hit }: OpenedRecord): boolean =>
       hit.compartment.category === EMERGENCY_COMPARTMENT.category;
     const sources = opened.filter((record) => !isSummary(record));
@@ -83,7 +87,6 @@ export class SummaryWriter {
     if (fresh.length > 0)
       for (const record of await this.#parts.records.openAll(fresh, options))
         known.set(idOf(record.hit), record);
-    this.#opened = known;
     return [...newest.keys()].flatMap((id) => known.get(id) ?? []);
   }
 }

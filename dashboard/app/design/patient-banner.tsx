@@ -7,7 +7,8 @@ import { Literal } from './literal.tsx';
 
 /** What must be seen on every page of a record: whose it is, what must not be done, and what she does not bear. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
-  const { name, hasDied, identity, directives, allergies, noAllergies, unreadAllergies, gap } = banner;
+  const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
+  const { omittedDirectives, omittedAllergies } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -20,6 +21,12 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
         </p>
       ))}
       <dl>
+        {omittedDirectives === '' ? null : (
+          <div>
+            <dt>{formatPhrase({ word: 'section.directives' })}</dt>
+            <dd>{formatPhrase(omittedDirectives)}</dd>
+          </div>
+        )}
         <div>
           <dt>{formatPhrase({ word: 'section.allergies' })}</dt>
           {allergies.length === 0 ? (
@@ -28,9 +35,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
             <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
           )}
           {gap === null || allergies.length === 0 ? null : <dd>({t(`clinical.gap.rest.${gap}`)})</dd>}
-          {unreadAllergies === 0 ? null : (
-            <dd class="is-grave">{formatPhrase({ word: 'unread', facts: { count: unreadAllergies } })}</dd>
-          )}
+          {omittedAllergies === '' ? null : <dd>({formatPhrase(omittedAllergies)})</dd>}
         </div>
       </dl>
     </section>

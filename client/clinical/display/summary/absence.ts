@@ -1,7 +1,10 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
-import { codingsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
-import { conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
+import { conceptName, firstConceptCode, stripSemanticTag } from '../datatypes/codeable-concept.ts';
+import type { DisplayMessageKey } from '../english.ts';
 import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
+
+type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 
 /**
  * A resource that is no entry but a word about a whole section: that there is nothing, or that nobody knows.
@@ -9,33 +12,45 @@ import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
  */
 export interface AbsenceStatement {
   readonly kind: 'none' | 'no-information';
+  /** The section that it is about: a problem list may well hold "no known allergies". */
+  readonly section: Section;
   readonly isWhole: boolean;
   readonly text: Phrase;
 }
 
-const none = (text: Phrase, isWhole = true): AbsenceStatement => ({ kind: 'none', isWhole, text });
-const unknown = (text: Phrase): AbsenceStatement => ({ kind: 'no-information', isWhole: true, text });
-
-const IPS = 'http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips';
+const none = (section: Section, word: DisplayMessageKey, isWhole = true): AbsenceStatement => ({
+  kind: 'none',
+  section,
+  isWhole,
+  text: keyedPhrase(word),
+});
+const unknown = (section: Section, word: DisplayMessageKey): AbsenceStatement => ({
+  ...none(section, word),
+  kind: 'no-information',
+});
 
 /** IPS absent and unknown codes. */
 const ABSENT: Readonly<Record<string, AbsenceStatement>> = {
-  'no-allergy-info': unknown(keyedPhrase('no-information-allergy')),
-  'no-known-allergies': none(keyedPhrase('none-known-allergy')),
-  'no-known-medication-allergies': none(keyedPhrase('none-known-drug-allergy'), false),
-  'no-known-environmental-allergies': none(keyedPhrase('none-known-environment-allergy'), false),
-  'no-known-food-allergies': none(keyedPhrase('none-known-food-allergy'), false),
-  'no-device-info': unknown(keyedPhrase('no-information-device')),
-  'no-known-devices': none(keyedPhrase('none-known-device')),
-  'no-immunization-info': unknown(keyedPhrase('no-information-immunization')),
-  'no-known-immunizations': none(keyedPhrase('none-known-immunization')),
-  'no-medication-info': unknown(keyedPhrase('no-information-drug')),
-  'no-known-medications': none(keyedPhrase('none-known-drug')),
-  'no-problem-info': unknown(keyedPhrase('no-information-condition')),
-  'no-known-problems': none(keyedPhrase('none-known-condition')),
-  'no-procedure-info': unknown(keyedPhrase('no-information-procedure')),
-  'no-known-procedures': none(keyedPhrase('none-known-procedure')),
+  'no-allergy-info': unknown('allergies', 'no-information-allergy'),
+  'no-known-allergies': none('allergies', 'none-known-allergy'),
+  'no-known-medication-allergies': none('allergies', 'none-known-drug-allergy', false),
+  'no-known-environmental-allergies': none('allergies', 'none-known-environment-allergy', false),
+  'no-known-food-allergies': none('allergies', 'none-known-food-allergy', false),
+  'no-device-info': unknown('devices', 'no-information-device'),
+  'no-known-devices': none('devices', 'none-known-device'),
+  'no-immunization-info': unknown('immunizations', 'no-information-immunization'),
+  'no-known-immunizations': none('immunizations', 'none-known-immunization'),
+  'no-medication-info': unknown('drugs', 'no-information-drug'),
+  'no-known-medications': none('drugs', 'none-known-drug'),
+  'no-problem-info': unknown('conditions', 'no-information-condition'),
+  'no-known-problems': none('conditions', 'none-known-condition'),
+  'no-procedure-info': unknown('procedures', 'no-information-procedure'),
+  'no-known-procedures': none('procedures', 'none-known-procedure'),
 };
+
+/** The statement that a section has nothing at all. */
+export const noneKnownIn = (section: string): AbsenceStatement | undefined =>
+  Object.values(ABSENT).find((one) => one.section === section && one.kind === 'none' && one.isWhole);
 
 /** SNOMED CT situations with the same meaning. */
 const SNOMED: Readonly<Record<string, keyof typeof ABSENT>> = {
@@ -51,66 +66,110 @@ const SNOMED: Readonly<Record<string, keyof typeof ABSENT>> = {
   '787483001': 'no-known-devices',
 };
 
-/** What people type in place of a code, by type. Only when it is all that they typed. */
-const WRITTEN: readonly (readonly [type: string, pattern: RegExp, code: string])[] = [
+/** What people type in place of a code. Each pattern must match the whole text: any tail could reverse it. */
+const WRITTEN: readonly (readonly [pattern: RegExp, code: string])[] = [
+  [/^(no (known )?(drug|medication|medicine) allerg(y|ies)|nkda)$/i, 'no-known-medication-allergies'],
+  [/^no known food allerg(y|ies)$/i, 'no-known-food-allergies'],
   [
-    'AllergyIntolerance',
-    /^(no known (drug|medication|medicine) allerg\w*|no drug allerg\w*|nkda)\.?$/i,
-    'no-known-medication-allergies',
-  ],
-  ['AllergyIntolerance', /^no known food allerg\w*\.?$/i, 'no-known-food-allergies'],
-  [
-    'AllergyIntolerance',
-    /^(no (known )?(active )?allerg\w*( (?!to\b).*)?|nka|none( known)?|nil( known)?|no known|keine( bekannten)? allergien?( bekannt)?|(aucune|pas d.|absence d.) ?allergies?( connues?)?|sin alergias( conocidas)?|geen( bekende)? allergie[ën]*( bekend)?)\.?$/i,
+    /^(no (known )?(active )?allerg(y|ies)( (known|reported|(and|or) (intolerances?|adverse reactions?)))?|nka|keine( bekannten)? allergien?( bekannt)?|(aucune|pas d.|absence d.) ?allergies?( connues?)?|sin alergias( conocidas)?|geen( bekende)? allergie[ën]*( bekend)?)$/i,
     'no-known-allergies',
   ],
   [
-    'Condition',
-    /^(no known (problems?|conditions?|diagnos[ei]s)|no (current |active )?problems?.*|none( known)?|(aucun|pas d.) ?ant[ée]c[ée]dents?( (connu|notable|particulier)s?)?|keine vorerkrankung(en)?)\.?$/i,
+    /^(no known (problems?|conditions?|diagnos[ei]s)|no (known )?(current |active )?problems?( or disability)?|(aucun|pas d.) ?ant[ée]c[ée]dents?( (connu|notable|particulier)s?)?|keine vorerkrankung(en)?)$/i,
     'no-known-problems',
   ],
   [
-    'Medication',
-    /^(no known medications?|no (current |regular )?(medications?|drugs)|none( known)?|(aucun|pas de) traitement( en cours)?|keine (dauer)?medikation)\.?$/i,
+    /^(no (known )?(current |regular )?(medications?|medicines|drugs)|(aucun|pas de) traitement( en cours)?|keine (dauer)?medikation)$/i,
     'no-known-medications',
   ],
 ];
+/** A "none" that does not say of what. */
+const BARE_NONE = /^(none( known)?|nil( known)?|no known)$/i;
 
-/** That nobody asked; with a reaction it is one to something unknown. */
+/** That nobody asked about allergies. */
 const UNASKED =
-  /^(not (on file|recorded|asked|assessed)|unknown|unable to (assess|obtain)|nicht (erfragt|erhoben)|unbekannt|inconnu|(allergies? )?non (renseign|recherch)\S*|desconocid[oa]|onbekend)\.?$/i;
+  /^(not (on file|recorded|asked|assessed)|no allerg\w+ (information|on file|recorded)|unknown|unable to (assess|obtain)|nicht (erfragt|erhoben)|unbekannt|inconnu|(allergies? )?non (renseign|recherch)\S*|desconocid[oa]|onbekend)$/i;
+
+/** The denial of a single allergy: "No known latex allergy", "Pas d'allergie à la pénicilline". */
+const ONE_DENIED =
+  /^(not?|keine?|aucune|pas d.|sin|geen) ?(known )?([\p{L}-]+ ?)?(all?erg|intol)\p{L}*( (to|à la|au|aux|à|a|gegen|auf|voor) [\p{L}-]+)?$/iu;
+
+/** Longer texts say more than that there is nothing. */
+const ABSENCE_LENGTH_MAX = 80;
+
+/** The absence that a text states, if that is all it says. `section` is where the text was found. */
+export function writtenAbsence(written: string, section: string): AbsenceStatement | undefined {
+  if (written.length > ABSENCE_LENGTH_MAX) return undefined;
+  const text = written.trim().replace(/\.$/, '');
+  if (BARE_NONE.test(text)) return noneKnownIn(section);
+  const [, code = ''] = WRITTEN.find(([pattern]) => pattern.test(text)) ?? [];
+  if (code !== '' || section !== 'allergies') return lookupOwn(ABSENT, code);
+  if (UNASKED.test(text)) return ABSENT['no-allergy-info'];
+  return ONE_DENIED.test(text) ? { kind: 'none', section, isWhole: false, text } : undefined;
+}
 
 const CONCEPTS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'type'] as const;
+/** The types in which a typed text can state an absence. */
+const SECTIONS: Readonly<Record<string, Section | 'alerts'>> = {
+  AllergyIntolerance: 'allergies',
+  Condition: 'conditions',
+  Flag: 'alerts',
+  Medication: 'drugs',
+};
 
-/** What a resource says about its whole section; undefined for an ordinary entry. */
+const codedAbsence = (concept: unknown): AbsenceStatement | undefined =>
+  codingsOf(concept)
+    .map(({ system, code }) =>
+      /absent-unknown/.test(system)
+        ? code
+        : system.endsWith('snomed.info/sct')
+          ? lookupOwn(SNOMED, code)
+          : '',
+    )
+    .map((key) => lookupOwn(ABSENT, key ?? ''))
+    .find((absence) => absence !== undefined);
+
+/** Whether an allergy names a reaction or its substance. Converters add reactions that only say "not applicable". */
+const namesReaction = (allergy: JsonObject): boolean =>
+  objectsOf(allergy['reaction'])
+    .flatMap(({ manifestation, substance, description }) => [manifestation, substance, description].flat())
+    .filter((one) => !codingsOf(one).some(({ system }) => /NullFlavor|absent/i.test(system)))
+    .map((one) => conceptName(one, 'en'))
+    .some(
+      (name) =>
+        !isEmptyPhrase(name) && (typeof name !== 'string' || writtenAbsence(name, 'allergies') === undefined),
+    );
+
+/** What a resource says about its whole section; undefined for an ordinary entry, and for one that says anything else. */
 export function absenceStatement(resource: JsonObject): AbsenceStatement | undefined {
   // "No known allergies" that was refuted, or holds no more, says the opposite.
   const states = [resource['verificationStatus'], resource['clinicalStatus']].map(firstConceptCode);
   if (states.some((state) => /^(refuted|inactive|resolved)$/i.test(state))) return undefined;
+  const type = resourceTypeOf(resource).replace(/^Medication.*/, 'Medication');
+  const section = lookupOwn(SECTIONS, type);
   for (const member of CONCEPTS) {
     const concept = resource[member];
-    for (const { system, code } of codingsOf(concept)) {
-      const key =
-        system === IPS || /absent-unknown/.test(system)
-          ? code
-          : system.endsWith('snomed.info/sct')
-            ? SNOMED[code]
-            : undefined;
-      if (key !== undefined && Object.hasOwn(ABSENT, key)) return ABSENT[key];
-    }
+    const coded = codedAbsence(concept);
+    if (coded === undefined && section === undefined) continue;
     const name = conceptName(concept, 'en');
-    if (isEmptyPhrase(name) || typeof name !== 'string') continue;
-    const type = resourceTypeOf(resource);
-    const found = WRITTEN.find(([of, pattern]) => type.startsWith(of) && pattern.test(name));
-    if (found !== undefined) return ABSENT[found[2]];
-    if (type === 'AllergyIntolerance' && resource['reaction'] === undefined && UNASKED.test(name))
-      return ABSENT['no-allergy-info'];
-    // "No known latex allergy", "Pas d'allergie à la pénicilline" and their like: of one thing alone.
-    if (
-      type === 'AllergyIntolerance' &&
-      /^(not?|keine?|aucune|pas d.|sin|geen)\b.*(all?erg|intol)/i.test(name)
-    )
-      return none(name, false);
+    const written =
+      typeof name === 'string' ? writtenAbsence(name, coded?.section ?? section ?? '') : undefined;
+    const isCodeAlone = coded !== undefined && (section === undefined || saysOnlyItsCode(concept));
+    // Where code and text are both absences, the one that claims less counts.
+    const isCodeNarrower = coded !== undefined && (!coded.isWhole || coded.kind === 'no-information');
+    const found =
+      written === undefined ? (isCodeAlone ? coded : undefined) : isCodeNarrower ? coded : written;
+    if (found !== undefined) return namesReaction(resource) ? undefined : found;
   }
   return undefined;
+}
+
+/** Whether a concept's text is missing, or only repeats a code or its display. */
+function saysOnlyItsCode(concept: unknown): boolean {
+  const plain = (text: string): string => stripSemanticTag(text.trim()).toLowerCase();
+  const text = objectsOf(concept)[0]?.['text'];
+  return (
+    typeof text !== 'string' ||
+    codingsOf(concept).some(({ code, display = code }) => [code, display].map(plain).includes(plain(text)))
+  );
 }

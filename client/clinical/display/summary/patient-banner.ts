@@ -1,8 +1,7 @@
-import type { Resource } from '../../resource.ts';
-import { allergyReactions, allergySubstance } from '../resources/allergy.ts';
-import { firstConceptCode } from '../datatypes/codeable-concept.ts';
 import type { DisplayMessages } from '../english.ts';
-import { absencePhrase, buildKeyInformation } from './key-information.ts';
+import { shortAllergyPhrase } from './allergy-list.ts';
+import { omissionPhrase, omit } from './entry.ts';
+import { buildKeyInformation, quotePhrase } from './key-information.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
@@ -17,19 +16,33 @@ export interface PatientBannerData {
   readonly identity: readonly Phrase[];
   /** `Do not: resuscitation` and the like, with what was refused. */
   readonly directives: readonly Phrase[];
-  /** The most dangerous first: `Penicillin (high risk: Anaphylaxis, severe)`. */
+  /** Counts the directives that are not shown; '' when there are none. */
+  readonly omittedDirectives: Phrase;
+  /** The most dangerous first: `Penicillin (high risk: Anaphylaxis, severe)`. Then the allergy sections of documents. */
   readonly allergies: readonly Phrase[];
   /** In place of allergies: none known, or no information. '' when there are some. */
   readonly noAllergies: Phrase;
-  /** Allergies that cannot be read safely: the list is not whole. */
-  readonly unreadAllergies: number;
+  /** Counts the allergy entries that are not shown and the documents that were not read; '' when there are none. */
+  readonly omittedAllergies: Phrase;
 }
+
+const QUOTES_MAX = 2;
+const QUOTE_LENGTH_MAX = 400;
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const { patient, nowMs, language } = context;
   const groups = buildKeyInformation(context);
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
+  const quotes = allergies?.quotes.filter(({ isCount }) => !isCount) ?? [];
+  const omitted = [
+    ...(allergies?.omitted ?? []),
+    ...quotes.slice(QUOTES_MAX).map((quote) => omit(quote, 'more-documents')),
+    ...groups.flatMap((group) => group.omitted.filter(({ reason }) => reason === 'unread-document')),
+  ];
+  const earlierCounts = [allergies, groups.find(({ section }) => section === 'other')]
+    .flatMap((group) => group?.quotes.filter(({ isCount }) => isCount) ?? [])
+    .map((quote) => quotePhrase(quote));
   return {
     name: patient === null ? '' : currentNameOf(patient, nowMs),
     hasDied: patient !== null && deathOf(patient) !== null,
@@ -38,26 +51,14 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
       directives?.items.map(({ display }) =>
         joinPhrases([headPhrase(display), valuePhrase(display)], ': '),
       ) ?? [],
-    allergies: allergies?.items.map(({ resource }) => allergyPhrase(resource, language)) ?? [],
-    noAllergies: allergies === undefined || allergies.unread > 0 ? '' : absencePhrase(allergies),
-    unreadAllergies: allergies?.unread ?? 0,
+    omittedDirectives: omissionPhrase(directives?.omitted ?? []),
+    allergies: [
+      ...(allergies?.items.map((item) => shortAllergyPhrase(item, language)) ?? []),
+      ...quotes.slice(0, QUOTES_MAX).map((quote) => quotePhrase(quote, QUOTE_LENGTH_MAX)),
+    ],
+    noAllergies: allergies?.absence?.text ?? '',
+    omittedAllergies: joinPhrases([omissionPhrase(omitted), ...earlierCounts], '; '),
   };
-}
-
-/** To what, how dangerous the next contact may be, whether somebody confirmed it, and the worst reaction. */
-function allergyPhrase(allergy: Resource, language: string): Phrase {
-  const substance = allergySubstance(allergy, language);
-  const risk = joinPhrases([
-    firstConceptCode(allergy['criticality']).toLowerCase() === 'high' ? keyedPhrase('high-risk') : '',
-    /^(unconfirmed|presumed)$/.test(firstConceptCode(allergy['verificationStatus']))
-      ? keyedPhrase('unconfirmed')
-      : '',
-  ]);
-  const aside = joinPhrases([risk, allergyReactions(allergy, language)[0]], ': ');
-  return [
-    isEmptyPhrase(substance) ? keyedPhrase('unnamed-allergy') : substance,
-    isEmptyPhrase(aside) ? '' : [' (', aside, ')'],
-  ];
 }
 
 const renderNonEmpty = (phrases: readonly Phrase[], words: DisplayMessages): string[] =>
@@ -71,10 +72,13 @@ export const bannerIdentityLines = (
 
 /** The banner as lines: name, identity, directives, allergies. */
 export function bannerLines(banner: PatientBannerData, words: DisplayMessages): string[] {
-  const unread = banner.unreadAllergies === 0 ? '' : keyedPhrase('unread', { count: banner.unreadAllergies });
-  const allergies = joinPhrases([joinPhrases(banner.allergies, '; '), banner.noAllergies, unread], '; ');
-  return [
-    ...bannerIdentityLines(banner, words),
-    ...renderNonEmpty([...banner.directives, [keyedPhrase('section.allergies'), ': ', allergies]], words),
+  const { directives, omittedDirectives, allergies, noAllergies, omittedAllergies } = banner;
+  const under = (section: 'directives' | 'allergies', text: Phrase): Phrase =>
+    isEmptyPhrase(text) ? '' : [keyedPhrase(`section.${section}`), ': ', text];
+  const lines = [
+    ...directives,
+    under('directives', omittedDirectives),
+    under('allergies', joinPhrases([...allergies, noAllergies, omittedAllergies], '; ')),
   ];
+  return [...bannerIdentityLines(banner, words), ...renderNonEmpty(lines, words)];
 }

@@ -2,15 +2,17 @@ import { categoryOf } from '../../category.ts';
 import { resourceTypeOf, type Resource } from '../../resource.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import type { DisplayMessages } from '../english.ts';
+import { isDocument } from './document-sections.ts';
+import type { Entry } from './entry.ts';
 import {
   buildKeyInformation,
-  keyInformationPhrases,
-  keyInformationSectionFor,
+  sectionLines,
   type KeyInformationGroup,
-  type KeyInformationSectionId,
+  type KeyInformationLine,
 } from './key-information.ts';
+import { keyInformationSectionFor, MEDICATION_SECTIONS, type KeyInformationSectionId } from './sections.ts';
 import { renderDisplayLine } from '../line.ts';
-import { renderPhraseInline } from '../phrase.ts';
+import { keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
 import { displayResource, otherSubject } from '../display-resource.ts';
 import type { ResourceDisplay } from '../types.ts';
 import type { RecordContext } from '../record-context.ts';
@@ -18,9 +20,13 @@ import type { RecordContext } from '../record-context.ts';
 /** A section of an International Patient Summary. */
 export interface SummarySection {
   readonly title: string;
-  /** LOINC code of the section (International Patient Summary, 2.0). */
+  /** LOINC code of the section (International Patient Summary, 2.0); '' for the closing count of what is left out. */
   readonly code: string;
   readonly lines: readonly string[];
+  /** Texts quoted from documents, for which there is no resource. */
+  readonly quotes: readonly string[];
+  /** Counts of what the section leaves out. */
+  readonly omitted: readonly string[];
   readonly resources: readonly Resource[];
   /** Why it has no resource: somebody said that there is none, or the record is silent. */
   readonly empty: 'nilknown' | 'unavailable' | null;
@@ -28,7 +34,7 @@ export interface SummarySection {
 
 const SECTIONS: readonly (readonly [title: string, code: string, of: readonly KeyInformationSectionId[]])[] =
   [
-    ['Medication summary', '10160-0', ['drugs']],
+    ['Medication summary', '10160-0', MEDICATION_SECTIONS],
     ['Allergies and intolerances', '48765-2', ['allergies']],
     ['Problem list', '11450-4', ['conditions']],
     ['Advance directives', '42348-3', ['directives']],
@@ -49,59 +55,133 @@ const isResult = (resource: Resource): boolean =>
 const isVital = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'Observation' && categoryOf(resource) === 'vital-signs';
 
+/** How many results and vital signs a record has. */
+export interface FindingCounts {
+  readonly results: number;
+  readonly vitals: number;
+}
+
+export const countFindings = (resources: readonly Resource[]): FindingCounts => ({
+  results: resources.filter((one) => isResult(one)).length,
+  vitals: resources.filter((one) => isVital(one)).length,
+});
+
 /**
  * What a stranger should know of a person, by the sections of an International Patient Summary: the key information, then
  * the newest of each result and sign. The three that the IPS requires are there even when they are empty.
+ * @param totals the counts of the whole record, if the context holds only the findings that can be shown
  */
-export function patientSummarySections(context: RecordContext, words: DisplayMessages): SummarySection[] {
+export function patientSummarySections(
+  context: RecordContext,
+  words: DisplayMessages,
+  totals = countFindings(context.resources),
+): SummarySection[] {
   const groups = new Map(buildKeyInformation(context).map((group) => [group.section, group]));
-  const held = SECTIONS.flatMap(([title, code, of]): SummarySection[] => {
-    const found = of.flatMap((section) => groups.get(section) ?? []);
-    if (found.length === 0) return [];
-    const resources = found.flatMap(({ items }) => items.map(({ resource }) => resource));
-    const lines = found.flatMap((group) =>
-      keyInformationPhrases(group).map((phrase) => renderPhraseInline(phrase, words)),
-    );
-    return [{ title, code, lines, resources, empty: resources.length > 0 ? null : emptyOf(found) }];
-  });
-  const bloodGroups = groups.get('blood-group')?.items ?? [];
-  const known = new Set([...groups.values()].flatMap(({ items }) => items.map(({ resource }) => resource)));
+  const held = SECTIONS.flatMap(([title, code, of]) =>
+    keySection(
+      title,
+      code,
+      of.flatMap((section) => groups.get(section) ?? []),
+      words,
+    ),
+  );
+  const bloodGroups = groups.get('blood-group');
+  const known = new Set([...groups.values()].flatMap(shownResources));
   // A directive that a newer one took back is no result either.
   const isOther = (one: Resource): boolean =>
-    isResult(one) && !known.has(one) && keyInformationSectionFor(one, context) !== 'directives';
-  const results = [...bloodGroups, ...newestOfEach(context, isOther)];
+    isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
+  const results = [...(bloodGroups?.items ?? []), ...newestOfEach(context, isOther)];
+  const vitals = newestOfEach(context, isVital);
+  const shown = countFindings([
+    ...new Set([
+      ...held.flatMap(({ resources }) => resources),
+      ...[...results, ...vitals].map((one) => one.resource),
+    ]),
+  ]);
+  const rest = groups.get('other');
   return [
     ...held,
-    ...sectionOf('Diagnostic results', '30954-2', results, words),
-    ...sectionOf('Vital signs', '8716-3', newestOfEach(context, isVital), words),
+    ...findingSection('Diagnostic results', '30954-2', results, words, {
+      omitted: totals.results - shown.results,
+      remarks:
+        bloodGroups === undefined ? [] : sectionLines(bloodGroups).filter(({ kind }) => kind === 'warning'),
+    }),
+    ...findingSection('Vital signs', '8716-3', vitals, words, {
+      omitted: totals.vitals - shown.vitals,
+      remarks: [],
+    }),
+    ...keySection('Rest of the record', '', rest === undefined ? [] : [rest], words).map((one) => ({
+      ...one,
+      empty: null,
+    })),
   ];
 }
 
-const emptyOf = (groups: readonly KeyInformationGroup[]): 'nilknown' | 'unavailable' =>
-  groups.every(({ absence }) => absence?.kind === 'none' && absence.isWhole) ? 'nilknown' : 'unavailable';
+/** "No known drug allergies" has no code among the reasons for an empty section, so it stays an entry. */
+const shownResources = ({ items, absence }: KeyInformationGroup): Resource[] => [
+  ...items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
+  ...(absence?.kind === 'partial' ? absence.resources.filter((one) => !isDocument(one)) : []),
+];
 
-type Item = KeyInformationGroup['items'][number];
-
-const sectionOf = (
+/** One section from groups of the key information. Lines of all but the first group keep their own heading. */
+function keySection(
   title: string,
   code: string,
-  items: readonly Item[],
+  groups: readonly KeyInformationGroup[],
   words: DisplayMessages,
-): SummarySection[] =>
-  items.length === 0
-    ? []
-    : [
-        {
-          title,
-          code,
-          lines: items.map(({ display }) => renderDisplayLine(display, words)),
-          resources: items.map(({ resource }) => resource),
-          empty: null,
-        },
-      ];
+): SummarySection[] {
+  if (groups.length === 0) return [];
+  const all = groups.flatMap((group, i) => {
+    const heading: Phrase = i === 0 ? '' : [keyedPhrase(`section.${group.section}`), ': '];
+    return sectionLines(group).map(({ kind, text }) => ({
+      kind,
+      text: renderPhraseInline([heading, text], words),
+    }));
+  });
+  const textsOf = (...kinds: KeyInformationLine['kind'][]): string[] =>
+    all.filter(({ kind }) => kinds.includes(kind)).map(({ text }) => text);
+  const resources = groups.flatMap(shownResources);
+  const isNoneKnown = groups.every(({ absence }) => absence?.kind === 'none');
+  return [
+    {
+      title,
+      code,
+      lines: [...textsOf('entry', 'absence'), ...textsOf('warning')],
+      quotes: textsOf('quote'),
+      omitted: textsOf('omitted'),
+      resources,
+      empty: resources.length > 0 ? null : isNoneKnown ? 'nilknown' : 'unavailable',
+    },
+  ];
+}
+
+function findingSection(
+  title: string,
+  code: string,
+  entries: readonly Entry[],
+  words: DisplayMessages,
+  { omitted, remarks }: { readonly omitted: number; readonly remarks: readonly KeyInformationLine[] },
+): SummarySection[] {
+  if (entries.length === 0 && omitted <= 0) return [];
+  const count = keyedPhrase('not-shown', { counts: keyedPhrase('omitted.results', { count: omitted }) });
+  return [
+    {
+      title,
+      code,
+      lines: [
+        ...entries.map(({ display }) => renderDisplayLine(display, words)),
+        ...remarks.map(({ text }) => renderPhraseInline(text, words)),
+      ],
+      quotes: [],
+      omitted: omitted > 0 ? [renderPhraseInline(count, words)] : [],
+      resources: entries.map(({ resource }) => resource),
+      empty: entries.length > 0 ? null : 'unavailable',
+    },
+  ];
+}
 
 /** The newest finding under each name; what was cancelled, struck or is of somebody else is none. */
-function newestOfEach(context: RecordContext, isMeant: (resource: Resource) => boolean): Item[] {
+function newestOfEach(context: RecordContext, isMeant: (resource: Resource) => boolean): Entry[] {
   const whenOf = ({ time }: ResourceDisplay): number => fhirDateStartMs(time?.start ?? time?.end) ?? 0;
   const seen = new Set<string>();
   return context.resources

@@ -89,8 +89,13 @@ export class NarrativeLines {
     this.#write(`\n${text}`);
   }
 
-  toString(): string {
-    return trimmedLines(this.#sinks[0] ?? '')
+  /** How much has been written, as a position for `textFrom`. */
+  get length(): number {
+    return this.#sinks[0]?.length ?? 0;
+  }
+
+  textFrom(position: number): string {
+    return trimmedLines(this.#sinks[0]?.slice(position) ?? '')
       .join('\n')
       .replaceAll(/\n{3,}/g, '\n\n')
       .trim();

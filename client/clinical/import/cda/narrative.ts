@@ -3,6 +3,14 @@ import { RecordsError } from '../../records-error.ts';
 import { NarrativeLines } from './narrative-lines.ts';
 import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams/xml-characters.ts';
 
+/** A section of a CDA document. */
+export interface CdaSection {
+  /** Its LOINC code, or ''. */
+  readonly code: string;
+  /** Its text without its title, followed by the titles and texts of the sections inside it. */
+  readonly text: string;
+}
+
 /** What people read of a CDA document. */
 export interface CdaNarrative {
   readonly title: string;
@@ -11,12 +19,15 @@ export interface CdaNarrative {
   /** Whose it is: names with the date of birth. */
   readonly people: readonly string[];
   readonly text: string;
+  readonly sections: readonly CdaSection[];
   /** Of a document that is a file in an envelope: a PDF, a picture. Base64. */
   readonly file?: { readonly contentType: string; readonly data: string };
 }
 
 /** Real documents have some 40. */
 const DEPTH_MAX = 256;
+/** Real documents have some 30 sections. Each is kept with the text of those inside it. */
+const SECTIONS_MAX = 500;
 const PERSON = 'ClinicalDocument/recordTarget/patientRole/patient';
 const BODY = 'ClinicalDocument/component/nonXMLBody/text';
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
@@ -25,11 +36,15 @@ const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 interface Section {
   entries: number;
   hasText: boolean;
+  code: string;
+  /** Where its text begins among the lines of the document. */
+  start: number;
 }
 
 class NarrativeReader {
   readonly #path: string[] = [];
   readonly #sections: Section[] = [];
+  readonly #closedSections: CdaSection[] = [];
   readonly #lines = new NarrativeLines();
   readonly #people: string[] = [];
   #title = '';
@@ -47,8 +62,9 @@ class NarrativeReader {
     else if (this.#block !== undefined) return;
     else if (name === 'section') {
       this.#finish(section);
-      this.#sections.push({ entries: 0, hasText: false });
-    } else if (parent === 'section' && name === 'title') this.#lines.line('\n');
+      this.#sections.push({ entries: 0, hasText: false, code: '', start: this.#lines.length });
+    } else if (section !== undefined && parent === 'section' && name === 'code') section.code = said('code');
+    else if (parent === 'section' && name === 'title') this.#lines.line('\n');
     else if (parent === 'section' && name === 'text') {
       this.#lines.line('');
       this.#block = { is: 'text', depth: this.#path.length };
@@ -100,12 +116,26 @@ class NarrativeReader {
   close(name: string): void {
     if (this.#block?.depth === this.#path.length) this.#block = undefined;
     else if (this.#block?.is === 'text') this.#lines.close(name);
-    else if (this.#block === undefined && name === 'section') this.#finish(this.#sections.pop());
+    else if (this.#block === undefined && name === 'section') this.#closeSection();
+    else if (this.#block === undefined && name === 'title' && this.#path.at(-2) === 'section')
+      this.#skipTitle();
     else if (this.#path.join('/') === PERSON) {
       this.#people.push(this.#person.replace(/^[\s,]+|[\s,]+$/g, ''));
       this.#person = '';
     }
     this.#path.pop();
+  }
+
+  #skipTitle(): void {
+    const section = this.#sections.at(-1);
+    if (section !== undefined && !section.hasText) section.start = this.#lines.length;
+  }
+
+  #closeSection(): void {
+    const section = this.#sections.pop();
+    this.#finish(section);
+    if (section !== undefined && this.#closedSections.length < SECTIONS_MAX)
+      this.#closedSections.push({ code: section.code, text: this.#lines.textFrom(section.start) });
   }
 
   /** "Medicines" with nothing below would be read as none. */
@@ -120,7 +150,7 @@ class NarrativeReader {
     if (!isWhole && this.#file.contentType !== '') this.#lines.line('(The document inside is damaged.)');
     const file = isWhole ? { file: this.#file } : {};
     const [title, made, people] = [this.#title.trim(), this.#made, this.#people.filter(Boolean)];
-    return { title, made, people, text: this.#lines.toString(), ...file };
+    return { title, made, people, text: this.#lines.textFrom(0), sections: this.#closedSections, ...file };
   }
 }
 

@@ -14,7 +14,7 @@ const FORMS: Readonly<Record<string, string>> = {
   drugs: 'drug',
 };
 /** What may harm at the next contact. */
-const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts'];
+const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
 interface KeyInformationProps {
   sections: readonly KeyInformationSectionView[];
@@ -49,7 +49,11 @@ function Section({
 }: Pick<KeyInformationProps, 'base' | 'isReadOnly'> & { view: KeyInformationSectionView }) {
   const { section, lines, gap } = view;
   const [shown, setShown] = useState(SHOWN_FIRST);
-  const left = lines.length - shown;
+  const items = lines.filter(({ isItem }) => isItem);
+  // Warnings and counts stay visible however long the list is; a gap replaces only the word that there is nothing.
+  const remarks = lines.filter(({ isItem, kind }) => !isItem && (gap === null || kind !== 'absence'));
+  const visible = [...items.slice(0, shown), ...remarks];
+  const left = items.length - shown;
   const title = formatPhrase({ word: `section.${section}` });
   const form = FORMS[section];
   const add =
@@ -60,10 +64,11 @@ function Section({
     );
   return (
     <Panel title={title} actions={add}>
-      {gap === null ? (
+      {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
+      {visible.length === 0 ? null : (
         <ul class={GRAVE.includes(section) ? 'held is-grave' : 'held'}>
-          {lines.slice(0, shown).map(({ text, record, isItem }, i) => (
-            <li key={i} class={isItem ? undefined : 'is-word'}>
+          {visible.map(({ kind, text, record, isItem }, i) => (
+            <li key={i} class={kind === 'omitted' ? 'is-word soft' : isItem ? undefined : 'is-word'}>
               {record === '' || base === undefined ? (
                 formatPhrase(text)
               ) : (
@@ -72,8 +77,6 @@ function Section({
             </li>
           ))}
         </ul>
-      ) : (
-        <p>{t(`clinical.gap.${gap}`)}</p>
       )}
       {left <= 0 ? null : (
         <Button kind="quiet" onClick={() => setShown(lines.length)}>

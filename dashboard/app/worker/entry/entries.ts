@@ -43,7 +43,11 @@ export async function hasEntries(
 ): Promise<boolean> {
   const { sections } = await loadKeyInformation(await requireWriteAccess(context, patient));
   const found = sections.find(({ section }) => section === SECTIONS[kind]);
-  return found === undefined || found.gap !== null || found.lines.some(({ isItem }) => isItem);
+  const hasOpenDrugs = sections.some(
+    ({ section }) => section === 'drugs-paused' || section === 'drugs-disputed',
+  );
+  if (kind === 'drug' && hasOpenDrugs) return true;
+  return found === undefined || found.gap !== null || found.lines.some((line) => line.kind === 'entry');
 }
 
 export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<WriteResult> {

@@ -1,11 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, isOwner, ownerResource, type OpenedRecord } from '#client/sdk';
+import { ClientError, findDocumentOriginals, isOwner, ownerResource, type OpenedRecord } from '#client/sdk';
 import {
   buildKeyInformation,
   buildPatientBanner,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
-  keyInformationPhrases,
+  sectionLines,
+  type KeyInformationLine,
   type KeyInformationSectionId,
   type PatientBannerData,
   type Phrase,
@@ -13,7 +14,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { findAndOpenRecords, openedRecordCache } from './find-and-open.ts';
+import { findAndOpenRecords, findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import type { ProofView } from './proof.ts';
 import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
 import { mapPerClient } from '../cache/per-client.ts';
@@ -29,8 +30,8 @@ export interface BannerView extends PatientBannerData {
 
 export interface KeyInformationSectionView {
   section: KeyInformationSectionId;
-  /** `record`: id in hex; empty inside of a document. `isItem`: no word about the whole section. */
-  lines: { text: Phrase; record: string; isItem: boolean }[];
+  /** `record`: id in hex; empty inside of a document. `isItem`: an entry or a quote, as opposed to a remark on the section. */
+  lines: { kind: KeyInformationLine['kind']; text: Phrase; record: string; isItem: boolean }[];
   /** Why nothing stands here, when that does not mean that there is nothing. */
   gap: MissingReason | null;
 }
@@ -47,11 +48,17 @@ const owners = mapPerClient<Resource>();
 
 /** Everything of a whole life that may hold today, opened. */
 export async function keyInformationRecords(chart: ChartAccess) {
-  return await findAndOpenRecords(chart, {
+  const found = await findAndOpenRecords(chart, {
     categories: KEY_INFORMATION_CATEGORIES,
     anyOf: KEY_INFORMATION_KEYWORDS,
     isByPeople: true,
   });
+  const originals = await findDocumentOriginals(
+    found.records,
+    async (query) => (await findHits(chart, { ...query, isByPeople: true })).hits,
+  );
+  if (originals.length === 0) return found;
+  return { ...found, records: [...found.records, ...(await openHits(chart, originals))] };
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
@@ -123,17 +130,23 @@ export function buildKeyInformationView(
   const banner = buildPatientBanner(displayContext);
   const keyInformation = buildKeyInformation(displayContext);
   return {
-    held: new Set(keyInformation.flatMap(({ items }) => items.map(({ resource }) => resource))),
+    held: new Set(
+      keyInformation.flatMap(({ items }) =>
+        items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
+      ),
+    ),
     banner: { ...banner, gap },
-    sections: keyInformation.map((entry) => ({
-      section: entry.section,
-      lines: keyInformationPhrases(entry).map((text, i) => ({
+    sections: keyInformation.map((group) => {
+      const lines = sectionLines(group).map(({ kind, text, resource }) => ({
+        kind,
         text,
-        record: ids.get(entry.items[i]?.resource) ?? '',
-        isItem: i < entry.items.length,
-      })),
-      gap: entry.items.length > 0 ? null : gap,
-    })),
+        record: (resource && ids.get(resource)) ?? '',
+        isItem: kind === 'entry' || kind === 'quote',
+      }));
+      // A gap takes the place of "none" and "no information"; counts are true either way.
+      const isBlank = group.absence !== null && !lines.some(({ isItem }) => isItem);
+      return { section: group.section, lines, gap: isBlank ? gap : null };
+    }),
   };
 }
 

@@ -66,7 +66,9 @@ const linesIn = (sections: readonly KeyInformationSectionView[]): Record<string,
   Object.fromEntries(
     sections.map(({ section, lines }) => [
       section,
-      lines.map(({ text }) => renderPhrase(text, ENGLISH_DISPLAY_MESSAGES)),
+      lines
+        .filter(({ kind }) => kind !== 'omitted' && kind !== 'warning')
+        .map(({ text }) => renderPhrase(text, ENGLISH_DISPLAY_MESSAGES)),
     ]),
   );
 const write = async (by: PhrClient, ...resources: object[]) => {
@@ -93,7 +95,7 @@ describe('allergies above a record', () => {
   it('are none only when somebody wrote that, and never when one is there, however old', async () => {
     expect(await allergies()).toBe('Allergies: no information in these records');
     await write(clinic.maria, NONE_KNOWN);
-    expect(await allergies()).toBe('Allergies: none known');
+    expect(await allergies()).toMatch(/^Allergies: none known \(/);
   });
 });
 
@@ -101,7 +103,7 @@ describe('an emergency summary', () => {
   it('holds what began in any year, and is written anew when a file brings more', async () => {
     await patientCalls['patient.emergency-in'](maria);
     const before = await summary();
-    expect(linesIn(before.sections)['allergies']).toEqual(['none known']);
+    expect(linesIn(before.sections)['allergies']).toEqual([expect.stringMatching(/^none known \(/)]);
     const input = { file: fileOf(OLD_FACTS) };
     expect(await patientCalls['patient.import'](maria, input)).toMatchObject({ isDone: true, taken: 6 });
     const { sections, asOfMs } = await summary();
@@ -362,6 +364,30 @@ describe('a life of Synthea', () => {
       }
     },
   );
+});
+
+describe('imported CDA documents', () => {
+  it('are quoted on the pages and in the stored emergency summary', async () => {
+    const client = await registerAndApprove(clinic.network, 'tomas', 'patient');
+    const tomas = fakeWorkerContext(client);
+    await patientCalls['patient.emergency-in'](tomas);
+    for (const [day, allergen] of [
+      ['20250101', 'Penicillin'],
+      ['20260313', 'Latex'],
+    ]) {
+      const section = `<section><code code="48765-2"/><title>Cave</title><text>${allergen}</text></section>`;
+      const xml = `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Letter</title><effectiveTime value="${day}"/><component><structuredBody><component>${section}</component></structuredBody></component></ClinicalDocument>`;
+      await patientCalls['patient.import'](tomas, { file: new File([xml], 'letter.xml') });
+    }
+    const { banner } = await recordCalls['record.holds'](tomas, { patient: '' });
+    expect(allergiesIn(banner)).toBe(
+      'Allergies: Letter, 13-Mar-2026: “Latex”; Letter, 01-Jan-2025: “Penicillin”',
+    );
+    const selection = { patient: client.keys.id, categories: ['emergency'], months: ['all'] };
+    const { hits } = await client.records.search({ ...selection, keywords: 'summary:emergency' });
+    const stored = await client.records.open(hits.find(({ amendedBy }) => amendedBy === null)!);
+    expect(allergiesIn(patientSummaryView(stored)!.banner)).toMatch(/Latex.*Penicillin|Penicillin.*Latex/);
+  });
 });
 
 describe('what is opened for the key information', () => {

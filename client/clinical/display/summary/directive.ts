@@ -1,0 +1,90 @@
+/**
+ * Recognises advance directives and refusals of treatment. Structure decides first: a denying Consent, `doNotPerform`, a
+ * code or a category. Wording only adds to that, and counts least in findings, which report what happened.
+ */
+import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
+import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
+import { isDoNotPerform } from '../resources/medication.ts';
+
+/** LOINC and SNOMED CT. */
+export const DIRECTIVE_CODES: readonly string[] = [
+  ...'42348-3 75320-2 81334-5 93037-0 304253006 439569004'.split(' '),
+  // Orders on a form such as POLST: resuscitation, first treatment, other instructions, nutrition.
+  ...'100822-6 100823-4 100824-2 100825-9'.split(' '),
+  // Dutch categories: advance directive, treatment directive.
+  ...'11341000146107 11291000146105'.split(' '),
+];
+/** With those of FHIR's consent and flag categories, and ICD-10-CM's "do not resuscitate". */
+const CODES = [...DIRECTIVE_CODES, 'dnr', 'hcd', 'acd', 'adr', 'polst', 'advance-directive', 'z66'];
+/** Scopes and categories of consents about data or studies. */
+const NOT_TREATMENT = ['patient-privacy', 'research', '57016-8', 'idscl', 'infa', 'npp'];
+const PROVISION_DEPTH_MAX = 8;
+
+const DOCUMENT_NAME =
+  /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|\blata\b|limitation .*th[ée]rapeuti/i;
+/** An instruction, which cannot be mistaken for a report such as "not intubated". */
+const INSTRUCTION =
+  /\b(dna?r|dnacpr|full code|allow natural death|attempt (cpr|resuscitation))\b|\b(do not|don['’]t|not for|not to be) (\w+ )?(resuscitat|intubat|cpr\b)|\b(ne pas|nicht|niet|no) (r[ée]anim|intub)(er|ieren|eren|ar)\b/i;
+const REFUSAL =
+  /\b(no|keine?|geen|pas d.) ?(cpr|hlw|resuscitation|r[ée]animati|wiederbelebung|intubation)|(refus|declin)\w* (\w+ ){0,2}(transfusion|blood products)|transfusion (\w+ ){0,3}(refused|declined)/i;
+const RESUSCITATION = /resuscit|r[ée]anim|\bcpr\b|\bhlw\b|wiederbelebung/i;
+const NEGATION = /\b(not|no|nicht|kein\w*|niet|geen|pas|refus\w*)\b/i;
+/** A finding under such a name is a directive whatever its value, since "full code" takes back an earlier one. */
+const CODE_STATUS = /\b(code|resuscitation|cpr) status\b|reanimationsstatus|reanimatie/i;
+
+export const isCoded = (concept: unknown, codes: readonly string[]): boolean =>
+  conceptCodes(concept).some((code) => codes.includes(code.toLowerCase()));
+
+const namesOf = (concepts: readonly unknown[]): string[] =>
+  concepts
+    .flat()
+    .map((concept) => conceptName(concept, 'en'))
+    .filter((name) => typeof name === 'string');
+
+export const isNamed = (concepts: readonly unknown[], ...patterns: readonly RegExp[]): boolean =>
+  namesOf(concepts).some((name) => patterns.some((pattern) => pattern.test(name)));
+
+/** For resources that state a wish or a warning by their nature, any negated mention of resuscitation counts. */
+const statesWish = (concepts: readonly unknown[]): boolean =>
+  isNamed(concepts, DOCUMENT_NAME, INSTRUCTION, REFUSAL) ||
+  namesOf(concepts).some((name) => RESUSCITATION.test(name) && NEGATION.test(name));
+
+/** `except` is STU3's name for a provision. */
+const denies = (holder: JsonObject, depth = 0): boolean =>
+  depth < PROVISION_DEPTH_MAX &&
+  [...objectsOf(holder['provision']), ...objectsOf(holder['except'])].some(
+    (provision) => isCoded(provision['type'], ['deny']) || denies(provision, depth + 1),
+  );
+
+function refusesTreatment(consent: JsonObject): boolean {
+  const { scope, category, policyRule } = consent;
+  if (isCoded(scope, ['treatment'])) return denies(consent) || isCoded(policyRule, ['optout']);
+  return denies(consent) && !isCoded([scope, category].flat(), NOT_TREATMENT);
+}
+
+export function isDirective(resource: Resource): boolean {
+  const { code, category, type, scope, provision, valueCodeableConcept } = resource;
+  switch (resource.resourceType) {
+    case 'Consent':
+      return (
+        refusesTreatment(resource) ||
+        isCoded([scope, category].flat(), CODES) ||
+        statesWish([category, at(provision, 'code')])
+      );
+    case 'ServiceRequest':
+    case 'Flag':
+      return isDoNotPerform(resource) || isCoded([code, category].flat(), CODES) || statesWish([code]);
+    case 'DocumentReference':
+      return isCoded([type, category].flat(), CODES) || statesWish([type]);
+    case 'Condition':
+      return isCoded(code, CODES) || isNamed([code], DOCUMENT_NAME, INSTRUCTION, REFUSAL);
+    case 'Observation':
+      return (
+        isCoded([code, valueCodeableConcept], CODES) ||
+        isNamed([code], CODE_STATUS) ||
+        isNamed([code, valueCodeableConcept], DOCUMENT_NAME, INSTRUCTION)
+      );
+    default:
+      return false;
+  }
+}

@@ -1,0 +1,181 @@
+/** What all sections of a summary share: entries, the lines made of them, and the count of what was left out. */
+import { codingsOf, type Resource } from '../../resource.ts';
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
+import { headPhrase, timePhrase, valuePhrase } from '../line.ts';
+import { performerOf } from '../performer.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhrase, type Phrase } from '../phrase.ts';
+import type { RecordContext } from '../record-context.ts';
+import type { DisplayStatus, ResourceDisplay } from '../types.ts';
+
+export interface Entry {
+  readonly resource: Resource;
+  readonly display: ResourceDisplay;
+}
+
+/** One line of a section. `resource` and `display` are those of its main entry. */
+export interface Item extends Entry {
+  readonly text: Phrase;
+  /** Every entry whose content the line shows, the main one first. */
+  readonly entries: readonly Entry[];
+}
+
+const OMISSION_REASONS = [
+  'unreadable',
+  'other-person',
+  'unread-document',
+  'more-documents',
+  'ended',
+  'earlier',
+  'ruled-out',
+  'not-done',
+  'proposed',
+  'supply',
+  'absence',
+] as const;
+export type OmissionReason = (typeof OMISSION_REASONS)[number];
+
+/** A resource that belongs to a section but is not shown in it. */
+export interface Omission {
+  readonly reason: OmissionReason;
+  readonly resource: Resource;
+}
+
+/** Each entry given to a section ends up in an item or among the omissions. */
+export interface Listing {
+  readonly items: readonly Item[];
+  readonly omitted: readonly Omission[];
+}
+
+const REASONS: Readonly<Record<DisplayStatus, OmissionReason>> = {
+  current: 'earlier',
+  ended: 'ended',
+  void: 'ended',
+  planned: 'proposed',
+  proposed: 'proposed',
+  'not-done': 'not-done',
+  excluded: 'ruled-out',
+};
+
+export const omit = ({ resource, display }: Entry, reason = REASONS[display.standing]): Omission => ({
+  reason,
+  resource,
+});
+
+/** `not shown: 2 entries about somebody else, 1 ended`; '' when nothing was left out. */
+export function omissionPhrase(omitted: readonly Omission[]): Phrase {
+  const counts = OMISSION_REASONS.map((reason) => {
+    const count = omitted.filter((one) => one.reason === reason).length;
+    return count === 0 ? '' : keyedPhrase(`omitted.${reason}`, { count });
+  });
+  return omitted.length === 0 ? '' : keyedPhrase('not-shown', { counts: joinPhrases(counts) });
+}
+
+/** Length of `2026-11-22`: summaries leave out the time of day. */
+export const DAY_LENGTH = 10;
+
+export const entryTimeMs = ({ display: { time } }: Entry): number | undefined =>
+  fhirDateStartMs(time?.start ?? time?.end);
+
+export const newestFirst = (a: Entry, b: Entry): number => (entryTimeMs(b) ?? 0) - (entryTimeMs(a) ?? 0);
+
+/** Labels that only repeat the heading of a section. */
+const HEADING_LABELS: ReadonlySet<DisplayMessageKey> = new Set([
+  'allergy',
+  'prescribed',
+  'family',
+  'alert',
+  'directive',
+]);
+
+export const withoutHeadingLabels = (display: ResourceDisplay): ResourceDisplay => ({
+  ...display,
+  labels: display.labels.filter(
+    (label) => !(typeof label === 'object' && 'word' in label && HEADING_LABELS.has(label.word)),
+  ),
+});
+
+/** Everything that an entry says, except its date. */
+export const contentPhrase = (display: ResourceDisplay): Phrase =>
+  joinPhrases([headPhrase(withoutHeadingLabels(display)), valuePhrase(display)], ': ');
+
+export const dayPhrase = ({ display }: Entry): Phrase => timePhrase(display.time, DAY_LENGTH);
+
+/** A phrase in a form for comparing: case and spacing do not count. */
+export const comparable = (phrase: Phrase): string =>
+  renderPhrase(phrase, ENGLISH_DISPLAY_MESSAGES)
+    .normalize('NFKC')
+    .toLowerCase()
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+
+/** The first of each set of phrases that read the same. */
+export const distinctPhrases = (phrases: readonly Phrase[]): Phrase[] =>
+  [...Map.groupBy(phrases, comparable).values()].flatMap(([first]) =>
+    isEmptyPhrase(first) ? [] : [first ?? ''],
+  );
+
+/** Entries that say the same, grouped in the order of their first appearance. */
+export const groupByContent = <T extends Entry>(entries: readonly T[]): [T, ...T[]][] =>
+  [...Map.groupBy(entries, ({ display }) => comparable(contentPhrase(display))).values()] as [T, ...T[]][];
+
+/** Names where entries came from: the hospitals if the record has several, or else the entries' authors. */
+export type SourceNamer = (entries: readonly Entry[]) => Phrase;
+
+export function sourceNamer(context: RecordContext): SourceNamer {
+  const hasSeveral = new Set(context.resources.map((one) => context.sourceOf(one))).size > 1;
+  return (entries) => {
+    const names = entries.map(
+      ({ resource }) =>
+        (hasSeveral ? context.sourceOf(resource) : undefined) ?? performerOf(resource, context),
+    );
+    const source = joinPhrases(distinctPhrases(names));
+    return isEmptyPhrase(source) ? '' : keyedPhrase('from-source', { source });
+  };
+}
+
+/** Code systems for "unknown" and "other", which unrelated entries share. */
+const NULL_SYSTEMS = /NullFlavor|data-absent-reason|absent-unknown|113883\.5\.1008$/i;
+/** SNOMED CT concepts that name a kind of entry, such as "Drug allergy", and no substance. */
+const GENERAL_CODES: ReadonlySet<string> = new Set(
+  `416098002 419511003 418038007 419199007 414285001 420134006 609328004 418471000 59037007 235719002
+  74964007 261665006 105590001 410942007 373873005 763158003`.split(/\s+/),
+);
+const ATC_SUBSTANCE_LENGTH = 7;
+
+/** Keys that identify a substance: its specific codes, and its name if the record gives one. */
+export function substanceKeys(concept: unknown, name: Phrase): string[] {
+  const codes = codingsOf(concept).filter(
+    ({ system, code }) =>
+      !NULL_SYSTEMS.test(system) &&
+      !GENERAL_CODES.has(code) &&
+      !(/\batc\b/i.test(system) && code.length < ATC_SUBSTANCE_LENGTH),
+  );
+  const isOurWord = typeof name === 'object' && 'word' in name;
+  return [
+    ...codes.map(({ system, code }) => `${system}|${code}`),
+    ...(isOurWord || isEmptyPhrase(name) ? [] : [`name:${comparable(name)}`]),
+  ];
+}
+
+/** Groups the values that share a key, directly or through other values (union-find). Keeps their order. */
+export function joinByKeys<T>(values: readonly T[], keysOf: (value: T) => readonly unknown[]): T[][] {
+  const parents = values.map((_, i) => i);
+  const rootOf = (start: number): number => {
+    let i = start;
+    while (parents[i] !== i) {
+      const grandparent = parents[parents[i] ?? i] ?? i;
+      parents[i] = grandparent;
+      i = grandparent;
+    }
+    return i;
+  };
+  const firstWith = new Map<unknown, number>();
+  for (const [i, value] of values.entries()) {
+    for (const key of keysOf(value)) {
+      parents[rootOf(i)] = rootOf(firstWith.get(key) ?? i);
+      if (!firstWith.has(key)) firstWith.set(key, i);
+    }
+  }
+  return [...Map.groupBy(values, (_, i) => rootOf(i)).values()];
+}

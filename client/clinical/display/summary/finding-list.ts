@@ -1,0 +1,93 @@
+/** The lines of the sections that list entries one by one: directives, conditions, blood groups, procedures and so on. */
+import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import {
+  comparable,
+  contentPhrase,
+  dayPhrase,
+  entryTimeMs,
+  groupByContent,
+  newestFirst,
+  omit,
+  type Entry,
+  type Listing,
+} from './entry.ts';
+import { hasAntibody, isRedCellAntibody } from './red-cell-antibody.ts';
+import type { KeyInformationSectionId } from './sections.ts';
+
+/** A statement about a pregnancy that is older than this no longer holds. */
+const PREGNANCY_MS = 300 * 86_400_000;
+/** Sections whose undated entries could be taken for recent ones. */
+const DATED: ReadonlySet<KeyInformationSectionId> = new Set(['conditions', 'procedures']);
+/** `A+` or `Blood group 0 Rh(D) negative` needs no name of a test before it. */
+const SELF_EXPLANATORY_BLOOD_GROUP = /^(blood )?(group |type )?(A|B|AB|O|0)\s?([+−-]|$|\s*\(?(rh|pos|neg))/i;
+
+/** Newest first. Entries that say the same share a line, with the newest date. */
+export function buildFindingList(
+  section: KeyInformationSectionId,
+  entries: readonly Entry[],
+  nowMs: number,
+): Listing {
+  const sorted = entries.toSorted(newestFirst);
+  const newestMs = new Map<string, number>();
+  const shown: Entry[] = [];
+  const omitted = sorted.flatMap((entry) => {
+    const { resource, display } = entry;
+    const timeMs = entryTimeMs(entry);
+    if (display.standing !== 'current') return [omit(entry)];
+    if (section === 'blood-group' && isRedCellAntibody(resource) && !hasAntibody(display))
+      return [omit(entry, 'ruled-out')];
+    if (section === 'pregnancy' && nowMs - (timeMs ?? nowMs) >= PREGNANCY_MS) return [omit(entry, 'earlier')];
+    // A status gives way to a later one of the same name. A blood group does not change, so it never does.
+    if (resource.resourceType === 'Observation' && section !== 'blood-group' && timeMs !== undefined) {
+      const name = comparable([display.statement, display.qualifiers]);
+      if (timeMs < (newestMs.get(name) ?? timeMs)) return [omit(entry, 'earlier')];
+      newestMs.set(name, timeMs);
+    }
+    shown.push(entry);
+    return [];
+  });
+  const isRepeatable = section === 'procedures' || section === 'immunizations';
+  const items = groupByContent(shown).map((same) => {
+    const [main, ...earlier] = same;
+    if (isRepeatable) omitted.push(...earlier.map((entry) => omit(entry, 'earlier')));
+    return { ...main, entries: isRepeatable ? [main] : same, text: findingPhrase(main, section) };
+  });
+  return { items, omitted };
+}
+
+function findingPhrase(entry: Entry, section: KeyInformationSectionId): Phrase {
+  const { value, qualifiers, note } = entry.display;
+  const isBare =
+    section === 'blood-group' &&
+    typeof value === 'string' &&
+    SELF_EXPLANATORY_BLOOD_GROUP.test(value) &&
+    isEmptyPhrase([qualifiers, note]);
+  const day = dayPhrase(entry);
+  return joinPhrases([
+    isBare ? value : contentPhrase(entry.display),
+    isEmptyPhrase(day) && DATED.has(section) ? keyedPhrase('no-date') : day,
+  ]);
+}
+
+/** Whether results name different ABO groups or Rh types. Values that cannot be parsed are compared as text. */
+export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
+  const facts = entries
+    .filter(({ resource }) => !isRedCellAntibody(resource))
+    .flatMap(({ display }) => [{ name: display.statement, value: display.value }, ...display.parts])
+    .flatMap(({ name, value }) => {
+      const text = comparable(value);
+      const abo = /(?<![\p{L}\p{N}])(ab|a|b|o|0)(?=$|[^\p{L}\p{N}]|rh|pos|neg)/u
+        .exec(text)?.[1]
+        ?.replace('0', 'o');
+      const rh = /pos|\+/.test(text) ? '+' : /n[eé]g|[−-]\)?$/.test(text) ? '-' : undefined;
+      const other = abo === undefined && rh === undefined && text !== '' ? text : undefined;
+      return [
+        { of: 'abo', value: abo },
+        { of: 'rh', value: rh },
+        { of: `name:${comparable(name)}`, value: other },
+      ].filter((fact) => fact.value !== undefined);
+    });
+  return [...Map.groupBy(facts, ({ of }) => of).values()].some(
+    (same) => new Set(same.map(({ value }) => value)).size > 1,
+  );
+}

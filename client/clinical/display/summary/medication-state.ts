@@ -1,0 +1,185 @@
+/** What one prescription or medication statement says about today, read from its status, periods and supply. */
+import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
+import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
+import { decimalOf } from '../datatypes/decimal.ts';
+import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { NICTIZ_STOP_TYPE } from '../status.ts';
+import { isCoded } from './directive.ts';
+import { DAY_LENGTH, type Entry } from './entry.ts';
+
+/**
+ * - `lapsed`: nobody closed the entry, but its course or supply has run out. This is a guess.
+ * - `stopped`: says that the patient does not take the drug, so it can contradict another entry.
+ * - `over`: one prescription has run its course, which says nothing about others.
+ * - `supply`: asks a pharmacy to dispense, and is no instruction to take the drug.
+ */
+export type MedicationState =
+  | 'taken'
+  | 'paused'
+  | 'planned'
+  | 'lapsed'
+  | 'stopped'
+  | 'over'
+  | 'supply'
+  | 'proposed'
+  | 'cancelled';
+
+export interface MedicationEntry extends Entry {
+  readonly state: MedicationState;
+  /** Why it has that state, where the entry's own line does not say. */
+  readonly remark: Phrase;
+  /** The latest FHIR date at which the entry is known to have held. */
+  readonly date: string | undefined;
+  /** The FHIR date on which it was written down. */
+  readonly written: string | undefined;
+}
+
+const DAY_MS = 86_400_000;
+const UNIT_DAYS: Readonly<Record<string, number>> = { h: 1 / 24, d: 1, wk: 7, mo: 31, a: 366 };
+/** Patients fill prescriptions late and have tablets left over. */
+const SUPPLY_GRACE_MS = 90 * DAY_MS;
+
+/** Dutch medication process (MP9): extensions, and SNOMED CT codes of a supply request and of two kinds of stop. */
+const NICTIZ_PERIOD = /nictiz\.nl\/.*(TimeInterval.Period|PeriodOfUse)$/;
+const NICTIZ_DURATION = /nictiz\.nl\/.*(TimeInterval.Duration|UseDuration)$/;
+const NICTIZ_REGISTERED = /nictiz\.nl\/.*RegistrationDateTime$/;
+const [SUPPLY_REQUEST, SUSPENDED, CANCELLED] = ['52711000146108', '385655000', '89925002'];
+
+const extensionOf = (extensions: unknown, url: RegExp): JsonObject | undefined =>
+  objectsOf(extensions).find((one) => url.test(textOf(one['url']) ?? ''));
+
+function lengthMs(value: unknown, unit: string | undefined): number | undefined {
+  const name = (unit ?? '').toLowerCase().replace(/^(hour|day|week|month|year)s?$/, '$1');
+  const code = lookupOwn({ hour: 'h', day: 'd', week: 'wk', month: 'mo', year: 'a' }, name) ?? name;
+  const [amount, days] = [decimalOf(value), lookupOwn(UNIT_DAYS, code)];
+  return amount === undefined || days === undefined || amount <= 0 ? undefined : amount * days * DAY_MS;
+}
+
+const durationMs = (duration: unknown): number | undefined =>
+  lengthMs(at(duration, 'value'), unitOf(duration));
+
+const repeatsOf = (resource: JsonObject): unknown[] =>
+  objectsOf(resource['dosageInstruction'] ?? resource['dosage']).map((one) => at(one, 'timing', 'repeat'));
+
+const latest = (dates: readonly unknown[]): string | undefined =>
+  dates
+    .flatMap((date) => textOf(date) ?? [])
+    .toSorted((a, b) => (fhirDateStartMs(a) ?? 0) - (fhirDateStartMs(b) ?? 0))
+    .at(-1);
+
+/** The period of use that the entry states. Dosage bounds count only if every instruction has them. */
+function statedPeriod(resource: JsonObject): {
+  start: string | undefined;
+  end?: string;
+  endMs: number | undefined;
+} {
+  const period =
+    resource['effectivePeriod'] ?? extensionOf(resource['extension'], NICTIZ_PERIOD)?.['valuePeriod'];
+  const bounds = (member: string): string[] => {
+    const dates = repeatsOf(resource).map((repeat) => textOf(at(repeat, 'boundsPeriod', member)));
+    return dates.every((date) => date !== undefined) ? dates.toSorted() : [];
+  };
+  const start = textOf(at(period, 'start') ?? resource['effectiveDateTime']) ?? bounds('start')[0];
+  const end = textOf(at(period, 'end')) ?? bounds('end').at(-1);
+  if (end !== undefined) return { start, end, endMs: fhirDateEndMs(end) };
+  const duration =
+    extensionOf(at(period, 'extension'), NICTIZ_DURATION) ??
+    extensionOf(resource['extension'], NICTIZ_DURATION);
+  const [startMs, useMs] = [fhirDateStartMs(start), durationMs(duration?.['valueDuration'])];
+  return { start, endMs: startMs === undefined || useMs === undefined ? undefined : startMs + useMs };
+}
+
+/** How long one instruction lasts at most, by its bounds or its number of doses; Infinity if it has no limit. */
+function instructionMs(repeat: unknown): number {
+  const bounded = durationMs(at(repeat, 'boundsDuration') ?? at(repeat, 'boundsRange', 'high'));
+  const count = decimalOf(at(repeat, 'countMax') ?? at(repeat, 'count'));
+  const periodMs = lengthMs(
+    at(repeat, 'periodMax') ?? at(repeat, 'period'),
+    textOf(at(repeat, 'periodUnit')),
+  );
+  if (bounded !== undefined || count === undefined) return bounded ?? Infinity;
+  if (count === 1) return DAY_MS;
+  return Math.ceil(count / (decimalOf(at(repeat, 'frequency')) ?? 1)) * (periodMs ?? Infinity);
+}
+
+/** Why an open entry has probably ended; undefined if nothing suggests that it has. */
+function lapseOf(resource: JsonObject, start: string | undefined, nowMs: number): Phrase | undefined {
+  const startMs = fhirDateEndMs(start ?? '') ?? Infinity;
+  const repeats = repeatsOf(resource);
+  const courseMs = repeats.reduce<number>((sum, repeat) => sum + instructionMs(repeat), 0);
+  const isCourse = repeats.length > 0 && Number.isFinite(courseMs);
+  if (isCourse && Number.isFinite(startMs))
+    return startMs + courseMs < nowMs ? keyedPhrase('course-over') : undefined;
+  const request = resource['dispenseRequest'];
+  const fillMs = durationMs(at(request, 'expectedSupplyDuration'));
+  const validMs = fhirDateEndMs(textOf(at(request, 'validityPeriod', 'end')) ?? '');
+  if (validMs !== undefined)
+    return validMs + (fillMs ?? 0) + SUPPLY_GRACE_MS < nowMs
+      ? keyedPhrase('prescription-expired')
+      : undefined;
+  const fills = 1 + (decimalOf(at(request, 'numberOfRepeatsAllowed')) ?? 0);
+  return startMs + fills * (fillMs ?? Infinity) + SUPPLY_GRACE_MS < nowMs
+    ? keyedPhrase('supply-used-up')
+    : undefined;
+}
+
+const dutchStop = (resource: JsonObject): JsonObject | undefined =>
+  extensionOf(resource['modifierExtension'], NICTIZ_STOP_TYPE);
+
+const isSupplyRequest = (resource: JsonObject): boolean => isCoded(resource['category'], [SUPPLY_REQUEST]);
+
+/** The state that status codes settle by themselves; undefined for an entry that is still open. */
+function closedState(
+  { resource, display }: Entry,
+  isElapsed: boolean | undefined,
+): MedicationState | undefined {
+  const status = firstConceptCode(resource['status']).toLowerCase();
+  const isStatement = resource.resourceType === 'MedicationStatement';
+  if (/^on[- ]?hold$|^suspended$/.test(status)) return 'paused';
+  if (status === 'stopped') return 'stopped';
+  const stop = dutchStop(resource);
+  if (stop !== undefined) {
+    const codes = conceptCodes(stop['valueCodeableConcept']);
+    if (codes.includes(CANCELLED)) return 'stopped';
+    // A stop can be agreed in advance: the drug is taken until the end of the period.
+    if (isElapsed === false) return undefined;
+    return codes.includes(SUSPENDED) ? 'paused' : 'stopped';
+  }
+  if (display.standing === 'not-done') return isStatement ? 'stopped' : 'cancelled';
+  if (display.standing === 'ended' || isElapsed === true) return isStatement ? 'stopped' : 'over';
+  const isPlan = status === 'active' && firstConceptCode(resource['intent']) === 'plan';
+  return display.standing === 'proposed' && !isPlan ? 'proposed' : undefined;
+}
+
+export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
+  const { resource, display } = entry;
+  const { start, end, endMs } = statedPeriod(resource);
+  const isElapsed = endMs === undefined ? undefined : endMs < nowMs;
+  const written = latest([
+    resource['authoredOn'],
+    resource['dateWritten'],
+    resource['dateAsserted'],
+    extensionOf(resource['extension'], NICTIZ_REGISTERED)?.['valueDateTime'],
+  ]);
+  const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
+  // History that was written down later dates from when the use ended.
+  const date = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
+  const as = (state: MedicationState, remark: Phrase = ''): MedicationEntry => ({
+    ...entry,
+    state,
+    remark,
+    date,
+    written,
+  });
+  const closed = closedState(entry, isElapsed);
+  if (closed !== undefined) return as(closed);
+  if (isSupplyRequest(resource)) return as('supply', keyedPhrase('supply-request'));
+  const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
+  const isStopAhead = dutchStop(resource) !== undefined && end !== undefined;
+  const stops = isStopAhead ? keyedPhrase('stop-ahead', { end: day(end) }) : '';
+  if (isFuture) return as('planned', joinPhrases([keyedPhrase('starts', { start: day(start) }), stops]));
+  if (display.standing === 'planned' || display.standing === 'proposed') return as('planned');
+  const lapse = isElapsed === false ? undefined : lapseOf(resource, start ?? written, nowMs);
+  return lapse === undefined ? as('taken', stops) : as('lapsed', lapse);
+}

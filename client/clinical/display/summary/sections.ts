@@ -1,0 +1,129 @@
+/** The sections of the key information, which resources belong to each, and the keywords that find those resources. */
+import { CATEGORIES } from '../../category.ts';
+import { codingsOf, isObject, type Resource } from '../../resource.ts';
+import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
+import { isDoNotPerform } from '../resources/medication.ts';
+import { DIRECTIVE_CODES, isCoded, isDirective, isNamed } from './directive.ts';
+import { isRedCellAntibody } from './red-cell-antibody.ts';
+
+/** The parts of the one medication list: taken, disputed, paused, not yet begun, and probably ended. */
+export const MEDICATION_SECTIONS = [
+  'drugs',
+  'drugs-disputed',
+  'drugs-paused',
+  'drugs-planned',
+  'drugs-ended',
+] as const;
+export type MedicationSectionId = (typeof MEDICATION_SECTIONS)[number];
+
+/** In the order in which a doctor in a hurry needs them. `other` only counts what no visible section accounts for. */
+export const KEY_INFORMATION_SECTIONS = [
+  'directives',
+  'allergies',
+  'alerts',
+  'conditions',
+  ...MEDICATION_SECTIONS,
+  'devices',
+  'pregnancy',
+  'blood-group',
+  'procedures',
+  'immunizations',
+  'family',
+  'other',
+] as const;
+export type KeyInformationSectionId = (typeof KEY_INFORMATION_SECTIONS)[number];
+
+const PREGNANCY = ['82810-3', '11778-8', '11779-6', '11780-4', '11449-6'];
+const BLOOD_GROUPS = ['882-1', '883-9', '10331-7', '34530-6', '77397-8', '365636006', '112143006'];
+
+const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
+
+/**
+ * Keywords that find the records with key information: types, and codes or words where a type would match half of the
+ * record. Extra matches do no harm: `buildKeyInformation` decides.
+ */
+export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
+  ...typesOf('Patient AllergyIntolerance Condition List Composition DocumentReference'),
+  ...typesOf('MedicationStatement MedicationRequest MedicationOrder Medication'),
+  ...typesOf(
+    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
+  ),
+  ...[...PREGNANCY, ...BLOOD_GROUPS, ...RED_CELL_ANTIBODIES, ...DIRECTIVE_CODES].map(
+    (code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`,
+  ),
+  ...'resuscitation resuscitate intubate reanimation réanimation réanimer reanimieren reanimeren'.split(' '),
+  ...'lata dnr dnacpr directive directives patientenverfügung wilsverklaring'.split(' '),
+  // A newer code status takes a directive back. `status` alone would be every answer on smoking.
+  ...'code cpr reanimatie reanimationsstatus'.split(' '),
+  ...'group groupage abo blutgruppe bloedgroep sanguin sanguineo sanguíneo'.split(' '),
+  ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
+    ' ',
+  ),
+  ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
+];
+
+/** Copies of what is shared lie in `administrative`. */
+export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
+  (category) => !['administrative', 'emergency'].includes(category),
+);
+
+/** Pregnancy is often written without a code. */
+const PREGNANT =
+  /pregnan|gravid|schwanger|grossesse|enceinte|embaraz|zwanger|gravidanza|[ée]tat gestationnel/i;
+const BLOOD_GROUP =
+  /\bblood (group|type)|\babo\b|blutgruppe|group(e sanguin|age)|grupo sangu[ií]neo|bloedgroep/i;
+
+/** The section that a resource belongs to, whatever its state. */
+export function keyInformationSectionFor(resource: Resource): KeyInformationSectionId | undefined {
+  if (isDirective(resource)) return 'directives';
+  const { code, valueCodeableConcept } = resource;
+  switch (resource.resourceType) {
+    case 'AllergyIntolerance':
+      return 'allergies';
+    case 'Condition':
+      return 'conditions';
+    case 'MedicationStatement':
+    case 'MedicationRequest':
+    case 'MedicationOrder':
+      return isDoNotPerform(resource) ? 'alerts' : 'drugs';
+    case 'Device':
+      return isObject(resource['patient']) ? 'devices' : undefined;
+    case 'DeviceUseStatement':
+      return 'devices';
+    case 'Procedure':
+      return 'procedures';
+    case 'Immunization':
+      return 'immunizations';
+    case 'FamilyMemberHistory':
+      return 'family';
+    case 'Flag':
+    case 'DetectedIssue':
+      return 'alerts';
+    case 'Observation':
+      if (isCoded(code, BLOOD_GROUPS) || isNamed([code], BLOOD_GROUP) || isRedCellAntibody(resource))
+        return 'blood-group';
+      return isCoded(code, PREGNANCY) || isNamed([code, valueCodeableConcept], PREGNANT)
+        ? 'pregnancy'
+        : undefined;
+    default:
+      return undefined;
+  }
+}
+
+const ALLERGY_NAME =
+  /all?[eé]rg|ana(ph|f)[iy]la|hypersensitiv|überempfindlich|unverträglich|overgevoelig|adverse (drug )?reaction|(?<!(glucose|exercise|activity|heat|cold|orthostatic) )intol[eé]ran/i;
+/** ICD-10: allergy status, and anaphylaxis or allergy as a diagnosis. */
+const ALLERGY_ICD = /^(Z88|Z91\.?0|T78\.?[0-4]|T88\.?6)/;
+/** SNOMED CT: allergy to penicillin, a drug, a food, peanut, latex, a substance; anaphylaxis. */
+const ALLERGY_SNOMED = '91936005 416098002 414285001 91935009 300916003 419199007 39579001'.split(' ');
+
+/** Whether a problem or a flag looks like an allergy. It is then listed among the allergies as well as in its own section. */
+export function mentionsAllergy({ resourceType, code, category }: Resource): boolean {
+  if (resourceType !== 'Condition' && resourceType !== 'Flag') return false;
+  const codings = codingsOf(code);
+  return (
+    isNamed([code, category, codings.map(({ display }) => display)], ALLERGY_NAME) ||
+    isCoded(code, ALLERGY_SNOMED) ||
+    codings.some((one) => /icd-?10/i.test(one.system) && ALLERGY_ICD.test(one.code))
+  );
+}

@@ -1,0 +1,243 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import {
+  bannerLines,
+  buildKeyInformation,
+  buildPatientBanner,
+  createRecordContext,
+  emergencyViewLines,
+  encodeSummary,
+  ENGLISH_DISPLAY_MESSAGES,
+  openRecords,
+  patientSummaryLines,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+
+const NOW_MS = Date.parse('2026-12-18T12:00:00Z');
+const PATIENT = {
+  resourceType: 'Patient',
+  id: 'p',
+  name: [{ given: ['Ana'], family: 'Lima' }],
+  birthDate: '1962-03-14',
+};
+const CHILD = { resourceType: 'Patient', id: 'c', name: [{ given: ['Rui'] }], birthDate: '2019-01-01' };
+
+const contextOf = (resources: readonly object[]): RecordContext =>
+  createRecordContext([PATIENT, ...resources], { nowMs: NOW_MS, known: PATIENT });
+const banner = (context: RecordContext): string =>
+  bannerLines(buildPatientBanner(context), ENGLISH_DISPLAY_MESSAGES).join('\n');
+const emergency = (context: RecordContext): string =>
+  emergencyViewLines(context, ENGLISH_DISPLAY_MESSAGES).join('\n');
+const summary = (context: RecordContext): string =>
+  patientSummaryLines(context, ENGLISH_DISPLAY_MESSAGES).join('\n');
+
+/** The record as a doctor sees it who has only its International Patient Summary. */
+function throughIps(resources: readonly Resource[]): RecordContext {
+  const url = (i: number): string => `urn:uuid:00000000-0000-4000-8000-${String(i).padStart(12, '0')}`;
+  const bytes = encodeSummary({
+    documentId: url(0),
+    compositionId: url(1),
+    patient: { fullUrl: url(2), resource: PATIENT },
+    author: url(2),
+    timeMs: NOW_MS,
+    entries: resources.map((resource, i) => ({ fullUrl: url(i + 3), resource })),
+  });
+  const { entry } = JSON.parse(new TextDecoder().decode(bytes)) as {
+    entry: { fullUrl: string; resource: Resource }[];
+  };
+  const urls = new Map(entry.map(({ fullUrl, resource }) => [fullUrl, resource]));
+  return createRecordContext([...urls.values()], { nowMs: NOW_MS, urls });
+}
+
+const coded = (code: string, system = 'urn:test') => ({ coding: [{ system, code }] });
+const one = fc.constantFrom;
+const date = one(undefined, '2015-01-01', '2026-11-01', '2026-12-17', '2027-02-01');
+/** Few names and codes, so that entries meet. */
+const concept = fc
+  .tuple(one('Alpha', 'alpha', 'Beta', 'Gamma allergy', 'None known'), one(undefined, '1', '2'))
+  .map(([text, code]) => ({ text, ...(code === undefined ? {} : coded(code)) }));
+const link = fc.option(
+  fc.nat(7).map((i) => ({ reference: `MedicationRequest/r${i}` })),
+  { nil: undefined },
+);
+const clinical = {
+  code: concept,
+  clinicalStatus: one('active', 'active', 'resolved').map(coded),
+  verificationStatus: one('confirmed', 'unconfirmed', 'refuted').map(coded),
+  recordedDate: date,
+};
+const drug = { medicationCodeableConcept: concept, basedOn: link.map((basis) => basis && [basis]) };
+const of = (resourceType: string, members: Record<string, fc.Arbitrary<unknown>>) =>
+  fc.record(members).map((drawn) => ({ resourceType, ...drawn }));
+
+const anyEntry = fc.oneof(
+  of('AllergyIntolerance', clinical),
+  of('Condition', clinical),
+  of('MedicationRequest', {
+    ...drug,
+    status: one('active', 'active', 'on-hold', 'stopped', 'completed', 'cancelled', 'draft', 'unknown'),
+    intent: one('order', 'order', 'plan', 'proposal'),
+    category: one(undefined, undefined, [coded('52711000146108')]),
+    authoredOn: date,
+    priorPrescription: link,
+    dispenseRequest: date.map((end) => ({ validityPeriod: { end } })),
+  }),
+  of('MedicationStatement', {
+    ...drug,
+    status: one('active', 'on-hold', 'stopped', 'completed', 'intended', 'not-taken'),
+    effectivePeriod: fc.record({ start: date, end: date }),
+  }),
+  ...['Procedure', 'Flag'].map((type) =>
+    of(type, { code: concept, status: one('completed', 'not-done', 'inactive') }),
+  ),
+  of('Observation', {
+    status: one('final', 'cancelled'),
+    code: one('882-1', '82810-3', '81334-5').map((code) => coded(code, 'http://loinc.org')),
+    valueString: one('A positive', 'O negative'),
+    effectiveDateTime: date,
+  }),
+  of('DocumentReference', { status: one('current', 'superseded') }),
+  of('Composition', {
+    date,
+    section: fc
+      .tuple(one('48765-2', '10160-0', '11450-4'), one('Alpha', 'Beta', 'Gamma', 'Delta', 'None'))
+      .map(([code, text]) => [
+        { code: coded(code, 'http://loinc.org'), text: { div: `<div>${text}</div>` } },
+      ]),
+  }),
+);
+
+/** Each drug has a dose of its own, so that the output shows which entries reached it. */
+const anyRecord = fc
+  .array(fc.tuple(anyEntry, one('p', 'p', 'p', 'c'), fc.nat(9)), { maxLength: 12, size: 'max' })
+  .map((drawn) =>
+    drawn.map(([entry, who, chance], i) => {
+      const resource = {
+        ...entry,
+        id: `r${i}`,
+        [entry.resourceType === 'AllergyIntolerance' ? 'patient' : 'subject']: {
+          reference: `Patient/${who}`,
+        },
+        ...(entry.resourceType === 'MedicationRequest' && { dosageInstruction: [{ text: `dose-r${i}.` }] }),
+        ...(entry.resourceType === 'MedicationStatement' && { dosage: [{ text: `dose-r${i}.` }] }),
+        ...(chance === 0 && { modifierExtension: [{ url: 'urn:unknown', valueBoolean: true }] }),
+      };
+      return JSON.parse(JSON.stringify(resource)) as Resource;
+    }),
+  );
+
+/** The sum of all numbers after "not shown:". */
+const countedIn = (text: string): number =>
+  [...text.matchAll(/not shown: (.*)/g)]
+    .flatMap(([, counts = '']) => counts.split(', '))
+    .filter((count) => !/other results?$/.test(count))
+    .reduce((sum, count) => sum + Number.parseInt(count), 0);
+
+describe('the summaries of any record', () => {
+  it('show or count every entry', () => {
+    fc.assert(
+      fc.property(anyRecord, (resources) => {
+        const context = contextOf([CHILD, ...resources]);
+        const groups = buildKeyInformation(context);
+        const entries = groups.flatMap(({ items }) => items.flatMap((item) => item.entries));
+        const shown = [
+          ...entries.map(({ resource }) => resource),
+          ...groups.flatMap(({ quotes }) => quotes.map(({ resource }) => resource)),
+          ...groups.flatMap(({ absence }) => absence?.resources ?? []),
+        ];
+        const omitted = groups.flatMap((group) => group.omitted.map(({ resource }) => resource));
+        expect(new Set([...shown, ...omitted])).toEqual(new Set(resources));
+        expect(countedIn(emergency(context))).toBe(omitted.length);
+        const doses = entries.filter(({ display }) => display.kind === 'drug');
+        for (const text of [emergency(context), summary(context)])
+          for (const { resource } of doses) expect(text).toContain(`dose-${String(resource['id'])}.`);
+      }),
+      { numRuns: 150 },
+    );
+  });
+
+  it('name every current allergy in the banner, and then never say "none known"', () => {
+    fc.assert(
+      fc.property(anyRecord, (resources) => {
+        const text = banner(contextOf([CHILD, ...resources])).toLowerCase();
+        const current = resources
+          .filter(({ resourceType }) => resourceType === 'AllergyIntolerance')
+          .filter(
+            (allergy) => !/resolved|refuted|None known|Patient\/c|urn:unknown/.test(JSON.stringify(allergy)),
+          );
+        for (const { code } of current) {
+          expect(text).toContain((code as { text: string }).text.toLowerCase());
+          expect(text).not.toContain('none known (');
+        }
+      }),
+      { numRuns: 100 },
+    );
+  });
+});
+
+describe('a CDA document', () => {
+  const section = (code: string, title: string, text: string, inner = ''): string =>
+    `<component><section><code code="${code}"/><title>${title}</title><text>${text}</text>${inner}</section></component>`;
+
+  async function imported(...sections: readonly string[]): Promise<Resource[]> {
+    const xml = `<ClinicalDocument xmlns="urn:hl7-org:v3"><title>Discharge letter</title><effectiveTime value="20260313"/><component><structuredBody>${sections.join('')}</structuredBody></component></ClinicalDocument>`;
+    const { items } = await openRecords([Buffer.from(xml)], { name: 'letter.xml', subject: 'Patient/p' });
+    const resources: Resource[] = [];
+    for await (const item of items) if (item.kind === 'record') resources.push(item.resource);
+    return resources;
+  }
+
+  const letter = () =>
+    imported(
+      section('48765-2', 'Cave', '<table><tr><td>Penicillin</td><td>Hives &amp; wheeze</td></tr></table>'),
+      section('10160-0', 'Therapie', 'Warfarin 3 mg', section('', 'If needed', 'Codeine')),
+      section('29762-2', 'Social history', 'Smoker'),
+    );
+
+  it('is quoted by the codes of its sections, whatever their titles', async () => {
+    const context = contextOf(await letter());
+    const allergies = 'Discharge letter, 13-Mar-2026: “Penicillin | Hives & wheeze”';
+    expect(banner(context)).toContain(`Allergies: ${allergies}`);
+    for (const text of [emergency(context), summary(context)]) {
+      expect(text).toContain(allergies);
+      expect(text).toContain('“Warfarin 3 mg; If needed; Codeine”');
+      expect(text).not.toContain('Smoker');
+    }
+  });
+
+  it('is still quoted when only the patient summary is at hand', async () => {
+    const context = throughIps(await letter());
+    expect(banner(context)).toContain('Penicillin | Hives & wheeze');
+    expect(emergency(context)).toContain('Warfarin 3 mg');
+  });
+
+  it('is counted as not read when its original is missing', async () => {
+    const resources = (await letter()).filter(({ resourceType }) => resourceType !== 'Binary');
+    for (const context of [contextOf(resources), throughIps(resources)])
+      expect(banner(context)).toContain('1 document not read');
+  });
+
+  it('gives its "none" a date, which a patient summary keeps', async () => {
+    const resources = await imported(section('48765-2', 'Allergies', 'No known allergies'));
+    for (const context of [contextOf(resources), throughIps(resources)])
+      expect(banner(context)).toContain('Allergies: none known (as of 13-Mar-2026)');
+  });
+});
+
+it('names the hospitals that a joined line comes from', () => {
+  const from = (host: string, text: string): [string, Resource] => [
+    `https://${host}/fhir/MedicationStatement/${host}`,
+    {
+      resourceType: 'MedicationStatement',
+      status: 'active',
+      medicationCodeableConcept: { ...coded('1'), text },
+      effectiveDateTime: '2026-01-01',
+    },
+  ];
+  const urls = new Map([from('north.example', 'Ramipril'), from('south.example', 'RAMIPRIL')]);
+  const lines = emergency(createRecordContext([...urls.values()], { nowMs: NOW_MS, urls })).split('\n');
+  expect(lines.filter((line) => /ramipril/i.test(line))).toEqual([
+    'Current medication: Ramipril, 01-Jan-2026, from north.example, south.example',
+  ]);
+});
