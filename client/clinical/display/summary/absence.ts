@@ -1,6 +1,6 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
 import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
-import { conceptName, firstConceptCode, stripSemanticTag } from '../datatypes/codeable-concept.ts';
+import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
 
@@ -143,7 +143,7 @@ const namesReaction = (allergy: JsonObject): boolean =>
 /** What a resource says about its whole section; undefined for an ordinary entry, and for one that says anything else. */
 export function absenceStatement(resource: JsonObject): AbsenceStatement | undefined {
   // "No known allergies" that was refuted, or holds no more, says the opposite.
-  const states = [resource['verificationStatus'], resource['clinicalStatus']].map(firstConceptCode);
+  const states = conceptCodes([resource['verificationStatus'], resource['clinicalStatus']]);
   if (states.some((state) => /^(refuted|inactive|resolved)$/i.test(state))) return undefined;
   const type = resourceTypeOf(resource).replace(/^Medication.*/, 'Medication');
   const section = lookupOwn(SECTIONS, type);

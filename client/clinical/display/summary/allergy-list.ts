@@ -1,5 +1,5 @@
 /** One allergy list across all sources, with a line for each substance, joined by a shared code or an equal name. */
-import { firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { headPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import { allergyReactions, allergyRiskRank } from '../resources/allergy.ts';
@@ -73,7 +73,7 @@ export function shortAllergyPhrase({ entries, ...main }: Item, language: string)
     return headPhrase({ ...display, statement: name, qualifiers: [...display.qualifiers, disputed] });
   }
   const has = (member: string, code: RegExp) => (entry: Entry) =>
-    code.test(firstConceptCode(entry.resource[member]));
+    conceptCodes(entry.resource[member]).some((one) => code.test(one));
   const risk = joinPhrases([
     current.some(has('criticality', /^(high|crith)$/i)) ? keyedPhrase('high-risk') : '',
     current.every(has('verificationStatus', /^(unconfirmed|presumed)$/)) ? keyedPhrase('unconfirmed') : '',

@@ -1,6 +1,6 @@
 /**
  * The allergy, medication and problem sections of CDA documents, FHIR Compositions and Lists. Sections are found by
- * their LOINC codes and quoted as text; nothing in the text is interpreted, except a bare "none".
+ * their LOINC codes, or by their titles if they have none, and quoted as text; nothing in the text is interpreted, except a bare "none".
  */
 import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
 import { RecordsError } from '../../records-error.ts';
@@ -13,9 +13,10 @@ import { attachedText } from '../resources/document.ts';
 import { noneKnownIn, writtenAbsence, type AbsenceStatement } from './absence.ts';
 import type { KeyInformationSectionId } from './sections.ts';
 
-/** What a document says in one section: a text to quote, or that there is nothing. */
+/** What a document says in one section: a text to quote, that there is nothing, or something that is out of reach. */
 export type DocumentSection = { readonly section: KeyInformationSectionId } & (
   | { readonly kind: 'text' | 'count'; readonly text: string }
+  | { readonly kind: 'unreadable' }
   | { readonly kind: 'absence'; readonly absence: AbsenceStatement; readonly asOf?: Phrase }
 );
 
@@ -33,6 +34,12 @@ const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
   '78375-3': 'conditions',
   '29548-5': 'conditions',
 };
+const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = [
+  [/all?[eé]rg|intol[eé]ran|unverträglich/i, 'allergies'],
+  [/m[eé]di[ck](a|ine)|\bdrugs\b/i, 'drugs'],
+  [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
+];
+const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
 
 /** Classes of the paragraphs in which our own patient summaries keep what their entries do not say. */
@@ -47,30 +54,54 @@ export const summaryQuotes = (composition: JsonObject): string[] =>
     .flatMap(({ text }) => [...(textOf(at(text, 'div')) ?? '').matchAll(SUMMARY_NOTE)])
     .flatMap(([, kind, text = '']) => (kind === 'quote' ? [text] : []));
 
-const sectionFor = (codes: readonly string[]): KeyInformationSectionId | undefined =>
-  codes.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
+function sectionFor(codes: readonly string[], title = ''): KeyInformationSectionId | undefined {
+  const loinc = codes.filter((code) => LOINC_CODE.test(code));
+  if (loinc.length === 0) return SECTION_TITLES.find(([pattern]) => pattern.test(title))?.[1];
+  return loinc.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
+}
+
+const sectionOfPart = ({ code, title }: JsonObject): KeyInformationSectionId | undefined =>
+  sectionFor(conceptCodes(code), textOf(title));
+
+const hasKeySection = (parent: JsonObject, depth = 0): boolean =>
+  depth <= SECTION_DEPTH_MAX &&
+  objectsOf(parent['section']).some(
+    (part) => sectionOfPart(part) !== undefined || hasKeySection(part, depth + 1),
+  );
 
 export const isDocument = ({ resourceType }: Resource): boolean =>
   resourceType === 'DocumentReference' || resourceType === 'Composition' || resourceType === 'List';
 
-/** Undefined for a document whose content cannot be read by section, such as a PDF. */
+/** Undefined for a document that has none of these sections, or cannot be read by section, such as a PDF. */
 export function documentSections(document: Resource, context: RecordContext): DocumentSection[] | undefined {
-  if (document.resourceType === 'Composition') return compositionSections(document, document, context, 0);
-  if (document.resourceType === 'List') {
-    const section = sectionFor(conceptCodes(document['code']));
-    const absence = section && noneKnownIn(section);
-    return absence && isNilKnown(document) ? [{ kind: 'absence', section: absence.section, absence }] : [];
-  }
+  if (document.resourceType === 'List') return listSections(document, context);
+  if (document.resourceType === 'Composition')
+    return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
   const sections = xmlAttachments(document)
     .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
-    .flatMap((file) => (file === undefined ? [] : cdaSections(file)));
-  if (sections.length === 0) return undefined;
-  return sections.flatMap(({ code, text }) => {
-    const section = sectionFor([code]);
-    return section === undefined
-      ? []
-      : quoted(section, text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, '; '));
-  });
+    .flatMap((file) => (file === undefined ? [] : cdaSections(file)))
+    .flatMap(({ code, title, text }) => {
+      const section = sectionFor([code], title);
+      return section === undefined
+        ? []
+        : quoted(section, text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, '; '));
+    });
+  return sections.length === 0 ? undefined : sections;
+}
+
+/** A list adds its reason for being empty, and the entries that the record does not hold. */
+function listSections(list: Resource, context: RecordContext): DocumentSection[] {
+  const section = sectionOfPart(list);
+  if (section === undefined) return [];
+  const absence = isNilKnown(list) ? noneKnownIn(section) : undefined;
+  const missing = objectsOf(list['entry'])
+    .filter(({ item, deleted }) => deleted !== true && context.resolve(item, list) === undefined)
+    .map(({ item }) => textOf(at(item, 'display')));
+  return [
+    ...(absence === undefined ? [] : [{ kind: 'absence' as const, section, absence }]),
+    ...quoted(section, missing.filter((name) => name !== undefined).join('; ')),
+    ...(missing.includes(undefined) ? [{ kind: 'unreadable' as const, section }] : []),
+  ];
 }
 
 const xmlAttachments = (reference: JsonObject): JsonObject[] =>
@@ -121,7 +152,7 @@ function compositionSections(
 ): DocumentSection[] {
   if (depth > SECTION_DEPTH_MAX) return [];
   return objectsOf(parent['section']).flatMap((part): DocumentSection[] => {
-    const section = sectionFor(conceptCodes(part['code']));
+    const section = sectionOfPart(part);
     const div = textOf(at(part, 'text', 'div')) ?? '';
     const notes = [...div.matchAll(SUMMARY_NOTE)].map(([, kind, text]): DocumentSection => ({
       kind: kind === 'quote' ? 'text' : 'count',
@@ -144,6 +175,8 @@ function compositionSections(
     }
     const isQuoted = (one: JsonObject): boolean => notes.length === 0 && saysMore(one, composition, context);
     const texts = [isQuoted(part) ? text : '', ...sectionTexts(part['section'], isQuoted)];
+    if (texts.join('') === '' && hasMissingEntry(part, composition, context))
+      return [{ kind: 'unreadable', section }, ...notes];
     return [...quoted(section, texts.filter((one) => one !== '').join('; ')), ...notes];
   });
 }
@@ -154,5 +187,8 @@ function saysMore(section: JsonObject, composition: Resource, context: RecordCon
   const entries = objectsOf(section['entry']);
   if (status === 'additional' || isNilKnown(section)) return true;
   if (entries.length === 0) return section['emptyReason'] === undefined || status !== 'generated';
-  return entries.some((entry) => context.resolve(entry, composition) === undefined);
+  return hasMissingEntry(section, composition, context);
 }
+
+const hasMissingEntry = (section: JsonObject, composition: Resource, context: RecordContext): boolean =>
+  objectsOf(section['entry']).some((entry) => context.resolve(entry, composition) === undefined);

@@ -163,7 +163,7 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
   for (const part of sections) {
     const { quotes, absences, omitted } = materials[part.section];
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
-    else if (!display.isSafe) omitted.push(omit(entry, 'unreadable'));
+    else if (!display.isSafe || part.kind === 'unreadable') omitted.push(omit(entry, 'unreadable'));
     else if (display.standing === 'ended') omitted.push(omit(entry, 'earlier'));
     else if (part.kind === 'absence') absences.push(statedAbsence(entry, part.absence, part.asOf));
     else quotes.push({ ...entry, source, text: part.text, isCount: part.kind === 'count' });

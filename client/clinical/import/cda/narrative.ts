@@ -7,6 +7,7 @@ import { stripInvalidXmlCharacters, stripInvalidXmlReferences } from '../streams
 export interface CdaSection {
   /** Its LOINC code, or ''. */
   readonly code: string;
+  readonly title: string;
   /** Its text without its title, followed by the titles and texts of the sections inside it. */
   readonly text: string;
 }
@@ -37,6 +38,7 @@ interface Section {
   entries: number;
   hasText: boolean;
   code: string;
+  title: string;
   /** Where its text begins among the lines of the document. */
   start: number;
 }
@@ -62,7 +64,7 @@ class NarrativeReader {
     else if (this.#block !== undefined) return;
     else if (name === 'section') {
       this.#finish(section);
-      this.#sections.push({ entries: 0, hasText: false, code: '', start: this.#lines.length });
+      this.#sections.push({ entries: 0, hasText: false, code: '', title: '', start: this.#lines.length });
     } else if (section !== undefined && parent === 'section' && name === 'code') section.code = said('code');
     else if (parent === 'section' && name === 'title') this.#lines.line('\n');
     else if (parent === 'section' && name === 'text') {
@@ -118,7 +120,7 @@ class NarrativeReader {
     else if (this.#block?.is === 'text') this.#lines.close(name);
     else if (this.#block === undefined && name === 'section') this.#closeSection();
     else if (this.#block === undefined && name === 'title' && this.#path.at(-2) === 'section')
-      this.#skipTitle();
+      this.#closeTitle();
     else if (this.#path.join('/') === PERSON) {
       this.#people.push(this.#person.replace(/^[\s,]+|[\s,]+$/g, ''));
       this.#person = '';
@@ -126,16 +128,22 @@ class NarrativeReader {
     this.#path.pop();
   }
 
-  #skipTitle(): void {
+  #closeTitle(): void {
     const section = this.#sections.at(-1);
-    if (section !== undefined && !section.hasText) section.start = this.#lines.length;
+    if (section === undefined || section.hasText) return;
+    section.title = this.#lines.textFrom(section.start);
+    section.start = this.#lines.length;
   }
 
   #closeSection(): void {
     const section = this.#sections.pop();
     this.#finish(section);
     if (section !== undefined && this.#closedSections.length < SECTIONS_MAX)
-      this.#closedSections.push({ code: section.code, text: this.#lines.textFrom(section.start) });
+      this.#closedSections.push({
+        code: section.code,
+        title: section.title,
+        text: this.#lines.textFrom(section.start),
+      });
   }
 
   /** "Medicines" with nothing below would be read as none. */

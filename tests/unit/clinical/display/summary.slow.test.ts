@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   bannerLines,
@@ -13,6 +12,8 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
+import { fc } from '../../../seeded.ts';
+import { byTier } from '../../../tier.ts';
 
 const NOW_MS = Date.parse('2026-12-18T12:00:00Z');
 const PATIENT = {
@@ -153,7 +154,7 @@ describe('the summaries of any record', () => {
         for (const text of [emergency(context), summary(context)])
           for (const { resource } of doses) expect(text).toContain(`dose-${String(resource['id'])}.`);
       }),
-      { numRuns: 150 },
+      { numRuns: byTier(60, 2_000) },
     );
   });
 
@@ -171,7 +172,7 @@ describe('the summaries of any record', () => {
           expect(text).not.toContain('none known (');
         }
       }),
-      { numRuns: 100 },
+      { numRuns: byTier(60, 2_000) },
     );
   });
 });
