@@ -1,3 +1,4 @@
+import { RecordsError } from '#client/clinical';
 import { ClientError, ledgerRefusalOf } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
 import { auditCommand } from './commands/audit/command.ts';
@@ -12,6 +13,7 @@ import { dashboardCommand } from './commands/dashboard.ts';
 import { devnetCommand } from './commands/devnet.ts';
 import { doctorCommand } from './commands/doctor/command.ts';
 import { emergencyCommand } from './commands/emergency.ts';
+import { explainRecordsError } from './errors/clinical-texts.ts';
 import { explainErrorCode } from './errors/guide.ts';
 import { explainCommand } from './commands/explain.ts';
 import { exportCommand } from './commands/export/command.ts';
@@ -108,6 +110,7 @@ export function describeError(error: unknown): ErrorReport {
   const explanation = explainErrorCode(code);
   if (explanation === undefined) return { code, message: error.message, exitCode };
   const message = `${error.message}${refusal === undefined ? formatErrorFacts(error) : ` (${refusal})`}`;
+  if (error instanceof RecordsError) return { code, message, advice: explainRecordsError(error), exitCode };
   const safe = api === undefined || refusal !== undefined ? '' : ` ${explanation.safe}`;
   return { code, message, advice: `${explanation.meaning}${safe} ${explanation.action}`, exitCode };
 }

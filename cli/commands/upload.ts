@@ -1,19 +1,26 @@
 import { randomUUID } from 'node:crypto';
-import { statSync } from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
+import { accessSync, constants, statSync, type Stats } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { toHex } from '#crypto';
 import {
   FILE_BYTES_MAX,
   resourceRecord,
   type FileProgress,
-  type FileSource,
   type PhrClient,
   type UploadedFile,
   type UploadRecord,
 } from '#client/sdk';
-import { documentReference, encodeResource } from '#client/clinical';
-import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '../files/file-metadata.ts';
+import {
+  documentReference,
+  encodeResource,
+  FILE_TITLE_LENGTH_MAX,
+  mediaTypeFromPath,
+  readPdf,
+  titleFromPath,
+  type DocumentText,
+} from '#client/clinical';
+import { localFile } from '../files/local-file.ts';
+import { TEXT_COVERAGE_NOTES } from './import/documents.ts';
 import {
   EXIT,
   JSON_OPTION,
@@ -33,7 +40,8 @@ export const uploadCommand: Command = {
   summary: 'encrypt and upload files of any kind, up to 2 GiB each',
   description: `
 Encrypts each file on this machine in parts of 15 MiB, stores the parts at your node and at other institutions, and adds a
-DocumentReference to the record. If the upload is interrupted, run the same command again to resume it.`,
+DocumentReference to the record. The words in a PDF can be searched afterwards. If the upload is interrupted, run the same
+command again to resume it.`,
   arguments: { '<files...>': 'the files to upload' },
   options: {
     ...PATIENT_OPTION,
@@ -63,19 +71,20 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   const patient = named ?? client.keys.id;
   for (const name of positionals) {
     const path = resolve(io.cwd, name);
-    const file = await openFile(path);
+    const { size, mtime } = statReadable(path);
     const mediaType = options.text('type') ?? mediaTypeFromPath(path);
     const display = new ProgressDisplay(io, isJson);
     const begun = performance.now();
     let last: FileProgress | undefined;
     try {
-      const { size, mtime } = await file.stat();
       if (size < 1 || size > FILE_BYTES_MAX)
         throw new UsageError(`${basename(path)} is empty, or larger than ${FILE_BYTES_MAX} bytes`);
+      const source = localFile(path, size);
+      const text = (await readPdf(source))?.text;
       const uploaded = await client.files.upload(
         {
           patient,
-          source: sourceOf(file, size),
+          source,
           mediaType,
           describe: (place) =>
             recordOf(client, {
@@ -85,6 +94,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
               contentType: mediaType,
               date: new Date(dateMs ?? mtime).toISOString(),
               labels,
+              text,
             }),
           onProgress: (progress) => {
             last = progress;
@@ -95,14 +105,12 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
       );
       display.end();
       const ms = Math.round(performance.now() - begun);
-      io.out(isJson ? jsonOf(name, size, uploaded, ms) : reportOf(name, size, uploaded));
+      io.out(isJson ? jsonOf(name, size, uploaded, { ms, text }) : reportOf(name, size, uploaded, text));
     } catch (error) {
       display.end();
       if (last !== undefined && last.phase !== 'reading')
         io.err(`${basename(path)}: not finished. ${resumeStore(last)}.\n`);
       throw error;
-    } finally {
-      await file.close();
     }
   }
   return EXIT.ok;
@@ -114,32 +122,19 @@ const resumeStore = ({ committed, size }: FileProgress): string =>
     ? 'Perhaps no part of it is stored yet;\nthe same command finds out, and goes on from there'
     : `What is stored stays, at least ${(committed / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB;\nthe same command goes on behind it`;
 
-async function openFile(path: string): Promise<FileHandle> {
+function statReadable(path: string): Stats {
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) throw new UsageError(`there is no file ${basename(path)}`);
-  if (!stat.isFile()) throw new UsageError(`${basename(path)} is a folder; name the files in it`);
+  if (!stat.isFile())
+    throw new UsageError(
+      `${basename(path)} is a folder; "phr import" takes a folder or a DICOM disc as a whole`,
+    );
   try {
-    return await open(path, 'r');
+    accessSync(path, constants.R_OK);
   } catch {
     throw new UsageError(`${basename(path)} cannot be read`);
   }
-}
-
-function sourceOf(file: FileHandle, size: number): FileSource {
-  return {
-    size,
-    read: async (start, end) => {
-      const bytes = new Uint8Array(end - start);
-      let filled = 0;
-      while (filled < bytes.length) {
-        const { bytesRead } = await file.read(bytes, filled, bytes.length - filled, start + filled);
-        // A file that became shorter: whoever asked sees that it is not the same.
-        if (bytesRead === 0) return bytes.subarray(0, filled);
-        filled += bytesRead;
-      }
-      return bytes;
-    },
-  };
+  return stat;
 }
 
 function recordOf(
@@ -152,6 +147,7 @@ function recordOf(
     contentType: string;
     date: string;
     labels: readonly string[];
+    text: DocumentText | undefined;
   },
 ): UploadRecord {
   const { patient, labels, ...shown } = init;
@@ -170,18 +166,29 @@ function uploadKeywords({ phase, holders, institutions }: FileProgress): string 
   return holders === null ? 'storing' : `stored on ${holders} of ${institutions} nodes`;
 }
 
-function reportOf(name: string, size: number, uploaded: UploadedFile): string {
+function reportOf(
+  name: string,
+  size: number,
+  uploaded: UploadedFile,
+  text: DocumentText | undefined,
+): string {
   const { file, height, holders, institutions, known } = uploaded;
   return [
     `${basename(name)}: ${size} bytes${known === 0 ? '' : `, of which ${known} were there`}, block ${height}`,
     ...(holders === null ? [] : [`stored on ${holders} of ${institutions} nodes`]),
+    ...(text === undefined ? [] : [TEXT_COVERAGE_NOTES[text.coverage]]),
     `file ${file}\n`,
   ].join('\n');
 }
 
-function jsonOf(name: string, bytes: number, uploaded: UploadedFile, ms: number): string {
+function jsonOf(
+  name: string,
+  bytes: number,
+  uploaded: UploadedFile,
+  { ms, text }: { ms: number; text: DocumentText | undefined },
+): string {
   const { file, height, holders, institutions: nodes, known, recordId } = uploaded;
   const rssBytes = peakMemoryBytes();
   const line = { name: basename(name), file, record: toHex(recordId), bytes, known, height, holders, nodes };
-  return jsonLine({ ...line, ms, rssBytes });
+  return jsonLine({ ...line, text: text?.coverage, ms, rssBytes });
 }

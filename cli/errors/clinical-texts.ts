@@ -1,11 +1,11 @@
-import type { RecordsErrorCode } from '#client/clinical';
+import { exceededLimit, limitText, type RecordsError, type RecordsErrorCode } from '#client/clinical';
 import type { ErrorHelp } from './error-help.ts';
 
 export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> = {
   'not-json': ['The file is not UTF-8 or not JSON.', 'Check that it was copied whole, and its format.'],
   'too-large': [
-    'The file or a part of it is larger than the limit that the facts name.',
-    'Split it, or use NDJSON in place of a bundle.',
+    'The file exceeds a limit of size or depth.',
+    'Export less at a time, or keep the file as it is with "phr upload".',
   ],
   'not-a-bundle': [
     'The JSON is no FHIR Bundle, or a part of it is no FHIR resource.',
@@ -25,8 +25,8 @@ export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> 
   ],
   implausible: ['The value is not one that a living person has.', 'Check the value and its unit.'],
   'format-unknown': [
-    'The file is of no format that is read here.',
-    'Export it as FHIR, as an Apple Health export or as a table (CSV).',
+    'No records can be read from this file.',
+    'To keep it as a document, use "phr upload", or import the folder that it is in. Records are read from FHIR, CDA, Apple Health and tables.',
   ],
   'breaks-off': [
     'The file breaks off in the middle. What came before was taken.',
@@ -61,3 +61,10 @@ export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> 
     'Give the same file again, or remove the checkpoint to start again.',
   ],
 };
+
+/** What is wrong with a file and what to do. The API shares some of these codes, with other meanings. */
+export function explainRecordsError(error: Pick<RecordsError, 'code' | 'facts'>): string {
+  const [meaning, action] = RECORDS_ERROR_TEXTS[error.code];
+  const { limit } = exceededLimit(error);
+  return `${limit === undefined ? meaning : `The file ${limitText(limit)}.`} ${action}`;
+}

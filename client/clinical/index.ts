@@ -77,7 +77,21 @@ export {
   type RejectCode,
   type RejectDetails,
 } from './import/import-item.ts';
-export { openRecords, type OpenedFile } from './import/open-records.ts';
+export { openFolder, openRecords, type OpenedFile } from './import/open-records.ts';
+export { sortFolder, type SortedFolder } from './import/archive/sort-folder.ts';
+export { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from './import/documents/file-names.ts';
+export {
+  previewDocument,
+  seekableFolderFile,
+  type DocumentDetails,
+  type DocumentPreview,
+  type FolderFile,
+  type ImportDocument,
+} from './import/documents/import-document.ts';
+export { readPdf } from './import/documents/pdf.ts';
+export { exceededLimit, limitText, type ImportLimit } from './import/limits.ts';
+export type { DocumentText, TextCoverage } from './fhir/document-index.ts';
+export { documentMatches, MORE_WORDS_KEYWORD, withDocumentWords } from './search/document-search.ts';
 export { convertFhirXml } from './import/fhir/xml-parser.ts';
 export {
   buildImportOverview,

@@ -52,7 +52,7 @@ function endOfString(bytes: Uint8Array, at: number): number {
  * The span of the value that begins at or after `at`.
  *
  * The text must already have passed `JSON.parse`: this finds where values lie, it does not judge grammar.
- * @throws RecordsError `not-json` when the nesting passes `JSON_DEPTH_MAX` or the text ends too soon.
+ * @throws RecordsError `too-large` when the nesting passes `JSON_DEPTH_MAX`, `not-json` when the text ends too soon.
  */
 export function jsonValueSpan(bytes: Uint8Array, at: number): JsonSpan {
   const start = skipSpace(bytes, at);
@@ -67,7 +67,7 @@ export function jsonValueSpan(bytes: Uint8Array, at: number): JsonSpan {
     }
     if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
       depth += 1;
-      if (depth > JSON_DEPTH_MAX) throw new RecordsError('not-json', { at: i, depthMax: JSON_DEPTH_MAX });
+      if (depth > JSON_DEPTH_MAX) throw new RecordsError('too-large', { at: i, depthMax: JSON_DEPTH_MAX });
     } else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) {
       if (depth === 0) return { start, end: i };
       depth -= 1;

@@ -1,8 +1,8 @@
 /** Every way in which clinical data from outside, or authored here, can be wrong. */
 export const RECORDS_ERROR_CODES = [
-  /** Not UTF-8, not JSON, or nested deeper than `JSON_DEPTH_MAX`. */
+  /** Not UTF-8, or not JSON. */
   'not-json',
-  /** Larger than the bound that the message's facts name. */
+  /** Larger or nested deeper than the bound that the message's facts name. */
   'too-large',
   /** JSON, but not a FHIR Bundle with resources. */
   'not-a-bundle',

@@ -79,6 +79,8 @@ export {
   type AttachedFiles,
 } from './files/attachments.ts';
 export type { StoredFile } from './files/files.ts';
+export { importDocuments } from './files/import-documents.ts';
+export { withTextMatches } from './search/document-text.ts';
 export { blobSource, FILE_BYTES_MAX, fileInUrl, type FileSource } from './files/manifest.ts';
 export type { FileProgress, UploadedFile } from './files/upload.ts';
 export { reviewAccess, type AccessReview } from './key-rotation/access-review.ts';

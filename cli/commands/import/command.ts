@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
 import { knownPatients, writeOwnerOnce, type PhrClient } from '#client/sdk';
@@ -27,7 +28,8 @@ import {
 import { IMPORT_OPTIONS, parseImportOptions, pickImportOptions } from './options.ts';
 import { promptForImport } from './prompts.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
-import { ImportJournal, undoImport } from './undo-journal.ts';
+import { formatDocument } from './documents.ts';
+import { canUndoImport, ImportJournal, undoImport } from './undo-journal.ts';
 import {
   fileErrorAsSkipped,
   formatImportPreview,
@@ -58,6 +60,9 @@ export const importCommand: Command = {
 Imports FHIR (JSON, NDJSON or XML), Apple Health exports, tables (CSV, TSV or .xlsx), clinical documents (CDA) and archives
 of these. Every record is encrypted on this machine, and FHIR resources are stored unchanged.
 
+A folder or a zip file, such as a portal's download, is imported as a whole. Its PDFs, pictures and other documents are kept
+as files with a title and a date, and a DICOM disc as one file. The words in a PDF can be searched.
+
 On a terminal, it shows what it found and asks about anything ambiguous. Otherwise it skips ambiguous entries, and the report
 names the option that resolves them. Records that are already stored are not sent again, and steps that several devices
 counted are taken once. If the import is interrupted, run the same command again to resume it.
@@ -83,10 +88,14 @@ for entries that name no patient.`,
 
 async function importFiles(args: CommandArgs): Promise<ExitCode> {
   const { options, positionals, io } = args;
-  const files = listImportInputs(io.cwd, positionals);
+  const files = await listImportInputs(io.cwd, positionals);
   const answers = parseImportOptions(options);
   const patient = options.id('patient');
-  if (options.text('checkpoint') !== undefined && files.length > 1)
+  if (files.every(({ rest }) => rest?.documents.length === 0))
+    throw new UsageError(
+      'there is nothing to import: the files are empty, hidden or of a kind that is skipped',
+    );
+  if (options.text('checkpoint') !== undefined && files.filter(({ rest }) => rest === undefined).length > 1)
     throw new UsageError('--checkpoint is for one file');
   if (options.flag('dry-run'))
     return await dryRun(args, files, {
@@ -119,7 +128,9 @@ export async function importFilesAs(
     knownPatients(client, fromHex(patientId), waiting),
   );
   let failed = 0;
-  for (const file of files) {
+  // Of a folder, only some files have stored anything.
+  const undoable = isUndone ? files.filter((file) => canUndoImport(file, patientId)) : [];
+  for (const file of undoable.length > 0 ? undoable : files) {
     try {
       if (isUndone) {
         const { erased, restored } = await undoImport(client, patientId, file, io.signal);
@@ -163,7 +174,7 @@ async function dryRun(
           `${wrapLine(`  An import takes the patient's own records; those of others with --about`, io.columns)}\n`,
         );
       isRight = isRight && overview.failure === undefined;
-      if (overview.records === 0 && !overview.failure) throw new RecordsError('nothing-found');
+      if (overview.records === 0 && !overview.failure && !file.rest) throw new RecordsError('nothing-found');
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
       isRight = false;
@@ -189,7 +200,8 @@ async function resolveFileOptions(
   { patientId, file, people }: FileImport,
   said: ImportFileOptions,
 ) {
-  const checkpointFile = options.path('checkpoint') ?? `${file.path}.phr-checkpoint`;
+  const checkpointFile =
+    (file.rest ? undefined : options.path('checkpoint')) ?? `${file.path}.phr-checkpoint`;
   const place = readImportCheckpoint(checkpointFile, patientId);
   const before = place && { ...place.answers, ...pickImportOptions(said) };
   // Read otherwise than before, the file is another one: it begins anew, and what is stored is found.
@@ -219,7 +231,7 @@ async function importOne(
   const how = await resolveFileOptions(args, one, said);
   if (how === undefined) return io.out(`${file.name}: nothing was stored\n`);
   const { checkpointFile, checkpoint, taken, init } = how;
-  const { format, items } = await openImportFile(file, {
+  const { format, items, documents } = await openImportFile(file, {
     ...init,
     ...(checkpoint === undefined ? {} : { checkpoint }),
   });
@@ -242,12 +254,22 @@ async function importOne(
         patientId,
         labels,
         items: trackPeople(items, called),
+        documents,
         checkpointFile,
         answers: pickImportOptions(init),
         ...waiting,
         isAgain: journal.wasUndone,
         onStored: (ids) => journal.add(ids),
         onWithdrawn: (versions) => journal.add(versions, 'withdrawn'),
+        onPart: (id) => journal.add([id], 'part'),
+        onDocumentProgress: ({ name, size }, stored) =>
+          display.show(() =>
+            formatProgressLine(
+              Math.min(stored, size),
+              size,
+              `${countsOf(report)}, storing ${basename(name)}`,
+            ),
+          ),
         onProgress: (now, { safeBytes, step }) =>
           display.show(() =>
             formatProgressLine(safeBytes, file.size, step === null ? countsOf(now) : stepOf(now, step)),
@@ -274,12 +296,14 @@ async function importOne(
             ms,
             resumed: checkpoint !== undefined,
           })
-        : reportText(report, { checkpoint, people: about, columns: io.columns }),
+        : `${file.rest ? `${file.name}: documents and other files\n` : ''}` +
+            reportText(report, { checkpoint, people: about, columns: io.columns }),
     );
     if (!isDone && !isJson && taken.length === people.length)
       io.out(`Not finished. What is uploaded stays; the same command goes on behind it.\n`);
   }
-  if (checkpoint === undefined && foundIn(report) === 0) throw new RecordsError('nothing-found');
+  if (checkpoint === undefined && foundIn(report) === 0 && !file.rest)
+    throw new RecordsError('nothing-found');
 }
 
 /** The same items; whom tables name is known when they are read. */
@@ -328,6 +352,7 @@ function reportText(
     ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
     ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
     `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
+    ...(report.documents ?? []).map((document) => wrapLine(formatDocument(document), columns)),
     `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
     ...(report.withdrawn === 0
       ? []

@@ -1,44 +1,85 @@
-import { readdirSync, statSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { lstatSync, readdirSync, statSync, type Stats } from 'node:fs';
+import { basename, join, resolve, sep } from 'node:path';
+import { seekableFolderFile, sortFolder, type FolderFile, type SortedFolder } from '#client/clinical';
 import { UsageError } from '../../command.ts';
+import { localFile } from '../../files/local-file.ts';
 
-/** A file that is to be imported, with the name by which reports call it. */
+/** What is imported in one go, with the name by which reports call it. */
 export interface ImportInputFile {
+  /** The journal and the checkpoint are named after it. */
   readonly path: string;
   readonly name: string;
   readonly size: number;
+  /** Set for the files of a folder that hold no data: its documents, and what is skipped. */
+  readonly rest?: SortedFolder;
 }
+
+type LocalFile = FolderFile & { readonly path: string };
 
 const FILES_MAX = 100_000;
-/** Hidden files, what an import keeps beside the file that it reads, and the list of the others in bulk data. */
-const OWN_FILES = /^\.|^manifest\.json$|\.phr-(?:checkpoint|imported)(?:\.new)?$/;
+/** What an import keeps beside the file that it reads. */
+const OWN_FILES = /\.phr-(?:checkpoint|imported)(?:\.new)?$/;
 
-/** The files that the command line names, folders with all that is in them. @throws UsageError */
-export function listImportInputs(cwd: string, names: readonly string[]): ImportInputFile[] {
-  const files = names.flatMap((name) => {
-    const path = resolve(cwd, name);
+/**
+ * What the command line names. Each file of data is an input of its own. The other files of a folder are one more
+ * input, and so are the other files among several that are named. A single file is always taken for data.
+ * @throws UsageError
+ */
+export async function listImportInputs(cwd: string, names: readonly string[]): Promise<ImportInputFile[]> {
+  const inputs: ImportInputFile[] = [];
+  const named: LocalFile[] = [];
+  for (const path of new Set(names.map((name) => resolve(cwd, name)))) {
+    const name = basename(path);
     const stat = statSync(path, { throwIfNoEntry: false });
-    if (stat === undefined) throw new UsageError(`there is no file ${basename(name)}`);
-    if (!stat.isDirectory()) {
-      if (stat.size === 0 && names.length === 1) throw new UsageError(`${basename(name)} is empty`);
-      return [{ path, name: basename(name), size: stat.size }];
+    if (stat === undefined) throw new UsageError(`there is no file ${name}`);
+    if (stat.isDirectory()) {
+      const files = filesIn(path, name);
+      if (files.length === 0) throw new UsageError(`${name} is a folder without files`);
+      inputs.push(...inputsOf(await sortFolder(files, `${name}/`), `${path}${sep}`, name));
+    } else if (names.length === 1 && stat.size === 0) throw new UsageError(`${name} is empty`);
+    else if (names.length === 1 || !OWN_FILES.test(name)) {
+      const file = folderFileAt(path, name, stat);
+      inputs.push(file);
+      if (names.length > 1) named.push(file);
     }
-    const found = filesIn(path, basename(path));
-    if (found.length === 0) throw new UsageError(`${basename(path)} is a folder without files`);
-    return found;
-  });
-  if (files.length > FILES_MAX) throw new UsageError(`these are more than ${FILES_MAX} files`);
-  return files;
+  }
+  // A file that is named is never skipped: if it is not a document, the import says what is wrong with it.
+  const { documents } = await sortFolder(named);
+  const kept = new Set<object>(documents.flatMap(({ files }) => files));
+  const first = named.find((file) => kept.has(file));
+  if (first === undefined) return inputs;
+  const name = kept.size > 1 ? `${first.name} and ${kept.size - 1} more` : first.name;
+  return [
+    ...inputs.filter((input) => !kept.has(input)),
+    ...inputsOf({ data: [], documents, skipped: [] }, first.path, name),
+  ];
 }
 
-function filesIn(folder: string, name: string): ImportInputFile[] {
-  return readdirSync(folder, { withFileTypes: true })
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .filter((entry) => !OWN_FILES.test(entry.name))
-    .flatMap((entry) => {
-      const [path, called] = [join(folder, entry.name), `${name}/${entry.name}`];
-      if (entry.isDirectory()) return filesIn(path, called);
-      const size = entry.isFile() ? statSync(path).size : 0;
-      return size === 0 ? [] : [{ path, name: called, size }];
-    });
+function inputsOf(
+  { data, documents, skipped }: SortedFolder<LocalFile>,
+  path: string,
+  name: string,
+): ImportInputFile[] {
+  const size = documents.reduce((sum, document) => sum + document.size, 0);
+  const rest = { path, name, size, rest: { data: [], documents, skipped } };
+  return documents.length + skipped.length === 0 ? [...data] : [...data, rest];
 }
+
+function filesIn(folder: string, name: string, found: LocalFile[] = []): LocalFile[] {
+  for (const entry of readdirSync(folder).toSorted()) {
+    if (OWN_FILES.test(entry)) continue;
+    const [path, called] = [join(folder, entry), `${name}/${entry}`];
+    // Links are reported and not followed, and a hidden folder is reported as one file.
+    const stat = lstatSync(path);
+    if (stat.isDirectory() && !entry.startsWith('.')) filesIn(path, called, found);
+    else if (found.push(folderFileAt(path, called, stat)) > FILES_MAX)
+      throw new UsageError(`the folder has more than the limit of ${FILES_MAX} files`);
+  }
+  return found;
+}
+
+const folderFileAt = (path: string, name: string, stat: Stats): LocalFile => ({
+  ...seekableFolderFile(name, localFile(path, stat.size), stat.mtimeMs),
+  isSupported: stat.isFile(),
+  path,
+});

@@ -40,7 +40,9 @@ export const IMPORT_OPTIONS = {
 } as const;
 
 /** @throws UsageError that shows the form */
-export function parseImportOptions(options: Options): ImportAnswers & { readonly format?: ImportFormat } {
+export function parseImportOptions(
+  options: Options,
+): ImportAnswers & { readonly format?: Exclude<ImportFormat, 'folder'> } {
   const [zone, order] = [options.text('zone'), options.text('date-order')];
   if (zone !== undefined && resolveTimeZoneInput(zone) === undefined)
     throw new UsageError('--zone takes a place such as Europe/Berlin, or an offset such as +01:00');

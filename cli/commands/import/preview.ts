@@ -1,6 +1,8 @@
 import {
   ImportOverviewBuilder,
+  openFolder,
   openRecords,
+  previewDocument,
   previewResource,
   RecordsError,
   rejectText,
@@ -15,7 +17,8 @@ import {
   type SkippedImportItem,
   type StepSourceByDay,
 } from '#client/clinical';
-import { explainErrorCode } from '../../errors/guide.ts';
+import { explainRecordsError } from '../../errors/clinical-texts.ts';
+import { documentJson, formatDocument } from './documents.ts';
 import { localFile } from '../../files/local-file.ts';
 import type { ImportInputFile } from './input-files.ts';
 import { wrapLine } from '../../terminal/text.ts';
@@ -23,7 +26,7 @@ import { wrapLine } from '../../terminal/text.ts';
 const LISTED_MAX = 20;
 
 export interface ImportFileOptions extends ImportAnswers {
-  readonly format?: ImportFormat;
+  readonly format?: Exclude<ImportFormat, 'folder'>;
   /** FHIR reference of whose records the import writes itself. */
   readonly subject: string;
   readonly signal: AbortSignal;
@@ -33,10 +36,11 @@ export interface ImportFileOptions extends ImportAnswers {
 
 /** Opens a file for one reading; the stream ends with the items. */
 export async function openImportFile(
-  { path, name, size }: ImportInputFile,
+  { path, name, size, rest }: ImportInputFile,
   init: ImportFileOptions & { readonly checkpoint?: NonNullable<ImportItem['checkpoint']> },
 ): Promise<OpenedFile> {
-  return await openRecords(localFile(path, size), { ...init, name });
+  const options = { ...init, name, keepsDocuments: true };
+  return await (rest ? openFolder(rest, options) : openRecords(localFile(path, size), options));
 }
 
 /** What an option mends, for those reasons that one mends. */
@@ -61,19 +65,22 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
   }
 }
 
+/** Whether a whole file was left out, so that there is no line to name. */
+const isAboutFiles = ({ code, about }: SkippedImportItem): boolean =>
+  about?.column !== undefined && (/^file-|-file$/.test(code) || about.limit !== undefined);
+
 /** Where, what and why, and what mends it. */
 export function formatSkippedItem(left: SkippedImportItem): string {
   const count = left.about?.count ?? 1;
   const mend = suggestedFix(left);
-  return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} values)` : ''}${mend === undefined ? '' : `; say ${mend}`}`;
+  return `${rejectText(left.code, left.about)}${count > 1 ? ` (${count} ${isAboutFiles(left) ? 'files' : 'values'})` : ''}${mend === undefined ? '' : `; say ${mend}`}`;
 }
 
 /** An error of the whole file as a line of the same form. */
 export function fileErrorAsSkipped(error: RecordsError) {
-  const { meaning = error.code, action = '' } = explainErrorCode(error.code) ?? {};
-  const text = `${meaning} ${action}`.trim();
+  const text = explainRecordsError(error);
   const { line = 1, is } = error.facts;
-  const place = error.code === 'breaks-off' ? `Line ${Number(line)}: ${text}` : text;
+  const place = error.code === 'breaks-off' && 'line' in error.facts ? `Line ${Number(line)}: ${text}` : text;
   return { line: Number(line), code: error.code, text: is === undefined ? place : `This is ${is}. ${text}` };
 }
 
@@ -93,19 +100,23 @@ export async function printPreviewJson(
   let format: ImportFormat | null = null;
   let isWhole = true;
   const own = init.subject.replace(/^.*\//, '');
+  const print = (view: object): void => {
+    out(`${stored === 0 ? '' : ','}${JSON.stringify(view)}`);
+    stored += 1;
+  };
   try {
     const opened = await openImportFile(file, init);
     format = opened.format;
     out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
+    for (const document of opened.documents)
+      print(documentJson(previewDocument(document, await document.describe()), own));
     for await (const item of opened.items) {
       count.add(item);
       const part = item.kind !== 'duplicate' && item.part !== undefined ? { part: item.part } : {};
       if (item.kind === 'record') {
         const about = subjectPatientId(item.resource);
         const who = item.person ?? (about === undefined || about === own ? own : count.people.label(about));
-        const view = { ...previewResource(item.resource), about: who, line: item.line, ...part };
-        out(`${stored === 0 ? '' : ','}${JSON.stringify(view)}`);
-        stored += 1;
+        print({ ...previewResource(item.resource), about: who, line: item.line, ...part });
       } else if (item.kind === 'reject') {
         const { line, code, about = {} } = item;
         const { column, ...facts } = about;
@@ -119,10 +130,11 @@ export async function printPreviewJson(
     if (format === null) out(`${JSON.stringify({ file: file.name, format }).slice(0, -1)},"stored":[`);
     leftOut.push(fileErrorAsSkipped(error));
   }
-  if (stored === 0 && isWhole) leftOut.push(fileErrorAsSkipped(new RecordsError('nothing-found')));
+  const isEmpty = stored === 0 && file.rest === undefined;
+  if (isEmpty && isWhole) leftOut.push(fileErrorAsSkipped(new RecordsError('nothing-found')));
   const { people } = count.view(format ?? 'csv');
   out(`],"leftOut":${JSON.stringify(leftOut)},"people":${JSON.stringify(people)}}\n`);
-  return stored > 0 && isWhole;
+  return !isEmpty && isWhole;
 }
 
 const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
@@ -136,6 +148,7 @@ const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
   xlsx: 'an Excel workbook',
   json: 'a list of readings (JSON)',
   zip: 'an archive',
+  folder: 'documents and other files',
 };
 
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
@@ -163,6 +176,7 @@ export function formatImportPreview(
 ): string {
   const fold = (line: string): string => wrapLine(line, columns);
   const { format, records, kinds, people, leftOut, leftOutCount, duplicates, failure } = overview;
+  const unlisted = overview.documentCount - overview.documents.length;
   const listed = kinds.slice(0, LISTED_MAX);
   const widest = Math.max(0, ...listed.map(({ what }) => what.length));
   const day = (time: string | undefined): string => time?.slice(0, 10) ?? '';
@@ -173,19 +187,21 @@ export function formatImportPreview(
       return `  ${what.padEnd(widest)}  ${String(count).padStart(8)}  ${unit ?? ''}  ${range}`.trimEnd();
     }),
     ...(kinds.length > LISTED_MAX ? [`  and ${kinds.length - LISTED_MAX} kinds more`] : []),
+    ...(overview.documentCount === 0 ? [] : [`kept as files: ${overview.documentCount}`]),
+    ...overview.documents.map((document) => fold(formatDocument(document))),
+    ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),
     ...people.map((person) => fold(`  ${formatFilePerson(person)}: ${person.records}`)),
     ...(duplicates === 0 ? [] : [`  ${duplicates} there twice, taken once`]),
-    ...(failure === undefined
-      ? []
-      : [
-          fold(
-            `  ${fileErrorAsSkipped(new RecordsError(failure.code, failure.line === undefined ? {} : { line: failure.line })).text}`,
-          ),
-        ]),
+    ...(failure === undefined ? [] : [fold(`  ${failureText(failure)}`)]),
     ...(leftOutCount === 0 ? [] : [`left out: ${leftOutCount}`]),
     ...skippedLines(leftOut).map(fold),
     '',
   ].join('\n');
+}
+
+function failureText({ code, line, limit }: NonNullable<ImportOverview['failure']>): string {
+  const facts = { ...(line !== undefined && { line }), ...(limit && { [`${limit.kind}Max`]: limit.max }) };
+  return fileErrorAsSkipped(new RecordsError(code, facts)).text;
 }
 
 export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
@@ -202,7 +218,13 @@ export function formatPersonOutcome(person: FilePerson): string {
     : `${formatFilePerson(person)}: ${records}`;
 }
 
-export const placeOf = ({ line, about, part }: SkippedImportItem): string =>
-  [part, about?.column === undefined ? `line ${line}` : `"${about.column}" (line ${line})`]
+export function placeOf(left: SkippedImportItem): string {
+  const { line, about: { column } = {}, part } = left;
+  const place =
+    column === undefined ? `line ${line}` : isAboutFiles(left) ? `"${column}"` : `"${column}" (line ${line})`;
+  // Names come from the file, and control characters could speak to the terminal.
+  return [part, place]
     .filter(Boolean)
-    .join(', ');
+    .join(', ')
+    .replaceAll(/\p{Cc}/gu, ' ');
+}

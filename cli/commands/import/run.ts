@@ -4,16 +4,20 @@ import {
   DATE_ORDERS,
   IMPORT_FORMATS,
   isObject,
+  previewDocument,
   RecordsError,
   retractionIn,
   SPREADSHEET_EPOCHS,
   type Checkpoint,
+  type DocumentPreview,
   type ImportAnswers,
+  type ImportDocument,
   type ImportItem,
   type RejectDetails,
 } from '#client/clinical';
 import {
   ClientError,
+  importDocuments,
   resourceRecord,
   withdrawImported,
   type PhrClient,
@@ -35,7 +39,7 @@ const checkpointSchema = z.strictObject({
   version: z.literal(2),
   patient: z.string().regex(/^[0-9a-f]{64}$/),
   checkpoint: z.strictObject({
-    format: z.enum(IMPORT_FORMATS),
+    format: z.enum([...IMPORT_FORMATS, 'folder']),
     items: z.number().int().min(0),
     fingerprint: z.string().regex(/^[0-9a-f]{16}$/),
   }),
@@ -61,6 +65,8 @@ export interface ImportReport {
   anchoredBefore: number;
   /** Stored by an earlier import, and now deleted or entered in error. */
   withdrawn: number;
+  /** The first of the files that were stored as they are; they count as uploaded. Absent when there are none. */
+  documents?: (DocumentPreview & { file: string })[];
   /** By code. */
   rejected: Record<string, number>;
   /** The first of them, with lines. */
@@ -128,6 +134,8 @@ export interface ImportRun {
   /** Studies for which every record is sealed too. */
   readonly labels?: readonly string[];
   readonly items: AsyncIterable<ImportItem>;
+  /** Stored after the items. */
+  readonly documents?: readonly ImportDocument[];
   /** Rewritten after every batch, removed at the end. */
   readonly checkpointFile: string;
   /** With which the items are read; kept with the place. */
@@ -141,6 +149,9 @@ export interface ImportRun {
   onStored?(ids: readonly Uint8Array[]): void;
   /** And of the versions by which it withdrew what an earlier one stored. */
   onWithdrawn?(versions: readonly Uint8Array[]): void;
+  /** And of the records that hold the contents of its documents. */
+  onPart?(id: Uint8Array): void;
+  onDocumentProgress?(document: ImportDocument, storedBytes: number): void;
   onProgress?(report: ImportReport, progress: ImportProgress): void;
 }
 
@@ -176,7 +187,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   let newest: Checkpoint | undefined;
   const authorId = toHex(run.client.keys.id);
   let safeBytes = 0;
-  const flush = async (): Promise<void> => {
+  const flush = async (isLast = false): Promise<void> => {
     if (batch.length > 0) await uploadBatch(run, report, batch, safeBytes);
     const withdrawn = await withdrawImported(run.client, run.patient, withdrawing, { signal: run.signal });
     run.onWithdrawn?.(withdrawn);
@@ -184,7 +195,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
     withdrawing = [];
     batch = [];
     batchBytes = 0;
-    if (newest) writeCheckpoint(run.checkpointFile, run.patientId, newest, run.answers);
+    if (newest && !isLast) writeCheckpoint(run.checkpointFile, run.patientId, newest, run.answers);
     safeBytes = report.bytes;
     run.onProgress?.(report, { safeBytes, step: null });
   };
@@ -201,6 +212,13 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
     }
     countSkipped(report, item);
   };
+  const finish = async (): Promise<void> => {
+    await flush(true);
+    // Without a checkpoint, the next run goes through the file anew and finds what is stored.
+    rmSync(run.checkpointFile, { force: true });
+    await uploadDocuments(run, report);
+    await refreshSummary(run);
+  };
   try {
     for await (const item of run.items) {
       run.signal.throwIfAborted();
@@ -210,17 +228,37 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
     }
   } catch (error) {
     // A file that breaks off: what came before the break is whole, and is stored.
-    if (error instanceof RecordsError) {
-      await flush();
-      // The whole file has other items from here on: the next run goes through it anew and finds what is stored.
-      rmSync(run.checkpointFile, { force: true });
-      await refreshSummary(run);
-    }
+    if (error instanceof RecordsError) await finish();
     throw error;
   }
-  await flush();
-  rmSync(run.checkpointFile, { force: true });
-  await refreshSummary(run);
+  await finish();
+}
+
+async function uploadDocuments(run: ImportRun, report: ImportReport): Promise<void> {
+  const { client, patient, documents = [], labels = [], signal, patienceMs } = run;
+  const imported = importDocuments(
+    client,
+    {
+      patient,
+      documents,
+      labels,
+      onPart: (id) => run.onPart?.(id),
+      onProgress: (document, { stored }) => run.onDocumentProgress?.(document, stored),
+    },
+    { signal, summary: 'later', ...(patienceMs === undefined ? {} : { patienceMs }) },
+  );
+  for await (const { document, stored } of imported) {
+    if (stored === undefined) {
+      report.anchoredBefore += 1;
+      continue;
+    }
+    run.onStored?.([stored.recordId]);
+    report.uploaded += 1;
+    report.height = Math.max(report.height ?? 0, stored.height);
+    report.documents ??= [];
+    if (report.documents.length < LISTED_MAX)
+      report.documents.push({ ...previewDocument(document, stored.details), file: stored.file });
+  }
 }
 
 async function uploadBatch(

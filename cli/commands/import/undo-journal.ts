@@ -9,11 +9,14 @@ const ERASED_MAX = 64;
 const UNDONE = 'undone';
 /** Before the id of a version by which an import withdrew what an earlier one had stored. */
 const WITHDRAWN = 'withdrawn';
+/** Before the id of a record that holds contents of a file. */
+const PART = 'part';
 
 interface JournalEntry {
   readonly patient: string;
   readonly ids: readonly string[];
   readonly withdrawn: readonly string[];
+  readonly parts: readonly string[];
   readonly wasUndone: boolean;
 }
 
@@ -27,14 +30,16 @@ function readJournal(file: Pick<ImportInputFile, 'path'>): JournalEntry | undefi
   } catch {
     return undefined;
   }
-  const rows = lines.map((line) => /^(withdrawn )?([0-9a-f]{64})$/.exec(line)).slice(1);
-  const [ids, withdrawn] = [false, true].map((isWithdrawn) =>
-    rows.flatMap((row) => (row !== null && (row[1] !== undefined) === isWithdrawn ? (row[2] ?? []) : [])),
-  );
+  const rows = lines.map((line) => /^(?:(withdrawn|part) )?([0-9a-f]{64})$/.exec(line)).slice(1);
+  // A resumed upload lists its parts again.
+  const idsOf = (kind?: string): string[] => [
+    ...new Set(rows.flatMap((row) => (row?.[1] === kind ? (row?.[2] ?? []) : []))),
+  ];
   return {
     patient: lines[0] ?? '',
-    ids: ids ?? [],
-    withdrawn: withdrawn ?? [],
+    ids: idsOf(),
+    withdrawn: idsOf(WITHDRAWN),
+    parts: idsOf(PART),
     wasUndone: lines[1] === UNDONE,
   };
 }
@@ -54,7 +59,7 @@ export class ImportJournal {
     this.#isFresh = note?.patient !== patientId || note.wasUndone;
   }
 
-  add(ids: readonly Uint8Array[], as?: typeof WITHDRAWN): void {
+  add(ids: readonly Uint8Array[], as?: typeof WITHDRAWN | typeof PART): void {
     if (ids.length === 0) return;
     try {
       if (this.#isFresh) writeFileSync(this.#file, `${this.#patientId}\n`, { mode: 0o600 });
@@ -69,6 +74,12 @@ export class ImportJournal {
   }
 }
 
+/** Whether an import of this file into this record has left anything to undo. */
+export function canUndoImport(file: ImportInputFile, patientId: string): boolean {
+  const note = readJournal(file);
+  return note?.patient === patientId && note.ids.length + note.withdrawn.length + note.parts.length > 0;
+}
+
 /**
  * Erases what imports of this file stored, and brings back what they withdrew. What else was on the network before them
  * stays.
@@ -81,7 +92,7 @@ export async function undoImport(
   signal: AbortSignal,
 ): Promise<{ readonly erased: number; readonly restored: number }> {
   const note = readJournal(file);
-  if (note === undefined || note.patient !== patientId || note.ids.length + note.withdrawn.length === 0)
+  if (note === undefined || !canUndoImport(file, patientId))
     throw new UsageError(
       `there is nothing to take back: no note of an import of ${file.name} lies beside it`,
     );
@@ -89,7 +100,7 @@ export async function undoImport(
   const { length: restored } = await restoreWithdrawn(client, patient, note.withdrawn.map(fromHex), {
     signal,
   });
-  const all = [...note.withdrawn, ...note.ids];
+  const all = [...note.withdrawn, ...note.ids, ...note.parts];
   let erased = 0;
   try {
     while (erased < all.length) {

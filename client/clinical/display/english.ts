@@ -132,6 +132,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'priority.urgent': 'urgent',
   'priority.asap': 'as soon as possible',
   'priority.stat': 'at once',
+  dateEstimated: 'date estimated',
   files: { one: '1 file', other: '{count} files' },
 
   // Values.

@@ -1,5 +1,6 @@
 import { RecordsError } from '../records-error.ts';
 import { RESOURCE_BYTES_MAX } from '../parse-bundle.ts';
+import { documentIndexMembers, type DocumentIndex } from './document-index.ts';
 import type { Authored } from './encode-resource.ts';
 
 const CHUNK = 0x2000;
@@ -14,7 +15,7 @@ export function toBase64(bytes: Uint8Array): string {
 }
 
 /** What a list shows of a document. */
-export interface DocumentInit {
+export interface DocumentInit extends DocumentIndex {
   /** Id that reference and Binary get, apart from a prefix; unique for the patient. */
   readonly id: string;
   readonly subject: string;
@@ -38,6 +39,7 @@ export function documentReference(
   return {
     resourceType: 'DocumentReference',
     id: `d-${id}`,
+    ...documentIndexMembers(init),
     status: 'current',
     type: { text: title },
     subject: { reference: subject },

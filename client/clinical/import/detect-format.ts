@@ -3,7 +3,7 @@ import { isAppleEcg } from './apple-health/ecg.ts';
 import { detectUtf16 } from './streams/text-decoding.ts';
 import type { ImportFormat } from './import-item.ts';
 
-export type DetectedFormat = ImportFormat | 'gzip';
+export type DetectedFormat = Exclude<ImportFormat, 'folder'> | 'gzip';
 
 const AS_CSV = 'open it and save it as .xlsx or CSV';
 
@@ -12,7 +12,7 @@ const HL7_V2 = 'an HL7 version 2 message: ask the system that sent it for FHIR, 
 
 /** First bytes of what is no data, with the name that people know. */
 const OTHERS: readonly (readonly [string, string])[] = [
-  ['%PDF', 'PDF'],
+  ['%PDF', 'a PDF'],
   ['\u0089PNG', 'a picture'],
   ['\u00FF\u00D8\u00FF', 'a picture'],
   ['GIF8', 'a picture'],
@@ -36,7 +36,7 @@ const OTHERS_LATER: readonly (readonly [number, string, string])[] = [
   [4, 'ftyp', 'a picture or video'],
   [257, 'ustar', NO_ARCHIVE],
   [8, '.FIT', 'a FIT file of a sports watch: export it as CSV in the app of the watch'],
-  [128, 'DICM', 'a DICOM picture'],
+  [128, 'DICM', 'a DICOM image'],
 ];
 
 /** The first entry, or the marker that precedes it in an archive that was set to split (APPNOTE.TXT 8.5.3 and 8.5.4). */

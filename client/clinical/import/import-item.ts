@@ -1,4 +1,5 @@
 import type { Resource } from '../resource.ts';
+import type { ImportLimit } from './limits.ts';
 import type { SpreadsheetEpoch } from './table/serial-date.ts';
 import type { DateOrder } from './table/parse-time.ts';
 
@@ -44,6 +45,11 @@ export const REJECT_CODES = [
   'other-person',
   /** In an archive. */
   'file-unknown',
+  'file-damaged',
+  'file-empty',
+  /** Not lost, and only reported: what an operating system leaves in a folder, and a package's own table of contents. */
+  'system-file',
+  'package-file',
 ] as const;
 export type RejectCode = (typeof REJECT_CODES)[number];
 
@@ -70,7 +76,8 @@ export const IMPORT_FORMATS = [
   'json',
   'zip',
 ] as const;
-export type ImportFormat = (typeof IMPORT_FORMATS)[number];
+/** `folder`: several files that are imported together. */
+export type ImportFormat = (typeof IMPORT_FORMATS)[number] | 'folder';
 
 /** Where an item stands in its file. */
 interface ItemPlace {
@@ -118,6 +125,8 @@ export interface RejectDetails {
   readonly count?: number;
   /** Units, people or dates of which the person may say one. */
   readonly choices?: readonly string[];
+  /** Of `too-large`. */
+  readonly limit?: ImportLimit;
 }
 
 /** What a file leaves open, said once by the person whose file it is. */

@@ -1,6 +1,8 @@
 import { RecordsError } from '../records-error.ts';
 import { gunzip } from './archive/gzip.ts';
-import { openArchive } from './archive/open-archive.ts';
+import { openArchive, openSortedFolder } from './archive/open-archive.ts';
+import type { SortedFolder } from './archive/sort-folder.ts';
+import type { ImportDocument } from './documents/import-document.ts';
 import { detectFormat } from './detect-format.ts';
 import { parseFile, type OpenRecordsOptions } from './parse-file.ts';
 import type { ByteSource, ImportFormat, ImportItem, ParsedItem } from './import-item.ts';
@@ -15,6 +17,8 @@ import type { ByteCounter } from './streams/byte-reader.ts';
 export interface OpenedFile {
   readonly format: ImportFormat;
   readonly items: AsyncGenerator<ImportItem>;
+  /** The files of an archive or a folder that are to be kept as they are; see `keepsDocuments`. */
+  readonly documents: readonly ImportDocument[];
 }
 
 /** Most of a compressed file that is held in memory, when its source can be read only once. */
@@ -49,15 +53,22 @@ export async function openRecords(
   }
   const format = kind === 'zip' ? kind : (options.format ?? kind);
   const named = { ...options, name };
-  const items =
+  const { items, documents } =
     format === 'zip'
       ? await openArchive(
           whole ?? (await seekable(await rereadable(file.source, reopen, options.signal))),
           named,
           counter,
         )
-      : parseFile(format, file, named, counter);
-  return { format, items: deduplicate(format, filterByPeople(items, options), counter, options) };
+      : { items: parseFile(format, file, named, counter), documents: [] };
+  return { format, documents, items: deduplicate(format, filterByPeople(items, options), counter, options) };
+}
+
+/** Opens the files of a folder as one import, like an archive of them. */
+export async function openFolder(folder: SortedFolder, options: OpenRecordsOptions): Promise<OpenedFile> {
+  const [format, counter] = ['folder' as const, { bytesRead: 0 }];
+  const { items, documents } = await openSortedFolder(folder, options, counter);
+  return { format, documents, items: deduplicate(format, filterByPeople(items, options), counter, options) };
 }
 
 interface Input {

@@ -1,6 +1,8 @@
 /** Summarises what a file contains, for review before it is imported. */
 import { RecordsError, type RecordsErrorCode } from '../records-error.ts';
 import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
+import { previewDocument, type DocumentPreview, type ImportDocument } from './documents/import-document.ts';
+import { exceededLimit, type ImportLimit } from './limits.ts';
 import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
@@ -9,6 +11,7 @@ import { previewResource } from './record-preview.ts';
 /** Kinds of things that are listed by name; the rest is counted together. */
 const KINDS_MAX = 200;
 const LEFT_OUT_MAX = 200;
+const DOCUMENTS_MAX = 200;
 
 /** All records of one kind in a file. */
 export interface ImportKindSummary {
@@ -30,7 +33,11 @@ export interface SkippedImportItem {
 /** What an import understood of a file, before anything of it is stored. */
 export interface ImportOverview {
   readonly format: ImportFormat;
+  /** Documents included. */
   readonly records: number;
+  /** The first of the files that are kept as they are. */
+  readonly documents: readonly DocumentPreview[];
+  readonly documentCount: number;
   readonly duplicates: number;
   readonly kinds: readonly ImportKindSummary[];
   /** Of records that name their patient; empty for what a device or an app writes, which is about its owner. */
@@ -39,7 +46,11 @@ export interface ImportOverview {
   /** Values and records, where `leftOut` lists reasons. */
   readonly leftOutCount: number;
   /** What ended the reading before the end of the file; what is counted here came before it. */
-  readonly failure?: { readonly code: RecordsErrorCode; readonly line?: number };
+  readonly failure?: {
+    readonly code: RecordsErrorCode;
+    readonly line?: number;
+    readonly limit?: ImportLimit;
+  };
 }
 
 const leftOutOf = (item: Extract<ImportItem, { kind: 'reject' }>): SkippedImportItem => ({
@@ -91,6 +102,8 @@ export class ImportOverviewBuilder {
     return {
       format,
       records: this.#records,
+      documents: [],
+      documentCount: 0,
       duplicates: this.#duplicates,
       kinds: [...this.#kinds.values()].toSorted((a, b) => b.count - a.count),
       people: this.people.list(known, this.#subject),
@@ -101,11 +114,9 @@ export class ImportOverviewBuilder {
 }
 
 /** What ended the reading of a file, and where. */
-export function importFailure({
-  code,
-  facts: { line },
-}: RecordsError): NonNullable<ImportOverview['failure']> {
-  return { code, ...(typeof line === 'number' ? { line } : {}) };
+export function importFailure(error: RecordsError): NonNullable<ImportOverview['failure']> {
+  const { line } = error.facts;
+  return { code: error.code, ...(typeof line === 'number' ? { line } : {}), ...exceededLimit(error) };
 }
 
 /**
@@ -114,7 +125,7 @@ export function importFailure({
  * @param knownOf asked when the file names people: Patients that say whose record it goes into
  */
 export async function buildImportOverview(
-  { format, items }: OpenedFile,
+  { format, items, documents }: OpenedFile,
   subject: string,
   {
     onBytes = () => undefined,
@@ -137,5 +148,18 @@ export async function buildImportOverview(
   }
   const { people } = count.view(format);
   const view = count.view(format, people.length === 0 ? [] : await knownOf());
-  return failure === undefined ? view : { ...view, failure };
+  return {
+    ...view,
+    records: view.records + documents.length,
+    documents: await previewDocuments(documents.slice(0, DOCUMENTS_MAX)),
+    documentCount: documents.length,
+    ...(failure && { failure }),
+  };
+}
+
+/** One at a time, because a PDF is held in memory while it is read. */
+async function previewDocuments(documents: readonly ImportDocument[]): Promise<DocumentPreview[]> {
+  const previews: DocumentPreview[] = [];
+  for (const document of documents) previews.push(previewDocument(document, await document.describe()));
+  return previews;
 }

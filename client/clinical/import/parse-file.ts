@@ -15,7 +15,9 @@ export interface OpenRecordsOptions extends TableImportOptions {
   /** Of the file: it decides where the content leaves the format open. */
   readonly name: string;
   /** Said by the person, against what the content looks like. */
-  readonly format?: ImportFormat;
+  readonly format?: Exclude<ImportFormat, 'folder'>;
+  /** The caller stores `OpenedFile.documents`. Otherwise they are reported as left out. */
+  readonly keepsDocuments?: boolean;
 }
 
 /** JSON in UTF-16, which some programs on Windows write, as the UTF-8 that it has to be. */

@@ -1,4 +1,5 @@
 import type { RejectCode, RejectDetails } from './import-item.ts';
+import { limitText } from './limits.ts';
 
 /** Units as people call them, where UCUM has a name of its own. */
 const UNIT_NAMES: Readonly<Record<string, string>> = {
@@ -43,10 +44,15 @@ export const REJECT_TEXTS = {
     'is a clinical document: it is stored to be read, with the original; its allergy, medication and problem sections are quoted in the summaries, but do not become separate records',
   'other-person': 'is about somebody else',
   'file-unknown': 'is a file or a sheet that is not read here',
+  'file-damaged': 'is damaged or incomplete: get it again',
+  'file-empty': 'is empty',
+  'system-file': 'is hidden or belongs to the operating system',
+  'package-file': 'only lists or displays the other files',
 } as const satisfies Record<RejectCode, string>;
 
 /** The reason with its facts, in English. */
-export function rejectText(code: RejectCode, { unit = '', choices = [] }: RejectDetails = {}): string {
+export function rejectText(code: RejectCode, { unit = '', choices = [], limit }: RejectDetails = {}): string {
+  if (limit !== undefined) return limitText(limit);
   return REJECT_TEXTS[code].replace('{unit}', unitName(unit)).replace(
     '{choices}',
     choices

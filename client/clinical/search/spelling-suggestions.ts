@@ -1,3 +1,4 @@
+import { documentWords } from './document-search.ts';
 import { keywordsOf } from './keywords.ts';
 import { messageTextOf } from '../fhir/communication.ts';
 import { isObject, textOf, type JsonObject } from '../resource.ts';
@@ -11,7 +12,11 @@ const LETTERS_MIN = 4;
 export function searchableWords(resource: unknown): string[] {
   if (!isObject(resource)) return [];
   const keywords = keywordsOf(resource, { category: '', month: '' });
-  return [...keywords.filter((one) => /^[\p{L}\p{M}\p{N}]+$/u.test(one)), ...wordsOf(proseOf(resource))];
+  return [
+    ...keywords.filter((one) => /^[\p{L}\p{M}\p{N}]+$/u.test(one)),
+    ...wordsOf(proseOf(resource)),
+    ...documentWords(resource),
+  ];
 }
 
 function proseOf(resource: JsonObject): string {

@@ -65,6 +65,26 @@ export function fileIdOf(size: number, partBytes: number, digests: readonly Uint
   return hash(DOMAIN.file, uint64(size), uint32(partBytes), ...digests);
 }
 
+/**
+ * SHA-256 of every part: what the file is, before anything is sealed.
+ * @throws ClientError `file-changed`
+ */
+export async function digestParts(
+  source: FileSource,
+  sha256: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>,
+  beforePart: () => void,
+): Promise<Uint8Array[]> {
+  const digests: Uint8Array[] = [];
+  for (let start = 0; start < source.size; start += FILE_PART_BYTES) {
+    beforePart();
+    const end = Math.min(source.size, start + FILE_PART_BYTES);
+    const bytes = await source.read(start, end);
+    if (bytes.length !== end - start) throw new ClientError('file-changed');
+    digests.push(await sha256(bytes));
+  }
+  return digests;
+}
+
 /** Places of records of a file that are no parts. */
 export const MANIFEST_INDEX = 0xffff_ffff;
 export const REFERENCE_INDEX = 0xffff_fffe;

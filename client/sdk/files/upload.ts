@@ -4,6 +4,7 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import {
+  digestParts,
   encodeManifest,
   FILE_BYTES_MAX,
   FILE_MANIFEST_TYPE,
@@ -62,6 +63,8 @@ export interface FileUpload {
   /** Waited for before every block: who pauses resolves it later. */
   readonly gate?: () => Promise<void>;
   readonly onProgress?: (progress: FileProgress) => void;
+  /** Called for each part and for the manifest once it is committed, or is found committed: what an undo has to erase. */
+  readonly onPart?: (recordId: Uint8Array) => void;
 }
 
 /** The result of `files.upload`. */
@@ -120,7 +123,14 @@ export class FileUploadTask {
     const { size } = this.#init.source;
     if (!(size >= 1 && size <= FILE_BYTES_MAX))
       throw new ClientError('input-invalid', { what: 'size of the file', bytesMax: FILE_BYTES_MAX });
-    const digests = await this.#digests();
+    const digests = await digestParts(
+      this.#init.source,
+      (bytes) => this.#sha256(bytes),
+      () => {
+        throwIfAborted(this.#options);
+        this.#tell();
+      },
+    );
     const file = fileIdOf(size, FILE_PART_BYTES, digests);
     const { resumes } = this.#init;
     if (resumes !== undefined && resumes !== toHex(file)) throw new ClientError('file-changed');
@@ -132,6 +142,8 @@ export class FileUploadTask {
     if (manifest === undefined || record === undefined) throw new ClientError('contended', { what: 'file' });
     const parts = digests.map((digest, i) => ({ digest, location: locations.get(i) }));
     const known = this.#countKnown(parts.map(({ location }) => location?.height !== undefined));
+    for (const [number, { recordId, height }] of locations)
+      if (number !== REFERENCE_INDEX && height !== undefined) this.#init.onPart?.(recordId);
     this.#phase = 'storing';
     this.#tell();
     const outcome = { file: toHex(file), recordId: record.recordId, institutions: this.#institutions, known };
@@ -157,20 +169,11 @@ export class FileUploadTask {
     ];
     // Both in one anchor: a file is shown when it is whole, and never before.
     const missing = last.filter((_, i) => [manifest, record][i]?.height === undefined);
-    const sent = await this.#send(missing);
+    const sent = await this.#send(missing, ({ recordId }) => {
+      if (equalBytes(recordId, manifest.recordId)) this.#init.onPart?.(recordId);
+    });
     const height = Math.max(record.height ?? 0, ...sent.map((one) => one.height));
     return { ...outcome, height, holders: this.#holders };
-  }
-
-  /** SHA-256 of every part: what the file is, before anything is sealed. */
-  async #digests(): Promise<Uint8Array[]> {
-    const digests: Uint8Array[] = [];
-    for (let i = 0; i * FILE_PART_BYTES < this.#init.source.size; i += 1) {
-      throwIfAborted(this.#options);
-      digests.push(await this.#sha256(await this.#bytesOf(i)));
-      this.#tell();
-    }
-    return digests;
   }
 
   #sha256(bytes: Uint8Array): Uint8Array | Promise<Uint8Array> {
@@ -267,6 +270,7 @@ export class FileUploadTask {
             equalBytes(locations.get(i)?.recordId ?? file, uploaded.recordId),
           );
           if (part === undefined) return;
+          this.#init.onPart?.(uploaded.recordId);
           this.#stored[part.i] = this.#lengthOf(part.i);
           this.#committed += this.#lengthOf(part.i);
         },

@@ -5,6 +5,7 @@ import {
   KEYWORDS_MAX,
   keywordsOf,
   parseResource,
+  withDocumentWords,
   type Resource,
 } from '#client/clinical';
 import type { UploadRecord } from './seal-and-upload.ts';
@@ -38,7 +39,7 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
   // Each label adds a lane with the same keywords, and all lanes share the record's tags.
   const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
   const derived = keywordsOf(resource, { ...init, category, month, keywordsMax });
-  const keywords = [...new Set([...derived, ...(init.keywords ?? [])])].slice(0, keywordsMax);
+  const keywords = withDocumentWords(resource, [...derived, ...(init.keywords ?? [])], keywordsMax);
   const bytes = init.bytes ?? utf8(JSON.stringify(resource));
   return { resource: bytes, category, month, keywords, ...(labels && { labels }) };
 }

@@ -14,6 +14,7 @@ import {
 } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
+import { withTextMatches } from '../search/document-text.ts';
 import type { Hit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { resourceRecord, tryParseResource } from './resource-record.ts';
@@ -93,13 +94,10 @@ export async function searchResources(
   const keywords = [type === undefined ? '*' : `type:${type}`, text];
   const found =
     grant === undefined
-      ? await client.records.search(
-          {
-            ...filters,
-            categories: filters.categories ?? CATEGORIES,
-            keywords,
-            patient: await resolvePatient(client, patient, options),
-          },
+      ? await searchOwnRecord(
+          client,
+          await resolvePatient(client, patient, options),
+          { ...filters, keywords },
           options,
         )
       : await client.sharing.search({ ...filters, keywords, grant }, options);
@@ -120,6 +118,23 @@ export async function searchResources(
     complete: found.complete && parsed.length === fhir.length,
     ...(found.gap && { gap: found.gap }),
   };
+}
+
+/** Searches with the patient's own keys, which also open her documents to compare their text. */
+async function searchOwnRecord(
+  { records }: ResourceClient,
+  patient: Uint8Array,
+  { limit, ...query }: Pick<ResourceQuery, 'categories' | 'months' | 'limit'> & { keywords: string[] },
+  options: CallOptions,
+): Promise<SearchResult> {
+  const scope = { ...query, patient, categories: query.categories ?? CATEGORIES };
+  const tagged = await records.search({ ...scope, ...(limit !== undefined && { limit }) }, options);
+  const found = await withTextMatches(tagged, query, {
+    search: (keywords) => records.search({ ...scope, keywords }, options),
+    open: (hits) => records.openAll(hits, options),
+  });
+  const hits = found.hits.slice(0, limit);
+  return { ...found, hits, complete: found.complete && hits.length === found.hits.length };
 }
 
 /** A misspelt category would match nothing, which looks like a proof that there is nothing. @throws ClientError */

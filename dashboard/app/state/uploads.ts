@@ -2,7 +2,7 @@ import { effect, signal } from '@preact/signals';
 import { call } from '../worker/rpc/call.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
-import type { WriteResult } from '../worker/record/write-records.ts';
+import type { UploadResult } from '../worker/patient/uploads.ts';
 import { session } from './session.ts';
 import { rememberedUploads, rememberUpload } from './unfinished-uploads.ts';
 
@@ -25,7 +25,7 @@ export interface DocumentUpload {
   readonly state: UploadState;
   readonly step?: ProgressStep | undefined;
   readonly error?: CallError | undefined;
-  readonly written?: WriteResult | undefined;
+  readonly written?: UploadResult | undefined;
   /** The block in which it was agreed to erase what was stored. */
   readonly erasedHeight?: number | undefined;
 }

@@ -61,7 +61,7 @@ async function importing(
   const run = importFilesAs(
     { options: new Options({ json: isJson, ...others }, io.cwd), positionals: [file], io },
     client,
-    listImportInputs(folder, [file]),
+    await listImportInputs(folder, [file]),
     about === undefined ? {} : { people: about },
   );
   const failure = await run.then(

@@ -1,3 +1,4 @@
+import { hasDocumentTag } from '../../fhir/document-index.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
@@ -80,7 +81,10 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
     kind: 'document',
     ...statusFields(reference),
     statement: isEmptyPhrase(title) ? keyedPhrase('document') : title,
-    qualifiers: [statusRuleOf({ status: reference['docStatus'] }).aside ?? ''],
+    qualifiers: [
+      statusRuleOf({ status: reference['docStatus'] }).aside ?? '',
+      hasDocumentTag(reference, 'date-estimated') ? keyedPhrase('dateEstimated') : '',
+    ],
     value: joinPhrases([description === title ? '' : description, filesText(attachments, title)]),
     time: displayTimeAt(reference, ['context.period', 'date', 'created', 'indexed'], language),
   };

@@ -18,6 +18,7 @@ import {
   uriSchema,
 } from './datatypes.ts';
 
+import { WORDS_EXTENSION } from '../document-index.ts';
 import { patientSchema } from './people.ts';
 
 /** http://hl7.org/fhir/R4/documentreference.html */
@@ -25,6 +26,7 @@ export const documentReferenceSchema = z.strictObject({
   resourceType: z.literal('DocumentReference'),
   ...resourceMembers,
   contained: optionalList(patientSchema),
+  extension: optionalList(z.strictObject({ url: z.literal(WORDS_EXTENSION), valueString: z.string() })),
   masterIdentifier: z.optional(identifierSchema),
   identifier: optionalList(identifierSchema),
   status: z.enum(['current', 'superseded']),

@@ -1,76 +1,187 @@
+/** Folders and zip archives, read as a whole: their data becomes items, and their other files become documents. */
 import { RecordsError } from '../../records-error.ts';
-import type { ByteCounter } from '../streams/byte-reader.ts';
 import { detectFormat } from '../detect-format.ts';
+import { openFolderFile, type FolderFile, type ImportDocument } from '../documents/import-document.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { exceededLimit } from '../limits.ts';
 import { parseFile, type OpenRecordsOptions } from '../parse-file.ts';
-import { WarningCounter, type ByteSource, type ParsedItem } from '../import-item.ts';
-import { peek } from '../streams/peek.ts';
-import { StepSourceByDay } from '../table/step-deduplication.ts';
+import type { ByteCounter } from '../streams/byte-reader.ts';
+import { peek, peekOnly } from '../streams/peek.ts';
 import type { SeekableFile } from '../streams/seekable-file.ts';
-import { listZip, verifyMember, type ZipMember } from './zip.ts';
+import { StepSourceByDay } from '../table/step-deduplication.ts';
+import { gunzip } from './gzip.ts';
+import { sortFolder, type SkippedFile, type SortedFolder } from './sort-folder.ts';
+import { UnpackBudget } from './unpack-budget.ts';
+import { listZip, verifyMember } from './zip.ts';
 
-/** Metadata files of macOS and Windows. */
-const SYSTEM_FILES = /(?:^|\/)(?:\._|__MACOSX\/|\.DS_Store$|desktop\.ini$|Thumbs\.db$)/i;
-/** Pictures, routes on a map, and the export's own copy of itself in another form. */
-const UNREAD = /\.(?:gpx|fit|tcx|jpe?g|png|heic|pdf|html?|css|js|db|txt|md)$|export_cda\.xml$/i;
+/** Levels of compressed files inside compressed files that are opened. */
+const NESTING_MAX = 3;
+/** More files than this that one folder loses for one reason are reported as that folder. */
+const NAMED_MAX = 5;
 
-const isSkipped = ({ name }: ZipMember): boolean => name.endsWith('/') || SYSTEM_FILES.test(name);
-const isRead = (entry: ZipMember): boolean =>
-  entry.isSupported && !isSkipped(entry) && !UNREAD.test(entry.name);
+export interface FolderItems {
+  /** Each names its file. @throws RecordsError `breaks-off`, after the items of all other files */
+  readonly items: AsyncGenerator<ParsedItem>;
+  readonly documents: readonly ImportDocument[];
+}
 
 /**
- * Verifies an archive, such as the one that a phone makes of its health data, and returns everything that is read here
- * in its files. Each item names its file.
- * @throws RecordsError `file-damaged`; while the items are read, `breaks-off` after those of all other files
+ * Verifies an archive, such as a phone's export or a portal's download, and opens it.
+ * @throws RecordsError `file-damaged`, `too-large`, `format-unknown`
  */
 export async function openArchive(
   file: SeekableFile,
   options: OpenRecordsOptions,
   counter: ByteCounter,
-): Promise<AsyncGenerator<ParsedItem>> {
-  const entries = (await listZip(file)).filter((entry) => !isSkipped(entry));
-  for (const entry of entries) if (isRead(entry)) await verifyMember(entry);
-  return parseArchiveEntries(file.size, entries, options, counter);
+): Promise<FolderItems> {
+  const budget = new UnpackBudget(file.size);
+  const contents = await unpackNested(await unzipFolder(file, '', budget), budget, 1);
+  return readFolder(contents, file.size, options, counter);
 }
 
-async function* parseArchiveEntries(
-  size: number,
-  entries: readonly ZipMember[],
+/** Opens a sorted folder. A compressed file in it that is damaged is reported, and the others are read. */
+export async function openSortedFolder(
+  folder: SortedFolder,
   options: OpenRecordsOptions,
   counter: ByteCounter,
-): AsyncGenerator<ParsedItem> {
-  const warnings = new WarningCounter();
-  const together = { stepDays: new StepSourceByDay(), ...options };
-  const total = entries.filter(isRead).reduce((sum, entry) => sum + entry.size, 0);
-  let unpacked = 0;
+): Promise<FolderItems> {
+  const size = sizeOf(folder.data);
+  return readFolder(await unpackNested(folder, new UnpackBudget(size), 0), size, options, counter);
+}
+
+const sizeOf = (files: readonly FolderFile[]): number => files.reduce((sum, { size }) => sum + size, 0);
+
+/** Sorts the members of an archive, and checks the checksum of each one that is used. */
+async function unzipFolder(file: SeekableFile, prefix: string, budget: UnpackBudget): Promise<SortedFolder> {
+  const members = await listZip(file, budget);
+  if (members.length > 0 && !members.some(({ isSupported }) => isSupported))
+    throw new RecordsError('format-unknown', {
+      is: 'an archive with a password or a rare compression: unpack it first',
+    });
+  const folder = await sortFolder(members.map((member) => ({ ...member, name: prefix + member.name })));
+  const used = new Set([...folder.data, ...folder.documents.flatMap(({ files }) => files)]);
+  for (const member of used) await verifyMember(member);
+  return folder;
+}
+
+/** Replaces the compressed files in a folder with their contents. */
+async function unpackNested(
+  folder: SortedFolder,
+  budget: UnpackBudget,
+  depth: number,
+): Promise<SortedFolder> {
+  const parts: SortedFolder[] = [];
+  for (const file of folder.data) {
+    try {
+      const inner = await unpack(file, budget, depth);
+      parts.push(
+        inner ? await unpackNested(inner, budget, depth + 1) : { data: [file], documents: [], skipped: [] },
+      );
+    } catch (error) {
+      if (!(error instanceof RecordsError)) throw error;
+      parts.push({ data: [], documents: [], skipped: [skippedFor(file.name, error)] });
+    }
+  }
+  return {
+    data: parts.flatMap(({ data }) => data),
+    documents: [folder, ...parts].flatMap(({ documents }) => documents),
+    skipped: [folder, ...parts].flatMap(({ skipped }) => skipped),
+  };
+}
+
+/** Undefined for a file that is not compressed. */
+async function unpack(
+  file: FolderFile,
+  budget: UnpackBudget,
+  depth: number,
+): Promise<SortedFolder | undefined> {
+  const { head, isWhole } = await peekOnly(file.open());
+  const format = detectFormat(head, isWhole, file.name);
+  if (format !== 'zip' && format !== 'gzip') return undefined;
+  if (depth >= NESTING_MAX) throw new RecordsError('too-large', { depthMax: NESTING_MAX });
+  if (format === 'zip') return await unzipFolder(await openFolderFile(file), `${file.name}/`, budget);
+  const open = (): ByteSource => gunzip(file.open());
+  let size = 0;
+  for await (const { length } of open()) {
+    budget.spend(length);
+    size += length;
+  }
+  const name = file.name.replace(/\.gz(?:ip)?$/i, '');
+  return await sortFolder([{ name, size, modifiedMs: file.modifiedMs, isSupported: true, open }]);
+}
+
+function skippedFor(name: string, error: RecordsError): SkippedFile {
+  const { code } = error;
+  const isDamaged = code === 'file-damaged' || code === 'breaks-off';
+  return {
+    name,
+    code: isDamaged ? 'file-damaged' : code === 'too-large' ? code : 'file-unknown',
+    ...exceededLimit(error),
+  };
+}
+
+/** @param size what the counter reaches at the end */
+function readFolder(
+  { data, documents, skipped }: SortedFolder,
+  size: number,
+  options: OpenRecordsOptions,
+  counter: ByteCounter,
+): FolderItems {
+  const total = Math.max(1, sizeOf(data));
+  let done = 0;
   const counted = async function* (source: ByteSource): AsyncGenerator<Uint8Array> {
     for await (const chunk of source) {
-      unpacked += chunk.length;
-      counter.bytesRead = Math.floor((unpacked / Math.max(1, total)) * size);
+      done += chunk.length;
+      counter.bytesRead = Math.floor((done / total) * size);
       yield chunk;
     }
   };
+  const files = data.map((file) => ({ ...file, open: () => counted(file.open()) }));
+  if (options.keepsDocuments === true) return { items: parseFiles(files, skipped, options), documents };
+  const unread = documents.map(({ name }): SkippedFile => ({ name, code: 'file-unknown' }));
+  const reported = skipped.filter(({ code }) => code !== 'system-file');
+  return { items: parseFiles(files, [...reported, ...unread], options), documents: [] };
+}
+
+async function* parseFiles(
+  files: readonly FolderFile[],
+  skipped: readonly SkippedFile[],
+  options: OpenRecordsOptions,
+): AsyncGenerator<ParsedItem> {
+  const together = { stepDays: new StepSourceByDay(), ...options };
+  const lost = [...skipped];
   let failure: RecordsError | undefined;
-  for (const entry of entries) {
-    const { name } = entry;
-    if (!isRead(entry)) {
-      warnings.add('file-unknown', 1, { column: name.replace(/^(?:[^/]*\/)?([^/]+)\/.*$/, '$1') });
-      continue;
-    }
+  for (const { name, open } of files) {
     try {
-      const file = await peek(counted(entry.open()));
+      const file = await peek(open());
       const kind = detectFormat(file.head, file.isWhole, name);
-      if (kind === 'zip' || kind === 'gzip') warnings.add('file-unknown', 1, { column: name });
-      else
-        for await (const item of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
-          yield { ...item, part: name };
+      if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
+      for await (const item of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))
+        yield { ...item, part: name };
     } catch (error) {
       if (!(error instanceof RecordsError)) throw error;
-      // The other files may be whole. They are stored, which `file-damaged` would deny.
       if (error.code === 'breaks-off') failure ??= error;
-      else if (error.code === 'file-damaged') failure ??= new RecordsError('breaks-off');
-      else warnings.add('file-unknown', 1, { column: name });
+      lost.push(skippedFor(name, error));
     }
   }
-  yield* warnings.take();
-  if (failure) throw failure;
+  yield* rejectsFor(lost);
+  // The other files are stored, which `file-damaged` would deny.
+  if (lost.some(({ code }) => code === 'file-damaged')) throw failure ?? new RecordsError('breaks-off');
+}
+
+function* rejectsFor(skipped: readonly SkippedFile[]): Generator<ParsedItem> {
+  const folderOf = ({ name }: SkippedFile): string => name.replace(/[^/]*$/, '') || './';
+  for (const group of Map.groupBy(skipped, (file) => `${file.code} ${folderOf(file)}`).values()) {
+    const [first] = group;
+    if (first !== undefined && first.limit === undefined && group.length > NAMED_MAX)
+      yield {
+        kind: 'reject',
+        line: 1,
+        code: first.code,
+        about: { column: folderOf(first), count: group.length },
+      };
+    else
+      for (const { name, code, limit } of group)
+        yield { kind: 'reject', line: 1, code, about: { column: name, ...(limit && { limit }) } };
+  }
 }

@@ -10,6 +10,7 @@ import {
 } from '@zip.js/zip.js/lib/zip-core-custom.js';
 import { RecordsError } from '../../records-error.ts';
 import { ZIP_COMPRESSION_METHODS } from '../detect-format.ts';
+import type { FolderFile } from '../documents/import-document.ts';
 import type { SeekableFile } from '../streams/seekable-file.ts';
 import { UnpackBudget } from './unpack-budget.ts';
 
@@ -23,18 +24,6 @@ const HEADER_MISMATCHES = [
   WARNING_MISMATCHED_LOCAL_FILE_HEADER_FILENAME,
   WARNING_MISMATCHED_LOCAL_FILE_HEADER_COMPRESSION_METHOD,
 ];
-
-export interface ZipMember {
-  /** Its path in the archive, with forward slashes. */
-  readonly name: string;
-  /** Bytes when unpacked. */
-  readonly size: number;
-  readonly modifiedMs: number;
-  /** Neither encrypted nor compressed by an unsupported method. */
-  readonly isSupported: boolean;
-  /** The checksum follows the data, so nothing is verified until the generator ends. @throws RecordsError `file-damaged` */
-  readonly open: () => AsyncGenerator<Uint8Array>;
-}
 
 /** Lets zip.js read a file, and tells a failure of the file system or an abort from damage in the archive. */
 class ArchiveReader extends Reader<SeekableFile> {
@@ -68,14 +57,15 @@ class ArchiveReader extends Reader<SeekableFile> {
 }
 
 /**
- * Lists the files of an archive in the order of their data.
+ * Lists the files of an archive in the order of their data. A checksum follows its data, so a member is not verified
+ * until it has been read to its end.
  * @param budget shared with the archives inside this one
  * @throws RecordsError `file-damaged`, `too-large`
  */
 export async function listZip(
   file: SeekableFile,
   budget = new UnpackBudget(file.size),
-): Promise<ZipMember[]> {
+): Promise<FolderFile[]> {
   // The platform's DecompressionStream does the work, so no worker or WebAssembly module is loaded.
   configure({ useWebWorkers: false, chunkSize: CHUNK_BYTES, maxWorkers: Number.MAX_SAFE_INTEGER });
   const reader = new ArchiveReader(file);
@@ -141,7 +131,7 @@ async function checkHeader(entry: FileEntry): Promise<boolean> {
 }
 
 /** Reads a member to its end. @throws RecordsError `file-damaged` */
-export async function verifyMember({ open }: Pick<ZipMember, 'open'>): Promise<void> {
+export async function verifyMember({ open }: Pick<FolderFile, 'open'>): Promise<void> {
   for await (const _ of open());
 }
 

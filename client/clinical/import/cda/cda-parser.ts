@@ -9,7 +9,7 @@ import { digest64, digestHex } from '../digest-set.ts';
 import type { ByteCounter } from '../streams/byte-reader.ts';
 
 /** Half of what a record may be: base64 adds a third. */
-const DOCUMENT_BYTES_MAX = Math.floor(RESOURCE_BYTES_MAX / 2);
+export const DOCUMENT_BYTES_MAX = Math.floor(RESOURCE_BYTES_MAX / 2);
 
 const base64Of = (text: string): { data: string; size: number } => {
   const bytes = new TextEncoder().encode(text);

@@ -19,6 +19,7 @@ import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
 import { readByteLines } from '../streams/byte-lines.ts';
 import type { ByteSource, ImportItem, ImportOptions, ParsedItem, RejectCode } from '../import-item.ts';
 import { deduplicate } from '../deduplicate.ts';
+import { exceededLimit, type ImportLimit } from '../limits.ts';
 import { deletedResource } from '../retraction.ts';
 import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
 
@@ -34,6 +35,13 @@ const DEPTH_MAX = 8;
 const TYPE = /^(?!BUNDLE$)[A-Z][A-Za-z]*$/;
 const OPEN_OBJECT = 0x7b;
 const OPEN_ARRAY = 0x5b;
+
+const tooLarge = (line: number, limit: ImportLimit): ParsedItem => ({
+  kind: 'reject',
+  line,
+  code: 'too-large',
+  about: { limit },
+});
 
 /** Line of a position in a text that is gone through once. */
 type LineAt = (position: number) => number;
@@ -56,15 +64,18 @@ function* parseResourceSpan(
   let resource;
   try {
     resource = parseResource(bytes);
+    // Refuses nesting that is too deep, which no export could write again.
+    jsonValueSpan(bytes, 0);
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
-    return yield { kind: 'reject', line, code: REASONS[error.code] ?? 'not-json' };
+    const about = error.code === 'too-large' && { about: exceededLimit(error) };
+    return yield { kind: 'reject', line, code: REASONS[error.code] ?? 'not-json', ...about };
   }
   const { resourceType } = resource;
   if (!TYPE.test(resourceType)) yield { kind: 'reject', line, code: 'not-a-resource' };
   else if (resourceType === 'OperationOutcome') yield { kind: 'reject', line, code: 'server-remark' };
   else if (resourceType !== 'Bundle') yield { kind: 'record', line, bytes, resource };
-  else if (depth >= DEPTH_MAX) yield { kind: 'reject', line, code: 'too-large' };
+  else if (depth >= DEPTH_MAX) yield tooLarge(line, { kind: 'depth', max: DEPTH_MAX });
   else {
     const overview = outlineJson(bytes);
     if (overview) yield* parseBundleEntries(bytes, overview, lineAt, depth);
@@ -156,7 +167,7 @@ function deletionIn(bytes: Uint8Array, { start, end }: JsonSpan): { withdraws?: 
 /** A resource a line. */
 export async function* parseFhirNdjson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
   for await (const { line, bytes } of readByteLines(source, counter, RESOURCE_BYTES_MAX)) {
-    if (bytes === null) yield { kind: 'reject', line, code: 'too-large' };
+    if (bytes === null) yield tooLarge(line, { kind: 'bytes', max: RESOURCE_BYTES_MAX });
     else yield* parseNdjsonLine(line, bytes);
   }
 }
@@ -214,7 +225,8 @@ function* parseMalformedJson(bytes: Uint8Array, lineAt: LineAt): Generator<Parse
   }
   try {
     jsonValueSpan(bytes, 0);
-  } catch {
+  } catch (error) {
+    if (error instanceof RecordsError && error.code === 'too-large') throw error;
     // It ends too soon.
     const start = bytes[0] === OPEN_ARRAY ? 0 : startOfEntries(bytes);
     if (start !== undefined) yield* parseTruncatedBundle(bytes, start, lineAt);

@@ -37,3 +37,12 @@ export async function peek(source: ByteSource): Promise<Peeked> {
   };
   return { head: head.subarray(0, PEEK_BYTES), isWhole, source: all() };
 }
+
+/** The beginning of a source, which is then closed. */
+export async function peekOnly(source: ByteSource): Promise<Omit<Peeked, 'source'>> {
+  const { source: all, ...beginning } = await peek(source);
+  // A generator that has not started would skip its `finally`.
+  await all.next();
+  await all.return(undefined);
+  return beginning;
+}

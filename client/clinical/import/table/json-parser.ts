@@ -5,7 +5,7 @@ import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
 import { parseFhirJson } from '../fhir/json-parser.ts';
 import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
 import type { ByteSource, ParsedItem } from '../import-item.ts';
-import { tryParseJson, withoutBom } from '../../json-bytes.ts';
+import { jsonValueSpan, tryParseJson, withoutBom } from '../../json-bytes.ts';
 
 /** The members of an object as columns; of an object within it, each by its own name. */
 function cellsOf(row: JsonObject): Record<string, unknown> {
@@ -43,6 +43,8 @@ export async function* parseJsonTable(
   const bytes = await readAllBytes(source, counter, BUNDLE_BYTES_MAX);
   // What is not JSON is left to the FHIR parser, which says what is wrong.
   const value = tryParseJson(withoutBom(bytes));
+  // Refuses nesting that is too deep.
+  if (value !== undefined) jsonValueSpan(withoutBom(bytes), 0);
   const tables = isFhir(value) ? [] : tablesIn(value);
   if (tables.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
   for (const table of tables) {

@@ -1,7 +1,8 @@
 /** The zip archive around a workbook (ECMA-376, part 2): XML parts that name each other through relationships. */
 import { SaxesParser } from 'saxes';
 import { RecordsError } from '../../records-error.ts';
-import { listZip, verifyMember, type ZipMember } from '../archive/zip.ts';
+import { listZip, verifyMember } from '../archive/zip.ts';
+import type { FolderFile } from '../documents/import-document.ts';
 import { bytesFile } from '../streams/seekable-file.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 
@@ -30,9 +31,9 @@ const partKey = (path: string, base = ''): string =>
   new URL(path.replaceAll('\\', '/').replace(/^\/+/, '/'), `part:/${base}`).pathname.slice(1).toLowerCase();
 
 export class OfficePackage {
-  readonly #parts: ReadonlyMap<string, ZipMember>;
+  readonly #parts: ReadonlyMap<string, FolderFile>;
 
-  private constructor(members: readonly ZipMember[]) {
+  private constructor(members: readonly FolderFile[]) {
     this.#parts = new Map(members.map((member) => [partKey(`./${member.name}`), member]));
   }
 

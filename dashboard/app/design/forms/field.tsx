@@ -163,7 +163,12 @@ export function SelectField<V extends string>(
 }
 
 export function FileField(
-  props: FieldProps & { accept?: string; isMultiple?: boolean; onChoose: (files: File[]) => void },
+  props: FieldProps & {
+    accept?: string;
+    isMultiple?: boolean;
+    isFolder?: boolean;
+    onChoose: (files: File[]) => void;
+  },
 ) {
   return (
     <FieldWrapper {...props}>
@@ -173,6 +178,7 @@ export function FileField(
         class="input is-file"
         accept={props.accept}
         multiple={props.isMultiple === true}
+        {...(props.isFolder === true && { webkitdirectory: true })}
         onChange={(event) => props.onChoose([...(event.currentTarget.files ?? [])])}
       />
     </FieldWrapper>

@@ -125,6 +125,7 @@ export const recordDisplayAr: DisplayMessages = {
   'priority.urgent': 'عاجل',
   'priority.asap': 'في أقرب وقت',
   'priority.stat': 'فورا',
+  dateEstimated: 'التاريخ تقديري',
   files: { one: 'ملف واحد', two: 'ملفان', few: '{count} ملفات', other: '{count} ملفا' },
 
   yes: 'نعم',

@@ -45,6 +45,7 @@ function UploadItem({ upload }: { upload: DocumentUpload }) {
           <p>
             <Literal>{title}</Literal>
           </p>
+          {written.text === undefined ? null : <p>{t(`patient.document.text.${written.text}`)}</p>}
           <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           <Link to={`/patient/records/${written.id}`}>{t('patient.document.open')}</Link>
         </Notice>

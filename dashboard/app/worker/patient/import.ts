@@ -4,7 +4,9 @@ import {
   RecordsError,
   retractionIn,
   type Checkpoint,
+  type DocumentPreview,
   type ImportAnswers,
+  type ImportDocument,
   type ImportFormat,
   type ImportItem,
   type ImportOverview,
@@ -36,6 +38,12 @@ export interface BrowserImportReport {
   taken: number;
   /** Of what was stored, to take it back. */
   ids: string[];
+  /** The records that hold the contents of its documents. */
+  parts?: string[];
+  /** The first of the documents that were stored, which `taken` includes. */
+  documents: DocumentPreview[];
+  /** Documents that were stored or found, from the first on. */
+  documentsDone: number;
   /** The versions by which it withdrew what an earlier import stored, and the source deleted or called an error. */
   withdrawn: string[];
   /** In the record before, byte for byte: also what a paused batch brought in whose answer nobody waited for. */
@@ -56,8 +64,16 @@ export interface BrowserImportReport {
   failure?: NonNullable<ImportOverview['failure']>;
 }
 
+/** A folder, or several files that were chosen together. */
+export interface ChosenFolder {
+  name: string;
+  /** Bytes of all its files. */
+  size: number;
+  files: readonly { path: string; file: File }[];
+}
+
 export interface ImportPreviewInput {
-  file: File;
+  file: File | ChosenFolder;
   /** What the file leaves open, said by the person. */
   answers?: ImportAnswers;
 }
@@ -75,23 +91,32 @@ export async function previewImport(
   input: ImportPreviewInput,
 ): Promise<ImportOverview> {
   const chart = ownChartAccess(context);
-  const { buildImportOverview } = await import('./importers.ts');
-  const file = await opened(input, patientReference(chart), context.signal);
+  const { buildImportOverview, ImportOverviewBuilder } = await import('./importers.ts');
+  let file: OpenedFile;
+  try {
+    file = await opened(input, patientReference(chart), context.signal);
+  } catch (error) {
+    if (!(error instanceof RecordsError) || error.code !== 'too-large') throw error;
+    // Only archives and folders are measured before they are read. The overview names the limit.
+    return { ...new ImportOverviewBuilder('').view('zip'), failure: importFailure(error) };
+  }
   return await buildImportOverview(file, patientReference(chart), {
     onBytes: (done) => context.progress({ what: 'read', done, total: input.file.size }),
     knownOf: () => knownPatients(chart.client, chart.patient, chart.options),
   });
 }
 
+type Undoable = Pick<BrowserImportReport, 'ids' | 'withdrawn' | 'parts'>;
+
 /** What the newest import stored, so that it can be taken back later and on another device. */
-export interface LastImport extends Pick<BrowserImportReport, 'ids' | 'withdrawn'> {
+export interface LastImport extends Undoable {
   /** Of the file. */
   name: string;
   atMs: number;
 }
 const LAST = 'last-import';
-const isLeft = ({ ids, withdrawn }: Pick<LastImport, 'ids' | 'withdrawn'>): boolean =>
-  ids.length + withdrawn.length > 0;
+const isLeft = ({ ids, withdrawn, parts = [] }: Undoable): boolean =>
+  ids.length + withdrawn.length + parts.length > 0;
 
 /** Null when nothing of it is left. */
 export async function lastImport(context: WorkerContext): Promise<LastImport | null> {
@@ -105,11 +130,11 @@ const ERASED_MAX = 64;
 /** Takes back what one import stored, and brings back what it withdrew; returns what is left when the person stops it. */
 export async function undoBrowserImport(
   context: WorkerContext,
-  { ids, withdrawn }: Pick<BrowserImportReport, 'ids' | 'withdrawn'>,
+  { ids, withdrawn, parts = [] }: Undoable,
 ): Promise<{ left: string[]; height: number }> {
   const chart = ownChartAccess(context);
   const restored = await restoreWithdrawn(chart.client, chart.patient, withdrawn.map(fromHex), chart.options);
-  const all = [...withdrawn, ...ids];
+  const all = [...withdrawn, ...ids, ...parts];
   let left = all;
   let height = Math.max(0, ...restored.map((record) => record.height));
   while (left.length > 0 && !context.signal.aborted) {
@@ -120,13 +145,14 @@ export async function undoBrowserImport(
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });
   }
   const last = await loadCachedView<LastImport>(chart.client, LAST);
-  saveCachedView(chart.client, LAST, { ...last, ids: left, withdrawn: [] });
+  saveCachedView(chart.client, LAST, { ...last, ids: left, withdrawn: [], parts: [] });
   await tryRefreshSummary(chart);
   return { left, height };
 }
 
+const FILES_MAX = 100_000;
 const BATCH_RECORDS = 32;
-const REJECTS_LISTED_MAX = 200;
+const LISTED_MAX = 200;
 
 /**
  * Reads a file bit by bit, seals what is in it and stores it. What was stored when the page stops it stays, and the
@@ -140,16 +166,21 @@ export async function importFile(context: WorkerContext, input: ImportInput): Pr
   const last = await loadCachedView<LastImport>(chart.client, LAST);
   const isAgain = input.isAgain === true || (last?.name === name && !isLeft(last));
   const report = await storeFile(context, { ...input, isAgain });
-  const { ids, withdrawn } = report;
-  if (isLeft(report)) saveCachedView(chart.client, LAST, { name, atMs: Date.now(), ids, withdrawn });
+  rememberImport(context, name, report);
   return report;
+}
+
+function rememberImport(context: WorkerContext, name: string, report: Undoable): void {
+  const { ids, withdrawn, parts = [] } = report;
+  if (isLeft(report))
+    saveCachedView(context.signedIn().client, LAST, { name, atMs: Date.now(), ids, withdrawn, parts });
 }
 
 async function storeFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
   const chart = ownChartAccess(context);
   const { client, patient } = chart;
   const { signal } = context;
-  const { format, items } = await opened(input, patientReference(chart), signal);
+  const { format, items, documents } = await opened(input, patientReference(chart), signal);
   let report: BrowserImportReport =
     input.resume ?? emptyReport(currentInstitutions(client).length, { size: input.file.size, format });
   let batch: UploadRecord[] = [];
@@ -157,6 +188,7 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
   let others: ImportItem[] = [];
   let pending: ImportItem | undefined;
   let withdrawing: ImportItem[] = [];
+  let failure: BrowserImportReport['failure'];
   const flush = async (): Promise<void> => {
     const init = { patient, records: batch, isRestoring: input.isAgain ?? false };
     // No progress is passed on: the page shows that of the whole file, not of a batch.
@@ -179,18 +211,75 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
       if (signal.aborted && batch.length === 0) return report;
     }
     await flush();
-    if (report.taken > 0) await tryRefreshSummary(chart);
-    return { ...report, isDone: true, bytesRead: report.bytesTotal };
   } catch (error) {
     // Stopped by the person: what is stored is stored, the rest comes with the next start.
     if (signal.aborted) return report;
     if (!(error instanceof RecordsError)) throw error;
-    // A file that breaks off: what came before the break is whole, and is stored. The whole file begins anew.
+    // A file that breaks off: what came before the break is whole, and is stored.
     await flush();
-    if (report.taken > 0) await tryRefreshSummary(chart);
-    return { ...report, isDone: true, checkpoint: null, failure: importFailure(error) };
+    failure = importFailure(error);
   }
+  report = await storeDocuments(context, input.file.name, documents, report);
+  if (report.documentsDone < documents.length) return report;
+  if (report.taken > 0) await tryRefreshSummary(chart);
+  // After a failure, the whole file begins anew.
+  return {
+    ...report,
+    isDone: true,
+    ...(failure ? { checkpoint: null, failure } : { bytesRead: report.bytesTotal }),
+  };
 }
+
+/** Stores the documents that the report does not count yet, until the person pauses. */
+async function storeDocuments(
+  context: WorkerContext,
+  name: string,
+  all: readonly ImportDocument[],
+  before: BrowserImportReport,
+): Promise<BrowserImportReport> {
+  const { client, patient } = ownChartAccess(context);
+  const { signal } = context;
+  const { importDocuments, previewDocument } = await import('./importers.ts');
+  const report = { ...before, ids: [...before.ids], documents: [...before.documents] };
+  const parts = new Set(before.parts);
+  const documents = all.slice(before.documentsDone);
+  const total = documents.reduce((sum, { size }) => sum + size, 0);
+  let done = 0;
+  const imported = importDocuments(
+    client,
+    {
+      patient,
+      documents,
+      onPart: (id) => parts.add(toHex(id)),
+      onProgress: ({ size }, { stored }) =>
+        context.progress({ what: 'imported', done: done + Math.min(stored, size), total }),
+    },
+    { signal, summary: 'later' },
+  );
+  try {
+    for await (const { document, stored } of imported) {
+      done += document.size;
+      report.documentsDone += 1;
+      report[stored ? 'taken' : 'known'] += 1;
+      if (stored === undefined) continue;
+      report.ids.push(toHex(stored.recordId));
+      report.holders = Math.min(report.holders, stored.holders ?? report.holders);
+      report.height = Math.max(report.height, stored.height);
+      if (report.documents.length < LISTED_MAX)
+        report.documents.push(previewDocument(document, stored.details));
+    }
+  } catch (error) {
+    if (!signal.aborted) {
+      // The page gets no report, but what was stored can still be undone.
+      rememberImport(context, name, { ...report, parts: [...parts] });
+      throw error;
+    }
+  }
+  return { ...report, parts: [...parts] };
+}
+
+/** A column of notes, or a file of the operating system, is reported but is not a record that was lost. */
+const NOT_LOST: ReadonlySet<string> = new Set(['column-unknown', 'system-file', 'package-file']);
 
 interface Batch {
   others: readonly ImportItem[];
@@ -207,8 +296,7 @@ function counted(report: BrowserImportReport, batch: Batch): BrowserImportReport
       ? [{ line: item.line, code: item.code, ...(item.about ? { about: item.about } : {}) }]
       : [],
   );
-  // A column of notes is no reading that was lost: it is named apart.
-  const lost = rejects.filter(({ code }) => code !== 'column-unknown');
+  const lost = rejects.filter(({ code }) => !NOT_LOST.has(code));
   return {
     ...report,
     taken: report.taken + uploaded.length,
@@ -216,7 +304,7 @@ function counted(report: BrowserImportReport, batch: Batch): BrowserImportReport
     known: report.known + anchored,
     duplicates: report.duplicates + others.length - rejects.length,
     rejected: report.rejected + lost.reduce((sum, { about }) => sum + (about?.count ?? 1), 0),
-    rejects: [...report.rejects, ...rejects].slice(0, REJECTS_LISTED_MAX),
+    rejects: [...report.rejects, ...rejects].slice(0, LISTED_MAX),
     holders: Math.min(report.holders, ...uploaded.map(({ holders }) => holders)),
     height: Math.max(report.height, ...uploaded.map(({ height }) => height)),
     ...(pending === undefined ? {} : { checkpoint: pending.checkpoint, bytesRead: pending.bytesRead }),
@@ -232,6 +320,8 @@ function emptyReport(
     isDone: false,
     taken: 0,
     ids: [],
+    documents: [],
+    documentsDone: 0,
     withdrawn: [],
     known: 0,
     duplicates: 0,
@@ -252,8 +342,15 @@ async function opened(
   subject: string,
   signal: AbortSignal,
 ): Promise<OpenedFile> {
-  const { openRecords } = await import('./importers.ts');
+  const { openFolder, openRecords, seekableFolderFile, sortFolder } = await import('./importers.ts');
   const checkpoint = resume?.checkpoint ?? null;
   const going = checkpoint === null ? {} : { checkpoint };
-  return await openRecords(blobSource(file), { ...answers, name: file.name, subject, signal, ...going });
+  const options = { ...answers, name: file.name, subject, signal, keepsDocuments: true, ...going };
+  if (!('files' in file)) return await openRecords(blobSource(file), options);
+  if (file.files.length > FILES_MAX) throw new RecordsError('too-large', { filesMax: FILES_MAX });
+  const files = file.files
+    // A checkpoint needs the same order each time.
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+    .map(({ path, file: one }) => seekableFolderFile(path, blobSource(one), one.lastModified));
+  return await openFolder(await sortFolder(files), options);
 }

@@ -7,7 +7,7 @@ import {
   type FileProgress,
   type UploadRecord,
 } from '#client/sdk';
-import { documentReference, encodeResource } from '#client/clinical';
+import { documentReference, encodeResource, type DocumentText, type TextCoverage } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import { addDocument, isInlineDocument, singleDayPeriod, type WriteResult } from '../record/write-records.ts';
@@ -24,6 +24,13 @@ export interface DocumentInput {
   date: string;
   /** Hex: the upload that goes on. Another file is refused. */
   resumes?: string;
+}
+
+type IndexedInput = DocumentInput & { text: DocumentText | undefined };
+
+export interface UploadResult extends WriteResult {
+  /** Of a PDF: how much of its text can be searched. */
+  text?: TextCoverage;
 }
 
 /** What a file that is on its way is known by. */
@@ -49,7 +56,20 @@ export function setUploadPaused(
  * A document of the patient: short ones that the page can show as one record, everything else as a file in parts. The
  * same file again goes on behind what is stored.
  */
-export async function uploadDocument(context: WorkerContext, input: DocumentInput): Promise<WriteResult> {
+export async function uploadDocument(context: WorkerContext, input: DocumentInput): Promise<UploadResult> {
+  const text = await pdfText(input.file);
+  const written = await storeDocument(context, { ...input, text });
+  return { ...written, ...(text && { text: text.coverage }) };
+}
+
+/** Undefined for a file that is not a PDF. */
+async function pdfText(file: File): Promise<DocumentText | undefined> {
+  if (file.type !== 'application/pdf' && file.type !== '') return undefined;
+  const { readPdf } = await import('./importers.ts');
+  return (await readPdf(blobSource(file)))?.text;
+}
+
+async function storeDocument(context: WorkerContext, input: IndexedInput): Promise<WriteResult> {
   const { file, upload } = input;
   if (isInlineDocument(file)) return await addDocument(context, input);
   if (file.size === 0 || file.size > FILE_BYTES_MAX)
@@ -66,7 +86,7 @@ export async function uploadDocument(context: WorkerContext, input: DocumentInpu
   }
 }
 
-async function send(context: WorkerContext, input: DocumentInput): Promise<WriteResult> {
+async function send(context: WorkerContext, input: IndexedInput): Promise<WriteResult> {
   const chart = ownChartAccess(context);
   const { file, upload, resumes } = input;
   const contentType = file.type === '' ? UNNAMED_TYPE : file.type;
@@ -93,7 +113,14 @@ async function send(context: WorkerContext, input: DocumentInput): Promise<Write
 /** The record that shows the file, and in whose compartment the parts lie: by its date alone. */
 function shownAs(
   chart: ChartAccess,
-  file: { url: string; size: number; contentType: string; title: string; date: string },
+  file: {
+    url: string;
+    size: number;
+    contentType: string;
+    title: string;
+    date: string;
+    text?: DocumentText | undefined;
+  },
 ): UploadRecord {
   const subject = patientReference(chart);
   const reference = documentReference({

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import type { Hit, OpenedRecord } from '#client/sdk';
+import { withTextMatches, type Hit, type OpenedRecord } from '#client/sdk';
 import { isInRangesOf, searchableWords, similarWords, splitQueryWords } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openedRecordCache, openHits, type ChartHits, type ChartQuery } from './find-and-open.ts';
@@ -26,7 +26,7 @@ export async function searchChart(
   init: ChartQuery,
   keywords: readonly string[],
 ): Promise<ChartHits & { similar: SpellingSuggestion | null }> {
-  const exact = await findHits(chart, { ...init, keywords });
+  const exact = await findWithText(chart, init, keywords);
   const { words, others } = splitQueryWords(keywords.join(' '));
   const unknown = exact.hits.length > 0 ? [] : await unknownAmong(chart, init, words);
   if (unknown.length === 0) return { ...exact, similar: null };
@@ -34,8 +34,27 @@ export async function searchChart(
   const choices = unknown.map((word) => similarWords(word, known));
   if (choices.some((some) => some.length === 0)) return { ...exact, similar: { words: [], isPartly } };
   const rest = ['*', ...others, ...words.filter((word) => !unknown.includes(word))];
-  const each = await Promise.all(choices.map((anyOf) => findHits(chart, { ...init, keywords: rest, anyOf })));
+  const each = await Promise.all(choices.map((anyOf) => findWithText(chart, init, rest, anyOf)));
   return { ...each.reduce(inBoth), similar: { words: choices.flat(), isPartly } };
+}
+
+/** Also finds PDFs by all their words, except under a share, where each opening takes all institutions. */
+async function findWithText(
+  chart: ChartAccess,
+  init: ChartQuery,
+  keywords: readonly string[],
+  anyOf: readonly string[] = [],
+): Promise<ChartHits> {
+  const tagged = await findHits(chart, { ...init, keywords, ...(anyOf.length > 0 && { anyOf }) });
+  if (chart.share !== undefined) return tagged;
+  return await withTextMatches(
+    tagged,
+    { keywords, anyOf },
+    {
+      search: (marked) => findHits(chart, { ...init, keywords: marked, isByPeople: true }),
+      open: (hits) => openHits(chart, hits),
+    },
+  );
 }
 
 /** Leaves out what a search for a range or a day found beside it. */
@@ -50,7 +69,7 @@ async function unknownAmong(
   words: readonly string[],
 ): Promise<string[]> {
   const alone = await Promise.all(
-    words.map((word) => findHits(chart, { ...init, keywords: [word], isByPeople: true })),
+    words.map((word) => findWithText(chart, { ...init, isByPeople: true }, [word])),
   );
   return words.filter((_, i) => alone[i]?.hits.length === 0);
 }

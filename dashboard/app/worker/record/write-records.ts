@@ -7,6 +7,7 @@ import {
   measure,
   measureBloodPressure,
   measuredSignOf,
+  type DocumentText,
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -95,13 +96,13 @@ export function singleDayPeriod(date: string): { start: string; end: string } {
 /** A document of the patient: PDF, picture or plain text, with what it is and when it was made. */
 export async function addDocument(
   context: WorkerContext,
-  input: { file: File; title: string; date: string },
+  input: { file: File; title: string; date: string; text?: DocumentText | undefined },
 ): Promise<WriteResult> {
   const chart = ownChartAccess(context);
-  const { file, title, date } = input;
+  const { file, title, date, text } = input;
   if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const content = { contentType: file.type, title, bytes, date, period: singleDayPeriod(date) };
+  const content = { contentType: file.type, title, bytes, date, text, period: singleDayPeriod(date) };
   const form = { title, date, name: file.name, size: file.size, changed: file.lastModified };
   return await saveForm(chart, form, () => documentRecords(chart, content));
 }

@@ -7,6 +7,7 @@ import { EXAMPLE_CSV } from '../../../../dashboard/app/pages/patient/import/exam
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { benchWorkerContext as doctorContextOf } from '../../../bench/dashboard/worker-context.ts';
+import { FOLDER } from '../../clinical/import/document-inputs.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 
 const contextOf = (client: PhrClient) =>
@@ -161,4 +162,41 @@ it('a file of somebody else leaves her name and allergy to her doctor, and is ta
   await patientCalls['patient.undo-import'](context, last!);
   expect(await patientCalls['patient.last-import'](context)).toBeNull();
   expect((await patientCalls['patient.import'](context, input)).taken).toBe(2);
+});
+
+it('the page imports a folder with a pause, finds the text of its PDFs, and undoes it', async () => {
+  const { maria: client } = await openClinic();
+  const context = contextOf(client);
+  const files = Object.entries(FOLDER).map(([path, bytes]) => ({
+    path,
+    file: new File([bytes.slice()], path),
+  }));
+  const file = { name: 'health', size: 1, files };
+  expect(await patientCalls['patient.look-at-file'](context, { file })).toMatchObject({
+    records: 5,
+    documentCount: 4,
+  });
+
+  const pause = new AbortController();
+  const upload = client.files.upload.bind(client.files);
+  vi.spyOn(client.files, 'upload').mockImplementationOnce((...args) =>
+    upload(...args).finally(() => pause.abort()),
+  );
+  const resume = await patientCalls['patient.import']({ ...context, signal: pause.signal }, { file });
+  expect(resume).toMatchObject({ isDone: false, taken: 2 });
+  const report = await patientCalls['patient.import'](context, { file, resume });
+  expect(report).toMatchObject({ isDone: true, taken: 5, known: 0, rejected: 0 });
+
+  const found = async (...keywords: string[]) =>
+    (await recordCalls['record.list'](context, { patient: '', keywords, count: 60 })).rows.length;
+  expect([await found('gout'), await found('gou'), await found('apixaban'), await found('asthma')]).toEqual([
+    1, 1, 1, 0,
+  ]);
+  await patientCalls['patient.undo-import'](context, report);
+  expect(await found()).toBe(0);
+
+  const letter = new File([FOLDER['letter.pdf']!.slice()], 'a.pdf', { type: 'application/pdf' });
+  const input = { upload: '1', file: letter, title: 'Letter', date: '2025-02-11T12:00:00Z' };
+  expect(await patientCalls['patient.add-document'](context, input)).toMatchObject({ text: 'all' });
+  expect(await found('gout')).toBe(1);
 });

@@ -5,6 +5,7 @@ import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
 import { currentLocale, listText } from '../../../i18n/locale.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
+import { limitReason } from './skipped-rows.tsx';
 
 /** Types of FHIR as people call them; a rare one keeps its own name. */
 const TYPE_WORDS = new Map<string, TranslationKey>([
@@ -46,7 +47,8 @@ export function importedPersonName(people: People, { id, name }: People[number])
 }
 
 /** Why the reading ended, and what helps. */
-function failureText({ code, line }: NonNullable<ImportOverview['failure']>): string {
+function failureText({ code, line, limit }: NonNullable<ImportOverview['failure']>): string {
+  if (limit !== undefined) return t('patient.import.too-large', { reason: limitReason(limit) });
   if (code === 'breaks-off' && line !== undefined) return t('patient.import.breaks', { line });
   if (code === 'no-time-column' || code === 'no-measure-column') return t('patient.import.unreadable');
   return t(code === 'no-table' ? 'patient.import.no-table' : 'patient.import.damaged');

@@ -14,15 +14,30 @@ import {
 } from '../../../design/index.ts';
 import { filePersonIds, selectPeople, type ImportAnswers, type ImportOverview } from '#client/clinical';
 import { useAction } from '../../../state/use-action.ts';
-import type { BrowserImportReport } from '../../../worker/patient/import.ts';
+import type { BrowserImportReport, ImportPreviewInput } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
+import { DocumentList } from './document-list.tsx';
 import { EXAMPLE_CSV } from './example-csv.ts';
 import { UndoLastImport } from './undo-import.tsx';
 import { SkippedRowsTable } from './skipped-rows.tsx';
 import { FileKinds, FileOverview } from './file-overview.tsx';
 import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-questions.tsx';
 import { ImportResultNotice } from './import-report.tsx';
+
+type Chosen = ImportPreviewInput['file'];
+
+/** One file as itself; a folder or several files as one import. */
+function chosenOf(files: readonly File[]): Chosen | undefined {
+  const [first] = files;
+  if (first === undefined || (files.length === 1 && first.webkitRelativePath === '')) return first;
+  const [folder = ''] = first.webkitRelativePath.split('/');
+  return {
+    name: folder || t('patient.import.several', { name: first.name, count: files.length - 1 }),
+    size: files.reduce((sum, { size }) => sum + size, 0),
+    files: files.map((file) => ({ path: file.webkitRelativePath || file.name, file })),
+  };
+}
 
 /** One file on its way into the record: what was said of it, what was found in it, what became of it. */
 function useImport() {
@@ -31,23 +46,23 @@ function useImport() {
     useAction('patient.import'),
     useAction('patient.undo-import'),
   ];
-  const [file, setFile] = useState<File>();
+  const [file, setFile] = useState<Chosen>();
   const [answers, setAnswers] = useState<ImportAnswers>({});
   const [overview, setOverview] = useState<ImportOverview>();
   const [report, setReport] = useState<BrowserImportReport>();
   const [undoneAt, setUndoneAt] = useState<number>();
-  const inspect = async (chosen: File, given: ImportAnswers): Promise<void> => {
+  const inspect = async (chosen: Chosen, given: ImportAnswers): Promise<void> => {
     setAnswers(given);
     setOverview(undefined);
     setOverview(await preview.run({ file: chosen, answers: given }));
   };
-  const choose = (chosen: File | undefined): void => {
+  const choose = (chosen: Chosen | undefined): void => {
     setFile(chosen);
     setReport(undefined);
     setUndoneAt(undefined);
     if (chosen !== undefined) void inspect(chosen, {});
   };
-  const store = async (chosen: File): Promise<void> => {
+  const store = async (chosen: Chosen): Promise<void> => {
     const resume = report === undefined || report.isDone ? {} : { resume: report };
     const named = overview?.people ?? [];
     const people = named.length === 0 ? {} : { people: filePersonIds(selectPeople(named, answers.people)) };
@@ -59,7 +74,7 @@ function useImport() {
     const done = await undo.run(before);
     if (done === undefined) return;
     // Stopped in the middle: the rest is still there to take back.
-    setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [] });
+    setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [], parts: [] });
     if (done.left.length === 0) setUndoneAt(done.height);
   };
   return { preview, take, undo, file, answers, overview, report, undoneAt, inspect, choose, store, takeBack };
@@ -77,13 +92,7 @@ export function ImportFile() {
   };
   return (
     <Form isCompact onSubmit={submit} problems={problems}>
-      <FileField
-        name="import"
-        label={t('patient.import.file')}
-        hint={t('patient.import.file.hint')}
-        accept=".json,.ndjson,.jsonl,.xml,.csv,.tsv,.txt,.xlsx,.zip,.gz"
-        onChoose={(files) => one.choose(files[0])}
-      />
+      <Pickers onChoose={(files) => one.choose(chosenOf(files))} />
       {preview.isRunning ? <ProgressBar step={preview.step} label={t('patient.import.looking')} /> : null}
       {one.undoneAt === undefined ? null : (
         <FocusOnMount>
@@ -107,6 +116,35 @@ export function ImportFile() {
       {file === undefined || preview.error !== undefined || overview?.records === 0 ? <Example /> : null}
       {file === undefined ? <UndoLastImport /> : null}
     </Form>
+  );
+}
+
+/** A browser's dialog takes either files or a folder. Choosing in one field empties the other, by giving it a new key. */
+function Pickers({ onChoose }: { onChoose: (files: File[]) => void }) {
+  const [keys, setKeys] = useState({ files: 0, folder: 0 });
+  const choose = (other: keyof typeof keys) => (files: File[]) => {
+    setKeys({ ...keys, [other]: keys[other] + 1 });
+    onChoose(files);
+  };
+  return (
+    <>
+      <FileField
+        key={`files-${keys.files}`}
+        name="import"
+        label={t('patient.import.file')}
+        hint={t('patient.import.file.hint')}
+        isMultiple
+        onChoose={choose('folder')}
+      />
+      <FileField
+        key={`folder-${keys.folder}`}
+        name="import-folder"
+        label={t('patient.import.folder')}
+        hint={t('patient.import.folder.hint')}
+        isFolder
+        onChoose={choose('files')}
+      />
+    </>
   );
 }
 
@@ -139,6 +177,7 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
         />
       ) : null}
       <FileKinds kinds={overview.kinds} />
+      <DocumentList documents={overview.documents} count={overview.documentCount} />
       {isAsking && overview.records === 0 ? null : <SkippedRowsTable rows={overview.leftOut} />}
     </Box>
   );
@@ -165,7 +204,9 @@ function Buttons({ one }: { one: ReturnType<typeof useImport> }) {
           {t('patient.import.pause')}
         </Button>
       ) : null}
-      {report !== undefined && report.ids.length + report.withdrawn.length > 0 && !take.isRunning ? (
+      {report !== undefined &&
+      [report.ids, report.withdrawn, report.parts ?? []].flat().length > 0 &&
+      !take.isRunning ? (
         <Button kind="secondary" isBusy={undo.isRunning} onClick={() => void one.takeBack(report)}>
           {t('patient.import.undo')}
         </Button>

@@ -2,7 +2,8 @@ import { CommitStatus, Link, Notice, SummaryList } from '../../../design/index.t
 import type { BrowserImportReport } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
-import { SkippedRowsTable } from './skipped-rows.tsx';
+import { DocumentList } from './document-list.tsx';
+import { limitReason, SkippedRowsTable } from './skipped-rows.tsx';
 
 /** What an import stored, and what it did not. */
 export function ImportResultNotice({ report }: { report: BrowserImportReport }) {
@@ -12,9 +13,7 @@ export function ImportResultNotice({ report }: { report: BrowserImportReport }) 
         tone={report.failure !== undefined ? 'halt' : report.isDone ? 'good' : 'busy'}
         title={titleOf(report)}
       >
-        {report.failure === undefined ? null : (
-          <p>{t('patient.import.broke', { line: report.failure.line ?? 1 })}</p>
-        )}
+        {report.failure === undefined ? null : <p>{failureText(report.failure)}</p>}
         {report.taken === 0 ? null : (
           <>
             <CommitStatus height={report.height} stored={report.holders} total={report.institutions} />
@@ -34,6 +33,7 @@ export function ImportResultNotice({ report }: { report: BrowserImportReport }) 
           { label: t('patient.import.rejected'), value: numberText(report.rejected) },
         ]}
       />
+      <DocumentList documents={report.documents} count={report.documents.length} />
       <SkippedRowsTable rows={report.rejects} />
     </div>
   );
@@ -42,5 +42,14 @@ export function ImportResultNotice({ report }: { report: BrowserImportReport }) 
 function titleOf({ isDone, rejected, rejects, failure }: BrowserImportReport): string {
   if (!isDone) return t('patient.import.paused');
   if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
-  return t(rejects.length === 0 ? 'patient.import.done' : 'patient.import.done.columns');
+  return t(
+    rejects.some(({ code }) => code === 'column-unknown')
+      ? 'patient.import.done.columns'
+      : 'patient.import.done',
+  );
+}
+
+function failureText({ line, limit }: NonNullable<BrowserImportReport['failure']>): string {
+  if (limit !== undefined) return t('patient.import.too-large', { reason: limitReason(limit) });
+  return line === undefined ? t('patient.import.damaged') : t('patient.import.broke', { line });
 }

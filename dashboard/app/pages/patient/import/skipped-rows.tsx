@@ -1,12 +1,20 @@
 import { Literal, Table } from '../../../design/index.ts';
-import { unitName, type RejectDetails } from '#client/clinical';
+import { unitName, type ImportLimit, type RejectDetails } from '#client/clinical';
+import { fileSizeText, numberText } from '../../../i18n/format.ts';
 import { listText } from '../../../i18n/locale.ts';
 import { hasTranslation, t } from '../../../i18n/translate.ts';
 import type { TranslationKey } from '../../../i18n/catalogue-en.ts';
 
 type RejectKey = Extract<TranslationKey, `patient.import.reject.${string}`>;
 
-function reasonText(code: string, { unit = '', choices = [] }: RejectDetails): string {
+/** Which limit was exceeded, to follow the name of a file or a line. */
+export function limitReason({ kind, max }: ImportLimit): string {
+  const isBytes = kind === 'bytes' || kind === 'unpackedBytes';
+  return t(`patient.import.limit.${kind}`, { max: isBytes ? fileSizeText(max) : numberText(max) });
+}
+
+function reasonText(code: string, { unit = '', choices = [], limit }: RejectDetails): string {
+  if (limit !== undefined) return limitReason(limit);
   const key = `patient.import.reject.${code}`;
   if (!hasTranslation(key)) return code;
   return t(key as string as RejectKey, { unit: unitName(unit), choices: listText(choices.map(unitName)) });

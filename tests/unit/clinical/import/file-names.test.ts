@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '../../../cli/files/file-metadata.ts';
+import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from '#client/clinical';
 
 it('cuts a long name between characters, never in one', () => {
   const name = `${'b'.repeat(FILE_TITLE_LENGTH_MAX - 1)}\u{1F600}.txt`;

@@ -1,0 +1,166 @@
+/** Decides what becomes of each file in a folder or an archive: it is read as records, kept as a document, or skipped. */
+import { RecordsError } from '../../records-error.ts';
+import { DOCUMENT_BYTES_MAX as CDA_BYTES_MAX } from '../cda/cda-parser.ts';
+import { detectFormat } from '../detect-format.ts';
+import { isDicom, readDicomStudy, type DicomStudy } from '../documents/dicom.ts';
+import {
+  dicomDocument,
+  fileDocument,
+  type FolderFile,
+  type ImportDocument,
+} from '../documents/import-document.ts';
+import { isPdf } from '../documents/pdf.ts';
+import { readXdmEntries, type XdmEntry } from '../documents/xdm.ts';
+import type { RejectCode } from '../import-item.ts';
+import type { ImportLimit } from '../limits.ts';
+import { peekOnly } from '../streams/peek.ts';
+import { parseCsv } from '../table/csv-parser.ts';
+
+/** FHIR's limit for an attachment. */
+const DOCUMENT_BYTES_MAX = 2 ** 31 - 1;
+/** A zip archive without Zip64 holds no more. */
+const DISC_FILES_MAX = 65_535;
+
+/** Hidden files, and what macOS and Windows leave in folders. */
+const SYSTEM_FILE =
+  /(?:^|\/)(?:\.(?!\.?\/)|~\$|__MACOSX\/|\$RECYCLE\.BIN\/|System Volume Information\/|(?:desktop\.ini|Thumbs\.db|Icon\r)$)|\.lnk$/i;
+/** Styles and scripts that show a package in a browser, and the list of the files of a FHIR bulk export. */
+const PACKAGE_FILE = /\.(?:css|js|xslt?)$|(?:^|\/)manifest\.json$/i;
+/** The table of contents of an IHE XDM package, beside its folder IHE_XDM (ITI TF-2, 3.32.4.1.2). */
+const XDM_FILE = /^(?:index\.html?|readme\.txt|html\/.*(?<!\.pdf)|ihe_xdm\/.*metadata\.xml)$/;
+/** Workout routes, of which an export has hundreds, and Apple Health's second copy of its readings. */
+const UNREAD_DATA = /\.(?:gpx|fit|tcx)$|(?:^|\/)export_cda\.xml$/i;
+/** These are read as data whatever they hold, so that a failure says which option would help. */
+const DATA_FILE = /\.(?:csv|tsv|json|ndjson|jsonl|xlsx)$/i;
+
+export interface SkippedFile {
+  readonly name: string;
+  readonly code: RejectCode;
+  readonly limit?: ImportLimit | undefined;
+}
+
+export interface SortedFolder<File extends FolderFile = FolderFile> {
+  /** To be read as records, compressed files included. */
+  readonly data: readonly File[];
+  readonly documents: readonly ImportDocument[];
+  readonly skipped: readonly SkippedFile[];
+}
+
+type Kind = 'data' | 'pdf' | 'other' | DicomStudy;
+
+const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
+
+/**
+ * Reads the beginning of each file whose name leaves its kind open.
+ * @param chosen the folder with which every name begins; it does not count as hidden
+ */
+export async function sortFolder<File extends FolderFile>(
+  files: readonly File[],
+  chosen = '',
+): Promise<SortedFolder<File>> {
+  const rootsOf = (pattern: RegExp): string[] => [
+    ...new Set(files.flatMap(({ name }) => pattern.exec(name)?.[1] ?? [])),
+  ];
+  const packages = rootsOf(/^((?:.*\/)?)IHE_XDM\//i);
+  // The innermost disc comes first.
+  const discs = rootsOf(/^((?:.*\/)?)DICOMDIR$/i).toSorted((a, b) => b.length - a.length);
+  const described = await xdmEntries(files);
+  const [data, documents, skipped]: [File[], ImportDocument[], SkippedFile[]] = [[], [], []];
+  const groups = new Map<string, { files: [File, ...File[]]; studies: DicomStudy[] }>();
+  for (const file of files) {
+    const { name } = file;
+    const disc = discs.find((root) => name.startsWith(root));
+    const code = SYSTEM_FILE.test(name.slice(chosen.length))
+      ? 'system-file'
+      : reasonToSkip(file, packages, disc !== undefined);
+    if (code !== undefined) {
+      skipped.push({ name, code });
+      continue;
+    }
+    const kind = await kindOf(file, disc !== undefined);
+    const study = typeof kind === 'string' ? undefined : kind;
+    if (kind === 'data') data.push(file);
+    else if (study === undefined && (kind === 'pdf' || disc === undefined))
+      documents.push(fileDocument(file, described.get(name.toLowerCase())));
+    else {
+      // A disc stays whole, with its viewer. Loose images are grouped by their study.
+      const key = disc === undefined ? `study:${study?.uid || folderOf(name)}` : `disc:${disc}`;
+      const group = groups.get(key) ?? { files: [file], studies: [] };
+      if (groups.has(key)) group.files.push(file);
+      if (study !== undefined) group.studies.push(study);
+      groups.set(key, group);
+    }
+  }
+  for (const group of groups.values())
+    documents.push(dicomDocument(commonFolder(group.files), group.files, group.studies));
+  for (const document of documents) {
+    const limit = exceededBy(document);
+    if (limit !== undefined) skipped.push({ name: document.name, code: 'too-large', limit });
+  }
+  return { data, documents: documents.filter((document) => exceededBy(document) === undefined), skipped };
+}
+
+function reasonToSkip(
+  file: FolderFile,
+  packages: readonly string[],
+  isOnDisc: boolean,
+): RejectCode | undefined {
+  const { name } = file;
+  if (!file.isSupported) return 'file-unknown';
+  if (file.size === 0) return 'file-empty';
+  const isOfPackage = (root: string): boolean =>
+    name.startsWith(root) && XDM_FILE.test(name.slice(root.length).toLowerCase());
+  if (packages.some(isOfPackage) || (!isOnDisc && PACKAGE_FILE.test(name))) return 'package-file';
+  return UNREAD_DATA.test(name) ? 'file-unknown' : undefined;
+}
+
+async function kindOf(file: FolderFile, isOnDisc: boolean): Promise<Kind> {
+  // The viewer on a disc has tables, JSON and archives of its own.
+  if (!isOnDisc && DATA_FILE.test(file.name)) return 'data';
+  const { head, isWhole } = await peekOnly(file.open());
+  if (isDicom(head)) return readDicomStudy(head);
+  try {
+    const format = detectFormat(head, isWhole, file.name);
+    // A clinical document that is too large for a record is still worth keeping.
+    if (format === 'cda') return file.size > CDA_BYTES_MAX ? 'other' : 'data';
+    if (format === 'csv') return isPdf(head) ? 'pdf' : (await isTable(head)) ? 'data' : 'other';
+    // Other Office files begin like a workbook.
+    if (format === 'xlsx') return /\.xlsm$/i.test(file.name) || DATA_FILE.test(file.name) ? 'data' : 'other';
+    const isJson = format === 'bundle' || format === 'ndjson' || format === 'json';
+    if (isJson && !new TextDecoder().decode(head).includes('resourceType')) return 'other';
+    return isOnDisc && (format === 'zip' || format === 'gzip') ? 'other' : 'data';
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    return isPdf(head) ? 'pdf' : 'other';
+  }
+}
+
+/** Whether a text is a table of readings, like the .txt files of some meters, and not a note. @throws RecordsError if not */
+async function isTable(head: Uint8Array): Promise<boolean> {
+  for await (const { kind } of parseCsv([head], { subject: 'Patient/any' }, { bytesRead: 0 }))
+    if (kind === 'record') break;
+  return true;
+}
+
+/** What the metadata of XDM packages says, by the path of each document in lower case. */
+async function xdmEntries(files: readonly FolderFile[]): Promise<Map<string, XdmEntry>> {
+  const entries = new Map<string, XdmEntry>();
+  for (const { name, open, isSupported } of files)
+    if (isSupported && /(?:^|\/)METADATA\.XML$/i.test(name))
+      for (const entry of await readXdmEntries(open()))
+        entries.set(`${folderOf(name)}${entry.uri.replace(/^.*[/\\]/, '')}`.toLowerCase(), entry);
+  return entries;
+}
+
+function commonFolder([first, ...others]: readonly [FolderFile, ...FolderFile[]]): string {
+  let folder = folderOf(first.name);
+  for (const { name } of others) while (!name.startsWith(folder)) folder = folderOf(folder.slice(0, -1));
+  return folder;
+}
+
+function exceededBy({ files, size }: ImportDocument): ImportLimit | undefined {
+  if (files.length > DISC_FILES_MAX) return { kind: 'files', max: DISC_FILES_MAX };
+  // In a zip archive, each file has its name twice and under 128 bytes of headers.
+  const headers = files.length === 1 ? 0 : files.reduce((sum, { name }) => sum + 128 + 6 * name.length, 0);
+  return size + headers > DOCUMENT_BYTES_MAX ? { kind: 'bytes', max: DOCUMENT_BYTES_MAX } : undefined;
+}

@@ -1,0 +1,74 @@
+/** What the header of a DICOM file (PS3.10) says about its study. */
+import dicomParser, { type DataSet } from 'dicom-parser';
+import { calendarDay } from './file-names.ts';
+
+const TAGS = {
+  characterSet: 'x00080005',
+  studyDate: 'x00080020',
+  modality: 'x00080060',
+  studyDescription: 'x00081030',
+  patientName: 'x00100010',
+  bodyPart: 'x00180015',
+  studyUid: 'x0020000d',
+} as const;
+
+/** Specific Character Set (PS3.3, C.12.1.1.2); Latin-1 is the default. */
+const ENCODINGS: Readonly<Record<string, string>> = {
+  'ISO_IR 192': 'utf-8',
+  'ISO_IR 101': 'iso-8859-2',
+  'ISO_IR 144': 'iso-8859-5',
+  'ISO_IR 127': 'iso-8859-6',
+  'ISO_IR 126': 'iso-8859-7',
+  'ISO_IR 138': 'iso-8859-8',
+  'ISO_IR 148': 'iso-8859-9',
+  GB18030: 'gb18030',
+};
+
+export interface DicomStudy {
+  readonly uid: string;
+  /** Such as `MR Knee left`; empty if the header has neither a modality nor a description. */
+  readonly title: string;
+  readonly day: string | undefined;
+  readonly person: string;
+}
+
+export const isDicom = (head: Uint8Array): boolean =>
+  String.fromCodePoint(...head.subarray(128, 132)) === 'DICM';
+
+/** @param head the beginning of the file */
+export function readDicomStudy(head: Uint8Array): DicomStudy {
+  const header = parseHeader(head);
+  const text = (tag: string, encoding = 'latin1'): string => {
+    const { dataOffset = 0, length = 0 } = header?.elements[tag] ?? {};
+    const bytes = head.subarray(dataOffset, dataOffset + Math.min(length, 256));
+    return new TextDecoder(encoding)
+      .decode(bytes)
+      .replaceAll(/[\0^\s]+/g, ' ')
+      .trim();
+  };
+  const characterSet = text(TAGS.characterSet);
+  const encoding = Object.hasOwn(ENCODINGS, characterSet) ? ENCODINGS[characterSet] : undefined;
+  const modality = text(TAGS.modality);
+  const description = text(TAGS.studyDescription, encoding) || text(TAGS.bodyPart);
+  return {
+    uid: text(TAGS.studyUid),
+    title: description.split(' ').includes(modality) ? description : `${modality} ${description}`.trim(),
+    day: calendarDay(text(TAGS.studyDate).replaceAll('.', '')),
+    person: text(TAGS.patientName, encoding),
+  };
+}
+
+function parseHeader(head: Uint8Array): DataSet | undefined {
+  try {
+    return dicomParser.parseDicom(head, {
+      untilTag: 'x00200010',
+      // A deflated data set could be of any size, so it is left unread.
+      inflater: () => {
+        throw new RangeError('deflated');
+      },
+    });
+  } catch (error) {
+    // When the bytes end early, the library throws what it has read so far.
+    return (error as { dataSet?: DataSet }).dataSet;
+  }
+}

@@ -1,0 +1,83 @@
+/** What a file's name says about it: a title, a media type and perhaps a date. */
+
+/** Characters of a title, as JavaScript counts them. */
+export const FILE_TITLE_LENGTH_MAX = 120;
+
+const MEDIA_TYPES: Readonly<Record<string, string>> = {
+  '.avi': 'video/x-msvideo',
+  '.bmp': 'image/bmp',
+  '.csv': 'text/csv',
+  '.dcm': 'application/dicom',
+  '.doc': 'application/msword',
+  '.docx': 'application/vnd.openxmlformats-officedocument.wordprocessingml.document',
+  '.gif': 'image/gif',
+  '.heic': 'image/heic',
+  '.htm': 'text/html',
+  '.html': 'text/html',
+  '.jpeg': 'image/jpeg',
+  '.jpg': 'image/jpeg',
+  '.json': 'application/json',
+  '.m4a': 'audio/mp4',
+  '.mov': 'video/quicktime',
+  '.mp3': 'audio/mpeg',
+  '.mp4': 'video/mp4',
+  '.pdf': 'application/pdf',
+  '.png': 'image/png',
+  '.tif': 'image/tiff',
+  '.tiff': 'image/tiff',
+  '.rtf': 'application/rtf',
+  '.svg': 'image/svg+xml',
+  '.txt': 'text/plain',
+  '.wav': 'audio/wav',
+  '.webp': 'image/webp',
+  '.xlsx': 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet',
+  '.xml': 'application/xml',
+  '.zip': 'application/zip',
+};
+
+const baseName = (path: string): string => path.replace(/^.*[/\\]/s, '');
+
+/** A text as a title: on one line, without control characters, and cut between characters. Undefined if nothing is left. */
+export function fileTitle(text: string | undefined): string | undefined {
+  const line =
+    text
+      ?.slice(0, 4 * FILE_TITLE_LENGTH_MAX)
+      .replaceAll(/[\p{Cc}\s]+/gu, ' ')
+      .trim() ?? '';
+  let title = '';
+  for (const { segment } of new Intl.Segmenter().segment(line)) {
+    if (title.length + segment.length > FILE_TITLE_LENGTH_MAX) break;
+    title += segment;
+  }
+  return title === '' ? undefined : title;
+}
+
+export const titleFromPath = (path: string): string => fileTitle(baseName(path)) ?? 'Document';
+
+/** The media type that the extension says. */
+export const mediaTypeFromPath = (path: string): string =>
+  MEDIA_TYPES[/\.[^.]+$/.exec(baseName(path))?.[0].toLowerCase() ?? ''] ?? 'application/octet-stream';
+
+/** The day with which a time begins, as `YYYY-MM-DD`. Undefined if there is no such day, or it is in the future. */
+export function calendarDay(time: string | undefined): string | undefined {
+  const day = /^((?:19|20)\d\d)-?(\d\d)-?(\d\d)/
+    .exec(time ?? '')
+    ?.slice(1)
+    .join('-');
+  const ms = Date.parse(day ?? '');
+  // A day of tolerance, for time zones. The epoch is what a clock shows that was never set.
+  const isPossible = ms !== 0 && ms <= Date.now() + 86_400_000;
+  return isPossible && new Date(ms).toISOString().slice(0, 10) === day ? day : undefined;
+}
+
+/** A date in a file's name with the year first, as cameras and scanners write it. Other orders are ambiguous. */
+export function dayInName(path: string): string | undefined {
+  const [, year, , month, day] = /(?<!\d)(\d{4})([-_. ]?)(\d\d)\2(\d\d)(?!\d)/.exec(baseName(path)) ?? [];
+  return calendarDay(`${year}${month}${day}`);
+}
+
+/** The day of a modification time in this device's zone; today for one that cannot be right. */
+export function localDay(timeMs: number): string {
+  const date = new Date(timeMs > 0 && timeMs < Date.now() ? timeMs : Date.now());
+  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+}

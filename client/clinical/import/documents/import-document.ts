@@ -1,0 +1,156 @@
+/** Files that an import keeps as they are, such as PDFs, pictures and DICOM discs, each with a title and a date. */
+import { Zip, ZipPassThrough } from 'fflate';
+import type { DocumentIndex, TextCoverage } from '../../fhir/document-index.ts';
+import type { ByteSource } from '../import-item.ts';
+import { readChunks, seekable, type SeekableFile } from '../streams/seekable-file.ts';
+import type { DicomStudy } from './dicom.ts';
+import { dayInName, fileTitle, localDay, mediaTypeFromPath, titleFromPath } from './file-names.ts';
+import { readPdf } from './pdf.ts';
+import type { XdmEntry } from './xdm.ts';
+
+/** A file in a folder or an archive. */
+export interface FolderFile {
+  /** Its path, with forward slashes. */
+  readonly name: string;
+  readonly size: number;
+  readonly modifiedMs: number;
+  /** False for what cannot be opened: a link, an encrypted member of an archive. */
+  readonly isSupported: boolean;
+  readonly open: () => ByteSource;
+  /** Random access, where the file is not compressed. */
+  readonly seekable?: SeekableFile;
+}
+
+export interface DocumentDetails extends DocumentIndex {
+  readonly title: string;
+  /** `YYYY-MM-DD`. */
+  readonly day: string;
+  readonly contentType: string;
+  /** The patient's name as the file has it, for the person who imports it to check. */
+  readonly person?: string | undefined;
+}
+
+export interface ImportDocument {
+  /** The path of its file, or of the folder of a disc. */
+  readonly name: string;
+  /** Bytes of its files together. */
+  readonly size: number;
+  /** More than one for DICOM images, which are stored as one zip archive. */
+  readonly files: readonly FolderFile[];
+  open(): Promise<SeekableFile>;
+  describe(): Promise<DocumentDetails>;
+}
+
+/** What an overview or a report lists of a document. Plain data, for the person who imports it. */
+export interface DocumentPreview extends Pick<DocumentDetails, 'title' | 'day' | 'contentType' | 'person'> {
+  readonly name: string;
+  readonly size: number;
+  readonly files: number;
+  readonly isDateEstimated: boolean;
+  readonly text?: TextCoverage | undefined;
+}
+
+export function previewDocument(
+  { name, size, files }: ImportDocument,
+  { text, isDateEstimated = false, ...details }: DocumentDetails,
+): DocumentPreview {
+  const shown = name.replaceAll(/\p{Cc}/gu, ' ');
+  return { ...details, name: shown, size, files: files.length, isDateEstimated, text: text?.coverage };
+}
+
+/** A local file, or one that was chosen in a browser. */
+export const seekableFolderFile = (name: string, file: SeekableFile, modifiedMs: number): FolderFile => ({
+  name,
+  size: file.size,
+  modifiedMs,
+  isSupported: true,
+  open: () => readChunks(file),
+  seekable: file,
+});
+
+export const openFolderFile = async (file: FolderFile): Promise<SeekableFile> =>
+  file.seekable ?? (await seekable(file.open, file.size));
+
+/** One file. The portal's description of it comes before the file's own metadata. */
+export function fileDocument(file: FolderFile, stated?: XdmEntry): ImportDocument {
+  const { name, size } = file;
+  const open = (): Promise<SeekableFile> => openFolderFile(file);
+  const describe = async (): Promise<DocumentDetails> => {
+    const pdf = await readPdf(await open());
+    return {
+      title: fileTitle(stated?.title) ?? fileTitle(pdf?.title) ?? titleFromPath(name),
+      ...dateOf(stated?.day ?? pdf?.day, file),
+      contentType: pdf === undefined ? mediaTypeFromPath(name) : 'application/pdf',
+      person: fileTitle(stated?.person),
+      text: pdf?.text,
+    };
+  };
+  return { name, size, files: [file], open, describe };
+}
+
+/**
+ * DICOM images as one document.
+ * @param root the folder that holds them all, empty or with its final slash
+ */
+export function dicomDocument(
+  root: string,
+  files: readonly [FolderFile, ...FolderFile[]],
+  studies: readonly DicomStudy[],
+): ImportDocument {
+  const [first] = files;
+  const isOne = files.length === 1;
+  const distinct = (texts: readonly string[]): string =>
+    [...new Set(texts)].filter(Boolean).toSorted().join(', ');
+  const details: DocumentDetails = {
+    title: fileTitle(distinct(studies.map(({ title }) => title))) ?? 'DICOM images',
+    // A disc often has earlier studies for comparison.
+    ...dateOf(
+      studies
+        .flatMap(({ day }) => day ?? [])
+        .toSorted()
+        .at(-1),
+      first,
+    ),
+    contentType: isOne ? 'application/dicom' : 'application/zip',
+    person: fileTitle(distinct(studies.map(({ person }) => person))),
+  };
+  return {
+    name: isOne ? first.name : root || './',
+    size: files.reduce((sum, { size }) => sum + size, 0),
+    files,
+    open: () => (isOne ? openFolderFile(first) : seekable(() => packZip(root, files))),
+    describe: async () => details,
+  };
+}
+
+function dateOf(
+  stated: string | undefined,
+  file: FolderFile,
+): Pick<DocumentDetails, 'day' | 'isDateEstimated'> {
+  return {
+    day: stated ?? dayInName(file.name) ?? localDay(file.modifiedMs),
+    isDateEstimated: stated === undefined,
+  };
+}
+
+/** The same files always give the same bytes, wherever they were copied, so a disc that is stored is recognised. */
+async function* packZip(root: string, files: readonly FolderFile[]): AsyncGenerator<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  const zip = new Zip((error, data) => {
+    if (error) throw error;
+    parts.push(data);
+  });
+  for (const file of files.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const entry = new ZipPassThrough(file.name.slice(root.length).normalize());
+    // Zip has local times, so this is the same in every zone.
+    entry.mtime = new Date(2000, 0, 1, 12);
+    zip.add(entry);
+    for await (const chunk of file.open()) {
+      entry.push(chunk);
+      yield* parts.splice(0);
+    }
+    entry.push(new Uint8Array(0), true);
+  }
+  zip.end();
+  yield* parts;
+}

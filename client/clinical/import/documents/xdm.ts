@@ -1,0 +1,57 @@
+/** METADATA.XML of an IHE XDM package (ITI TF-3, 4.2.3.2), in which portals describe the documents beside it. */
+import { SaxesParser } from 'saxes';
+import type { ByteSource } from '../import-item.ts';
+import { decodeTextStream } from '../streams/text-decoding.ts';
+import { calendarDay } from './file-names.ts';
+
+const METADATA_BYTES_MAX = 16 * 1024 * 1024;
+
+export interface XdmEntry {
+  /** The document's path, relative to the metadata. */
+  readonly uri: string;
+  readonly title: string | undefined;
+  readonly day: string | undefined;
+  readonly person: string | undefined;
+}
+
+/** The entries before the first error; the documents are kept with or without them. */
+export async function readXdmEntries(source: ByteSource): Promise<XdmEntry[]> {
+  const entries: XdmEntry[] = [];
+  const parser = new SaxesParser();
+  const path: string[] = [];
+  let slots = new Map<string, string[]>();
+  let title: string | undefined;
+  let values: string[] = [];
+  let isBroken = false;
+  const isAt = (...names: string[]): boolean => names.every((name, i) => path.at(i - names.length) === name);
+  parser.on('error', () => void (isBroken = true));
+  parser.on('opentag', ({ name, attributes }) => {
+    path.push(name.slice(name.indexOf(':') + 1));
+    if (isAt('ExtrinsicObject')) [slots, title] = [new Map<string, string[]>(), undefined];
+    else if (isAt('ExtrinsicObject', 'Name', 'LocalizedString')) title ??= attributes['value'];
+    else if (isAt('ExtrinsicObject', 'Slot')) slots.set(attributes['name'] ?? '', (values = []));
+  });
+  parser.on('text', (text) => {
+    if (isAt('ExtrinsicObject', 'Slot', 'ValueList', 'Value')) values.push(text.trim());
+  });
+  parser.on('closetag', () => {
+    if (isAt('ExtrinsicObject') && !isBroken) {
+      const day = (slot: string): string | undefined => calendarDay(slots.get(slot)?.[0]);
+      const name = slots.get('sourcePatientInfo')?.find((field) => field.startsWith('PID-5|'));
+      entries.push({
+        // A long URI is split into numbered values.
+        uri: (slots.get('URI') ?? []).map((part) => part.replace(/^\d+\|/, '')).join(''),
+        title,
+        day: day('creationTime') ?? day('serviceStartTime'),
+        person: name?.slice('PID-5|'.length).split('^').slice(0, 2).toReversed().join(' ').trim(),
+      });
+    }
+    path.pop();
+  });
+  const counter = { bytesRead: 0 };
+  for await (const text of decodeTextStream(source, counter)) {
+    if (isBroken || counter.bytesRead > METADATA_BYTES_MAX) break;
+    parser.write(text);
+  }
+  return entries;
+}

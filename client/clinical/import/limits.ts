@@ -1,0 +1,36 @@
+import type { RecordsError } from '../records-error.ts';
+
+/** What a file can have too much of. A `too-large` error names it in its facts, as `depthMax` for example. */
+const LIMIT_TEXTS = {
+  bytes: 'is larger than the limit of {max}',
+  unpackedBytes: 'unpacks to more than the limit of {max}',
+  depth: 'is nested deeper than the limit of {max} levels',
+  entries: 'has more than the limit of {max} entries',
+  files: 'has more than the limit of {max} files',
+  sheets: 'has more than the limit of {max} sheets',
+  rows: 'has more than the limit of {max} rows',
+  columns: 'has more than the limit of {max} columns',
+  cells: 'has more than the limit of {max} cells in one sheet',
+} as const;
+
+export interface ImportLimit {
+  readonly kind: keyof typeof LIMIT_TEXTS;
+  readonly max: number;
+}
+
+/** The limit that an error names, as a member to spread into a report. */
+export function exceededLimit({ facts }: Pick<RecordsError, 'facts'>): { limit?: ImportLimit } {
+  for (const kind of Object.keys(LIMIT_TEXTS) as ImportLimit['kind'][]) {
+    const max = facts[`${kind}Max`];
+    if (typeof max === 'number') return { limit: { kind, max } };
+  }
+  return {};
+}
+
+/** In English, to follow the name of a file or a line. */
+export function limitText({ kind, max }: ImportLimit): string {
+  const [unit, size] = max >= 2 ** 20 ? ['MiB', 2 ** 20] : ['KiB', 2 ** 10];
+  const isBytes = kind === 'bytes' || kind === 'unpackedBytes';
+  const amount = Math.round(isBytes ? max / size : max).toLocaleString('en');
+  return LIMIT_TEXTS[kind].replace('{max}', isBytes ? `${amount} ${unit}` : amount);
+}

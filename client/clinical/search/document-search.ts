@@ -1,0 +1,34 @@
+/**
+ * Search in the text of PDFs. A record has room for 64 search tags, and a letter has hundreds of words. So the longest
+ * words become tags, and a record whose words did not all fit is tagged for a second step: the reader's device opens
+ * it and compares the words there.
+ */
+import { documentWordsText } from '../fhir/document-index.ts';
+import { keywordsOf, type KeywordContext } from './keywords.ts';
+import { wordsOf } from './tokenizer.ts';
+
+/** The keyword of documents that have more words than tags. */
+export const MORE_WORDS_KEYWORD = 'text:more';
+
+/** The words of a document's file; none for any other resource. */
+export const documentWords = (resource: unknown): string[] => wordsOf(documentWordsText(resource));
+
+/** A record's keywords, filled up with the words of its file. */
+export function withDocumentWords(resource: unknown, keywords: readonly string[], max: number): string[] {
+  // In every language, long words are the rare ones: names of drugs, diagnoses and procedures.
+  const words = documentWords(resource).toSorted((a, b) => b.length - a.length);
+  const all = [...new Set([...keywords, ...words])];
+  return words.length === 0 || all.length <= max
+    ? all.slice(0, max)
+    : [...all.slice(0, max - 1), MORE_WORDS_KEYWORD];
+}
+
+/** Whether an opened document meets every term (see `searchTermsOf`) by its keywords or the words of its file. */
+export function documentMatches(
+  resource: unknown,
+  terms: readonly (readonly string[])[],
+  context: KeywordContext,
+): boolean {
+  const known = new Set([...keywordsOf(resource, context), ...documentWords(resource)]);
+  return terms.every((keywords) => keywords.some((keyword) => known.has(keyword)));
+}

@@ -1,0 +1,37 @@
+import { toHex } from '#crypto';
+import { documentMatches, MORE_WORDS_KEYWORD, searchTermsOf, splitQueryWords } from '#client/clinical';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { tryParseResource } from '../records/resource-record.ts';
+import type { Hit, SearchResult } from './search.ts';
+
+type Found = Pick<SearchResult, 'hits' | 'complete'>;
+
+/** A reader's way to search and open, within the categories and months of the query. */
+interface Reader {
+  search(keywords: readonly string[]): Promise<Found>;
+  open(hits: readonly Hit[]): Promise<readonly OpenedRecord[]>;
+}
+
+/**
+ * Adds the documents that have the words of a query in their text but not among their search tags. Which documents are
+ * opened for this does not depend on the words, so the node learns nothing of them.
+ */
+export async function withTextMatches<Result extends Found>(
+  found: Result,
+  { keywords, anyOf = [] }: { readonly keywords: readonly string[]; readonly anyOf?: readonly string[] },
+  reader: Reader,
+): Promise<Result> {
+  const { words, others } = splitQueryWords(keywords.join(' '));
+  const terms = [...words.flatMap(searchTermsOf), ...(anyOf.length === 0 ? [] : [anyOf])];
+  if (terms.length === 0) return found;
+  const long = await reader.search([MORE_WORDS_KEYWORD, ...others]);
+  if (long.hits.length === 0) return found;
+  const ids = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
+  const matches = (await reader.open(long.hits)).filter((record) => {
+    const { recordId, compartment } = record.hit;
+    const context = { category: compartment.category, month: compartment.period };
+    return !ids.has(toHex(recordId)) && documentMatches(tryParseResource(record), terms, context);
+  });
+  const hits = [...found.hits, ...matches.map(({ hit }) => hit)];
+  return { ...found, hits, complete: found.complete && long.complete };
+}

@@ -1,0 +1,56 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { zipSync } from 'fflate';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { FOLDER } from '../../unit/clinical/import/document-inputs.ts';
+import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
+import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
+import { uiText } from './support/ui-text.ts';
+
+const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-folder-'));
+const folder = join(scratch, 'Health');
+let all: PatientFixture;
+
+beforeAll(async () => {
+  for (const [path, bytes] of Object.entries(FOLDER)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), bytes);
+  }
+  all = await openPatientFixture(await DashboardFixture.shared('folder import'));
+});
+
+afterAll(async () => {
+  await all.fixture.close();
+  rmSync(scratch, { recursive: true, force: true });
+});
+
+it('imports a folder under the content policy, and finds the text of its PDFs', async () => {
+  const { page } = all;
+  const origins = new Set<string>();
+  page.context().on('request', (request) => origins.add(new URL(request.url()).origin));
+  const start = page.getByRole('button', { name: uiText('patient.import.start') });
+  await navigateInApp(page, '/patient/add');
+  await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+  await page.locator('#import-folder').setInputFiles(folder);
+  await page.getByRole('row', { name: /Rheumatology letter.*You can search its text/ }).waitFor();
+  await page.getByRole('row', { name: /IMG_.*\(estimated\)/ }).waitFor();
+  await start.click();
+  await page.getByText(uiText('patient.import.done')).waitFor();
+
+  const buffer = Buffer.from(zipSync(FOLDER));
+  await page.locator('#import').setInputFiles({ name: 'all.zip', mimeType: 'application/zip', buffer });
+  await page.getByRole('row', { name: /Discharge summary/ }).waitFor();
+  await start.click();
+  await page.getByText(uiText('patient.import.done')).waitFor();
+  expect((await page.locator('.summary dd').allInnerTexts()).slice(0, 2)).toEqual(['0', '5']);
+
+  await navigateInApp(page, '/patient/records');
+  await page.getByRole('link', { name: /IMG_.*date estimated/ }).waitFor();
+  await page.getByRole('searchbox').fill('gout');
+  await page.keyboard.press('Enter');
+  await page.getByText(uiText('record.search.files')).waitFor();
+  await page.getByRole('link', { name: /Rheumatology letter/ }).waitFor();
+  expect(await page.getByRole('link', { name: /Discharge summary/ }).count()).toBe(0);
+  expect([...origins]).toEqual([new URL(page.url()).origin]);
+});

@@ -1,0 +1,166 @@
+import { gzipSync } from 'node:zlib';
+import { strToU8, unzipSync, zipSync } from 'fflate';
+import { describe, expect, it } from 'vitest';
+import { buildImportOverview, openRecords, readPdf } from '#client/clinical';
+import { readDicomStudy } from '../../../../client/clinical/import/documents/dicom.ts';
+import { readXdmEntries } from '../../../../client/clinical/import/documents/xdm.ts';
+import { bytesFile, seekable } from '../../../../client/clinical/import/streams/seekable-file.ts';
+import { fc } from '../../../seeded.ts';
+import { dicomFile, fillerText, FOLDER, FOLDER_DOCUMENTS, pdfFile } from './document-inputs.ts';
+
+type Files = Readonly<Record<string, Uint8Array>>;
+const OPTIONS = { name: 'a.zip', subject: 'Patient/1', keepsDocuments: true };
+const open = (files: Files) => openRecords([zipSync(files, { mtime: new Date(2021, 4, 6, 12) })], OPTIONS);
+
+async function overviewOf(files: Files) {
+  const overview = await buildImportOverview(await open(files), OPTIONS.subject);
+  return {
+    ...overview,
+    dated: overview.documents
+      .map(({ title, day, isDateEstimated }) => [title, day, isDateEstimated])
+      .toSorted((a, b) => String(a).localeCompare(String(b))),
+    skipped: overview.leftOut.map(({ about, code }) => `${about?.column} ${code}`),
+  };
+}
+
+describe('an archive as a whole', () => {
+  it('gives records, titled and dated documents, and a report of the rest', async () => {
+    expect(await overviewOf(FOLDER)).toMatchObject({
+      records: 5,
+      dated: FOLDER_DOCUMENTS,
+      skipped: [
+        '.DS_Store system-file',
+        'portal/IHE_XDM/SUBSET01/METADATA.XML package-file',
+        'portal/INDEX.HTM package-file',
+      ],
+    });
+  });
+
+  it('reports its documents as left out to a caller that does not store them', async () => {
+    const { items, documents } = await openRecords([zipSync({ 'a.pdf': pdfFile(['x']) })], {
+      ...OPTIONS,
+      keepsDocuments: false,
+    });
+    expect(documents).toEqual([]);
+    expect(await Array.fromAsync(items)).toMatchObject([
+      { code: 'file-unknown', about: { column: 'a.pdf' } },
+    ]);
+  });
+
+  it('packs a disc whole, into the same bytes wherever it was copied', async () => {
+    const disc = Object.entries(FOLDER).filter(([name]) => name.startsWith('disc/'));
+    const packed = async (entries: typeof disc) => {
+      const [document, ...others] = (await open(Object.fromEntries(entries))).documents;
+      expect(others).toEqual([]);
+      const file = await document!.open();
+      return await file.read(0, file.size);
+    };
+    const bytes = await packed(disc);
+    expect(unzipSync(bytes)).toEqual(Object.fromEntries(disc.map(([name, data]) => [name.slice(5), data])));
+    expect(await packed(disc.toReversed().map(([name, data]) => [`copy/${name}`, data]))).toEqual(bytes);
+  });
+
+  it('groups loose DICOM images by study, and keeps the report on a disc apart', async () => {
+    const { documents } = await overviewOf({
+      'a/1.dcm': dicomFile({ image: 1 }),
+      'a/2.dcm': dicomFile({ image: 2 }),
+      'a/3.dcm': dicomFile({ study: '1.2.4', description: 'Head' }),
+      'cd/DICOMDIR': dicomFile({ day: '', description: '' }),
+      'cd/IM1': dicomFile({ description: 'Hip' }),
+      'cd/REPORT.PDF': pdfFile(['No fracture']),
+    });
+    expect(documents).toMatchObject([
+      { title: 'REPORT.PDF', text: 'all', day: '2021-05-06', isDateEstimated: true },
+      { title: 'MR Knee left', files: 2, contentType: 'application/zip', person: 'Keller María' },
+      { title: 'MR Head', files: 1, contentType: 'application/dicom' },
+      { title: 'MR Hip', files: 2 },
+    ]);
+  });
+
+  it('reads a text file that is a table, and keeps one that is a note', async () => {
+    const { kinds, documents } = await overviewOf({
+      'meter.txt': FOLDER['pulse.csv']!,
+      'note.txt': strToU8('Ask about the cuff, and the new tablets.\n'),
+      'list.txt': strToU8('[x] bring the card\n'),
+    });
+    expect(kinds).toMatchObject([{ count: 1 }]);
+    expect(documents.map(({ name }) => name)).toEqual(['note.txt', 'list.txt']);
+  });
+
+  it('opens archives inside it, and names one that is damaged or nested too deep', async () => {
+    const inner = zipSync({ 'a.pdf': pdfFile(['x']), 'p.csv.gz': gzipSync(FOLDER['pulse.csv']!) });
+    const deep = zipSync({ 'b.zip': zipSync({ 'c.zip': inner }) });
+    expect(
+      await overviewOf({ 'in.zip': inner, 'cut.zip': inner.subarray(0, -30), 'a.zip': deep }),
+    ).toMatchObject({
+      records: 2,
+      documents: [{ name: 'in.zip/a.pdf' }],
+      skipped: ['cut.zip file-damaged', 'a.zip/b.zip/c.zip too-large'],
+      failure: { code: 'breaks-off' },
+    });
+  });
+
+  it('stores nothing when a document in it is damaged', async () => {
+    const zip = Buffer.from(
+      zipSync({ ...FOLDER, 'z.pdf': pdfFile([fillerText(8000), 'dose 5 mg']) }, { level: 0 }),
+    );
+    zip.write('dose 6', zip.indexOf('dose 5'));
+    await expect(openRecords([zip], OPTIONS)).rejects.toMatchObject({ code: 'file-damaged' });
+  });
+});
+
+describe('the text of a PDF', () => {
+  const read = (bytes: Uint8Array) => readPdf(bytesFile(bytes));
+
+  it('has the words of every page, with hyphenated ones joined', async () => {
+    const { words } = (await read(pdfFile(['Größe 172', 'allo-\npurinol'])))!.text;
+    expect(words).toEqual(['grösse', 'allo', 'purinol', 'allopurinol']);
+  });
+
+  it.each([
+    ['all', pdfFile(['one', 'two'])],
+    ['none', pdfFile(['', ''])],
+    ['part', pdfFile(['cover sheet', ''])],
+    ['part', pdfFile(Array(201).fill('page'))],
+    ['part', pdfFile(Array.from({ length: 11 }, (_, i) => fillerText(500, i * 500)))],
+    ['unread', strToU8('%PDF-1.7\nnothing else')],
+  ])('says how much can be searched: %s', async (coverage, bytes) => {
+    const { text } = (await read(bytes))!;
+    expect(text.coverage).toBe(coverage);
+    expect(text.words.length).toBeLessThanOrEqual(5000);
+  });
+
+  it('has no date where the metadata has an impossible one', async () => {
+    for (const date of ['D:20250231', 'D:20251301', 'D:19700101000000', 'D:20990101', 'yesterday'])
+      expect((await read(pdfFile(['x'], `/CreationDate (${date})`)))?.day).toBeUndefined();
+  });
+});
+
+it('reads damaged PDFs, DICOM headers and XDM metadata without an error', async () => {
+  const change = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 6 });
+  await fc.assert(
+    fc.asyncProperty(change, async (changes) => {
+      const damaged = (bytes: Uint8Array, from = 0) =>
+        changes.reduce((all, [at, byte]) => all.with(from + (at % (all.length - from)), byte), bytes);
+      expect(await readPdf(bytesFile(damaged(pdfFile(['some words']), 9)))).toBeDefined();
+      expect(readDicomStudy(damaged(dicomFile(), 132)).title.length).toBeLessThan(600);
+      const entries = await readXdmEntries([damaged(FOLDER['portal/IHE_XDM/SUBSET01/METADATA.XML']!)]);
+      expect(entries.length).toBeLessThanOrEqual(1);
+    }),
+    { numRuns: 40 },
+  );
+});
+
+it('reads any ranges of a stream that can be reopened', async () => {
+  const bytes = Buffer.alloc(3_000_000, 'a pattern of 23 letters');
+  const place = fc.nat(bytes.length);
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.tuple(place, fc.nat(600_000)), { maxLength: 5 }), async (ranges) => {
+      const file = await seekable(() => [bytes.subarray(0, 7), bytes.subarray(7)]);
+      const parts = await Promise.all(ranges.map(([start, length]) => file.read(start, start + length)));
+      for (const [i, [start, length]] of ranges.entries())
+        expect(bytes.subarray(start, start + length).equals(parts[i]!)).toBe(true);
+    }),
+    { numRuns: 20 },
+  );
+});

@@ -1,0 +1,149 @@
+import { readFileSync } from 'node:fs';
+import { strToU8, zipSync } from 'fflate';
+import { describe, expect, it } from 'vitest';
+import { openRecords, RecordsError, rejectText } from '#client/clinical';
+import { explainRecordsError } from '../../../../cli/errors/clinical-texts.ts';
+import { UnpackBudget } from '../../../../client/clinical/import/archive/unpack-budget.ts';
+import { openWorkbook } from '../../../../client/clinical/import/table/xlsx-workbook.ts';
+import { dicomFile, pdfFile } from './document-inputs.ts';
+
+const fixture = (name: string): Buffer =>
+  readFileSync(new URL(`../../../fixtures/import/containers/${name}`, import.meta.url));
+
+/** The values that an import stores, and what it says about the rest. */
+async function outcome(name: string, content: Uint8Array | string) {
+  const [values, said]: [unknown[], string[]] = [[], []];
+  try {
+    const source = [typeof content === 'string' ? strToU8(content) : content];
+    for await (const item of (await openRecords(source, { name, subject: 'Patient/1', zone: 'UTC' })).items)
+      if (item.kind === 'record') values.push((item.resource['valueQuantity'] as { value: number }).value);
+      else if (item.kind === 'reject') said.push(rejectText(item.code, item.about));
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    said.push(explainRecordsError(error));
+  }
+  return { values, said: said.join('\n') };
+}
+
+/** A workbook whose parts are outside xl/ and use unusual prefixes, as the standard allows. */
+function workbook(sheet: string, state = 'visible'): Uint8Array {
+  const related = (...links: string[][]): string =>
+    `<Relationships>${links.map(([type, target]) => `<Relationship Id="${type}" Type="x/${type}" Target="${target}"/>`).join('')}</Relationships>`;
+  const parts = {
+    '[Content_Types].xml': '<Types/>',
+    '_rels/.rels': related(['officeDocument', '/Book/main.xml']),
+    'book/main.xml': `<x:workbook xmlns:x="x" xmlns:id="r"><x:sheets><x:sheet name="One" state="${state}" id:id="worksheet"/></x:sheets></x:workbook>`,
+    'book/_rels/main.xml.rels': related(['worksheet', '../sheet%201.xml'], ['sharedStrings', './texts.xml']),
+    'book/texts.xml':
+      '<sst><si><t><![CDATA[a < b]]></t></si><si><t>two_x000D_\nlines _x005F_x0041_</t></si></sst>',
+    'sheet 1.xml': `<worksheet>${sheet}</worksheet>`,
+  };
+  return zipSync(Object.fromEntries(Object.entries(parts).map(([name, text]) => [name, strToU8(text)])));
+}
+
+const nested = (open: string, close: string, depth: number, inner = ''): string =>
+  open.repeat(depth) + inner + close.repeat(depth);
+const deepResource = `{"resourceType":"Basic","a":${nested('[', ']', 20_000)}}`;
+const fhirXml = (inner: string): string => `<Basic xmlns="http://hl7.org/fhir">${inner}</Basic>`;
+
+/** An archive whose directory says that its one file unpacks to this size. */
+function claiming(size: number): Buffer {
+  const zip = Buffer.from(
+    zipSync({ 'a.csv': strToU8(`time,pulse\n${'2026-02-03T07:00:00Z,62\n'.repeat(9)}`) }),
+  );
+  zip.writeUInt32LE(size, zip.indexOf('PK\u0001\u0002') + 24);
+  return zip;
+}
+
+describe('a file past a limit is refused, and the limit is named', () => {
+  it.each([
+    ['wide.xlsx', fixture('wide.xlsx'), '16,384 columns'],
+    ['long.xlsx', workbook('<row r="1000000000"><c><v>1</v></c></row>'), '1,048,576 rows'],
+    ['sparse.xlsx', workbook('<row><c r="XFD1"><v>1</v></c></row>'.repeat(4000)), '50,000,000 cells'],
+    ['deep.xlsx', workbook(nested('<a>', '</a>', 20_000)), '128 levels'],
+    ['deep.xml', fhirXml(nested('<extension url="u">', '</extension>', 20_000)), '128 levels'],
+    [
+      'narrative.xml',
+      fhirXml(
+        `<text><div xmlns="http://www.w3.org/1999/xhtml">${nested('<b>', '</b>', 20_000)}</div></text>`,
+      ),
+      '128 levels',
+    ],
+    [
+      'cda.xml',
+      `<ClinicalDocument xmlns="urn:hl7-org:v3">${nested('<a>', '</a>', 20_000)}</ClinicalDocument>`,
+      'levels',
+    ],
+    ['large-cda.xml', `<ClinicalDocument>${' '.repeat(9 * 2 ** 20)}</ClinicalDocument>`, '8 MiB'],
+    ['deep.json', deepResource, '128 levels'],
+    ['cut.json', deepResource.slice(0, 10_000), '128 levels'],
+    ['bundle.json', `{"resourceType":"Bundle","entry":[{"resource":${deepResource}}]}`, '128 levels'],
+    ['deep.ndjson', `${deepResource}\n${deepResource}\n`, '128 levels'],
+    [
+      'readings.json',
+      `[{"time":"2026-02-03T07:00:00Z","a":${nested('{"a":', '}', 20_000, '1')}}]`,
+      '128 levels',
+    ],
+    ['member.zip', zipSync({ 'deep.json': strToU8(deepResource) }), '128 levels'],
+    ['bomb.zip', claiming(2 ** 31), 'unpacks to more than the limit of 512 MiB'],
+  ])('%s', async (name, content, limit) => {
+    expect(await outcome(name, content)).toEqual({ values: [], said: expect.stringContaining(limit) });
+  });
+
+  it('lets a large archive grow with its size, and counts the archives inside it', () => {
+    const budget = new UnpackBudget(100e6);
+    budget.spend(15e9);
+    expect(() => budget.spend(15e9)).toThrow('too-large');
+  });
+});
+
+describe('a zip archive', () => {
+  it.each([
+    ['has a damaged byte', fixture('damaged.zip')],
+    ['is larger than its directory says', claiming(40)],
+    ['is smaller than its directory says', claiming(4000)],
+  ])('stores nothing when it %s', async (_, zip) => {
+    expect(await outcome('a.zip', zip)).toEqual({ values: [], said: expect.stringContaining('damaged') });
+  });
+
+  it('is read when its data contains a mark of the format', async () => {
+    expect((await outcome('a.zip', fixture('streamed.zip'))).values).toEqual([66, 71]);
+    // The same bytes as the header of an encrypted file.
+    const files = {
+      'a.bin': strToU8('PK\u0003\u0004\u0014\0\u0001\0'.padStart(20)),
+      'a.csv': strToU8('time,pulse\n2026-02-03T07:00:00Z,62\n'),
+    };
+    expect((await outcome('a.zip', zipSync(files, { level: 0 }))).values).toEqual([62]);
+  });
+});
+
+it('tells the owner of a PDF or a DICOM image how to keep it', async () => {
+  for (const content of [pdfFile(['x']), dicomFile()])
+    expect((await outcome('a', content)).said).toContain('"phr upload"');
+});
+
+it('says what a workbook hides, merges or has not calculated', async () => {
+  const { sheets } = await openWorkbook(
+    workbook(
+      `<cols><col min="2" max="3" hidden="1"/></cols><sheetData>
+      <row><c t="s"><v>0</v></c><c t="s"><v>1</v></c><c t="inlineStr"><is><t><![CDATA[&]]></t></is></c></row>
+      <row hidden="1"><c r="B2"><f>1+1</f></c><c t="str"><f>""</f><v></v></c><c t="e"><v>#N/A</v></c></row>
+      <row r="1048576"><c><f>1+1</f><v>2</v></c></row>
+      </sheetData><mergeCells><mergeCell ref="A1:A2"/></mergeCells>`,
+      'veryHidden',
+    ),
+  );
+  const merged = [{ top: 1, bottom: 2, left: 0, right: 0, text: 'a < b' }];
+  expect(sheets).toMatchObject([{ name: 'One', isHidden: true }]);
+  expect(await Array.fromAsync(sheets[0]!.rows())).toMatchObject([
+    {
+      line: 1,
+      fields: ['a < b', 'two lines _x0041_', '&'],
+      isHidden: false,
+      merged,
+      hiddenColumns: new Set([1, 2]),
+    },
+    { line: 2, isHidden: true, merged, uncalculated: [1], errors: [3] },
+    { line: 1_048_576, fields: ['2'], merged: [], uncalculated: [] },
+  ]);
+});
