@@ -166,7 +166,9 @@ function compositionSections(
     }));
     if (section === undefined)
       return [...notes, ...compositionSections(part, composition, context, depth + 1)];
-    const text = narrativeText(div.replaceAll(SUMMARY_NOTE, ''));
+    const written = narrativeText(div.replaceAll(SUMMARY_NOTE, ''));
+    // Converters fill the required text with the title.
+    const text = written === part['title'] ? '' : written;
     const none = isNilKnown(part) ? noneKnownIn(section) : undefined;
     const dated = DATED_NONE.exec(text);
     if (none !== undefined && (text === '' || dated !== null)) {

@@ -99,7 +99,8 @@ function instructionMs(repeat: unknown): number {
     textOf(at(repeat, 'periodUnit')),
   );
   if (bounded !== undefined || count === undefined) return bounded ?? Infinity;
-  if (count === 1) return DAY_MS;
+  // Beside a unit of time, some systems write a count of 1 for "once a day".
+  if (count === 1) return at(repeat, 'periodUnit') === undefined ? DAY_MS : Infinity;
   return Math.ceil(count / (decimalOf(at(repeat, 'frequency')) ?? 1)) * (periodMs ?? Infinity);
 }
 
