@@ -28,13 +28,17 @@ export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
 export function timePhrase(time: DisplayTime | null, length?: number): Phrase {
   if (time === null) return '';
   if (time.text !== null && !isEmptyPhrase(time.text)) return time.text;
-  const end = time.end?.slice(0, length);
-  if (time.start === null) return end === undefined ? '' : keyedPhrase('until', { end: { date: end } });
-  const start = { date: time.start.slice(0, length) };
+  const cut = (written: string): { date: string; instant?: string } =>
+    length === undefined || written.length <= length
+      ? { date: written }
+      : { date: written.slice(0, length), instant: written };
+  const end = time.end === null ? undefined : cut(time.end);
+  if (time.start === null) return end === undefined ? '' : keyedPhrase('until', { end });
+  const start = cut(time.start);
   if (time.isOpen === true) return keyedPhrase('since', { start });
-  return end === undefined || end === start.date
+  return end === undefined || end.date === start.date
     ? start
-    : keyedPhrase('from-to', { start, end: { date: end, after: start.date } });
+    : keyedPhrase('from-to', { start, end: { ...end, after: start.date } });
 }
 
 const marked = (value: Phrase, flags: readonly ResultFlag[]): Phrase =>

@@ -10,6 +10,7 @@ export type Phrase =
   | { readonly word: DisplayMessageKey; readonly facts?: Facts }
   | {
       readonly date: string;
+      /** The instant that `date` was cut from, for a reader in another time zone. */ readonly instant?: string;
       /** The date before it, whose day need not be said again. */ readonly after?: string;
     };
 type Facts = Readonly<Record<string, Phrase | number>>;

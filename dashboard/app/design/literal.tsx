@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { minuteText, timeText } from '../i18n/format.ts';
+import { recentTimeText, timeText } from '../i18n/format.ts';
 import { language } from '../i18n/translate.ts';
 
 /** Something that is no word of ours: a name, a value, a code. It keeps its direction and is never translated. */
@@ -22,7 +22,7 @@ export function Time({ atMs, withSeconds }: { atMs: number; withSeconds?: boolea
       translate={false}
       dir={language.value === 'ar' ? 'rtl' : 'ltr'}
     >
-      {withSeconds === true ? timeText(atMs) : minuteText(atMs)}
+      {withSeconds === true ? timeText(atMs) : recentTimeText(atMs)}
     </time>
   );
 }

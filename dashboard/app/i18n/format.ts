@@ -1,5 +1,6 @@
 import { language, t } from './translate.ts';
 import { currentLocale } from './locale.ts';
+import { isPrinting, today } from './relative-time.ts';
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
@@ -86,13 +87,30 @@ export function partialDateText(written: string): string {
   return written.length === 4 ? year : `${month}-${year}`;
 }
 
-/** `22-Nov-2026 13:05 UTC`: 24 hours, with the zone. */
+/** `22-Nov-2026 13:05`. Every page has one zone, which the footer names. */
 export function minuteText(timeMs: number, timeZone?: string): string {
-  const { clock, zone } = partsOf(timeMs, timeZone);
-  return `${dateText(timeMs, timeZone)} ${clock} ${zone}`;
+  return `${dateText(timeMs, timeZone)} ${partsOf(timeMs, timeZone).clock}`;
 }
 
-/** `22-Nov-2026 13:05:07 UTC`. */
+/** `Today, 19:08` or `Yesterday, 19:08`; like `minuteText` on other days and on paper. */
+export function recentTimeText(timeMs: number): string {
+  // Reading `today` makes a component render again at midnight.
+  void today.value;
+  const midnightOf = (atMs: number): number => new Date(atMs).setHours(0, 0, 0, 0);
+  const daysAgo = Math.round((midnightOf(Date.now()) - midnightOf(timeMs)) / 86_400_000);
+  if (isPrinting.value || daysAgo < 0 || daysAgo > 1) return minuteText(timeMs);
+  return t(daysAgo === 0 ? 'design.today' : 'design.yesterday', { time: partsOf(timeMs, undefined).clock });
+}
+
+/** The browser's zone in words, such as `Central European Time`. */
+export function timeZoneName(): string {
+  const format = new Intl.DateTimeFormat(language.value === 'ar' ? 'ar-u-nu-latn' : 'en-GB', {
+    timeZoneName: 'longGeneric',
+  });
+  return format.formatToParts().find(({ type }) => type === 'timeZoneName')?.value ?? '';
+}
+
+/** `22-Nov-2026 13:05:07 UTC`: with the zone, because such times are compared with logs. */
 export function timeText(timeMs: number, timeZone?: string): string {
   const { clock, seconds, zone } = partsOf(timeMs, timeZone);
   return `${dateText(timeMs, timeZone)} ${clock}:${seconds} ${zone}`;
@@ -115,8 +133,9 @@ export function numberText(value: number, digits = 2): string {
   return format.format(value);
 }
 
-/** How long ago, coarse: nobody reads seconds of an hour. */
+/** How long ago, coarse: nobody reads seconds of an hour. On paper, the time itself. */
 export function relativeTimeText(elapsedMs: number): string {
+  if (isPrinting.value) return minuteText(Date.now() - elapsedMs);
   const seconds = Math.max(0, Math.round(elapsedMs / 1000));
   if (seconds < 2) return t('design.ago.now');
   if (seconds < 60) return t('design.ago.seconds', { count: seconds });

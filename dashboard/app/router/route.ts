@@ -14,26 +14,14 @@ export interface PageRoute {
   role: PersonRole | 'public' | 'signed-in';
   title: TranslationKey;
   page: () => Promise<{ Page: ComponentType<PageProps> }>;
-  /** In the menu of the role, by `order`. */
-  navigation?: { label: TranslationKey; order: number };
 }
 
-/**
- * Makes the routes of a role. `path` stands under `base`, by default the role's name; with an `order` the page is in the menu,
- * by its title or a shorter name.
- */
+/** Makes the routes of a role. `path` stands under `base`, by default the role's name. The menu is in `menu.ts`. */
 export const routeFactory =
   (role: PageRoute['role'], base = `/${role}`) =>
-  (
-    path: string,
-    title: TranslationKey,
-    page: PageRoute['page'],
-    order?: number,
-    label = title,
-  ): PageRoute => ({
+  (path: string, title: TranslationKey, page: PageRoute['page']): PageRoute => ({
     path: `${base}${path}`,
     role,
     title,
     page,
-    ...(order === undefined ? {} : { navigation: { label, order } }),
   });

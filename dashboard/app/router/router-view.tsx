@@ -117,11 +117,20 @@ function useFocusOnNavigation(isShown: boolean): { key: string } {
   return { key: here };
 }
 
+/**
+ * Tells the tabs of two patients or shares apart by the start of the id in the address. A name would stay in the
+ * browser's history, which has the address anyway.
+ */
+function tabMark(path: string): string {
+  const [, id] = /\/([0-9a-f]{4})[0-9a-f]{60}(?:\/|$)/.exec(path) ?? [];
+  return id === undefined ? '' : ` #${id}`;
+}
+
 const named = signal('');
 effect(() => {
   const count = totalTaskCount();
   if (named.value !== '')
-    document.title = `${count === 0 ? '' : `(${count}) `}${named.value} · ${t('shell.name')}`;
+    document.title = `${count === 0 ? '' : `(${count}) `}${named.value}${tabMark(currentPath.value)} · ${t('shell.name')}`;
 });
 
 function setDocumentTitle(title: string): void {

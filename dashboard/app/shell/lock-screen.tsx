@@ -1,45 +1,60 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { Button, Literal } from '../design/index.ts';
+import { Button, Icon, Literal } from '../design/index.ts';
 import { UnlockForm } from '../pages/public/unlock-form.tsx';
 import { redirectAfterSignIn } from '../pages/public/after-sign-in.ts';
 import { endSession } from '../state/end-session.ts';
+import { lastPerson } from '../state/session.ts';
 import type { LockReason } from '../worker/rpc/protocol.ts';
 import { t } from '../i18n/translate.ts';
 
 /**
- * Lies over the blurred page; nothing behind it can be reached. Who unlocks goes on where she was; somebody else
- * begins at the home of her own role, and nothing of the page behind stays.
+ * Lies over the blurred page; nothing behind it can be reached. The person who was here continues where she was;
+ * somebody else begins at the home of her own role, and nothing of the page behind stays.
  */
-export function LockScreen({ name, reason }: { name: string; reason: LockReason }) {
+export function LockScreen({ reason }: { reason: LockReason }) {
   const box = useRef<HTMLDialogElement>(null);
-  // Never on the way out: who comes back and types at once, without looking, would sign out with the first space.
+  const previous = useRef(lastPerson.peek()).current;
+  const isSwitch = reason === 'switch';
+  // The focus starts in the form: on a button, the first space of a passphrase typed without looking would sign out.
   useLayoutEffect(() => {
-    box.current?.showModal();
-    box.current?.querySelector('input')?.focus();
-  }, []);
+    if (box.current?.open === false) box.current.showModal();
+    box.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();
+  }, [isSwitch]);
   return (
     <dialog
-      class="dialog"
+      class="dialog lock"
       ref={box}
       aria-labelledby="locked-title"
       onCancel={(event) => event.preventDefault()}
     >
-      <h2 id="locked-title">{t('shell.locked.title')}</h2>
-      {name === '' ? null : (
-        <p>
-          <Literal>{name}</Literal>
+      <h2 id="locked-title">
+        <Icon name={isSwitch ? 'switch' : 'lock'} />{' '}
+        {t(isSwitch ? 'shell.switch-user' : 'shell.locked.title')}
+      </h2>
+      <p class="soft">{t(`shell.locked.${reason}`)}</p>
+      {isSwitch || previous === undefined ? null : (
+        <p class="lock-name">
+          <Literal>{previous.name}</Literal>
         </p>
       )}
-      <p>{t(`shell.locked.${reason}`)}</p>
       <UnlockForm
-        submitLabel={t('shell.locked.action')}
+        key={isSwitch}
+        account={isSwitch ? undefined : previous?.account}
+        submitLabel={t(isSwitch ? 'shell.sign-in' : 'shell.locked.action')}
         onResult={(result) => {
-          if (result.kind === 'in' && result.person.name !== name) redirectAfterSignIn(result);
+          if (result.kind === 'in' && result.person.id !== previous?.id) redirectAfterSignIn(result);
         }}
       />
-      <Button kind="quiet" onClick={() => endSession('sign-out')}>
-        {t('shell.sign-out')}
-      </Button>
+      <div class="actions lock-exits">
+        {isSwitch ? null : (
+          <Button kind="quiet" icon="switch" onClick={() => endSession('switch')}>
+            {t('shell.switch-user')}
+          </Button>
+        )}
+        <Button kind="quiet" icon="sign-out" onClick={() => endSession('sign-out')}>
+          {t('shell.sign-out')}
+        </Button>
+      </div>
     </dialog>
   );
 }

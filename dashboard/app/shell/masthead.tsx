@@ -1,20 +1,23 @@
 import icon from '../icon.svg';
-import { Literal, Tag } from '../design/index.ts';
+import { Button, Literal, MenuButton, Tag, type MenuItem } from '../design/index.ts';
+import type { MenuSection } from '../router/menu.ts';
+import { endSession } from '../state/end-session.ts';
 import { networkStatus } from '../state/network.ts';
 import { homePath, session } from '../state/session.ts';
-import { t } from '../i18n/translate.ts';
+import type { SessionPerson } from '../worker/rpc/protocol.ts';
+import { chooseLanguage, language, t } from '../i18n/translate.ts';
 import { LanguageSwitcher } from './language-switcher.tsx';
-import { SignOut } from './sign-out.tsx';
+import { MainMenu } from './navigation.tsx';
 
-/** Who serves this page, who is signed in, and the way out. */
-export function Masthead() {
+/** The top bar: the institution, the main menu, and who is signed in. */
+export function Masthead({ menu }: { menu: readonly MenuSection[] }) {
   const node = networkStatus.value;
   const now = session.value;
   return (
     <header class="masthead">
       <a class="brand" href={now.kind === 'signed-in' ? homePath(now.person) : '/'}>
-        <img class="mark" src={icon} alt="" width="36" height="36" />
-        <span>
+        <img src={icon} alt="" width="32" height="32" />
+        <span class="brand-text">
           <span class="brand-name">{t('shell.name')}</span>
           {node === undefined ? null : (
             <span class="brand-node">
@@ -23,19 +26,40 @@ export function Masthead() {
           )}
         </span>
       </a>
-      <div class="masthead-middle">
-        {node?.devnet === true ? <Tag tone="halt">{t('shell.devnet')}</Tag> : null}
-        {now.kind === 'signed-in' ? (
-          <p class="signed-in no-print">
-            <span class="hidden">{t('shell.signed-in-as')} </span>
-            <Literal>{now.person.name}</Literal> <Tag>{t(`shell.role.${now.person.role}`)}</Tag>
-          </p>
-        ) : null}
-      </div>
+      {node?.devnet === true ? <Tag tone="halt">{t('shell.devnet')}</Tag> : null}
+      {menu.length === 0 ? null : <MainMenu menu={menu} />}
       <div class="masthead-end">
-        <LanguageSwitcher />
-        {now.kind === 'signed-in' ? <SignOut /> : null}
+        {now.kind === 'signed-in' ? <UserMenu person={now.person} /> : <LanguageSwitcher />}
       </div>
     </header>
+  );
+}
+
+function UserMenu({ person }: { person: SessionPerson }) {
+  const other = language.value === 'ar' ? 'en' : 'ar';
+  const signOut = (): void => endSession('sign-out');
+  const items: MenuItem[] = [
+    { label: t('shell.switch-user'), icon: 'switch', onSelect: () => endSession('switch') },
+    {
+      label: t(`shell.language.${other}`),
+      lang: other,
+      icon: 'language',
+      onSelect: () => void chooseLanguage(other),
+    },
+    { label: t('shell.sign-out'), icon: 'sign-out', onSelect: signOut },
+  ];
+  return (
+    <>
+      <MenuButton kind="quiet" items={items}>
+        <span class="signed-in">
+          <span class="hidden">{t('shell.signed-in-as')} </span>
+          <Literal>{person.name}</Literal>
+          <span class="signed-in-role">{t(`shell.role.${person.role}`)}</span>
+        </span>
+      </MenuButton>
+      <Button kind="quiet" onClick={signOut}>
+        {t('shell.sign-out')}
+      </Button>
+    </>
   );
 }

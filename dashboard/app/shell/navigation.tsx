@@ -1,47 +1,47 @@
-import { useState } from 'preact/hooks';
-import type { PersonRole } from '#consensus/ledger';
-import { ALL_ROUTES } from '../router/all-routes.ts';
+import { Icon } from '../design/index.ts';
 import { currentPath } from '../router/location.ts';
-import { taskCounts, totalTaskCount } from '../state/tasks.ts';
+import { sectionOf, type MenuSection } from '../router/menu.ts';
+import { taskCounts } from '../state/tasks.ts';
 import { t } from '../i18n/translate.ts';
 
-/**
- * The sections of a role: a column beside the page, or behind one button on a phone. Who waits for approval has an
- * account, and nothing of the role yet.
- */
-export function Navigation({ role, isActive }: { role: PersonRole; isActive: boolean }) {
-  const here = currentPath.value;
-  // Whatever leads to another page closes it.
-  const [openAt, setOpenAt] = useState('');
-  const isOpen = openAt === here;
-  const entries = ALL_ROUTES.filter(
-    (route) => (isActive && route.role === role) || route.role === 'signed-in',
-  )
-    .flatMap(({ navigation, path: to }) => (navigation === undefined ? [] : [{ ...navigation, to }]))
-    .toSorted((a, b) => a.order - b.order);
-  const isHere = (to: string): boolean =>
-    here === to || (here.startsWith(`${to}/`) && to.split('/').length > 2);
+/** The main menu: part of the top bar, or a bar at the bottom of a phone. */
+export function MainMenu({ menu }: { menu: readonly MenuSection[] }) {
+  const current = sectionOf(currentPath.value, menu);
+  const countOf = (section: MenuSection): number =>
+    Object.entries(taskCounts.value).reduce(
+      (sum, [path, count]) => (sectionOf(path, menu) === section ? sum + count : sum),
+      0,
+    );
   return (
-    <nav class={isOpen ? 'menu is-open' : 'menu'} aria-label={t('shell.sections')}>
-      <button
-        type="button"
-        class="button is-secondary menu-button"
-        aria-expanded={isOpen}
-        onClick={() => setOpenAt(isOpen ? '' : here)}
-      >
-        {t('shell.menu')}
-        <Count count={totalTaskCount()} />
-      </button>
-      <ul>
-        {entries.map(({ to, label }) => (
-          <li key={to}>
-            <a href={to} aria-current={isHere(to) ? 'page' : undefined} onClick={() => setOpenAt('')}>
-              {t(label)}
-              <Count count={taskCounts.value[to] ?? 0} />
-            </a>
-          </li>
-        ))}
-      </ul>
+    <nav class="menu" aria-label={t('shell.menu')}>
+      {menu.map((section) => (
+        <a
+          key={section.label}
+          href={section.pages[0].path}
+          aria-current={section === current ? 'true' : undefined}
+        >
+          <Icon name={section.icon} />
+          <span>{t(section.label)}</span>
+          <Count count={countOf(section)} />
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+/** Links between the pages of a section. Deeper pages, such as a patient's chart, keep the room for themselves. */
+export function SectionMenu({ menu }: { menu: readonly MenuSection[] }) {
+  const here = currentPath.value;
+  const section = menu.find(({ pages }) => pages.length > 1 && pages.some(({ path }) => path === here));
+  if (section === undefined) return null;
+  return (
+    <nav class="section-menu" aria-label={t(section.label)}>
+      {section.pages.map(({ path, label }) => (
+        <a key={path} href={path} aria-current={path === here ? 'page' : undefined}>
+          {t(label)}
+          <Count count={taskCounts.value[path] ?? 0} />
+        </a>
+      ))}
     </nav>
   );
 }

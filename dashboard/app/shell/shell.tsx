@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { RouterView } from '../router/router-view.tsx';
-import { connectionState, networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
+import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
@@ -8,13 +8,16 @@ import { AlertBanner } from './alert-banner.tsx';
 import { lockWhenIdle } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
 import { Masthead } from './masthead.tsx';
-import { Navigation } from './navigation.tsx';
+import { LanguageSwitcher } from './language-switcher.tsx';
+import { SectionMenu } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
 import { PendingAuditNotice } from './pending-audit-entries.tsx';
-import { KeepDraftsDialog } from './sign-out.tsx';
+import { KeepDraftsDialog } from './keep-drafts-dialog.tsx';
 import { auditPrinting } from './print-audit.ts';
 import { watchTasks } from '../state/watch-tasks.ts';
-import { Notice } from '../design/index.ts';
+import { menuOf } from '../router/menu.ts';
+import { timeZoneName } from '../i18n/format.ts';
+import { watchCalendarAndPrinting } from '../i18n/relative-time.ts';
 
 /** The first page goes before the counts of the menu, for so many looks at most: with 200 patients they would hold it up for seconds. */
 const CHECK_INTERVAL_MS = 250;
@@ -52,6 +55,7 @@ export function Shell() {
   useEffect(() => {
     watchNetwork(onSessionEnded);
     auditPrinting();
+    watchCalendarAndPrinting();
     return lockWhenIdle();
   }, []);
   const person = now.kind === 'signed-in' ? now.person.id : undefined;
@@ -69,43 +73,33 @@ export function Shell() {
   }, [person]);
   const isLocked = now.kind === 'locked';
   const isActive = now.kind === 'signed-in' && now.person.state === 'active';
-  const hasMenu = now.kind === 'signed-in' && now.person.state !== 'suspended';
+  const menu =
+    now.kind === 'signed-in' && now.person.state !== 'suspended' ? menuOf(now.person.role, isActive) : [];
+  // A lock leaves the work where it was. A closed account, and a person who hands the computer over, leave nothing.
+  const isCleared = isLocked && (now.reason === 'closed' || now.reason === 'switch');
   return (
     <>
       <a class="skip" href="#content">
         {t('shell.skip')}
       </a>
       <div class={isLocked ? 'app is-locked' : 'app'} inert={isLocked}>
-        <Masthead />
+        <Masthead menu={menu} />
         <NetworkBanner />
-        <div class={hasMenu ? 'frame has-menu' : 'frame'}>
-          {hasMenu ? <Navigation role={now.person.role} isActive={isActive} /> : null}
+        <div class="frame">
+          <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
             {isActive ? <AlertBanner /> : null}
             {(role === 'doctor' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}
-            <OfflineNotice />
-            {/* What a closed account had on its page goes with it; a lock alone leaves the work where it was. */}
-            {isLocked && now.reason === 'closed' ? null : <RouterView key={personCount} />}
+            {isCleared ? null : <RouterView key={personCount} />}
           </main>
         </div>
         <Footer />
       </div>
-      {isLocked ? <LockScreen name={now.name} reason={now.reason} /> : null}
+      {isLocked ? <LockScreen reason={now.reason} /> : null}
       <KeepDraftsDialog />
     </>
-  );
-}
-
-/** The node is out of reach: what is safe, and what can be done meanwhile. */
-function OfflineNotice() {
-  if (connectionState.value !== 'lost') return null;
-  return (
-    <Notice tone="wait" title={t(navigator.onLine ? 'shell.away.title' : 'shell.away.offline')}>
-      <p>{t('shell.away.safe')}</p>
-      <p>{t(session.value.kind === 'signed-in' ? 'shell.away.drafts' : 'shell.away.signed-out')}</p>
-    </Notice>
   );
 }
 
@@ -115,7 +109,10 @@ function Footer() {
   const isPatient = now.kind === 'signed-in' && now.person.role === 'patient';
   return (
     <footer class="footer">
-      <p>{name === undefined ? '' : t('shell.footer.node', { name })}</p>
+      <p>
+        <span class="no-print">{name === undefined ? '' : t('shell.footer.node', { name })}</span>{' '}
+        {t('shell.footer.zone', { zone: timeZoneName() })}
+      </p>
       <ul>
         <li>
           <a href="/network">{t('shell.network')}</a>
@@ -131,6 +128,11 @@ function Footer() {
             <a href="/api/v1/openapi.json">{t('shell.footer.api')}</a>
           </li>
         )}
+        {now.kind === 'signed-in' ? (
+          <li>
+            <LanguageSwitcher />
+          </li>
+        ) : null}
       </ul>
     </footer>
   );

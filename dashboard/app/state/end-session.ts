@@ -5,12 +5,14 @@ import type { UnsentDrafts } from '../worker/browser-store/drafts.ts';
 import { lastEventAtMs } from './network.ts';
 import { session } from './session.ts';
 
+/** The account as the worker wrapped it for the next page: it opens only with a key that the node forgets. */
+export const WRAPPED_ACCOUNT = 'phr-session';
 /** Set from a lock or a sign-out until the node has confirmed that the session is over. */
 const PENDING = 'phr-session-ending';
 const REQUEST_MS_MAX = 10_000;
 
 interface SessionEnd {
-  readonly kind: 'lock' | 'sign-out';
+  readonly kind: 'lock' | 'switch' | 'sign-out';
 }
 
 /** The workers use this channel too, to announce who signed in. */
@@ -25,6 +27,7 @@ export const unsentDrafts = signal<UnsentDrafts | undefined>(undefined);
  * first, and the node is told as soon as any page of this browser reaches it.
  */
 export function endSession(kind: SessionEnd['kind']): void {
+  localStorage.removeItem(WRAPPED_ACCOUNT);
   otherTabs.postMessage({ kind } satisfies SessionEnd);
   void endInThisTab(kind).then((drafts) => (unsentDrafts.value = drafts));
   localStorage.setItem(PENDING, String(Date.now()));
@@ -50,6 +53,11 @@ export function watchSessionEnd(): void {
 async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | undefined> {
   const now = session.value;
   if (now.kind === 'signed-out') return undefined;
+  if (kind === 'switch') {
+    if (now.kind !== 'returning') session.value = { kind: 'locked', name: '', reason: 'switch' };
+    await call('account.ended', { reason: 'switch' }).catch(() => undefined);
+    return undefined;
+  }
   if (kind === 'lock') {
     if (now.kind === 'signed-in') session.value = { kind: 'locked', name: now.person.name, reason: 'idle' };
     // A worker that fails is terminated, together with its keys.

@@ -1,8 +1,15 @@
-import { signal } from '@preact/signals';
+import { effect, signal } from '@preact/signals';
 import type { SessionPerson, SessionView } from '../worker/rpc/protocol.ts';
 
 /** Who is signed in; the worker says it, the page only shows it. A page that was just loaded holds no keys. */
 export const session = signal<SessionView>({ kind: 'signed-out' });
+
+/** Who is signed in, or was until the page locked. Kept in memory only. */
+export const lastPerson = signal<SessionPerson | undefined>(undefined);
+effect(() => {
+  const now = session.value;
+  if (now.kind !== 'locked') lastPerson.value = now.kind === 'signed-in' ? now.person : undefined;
+});
 
 /** Where somebody who is signed in begins. */
 export const homePath = ({ role, state }: SessionPerson): string =>

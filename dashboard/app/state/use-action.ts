@@ -1,8 +1,10 @@
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../worker/rpc/call.ts';
 import type { CallError } from '../worker/rpc/call-error.ts';
 import type { CallName, InputOf, OutputOf } from '../worker/calls.ts';
 import type { ProgressStep } from '../worker/rpc/protocol.ts';
+import { session } from './session.ts';
+import { WITHOUT_KEYS } from './use-call.ts';
 
 export interface ActionState<I, O> {
   /** Undefined when it failed: `error` says why. */
@@ -19,6 +21,12 @@ export function useAction<N extends CallName>(name: N): ActionState<InputOf<N>, 
   const [step, setStep] = useState<ProgressStep>();
   const [error, setError] = useState<CallError>();
   const running = useRef<AbortController>(undefined);
+  const isSignedIn = session.value.kind === 'signed-in';
+  // Unlocking proves that the keys are back and that the node answers: advice to see to that is out of date.
+  useEffect(() => {
+    if (isSignedIn && error !== undefined && (WITHOUT_KEYS.has(error.code) || error.code === 'unreachable'))
+      setError(undefined);
+  }, [isSignedIn]);
   const run = async (input: InputOf<N>): Promise<OutputOf<N> | undefined> => {
     if (running.current !== undefined) return undefined;
     const controller = new AbortController();

@@ -23,7 +23,7 @@ const NEWS = /home|requests|doctors|queue|emergenc|contact|shared$|\.patients|\.
 const LIVE = /series|audit$|record\.(holds|latest)$|shared-|doctor\.requests|\.alerts/;
 
 /** What a call fails with while the window is locked, or when its session has just ended. */
-const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);
+export const WITHOUT_KEYS: ReadonlySet<string> = new Set(['no-keys', 'unauthorized']);
 
 /** What was only read and took too long is asked again by itself. */
 const ASK_AGAIN_MS = 10_000;
@@ -38,6 +38,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
   const [isReloading, setReloading] = useState(false);
   const [round, setRound] = useState(0);
   const asked = useRef('');
+  const lastWhole = useRef<Settled<OutputOf<N>>>(undefined);
   const isMissed = useRef(false);
   const isUnreached = useRef(false);
   // What is under way ends first: its own lines on the ledger would begin it anew for ever.
@@ -48,6 +49,7 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
     const controller = new AbortController();
     let timer = 0;
     if (asked.current !== key) {
+      lastWhole.current = undefined;
       setSettled(undefined);
       setStep(undefined);
     }
@@ -63,7 +65,8 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
     call(name, input, { signal: controller.signal, onProgress: setStep, onPart: showPart }).then(
       (value) => {
         if (controller.signal.aborted) return;
-        setSettled({ kind: 'ready', value });
+        lastWhole.current = { kind: 'ready', value };
+        setSettled(lastWhole.current);
         setReloading(false);
       },
       (failed: CallError) => {
@@ -75,8 +78,13 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
         setReloading(false);
         isMissed.current = WITHOUT_KEYS.has(error.code);
         isUnreached.current = error.code === 'unreachable';
-        // Behind the lock nothing can be asked: what is shown stays, and it is asked again after unlocking.
-        if (session.value.kind !== 'locked') setSettled({ kind: 'failed', error });
+        // What was refused must not come back during an outage.
+        if (!isMissed.current && !isUnreached.current) lastWhole.current = undefined;
+        // The lock screen and the network banner already say why: what is shown stays, and it is asked again afterwards.
+        const isExplained =
+          session.value.kind === 'locked' ||
+          (isUnreached.current && connectionState.value === 'lost' && lastWhole.current !== undefined);
+        if (!isExplained) setSettled({ kind: 'failed', error });
       },
     );
     return () => {
@@ -84,17 +92,19 @@ export function useCall<N extends CallName>(name: N, input: InputOf<N>): CallSta
       controller.abort();
     };
   }, [key, round, NEWS.test(name) ? tasksRevision.value : 0, writes.current]);
+  /** The cause of the failure is gone, so its message goes at once. */
+  const recover = (): void => {
+    [isMissed.current, isUnreached.current] = [false, false];
+    setSettled((now) => (now?.kind === 'failed' ? lastWhole.current : now));
+    setRound((n) => n + 1);
+  };
   const isLocked = session.value.kind === 'locked';
   useEffect(() => {
-    if (isLocked || !isMissed.current) return;
-    isMissed.current = false;
-    setRound((n) => n + 1);
+    if (!isLocked && (isMissed.current || isUnreached.current)) recover();
   }, [isLocked]);
   const isConnected = connectionState.value === 'connected';
   useEffect(() => {
-    if (!isConnected || !isUnreached.current) return;
-    isUnreached.current = false;
-    setRound((n) => n + 1);
+    if (isConnected && isUnreached.current) recover();
   }, [isConnected]);
   const reload = useCallback(() => setRound((n) => n + 1), []);
   if (settled === undefined) return { kind: 'loading', ...(step === undefined ? {} : { step }), reload };

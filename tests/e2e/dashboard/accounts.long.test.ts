@@ -263,8 +263,7 @@ describe('an account', () => {
     await lock.waitFor();
     expect(await page.locator('.app').getAttribute('inert')).not.toBeNull();
     // Who comes back and types at once types here, and not onto the button that leaves.
-    await eventually(() => page.evaluate(() => document.activeElement?.id)).toBe('account-name');
-    await lock.getByLabel(uiText('account.name.label')).fill(NAME);
+    await eventually(() => page.evaluate(() => document.activeElement?.id)).toBe('passphrase');
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
     await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
     await lock.waitFor({ state: 'detached' });
@@ -329,12 +328,10 @@ describe('sessions', () => {
     // Blur can be lifted by whoever sits there: what was on the page is not there any more.
     await lock.getByText(uiText('shell.locked.closed')).waitFor();
     expect(await page.locator('main').innerHTML()).toBe('');
-    await lock.getByLabel(uiText('account.name.label')).fill(NAME);
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
     await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
     await page.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();
     await administrator.people.reinstate(fromHex(person));
-    await lock.getByLabel(uiText('account.name.label')).fill(NAME);
     await lock.getByLabel(uiText('public.sign-in.passphrase')).fill(SECOND);
     await lock.getByRole('button', { name: uiText('shell.locked.action') }).click();
     await lock.waitFor({ state: 'detached' });

@@ -186,7 +186,7 @@ describe('the live view', () => {
     await eventually(() => textOf(page, '#headline')).toContain('working');
     await served.dashboard.stop();
     await eventually(() => textOf(page, '#connection')).toMatch(
-      /^Connection to your institution lost, trying again\./,
+      /We can’t reach your institution\. Reconnecting/,
     );
     expect(await textOf(page, '#headline')).toBe('No word from this node');
     const again = createDashboard({

@@ -80,7 +80,7 @@ describe('the patient’s home', () => {
     await page.getByRole('link', { name: uiText('patient.home.records') }).click();
     expect(await noted).toBe(true);
     const menu = page.getByRole('navigation');
-    await menu.getByRole('link', { name: uiText('patient.records.title') }).click();
+    await menu.getByRole('link', { name: uiText('shell.menu.record'), exact: true }).click();
     expect(await page.evaluate(() => history.length)).toBe(before + 1);
   });
 

@@ -131,7 +131,7 @@ async function recover(fixture: ClinicFixture): Promise<void> {
   await visitor.choose(uiText('public.sheet.kept'));
   await visitor.press(uiText('public.recover.clinic.done'));
   await visitor.hear(uiText('public.recover.clinic.next'));
-  await office.menu(uiText('administrator.recovery.menu'));
+  await office.menu(uiText('administrator.people.menu'), uiText('administrator.recovery.menu'));
   await office.attach(uiText('administrator.recovery.file'), await file.path());
   await office.press(uiText('administrator.recovery.submit'));
   await office.hear(uiText('design.commit.agreed'));

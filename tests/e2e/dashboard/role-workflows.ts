@@ -16,7 +16,7 @@ function administratorWorkflow(): void {
     it('approves a patient and hands out a slip with her number and nothing secret', async () => {
       const page = await fixture.inEnglish('north-admin-1');
       const { press, follow, menu, choose, hear } = keyboardUser(page);
-      await menu(uiText('administrator.approvals.title'));
+      await menu(uiText('administrator.people.menu'), uiText('administrator.approvals.title'));
       await follow('KELLER, Pia');
       await press(uiText('administrator.decide.submit'));
       await hear(uiText('administrator.decide.choice.missing'));
@@ -142,7 +142,7 @@ function auditorWorkflow(): void {
       await menu(uiText('auditor.chain.title'));
       await press(uiText('auditor.chain.start'));
       await hear(uiText('auditor.chain.holds'));
-      await menu(uiText('auditor.events.menu'));
+      await menu(uiText('shell.menu.activity'));
       await page.getByText(/of [\d,]+ events/).waitFor();
       const rows = page.locator('tbody tr');
       const all = await rows.count();
@@ -162,7 +162,7 @@ function auditorWorkflow(): void {
       await press(uiText('auditor.export.title'));
       await page.getByRole('heading', { name: uiText('auditor.export.proofs') }).waitFor();
       expect(await page.getByLabel(uiText('auditor.filter.concerning')).inputValue()).toBe('noor');
-      await menu(uiText('auditor.events.menu'));
+      await menu(uiText('shell.menu.activity'));
       await hear(uiText('auditor.events.title'));
     });
 

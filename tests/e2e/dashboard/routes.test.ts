@@ -144,7 +144,7 @@ async function faultsOnPaper(page: Page): Promise<string[]> {
   const shown = (selector: string): Promise<number> =>
     page.locator(selector).evaluateAll((all) => all.filter((one) => one.checkVisibility()).length);
   const banners = await shown('.patient-banner');
-  const controls = await shown('nav, .masthead-end, .footer, button, select, summary');
+  const controls = await shown('nav, .masthead-end, .footer ul, button, select, summary');
   await page.emulateMedia({ media: 'screen' });
   printed += 1;
   return banners === 1 && controls === 0 ? [] : [`${banners} banners, ${controls} things to press`];

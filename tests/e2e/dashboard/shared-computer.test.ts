@@ -83,10 +83,34 @@ describe('at a shared computer', () => {
     await context.setOffline(false);
     await expect.poll(statusOfSession).toBe(401);
 
-    await first.getByRole('dialog').getByLabel(uiText('account.name.label')).fill(ACCOUNT.name);
-    await first.getByRole('dialog').getByLabel(uiText('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
-    await first.getByRole('button', { name: uiText('shell.locked.action') }).click();
+    // The tab that took over the session knows the account name too.
+    await second.getByRole('dialog').getByLabel(uiText('public.sign-in.passphrase')).fill(ACCOUNT.passphrase);
+    await second.getByRole('button', { name: uiText('shell.locked.action') }).click();
     for (const page of [first, second]) await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(fixture.complaints).toEqual([]);
+  });
+
+  it('“Switch user” empties every tab and ends the session, and asks who comes next', async () => {
+    await first.getByRole('button', { name: uiText('shell.signed-in-as') }).press('ArrowDown');
+    await first
+      .getByRole('menuitem', { name: uiText('shell.switch-user') })
+      .and(first.locator(':focus'))
+      .press('Enter');
+    for (const page of [first, second]) {
+      const dialog = page.getByRole('dialog', { name: uiText('shell.switch-user') });
+      expect(await dialog.getByLabel(uiText('public.sign-in.name')).inputValue()).toBe('');
+      expect(await page.locator('main').innerHTML()).toBe('');
+    }
+    expect(await keptAccount(second)).toBeNull();
+    await expect.poll(statusOfSession).toBe(401);
+  });
+
+  it('a tab that cannot reach the node does not take the session from the next one', async () => {
+    await context.route('**/session/wrapping-key', (route) => route.abort());
+    await second.reload();
+    await second.getByText(uiText('shell.sign-in-first.title')).waitFor();
+    await context.unrouteAll();
+    await second.reload();
+    await signOutButton(second).waitFor();
   });
 });

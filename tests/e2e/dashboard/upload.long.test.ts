@@ -181,7 +181,7 @@ describe('a file from elsewhere', () => {
 
 describe('with the keyboard alone', () => {
   const add = async (way: string): Promise<void> => {
-    await keyboardUser(page).menu(uiText('patient.records.title'));
+    await keyboardUser(page).menu(uiText('shell.menu.record'));
     await keyboardUser(page).follow(uiText('patient.home.add'));
     await pressKeyOn(page.getByRole('tab', { name: way }));
   };
@@ -238,7 +238,7 @@ describe('with the keyboard alone', () => {
       .filter({ hasText: uiText('patient.document.added') })
       .getByText('Letter of the clinic')
       .waitFor();
-    await menu(uiText('patient.records.title'));
+    await menu(uiText('shell.menu.record'));
     await pressKeyOn(page.getByRole('tab', { name: uiText('clinical.category.document') }));
     await follow('Letter of the clinic');
     await hear('Letter of the clinic');
@@ -300,7 +300,6 @@ async function comeBack(): Promise<void> {
 }
 
 async function unlock(): Promise<void> {
-  await page.getByLabel(uiText('public.sign-in.name')).fill('maria');
   await page.getByLabel(uiText('public.sign-in.passphrase')).fill(PATIENT_PASSPHRASE);
   await button(uiText('shell.locked.action')).click();
   // Open again, or the node is not back yet.

@@ -16,7 +16,7 @@ function piecesOf(phrase: Phrase): Piece[] {
   return runsOf(flat(phrase)).flatMap((piece, i, all): Piece[] => {
     if (typeof piece === 'string')
       return isMark(piece) ? [arabicPunctuation(piece)] : textOf(piece, all.slice(Math.max(0, i - 2), i));
-    if ('date' in piece) return dateOf(piece);
+    if ('date' in piece) return [piece];
     const facts = Object.entries(piece.facts ?? {}).map(([name, fact]): [string, Phrase | number] => [
       name,
       typeof fact === 'number' ? fact : piecesOf(fact),
@@ -76,11 +76,4 @@ function measureOf(text: string): Piece[] | undefined {
   // Somebody who wrote "3 m" may have meant months.
   const unit = /^(?!g)[a-z]$/i.test(written) ? undefined : arabicUnit(written);
   return number === undefined || unit === undefined ? undefined : [number, ' ', unit];
-}
-
-/** The zone as the times of the pages name it. */
-function dateOf(piece: Extract<Piece, { date: string }>): Piece[] {
-  const [, date, zone] = /^(.+[T ]\d\d:[\d:.]+) ?(Z|[+-]\d\d:?\d\d)$/.exec(piece.date.trim()) ?? [];
-  if (date === undefined) return [piece];
-  return [{ ...piece, date }, ' ', `غرينتش${zone?.replace(/^(Z|[+-]00:?00)$/, '') ?? ''}`];
 }

@@ -1,5 +1,5 @@
 import { navigate } from '../../router/location.ts';
-import { session } from '../../state/session.ts';
+import { lastPerson, session } from '../../state/session.ts';
 import type { PreparedReplacement } from '../../worker/account/key-replacement.ts';
 import { call } from '../../worker/rpc/call.ts';
 
@@ -8,11 +8,14 @@ export type PendingReplacement = PreparedReplacement & { isByCode: boolean };
 
 const HANDOVER_MS = 60_000;
 
-let pendingReplacement: PendingReplacement | undefined;
+/** With the name of the person, if she was signed in, for her recovery sheet. */
+type NamedReplacement = PendingReplacement & { holderName: string };
+
+let pendingReplacement: NamedReplacement | undefined;
 
 /** Goes to the page that replaces the keys. It works signed out, because the change ends the session of the old keys. */
 export function openReplaceKeysPage(replacement: PendingReplacement): void {
-  pendingReplacement = replacement;
+  pendingReplacement = { ...replacement, holderName: lastPerson.value?.name ?? '' };
   // In case that page never loads.
   window.setTimeout(takePendingReplacement, HANDOVER_MS);
   navigate('/replace-keys');
@@ -21,7 +24,7 @@ export function openReplaceKeysPage(replacement: PendingReplacement): void {
 }
 
 /** Returns it once: the codes are in memory only while that page is shown. */
-export function takePendingReplacement(): PendingReplacement | undefined {
+export function takePendingReplacement(): NamedReplacement | undefined {
   const taken = pendingReplacement;
   pendingReplacement = undefined;
   return taken;

@@ -6,8 +6,10 @@ import {
   Literal,
   Notice,
   QrCode,
+  SummaryList,
   type FieldError,
 } from '../../design/index.ts';
+import { lastPerson } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 import './recovery-sheet.css';
 
@@ -16,11 +18,15 @@ export function RecoverySheet(props: {
   code: string;
   /** The number of the account, hex. */
   person: string;
+  /** For a page that works signed out. What is not known is left to be filled in by hand. */
+  holder?: { name: string; account: string };
   onDone: () => void;
   doneLabel?: string;
 }) {
   const [ticked, setTicked] = useState<readonly 'kept'[]>([]);
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  const { name = '', account = '' } = props.holder ?? lastPerson.value ?? {};
+  const entry = (text: string) => (text === '' ? <span class="recovery-blank" /> : <Literal>{text}</Literal>);
   const go = (): void => {
     if (ticked.includes('kept')) props.onDone();
     else setProblems([{ field: 'kept', text: t('public.sheet.tick') }]);
@@ -30,6 +36,12 @@ export function RecoverySheet(props: {
       <section class="recovery-sheet" aria-labelledby="sheet-title">
         <h2 id="sheet-title">{t('public.sheet.title')}</h2>
         <p>{t('public.sheet.text')}</p>
+        <SummaryList
+          rows={[
+            { label: t('account.person'), value: entry(name) },
+            { label: t('account.name.label'), value: entry(account) },
+          ]}
+        />
         <div class="recovery-columns">
           <div>
             <p id="recovery-code" class="recovery-code" translate={false} dir="ltr">

@@ -59,6 +59,7 @@ export function Page() {
         <RecoverySheet
           code={replacement.newCode}
           person={replacement.person}
+          holder={{ name: replacement.holderName, account: replacement.name }}
           onDone={() => setStored(true)}
         />
       </PageLayout>

@@ -1,12 +1,9 @@
 import { routeFactory, type PageRoute } from '../../router/route.ts';
 
-/** Below the pages of every role in the menu. */
-const LAST = 900;
-
 const page = routeFactory('signed-in', '/account');
 
 export const accountRoutes: PageRoute[] = [
-  page('', 'account.title', () => import('./overview.tsx'), LAST, 'shell.account'),
+  page('', 'account.title', () => import('./overview.tsx')),
   page('/alerts', 'alerts.title', () => import('./alerts.tsx')),
   page('/passkeys', 'account.passkeys.title', () => import('./passkeys.tsx')),
   page('/passphrase', 'account.passphrase.title', () => import('./passphrase.tsx')),

@@ -10,8 +10,8 @@ import {
 const page = routeFactory('doctor');
 
 export const doctorRoutes: PageRoute[] = [
-  page('', 'doctor.home.title', () => import('./home.tsx'), 1),
-  page('/patients', 'doctor.patients.title', () => import('./patients.tsx'), 2),
+  page('', 'doctor.home.title', () => import('./home.tsx')),
+  page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
   page('/patients/:patient/note', 'doctor.note.title', () => import('./add-note.tsx')),
@@ -19,15 +19,15 @@ export const doctorRoutes: PageRoute[] = [
   entryFormRoute('/patients/:patient', 'doctor'),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
   page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
-  page('/messages', 'doctor.messages.title', loadMessagesPage, 2),
+  page('/messages', 'doctor.messages.title', loadMessagesPage),
   page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
-  page('/requests', 'doctor.requests.title', () => import('./requests.tsx'), 3),
+  page('/requests', 'doctor.requests.title', () => import('./requests.tsx')),
   page('/requests/new', 'doctor.request.title', () => import('./new-request.tsx')),
-  page('/delegations', 'doctor.delegations.title', () => import('./delegations.tsx'), 4),
+  page('/delegations', 'doctor.delegations.title', () => import('./delegations.tsx')),
   page('/delegations/new', 'doctor.delegate.title', () => import('./delegate.tsx')),
-  page('/shared', 'doctor.shared.title', () => import('./shared-with-me.tsx'), 5),
+  page('/shared', 'doctor.shared.title', () => import('./shared-with-me.tsx')),
   page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
   page('/shared/:grant/records/:id', 'doctor.record.title', loadRecordPage),
   page('/shared/:grant/series/:code', 'doctor.series.title', loadSeriesPage),
-  page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx'), 6),
+  page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx')),
 ];

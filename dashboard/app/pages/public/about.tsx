@@ -50,7 +50,7 @@ export function Page() {
         )}
       </CallResult>
       <p>
-        <Link to="/network">{t('public.start.network')}</Link>
+        <Link to="/network">{t('public.about.network')}</Link>
       </p>
     </PageLayout>
   );

@@ -140,6 +140,7 @@ function RecoveryRequestReady({ made }: { made: NewKeys }) {
       <RecoverySheet
         code={made.recoveryCode}
         person={made.request.person}
+        holder={{ name: '', account: '' }}
         onDone={leave}
         doneLabel={t('public.recover.clinic.done')}
       />

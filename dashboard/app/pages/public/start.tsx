@@ -1,45 +1,65 @@
-import { Link, Notice, PageLayout, Panel } from '../../design/index.ts';
-import { homePath, session } from '../../state/session.ts';
+import './start.css';
+import { useEffect } from 'preact/hooks';
+import { Icon, Link, List, ListRow, Panel } from '../../design/index.ts';
+import { session } from '../../state/session.ts';
 import { t } from '../../i18n/translate.ts';
 import { redirectAfterSignIn } from './after-sign-in.ts';
-import { LinkCards } from '../common/link-cards.tsx';
 import { UnlockForm } from './unlock-form.tsx';
 
-const LINKS = [
-  ['/register/patient', 'patient'],
-  ['/register/professional', 'professional'],
-  ['/application', 'application'],
-  ['/recover', 'recover'],
-  ['/verify', 'verify'],
-  ['/about', 'about'],
+const BENEFITS = [
+  ['record', 'record'],
+  ['share', 'share'],
+  ['audit', 'view'],
 ] as const;
 
-/** The node's start page, with the sign-in form. */
+const LINKS = [
+  ['/register/patient', 'patient', 'account'],
+  ['/register/professional', 'professional', 'condition'],
+  ['/application', 'application', 'survey'],
+] as const;
+
+/** The node's start page, with the sign-in form. Somebody who is signed in goes straight on. */
 export function Page() {
   const now = session.value;
+  useEffect(() => {
+    if (now.kind === 'signed-in') redirectAfterSignIn({ kind: 'in', person: now.person });
+  }, [now.kind]);
   return (
-    <PageLayout title={t('public.start.title')} lead={t('public.start.lead')}>
-      {now.kind === 'signed-in' ? (
-        <Notice tone="good" title={t('public.start.inside', { name: now.person.name })}>
-          <p>
-            <Link to={homePath(now.person)}>{t('public.start.go')}</Link>
-          </p>
-        </Notice>
-      ) : (
+    <div class="start">
+      <header>
+        <h1 tabIndex={-1}>{t('public.start.title')}</h1>
+        <p class="lead">{t('public.start.lead')}</p>
+      </header>
+      <div class="stack start-forms">
         <Panel title={t('public.sign-in.title')}>
-          <UnlockForm onResult={redirectAfterSignIn} />
+          <UnlockForm />
+          <div class="actions">
+            <Link to="/recover">{t('public.start.recover')}</Link>
+          </div>
         </Panel>
-      )}
-      <LinkCards
-        links={LINKS.map(([to, name]) => ({
-          to,
-          label: t(`public.start.${name}`),
-          about: t(`public.start.${name}.about`),
-        }))}
-      />
-      <p>
-        <Link to="/network">{t('public.start.network')}</Link>
-      </p>
-    </PageLayout>
+        <Panel title={t('public.start.new')}>
+          <List>
+            {LINKS.map(([to, name, icon]) => (
+              <ListRow
+                key={to}
+                to={to}
+                icon={icon}
+                title={t(`public.start.${name}`)}
+                action={<Icon name="next" />}
+              />
+            ))}
+          </List>
+        </Panel>
+      </div>
+      <ul class="start-benefits">
+        {BENEFITS.map(([name, icon]) => (
+          <li key={name}>
+            <Icon name={icon} />
+            <h2>{t(`public.start.${name}`)}</h2>
+            <p class="soft">{t(`public.start.${name}.text`)}</p>
+          </li>
+        ))}
+      </ul>
+    </div>
   );
 }

@@ -19,9 +19,16 @@ import { PasskeyTrouble } from './passkey-trouble.tsx';
 
 export type UnlockFormResult = OutputOf<'account.unlock'>;
 
+interface UnlockFormProps {
+  onResult?: (result: UnlockFormResult) => void;
+  submitLabel?: string;
+  /** The account name, when it is known already. */
+  account?: string | undefined;
+}
+
 /** Account name and passphrase, or a passkey. */
-export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void; submitLabel?: string }) {
-  const [name, setName] = useState('');
+export function UnlockForm(props: UnlockFormProps) {
+  const [name, setName] = useState(props.account ?? '');
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [result, setResult] = useState<UnlockFormResult>();
@@ -30,7 +37,7 @@ export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void
   const done = (next: UnlockFormResult | undefined): void => {
     setPassphrase('');
     setResult(next);
-    if (next !== undefined) props.onResult(next);
+    if (next !== undefined) props.onResult?.(next);
   };
   const submit = async (): Promise<void> => {
     const found = [
@@ -50,14 +57,19 @@ export function UnlockForm(props: { onResult: (result: UnlockFormResult) => void
   useEffect(() => void startWorker(), []);
   return (
     <Form onSubmit={submit} problems={problems}>
-      <TextField
-        name="account-name"
-        label={t('public.sign-in.name')}
-        value={name}
-        onInput={setName}
-        autocomplete="username"
-        lengthMax={64}
-      />
+      {props.account === undefined ? (
+        <TextField
+          name="account-name"
+          label={t('public.sign-in.name')}
+          value={name}
+          onInput={setName}
+          autocomplete="username"
+          lengthMax={64}
+        />
+      ) : (
+        // Tells a password manager which passphrase to offer.
+        <input hidden readOnly name="account-name" autocomplete="username" value={name} />
+      )}
       <TextField
         name="passphrase"
         label={t('public.sign-in.passphrase')}

@@ -7,6 +7,7 @@ import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
 import { categoryName, measurementName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { ResourceRow, ResourceTags } from './resource-row.tsx';
@@ -34,8 +35,7 @@ export function RecordsByDay(props: {
   );
 }
 
-/** As it was written, in the zone of the place of care: nothing moves to another day. */
-const dayOf = (read: ResourceDisplayView | null): string => read?.written.slice(0, 10) ?? '';
+const dayOf = (read: ResourceDisplayView | null): string => localDay(read?.written ?? '');
 
 interface RowRun {
   first: string;

@@ -3,9 +3,9 @@ import { routeFactory, type PageRoute } from '../../router/route.ts';
 const page = routeFactory('researcher');
 
 export const researcherRoutes: PageRoute[] = [
-  page('', 'researcher.studies.title', () => import('./studies.tsx'), 10),
+  page('', 'researcher.studies.title', () => import('./studies.tsx')),
   page('/studies/:protocol', 'researcher.study.title', () => import('./study.tsx')),
-  page('/ask', 'researcher.ask.title', () => import('./new-request.tsx'), 20),
-  page('/requests', 'researcher.requests.title', () => import('./requests.tsx'), 30),
-  page('/accesses', 'researcher.accesses.title', () => import('./audit-log.tsx'), 40),
+  page('/ask', 'researcher.ask.title', () => import('./new-request.tsx')),
+  page('/requests', 'researcher.requests.title', () => import('./requests.tsx')),
+  page('/accesses', 'researcher.accesses.title', () => import('./audit-log.tsx')),
 ];

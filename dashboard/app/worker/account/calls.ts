@@ -48,7 +48,7 @@ export const accountCalls = {
     return activateAccount(
       context,
       await unlockKeys(context, input),
-      input.kind === 'passphrase' ? input.name.trim() : '',
+      input.kind === 'passphrase' ? { account: input.name.trim() } : {},
     );
   },
 
@@ -66,16 +66,16 @@ export const accountCalls = {
   /** Takes up what the ledger says of the account now: an application that was approved opens everything. */
   'account.refresh': async (context: WorkerContext) => {
     const { client, person } = context.signedIn();
-    return activateAccount(context, client.keys, person.name);
+    return activateAccount(context, client.keys, person);
   },
 
   /** Wipes the keys from the worker at once. The page ends the session at the node. */
   'account.lock': async ({ account }: WorkerContext): Promise<void> => account.lock(),
 
-  /** The node says that the session is over: by an administrator, from another device, or by time. */
+  /** The session is over: by an administrator, from another device, by time, or to let somebody else sign in. */
   'account.ended': async (
     { account }: WorkerContext,
-    { reason }: { reason: 'ended' | 'closed' },
+    { reason }: { reason: 'ended' | 'closed' | 'switch' },
   ): Promise<void> => account.lock(reason),
 
   /** Wipes the keys at once, and then reports the drafts that stay in this browser. The page ends the session at the node. */
@@ -106,10 +106,13 @@ export const accountCalls = {
     context.account.isSelf(await unlockKeys(context, input)),
 
   'account.change-passphrase': async (
-    { signedIn, signal }: WorkerContext,
+    { account, signedIn, signal }: WorkerContext,
     input: { name: string; passphrase: string },
   ) => {
     await signedIn().client.account.changePassphrase(input, { signal });
+    const { client, person } = signedIn();
+    const name = input.name.trim();
+    if (name !== person.account) account.enter({ client, person: { ...person, account: name } });
     return true;
   },
 

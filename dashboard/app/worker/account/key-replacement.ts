@@ -51,10 +51,10 @@ export async function unlockWithRecoveryCode(
   const refusal = await openAccountSession(client, signal);
   if (refusal !== undefined) return refusal;
   const chart = await client.people.myself({ signal });
-  if (chart?.role !== 'patient') return await activateAccount(context, client.keys, '', 'running session');
+  if (chart?.role !== 'patient') return await activateAccount(context, client.keys, {}, 'running session');
   const obstacle = await client.rotation.obstacle({ signal });
   if (obstacle !== undefined)
-    return { ...(await activateAccount(context, client.keys, '', 'running session')), obstacle };
+    return { ...(await activateAccount(context, client.keys, {}, 'running session')), obstacle };
   const replacement = await replacementOf(client, signal);
   await client.signOut({ signal });
   wipeKeys(client.keys);
@@ -91,7 +91,7 @@ export async function replaceKeysAndSignIn(
     { signal, onProgress: ({ done, total }) => context.progress({ what: 'patients', done, total }) },
   );
   await clearKeyringCache(old);
-  const result = await activateAccount(context, client.keys, name.trim(), 'running session');
+  const result = await activateAccount(context, client.keys, { account: name.trim() }, 'running session');
   return { result, isDepositWithdrawn, pending: pending.length };
 }
 

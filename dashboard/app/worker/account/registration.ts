@@ -66,7 +66,10 @@ export async function submitRegistration(
   step(2);
   await client.account.addRecoveryCode({ signal });
   const recoveryCode = client.account.recoveryCode();
-  const result = await activateAccount(context, draft.keys, fullName(input.profile));
+  const result = await activateAccount(context, draft.keys, {
+    name: fullName(input.profile),
+    account: input.name.trim(),
+  });
   step(3);
   return { result, recoveryCode, person: toHex(client.keys.id) };
 }

@@ -46,5 +46,5 @@ export async function restoreSession(
   const { backend } = await getServingNode(context.signal);
   const keys = keysUnderId(derivePersonKeys(backend, root), person);
   wipe(root);
-  return activateAccount(context, keys, '', 'running session');
+  return activateAccount(context, keys, {}, 'running session');
 }

@@ -61,12 +61,13 @@ export async function createWorkerClient(
 
 /**
  * Lets keys into the worker's state when the node lets them in.
+ * @param known the names that the caller has; a profile's name takes precedence
  * @param from `running session`: the browser has the session of another page, and goes on with it
  */
 export async function activateAccount(
   context: WorkerContext,
   keys: PersonKeys,
-  name: string,
+  known: Partial<Pick<SessionPerson, 'name' | 'account'>>,
   from: 'sign-in' | 'running session' = 'sign-in',
 ): Promise<UnlockResult> {
   const { signal } = context;
@@ -76,11 +77,16 @@ export async function activateAccount(
   const chart = await client.people.myself({ signal });
   await loadInstitutions(client, { signal });
   if (chart === undefined || chart.role === 'device' || chart.role === 'node') return { kind: 'unknown' };
+  const [name, account] = await Promise.all([
+    profileName(client, chart, signal),
+    known.account ?? accountName(client, chart, signal),
+  ]);
   const person: SessionPerson = {
     id: toHex(chart.id),
     role: chart.role,
     state: chart.status,
-    name: await ownName(client, chart, name, signal),
+    name: name ?? known.name ?? account ?? '',
+    account,
   };
   signal.throwIfAborted();
   context.account.enter({ client, person });
@@ -113,16 +119,24 @@ export async function openAccountSession(
   }
 }
 
-/** As she calls herself; an account that waits can not read its own application yet. */
-async function ownName(client: PhrClient, chart: Person, name: string, signal: AbortSignal): Promise<string> {
-  try {
-    const profile = chart.status === 'active' ? await client.profiles.of(chart, { signal }) : undefined;
-    if (profile !== undefined) return fullName(profile);
-  } catch (error) {
-    if (signal.aborted) throw error;
-  }
-  // A suspended account cannot list its credentials.
-  if (name !== '' || chart.status === 'suspended') return name;
-  const wraps = await client.account.wraps({ signal });
-  return wraps.find(({ kind }) => kind === 'passphrase')?.label ?? '';
+/** An account that waits for approval cannot read its own application yet. */
+async function profileName(
+  client: PhrClient,
+  chart: Person,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (chart.status !== 'active') return undefined;
+  const profile = await client.profiles.of(chart, { signal }).catch(() => undefined);
+  return profile === undefined ? undefined : fullName(profile);
+}
+
+/** The label of the passphrase. A suspended account cannot list its credentials. */
+async function accountName(
+  client: PhrClient,
+  chart: Person,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (chart.status === 'suspended') return undefined;
+  const wraps = await client.account.wraps({ signal }).catch(() => []);
+  return wraps.find(({ kind, label, isStale }) => kind === 'passphrase' && label !== '' && !isStale)?.label;
 }

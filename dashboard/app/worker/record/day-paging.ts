@@ -1,6 +1,7 @@
+import { localDay } from '../../i18n/local-time.ts';
 import type { RecordListRow } from './record-list.ts';
 
-const dayOf = ({ read }: RecordListRow): string => read?.written.slice(0, 10) ?? '';
+const dayOf = ({ read }: RecordListRow): string => localDay(read?.written ?? '');
 
 /**
  * The first `count` rows plus the rest of their last day, unless that would more than double them. Device

@@ -10,9 +10,9 @@ export type SessionView =
 
 /**
  * Nobody touched it; the node ended the session; the account is closed, or has other keys; somebody else signed in, in
- * another tab of this browser.
+ * another tab of this browser; the person chose "Switch user".
  */
-export type LockReason = 'idle' | 'ended' | 'closed' | 'other-person';
+export type LockReason = 'idle' | 'ended' | 'closed' | 'other-person' | 'switch';
 
 export interface SessionPerson {
   /** Hex. */
@@ -20,8 +20,10 @@ export interface SessionPerson {
   role: PersonRole;
   /** State of the account on the ledger: `pending`, `active`, `refused`, `suspended`. */
   state: string;
-  /** As the person calls the account; empty when not known here. */
+  /** The person's own name, or the account name if there is no profile to read. */
   name: string;
+  /** The account name that goes with the passphrase; undefined when it is not known. */
+  account?: string | undefined;
 }
 
 /** One step of a long work: `done` of `total` units of `what`. */

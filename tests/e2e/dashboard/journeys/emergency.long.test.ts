@@ -131,7 +131,6 @@ describe('an emergency at night, with one node dead', () => {
     await page.clock.fastForward('04:01:00');
     const lock = page.getByRole('dialog', { name: uiText('shell.locked.title') });
     await lock.waitFor();
-    await typeInto(lock.getByLabel(uiText('public.sign-in.name')), 'bob');
     await typeInto(lock.getByLabel(uiText('public.sign-in.passphrase')), JOURNEY_PASSPHRASE);
     await activate(lock.getByRole('button', { name: uiText('shell.locked.action') }));
     await lock.waitFor({ state: 'detached' });

@@ -134,7 +134,6 @@ describe('a doctor who is suspended', () => {
     // The block that says so is the newest that this page has heard of, or one that came while it locked.
     expect(await alice.locator('.app').getAttribute('inert')).not.toBeNull();
     expect(height).toBeGreaterThan(0);
-    await typeInto(lock.getByLabel(uiText('public.sign-in.name')), 'alice');
     await typeInto(lock.getByLabel(uiText('public.sign-in.passphrase')), JOURNEY_PASSPHRASE);
     await press(lock, uiText('shell.locked.action'));
     await alice.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();

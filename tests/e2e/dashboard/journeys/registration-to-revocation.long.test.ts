@@ -55,7 +55,7 @@ describe('from registration to the end of a delegation', () => {
     bobId = (await applyAsDoctor(bob, { account: 'bob', family: 'Whitfield', given: 'Bob' })).id;
     await approveApplication(of(first), aliceId);
     expect(await of(first).getByText(uiText('administrator.decided.approved.text')).count()).toBe(0);
-    expect(await alice.getByRole('button', { name: uiText('public.start.go') }).count()).toBe(0);
+    expect(await alice.getByRole('button', { name: uiText('account.application.go') }).count()).toBe(0);
     second = await openAdministratorPage(fixture, 'north', 1);
     await approveApplication(second, aliceId);
     await second.getByText(uiText('administrator.decided.approved.text')).waitFor();

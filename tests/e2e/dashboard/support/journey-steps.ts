@@ -140,6 +140,6 @@ export async function approveApplication(page: Page, id: string): Promise<void> 
 
 /** The page of who applied hears of the block by itself. */
 export async function waitForApproval(page: Page, role: string): Promise<void> {
-  await press(page, uiText('public.start.go'));
+  await press(page, uiText('account.application.go'));
   await page.waitForURL((url) => url.pathname === `/${role}`);
 }

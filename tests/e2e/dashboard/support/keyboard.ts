@@ -69,7 +69,11 @@ export async function pressKeyOn(target: Locator, key = 'Enter'): Promise<void> 
 export const keyboardUser = (page: Page) => ({
   press: (name: string | RegExp) => pressKeyOn(page.getByRole('button', { name, exact: true })),
   follow: (name: string | RegExp) => pressKeyOn(page.getByRole('link', { name, exact: true })),
-  menu: (name: string) => pressKeyOn(page.getByRole('navigation').getByRole('link', { name })),
+  /** An entry of the main menu, and then one of its pages. */
+  menu: async (section: string, name?: string): Promise<void> => {
+    await pressKeyOn(page.locator('.menu').getByRole('link', { name: section }));
+    if (name !== undefined) await pressKeyOn(page.locator('.section-menu').getByRole('link', { name }));
+  },
   choose: (name: string) => pressKeyOn(page.getByLabel(name, { exact: true }), 'Space'),
   /** In the dialogue of the system, which the space bar opens. */
   attach: async (label: string, file: Parameters<FileChooser['setFiles']>[0]): Promise<void> => {

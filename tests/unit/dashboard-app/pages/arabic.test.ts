@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { latestValuePhrase, MEASURED, unitName, type Phrase } from '#client/clinical';
 import { MANUAL_MEASURES } from '../../../../dashboard/app/pages/patient/validate-measurement.ts';
-import { fileSizeText, minuteText } from '../../../../dashboard/app/i18n/format.ts';
+import { fileSizeText, timeText } from '../../../../dashboard/app/i18n/format.ts';
 import { formatPhrase } from '../../../../dashboard/app/i18n/format-phrase.ts';
 import { currentLocale, listText } from '../../../../dashboard/app/i18n/locale.ts';
 import { chooseLanguage, language } from '../../../../dashboard/app/i18n/translate.ts';
@@ -77,10 +77,9 @@ describe('no Latin letter is left in Arabic', () => {
 
   it('of the name of a zone', () => {
     const zones = ['UTC', 'Asia/Dubai', 'Europe/Berlin', 'America/New_York'];
-    expect(zones.map((zone) => minuteText(0, zone)).filter(hasLatin)).toEqual([]);
-    expect(minuteText(0, 'UTC')).toBe('01-يناير-1970 00:00 غرينتش');
-    expect(read({ date: '2026-12-24T09:00:00Z' })).toBe('«24-ديسمبر-2026 09:00 [غرينتش]]');
-    expect(read({ date: '2026-12-24T23:30:00-05:00' })).toBe('«24-ديسمبر-2026 23:30 [غرينتش-05:00]]');
+    expect(zones.map((zone) => timeText(0, zone)).filter(hasLatin)).toEqual([]);
+    expect(timeText(0, 'UTC')).toBe('01-يناير-1970 00:00:00 غرينتش');
+    expect(hasLatin(read({ date: '2026-12-24T09:00:00Z' }))).toBe(false);
   });
 });
 

@@ -1,6 +1,28 @@
 import { describe, expect, it } from 'vitest';
 import { ALL_ROUTES } from '../../../../dashboard/app/router/all-routes.ts';
 import { matchRoute } from '../../../../dashboard/app/router/match.ts';
+import { menuOf, sectionOf } from '../../../../dashboard/app/router/menu.ts';
+
+describe.each(['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const)(
+  'the menu of a %s',
+  (role) => {
+    const menu = menuOf(role, true);
+
+    it('has at most five entries, whose pages exist for that role', () => {
+      expect(menu.length).toBeLessThanOrEqual(5);
+      for (const { path } of menu.flatMap(({ pages }) => pages))
+        expect([role, 'signed-in'], path).toContain(matchRoute(path, ALL_ROUTES)?.route.role);
+    });
+
+    it('marks an entry on every page, and "Home" only at home', () => {
+      for (const { path } of ALL_ROUTES.filter((route) => route.role === role)) {
+        const label = sectionOf(path, menu)?.label;
+        expect(label, path).toBeDefined();
+        if (label === 'shell.menu.home') expect(path).toBe(`/${role}`);
+      }
+    });
+  },
+);
 
 describe('the routes', () => {
   it('are each found by their own path, and none hides another', () => {

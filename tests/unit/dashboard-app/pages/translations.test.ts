@@ -131,10 +131,10 @@ it('a name is found by its parts in any order, whatever the case, the accents an
 });
 
 describe('dates and numbers', () => {
-  it('have the month in letters and the zone, in both languages with the same digits', () => {
+  it('have the month in letters, in both languages with the same digits', () => {
     const timeMs = Date.UTC(2026, 8, 3, 23, 5);
     expect(dateText(timeMs, 'UTC')).toBe('03-Sep-2026');
-    expect(minuteText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35 GMT+5:30');
+    expect(minuteText(timeMs, 'Asia/Kolkata')).toBe('04-Sep-2026 04:35');
     expect(numberText(12_345.678)).toBe('12,345.68');
     language.value = 'ar';
     expect(dateText(timeMs, 'UTC')).toMatch(/^03-\p{Script=Arabic}+-2026$/u);

@@ -1,15 +1,7 @@
 import { Button, Dialog } from '../design/index.ts';
-import { endSession, unsentDrafts } from '../state/end-session.ts';
+import { unsentDrafts } from '../state/end-session.ts';
 import { call } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
-
-export function SignOut() {
-  return (
-    <button type="button" class="button is-quiet" onClick={() => endSession('sign-out')}>
-      {t('shell.sign-out')}
-    </button>
-  );
-}
 
 /** Asks whether unsent drafts stay in this browser. The person is already signed out, so she can safely walk away. */
 export function KeepDraftsDialog() {

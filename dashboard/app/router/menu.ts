@@ -1,0 +1,142 @@
+import type { PersonRole } from '#consensus/ledger';
+import type { IconName } from '../design/icon.tsx';
+import type { TranslationKey } from '../i18n/catalogue-en.ts';
+
+export interface MenuPage {
+  path: string;
+  label: TranslationKey;
+}
+
+/** An entry of the main menu. It leads to its first page, and its pages link to each other. */
+export interface MenuSection {
+  label: TranslationKey;
+  icon: IconName;
+  pages: readonly [MenuPage, ...MenuPage[]];
+  /** Paths that belong here although they are not below one of the pages. */
+  owns?: readonly string[];
+}
+
+const page = (path: string, label: TranslationKey): MenuPage => ({ path, label });
+
+const single = (path: string, label: TranslationKey, icon: IconName): MenuSection => ({
+  label,
+  icon,
+  pages: [page(path, label)],
+});
+
+const ACCOUNT: MenuSection = { ...single('/account', 'shell.account', 'account'), owns: ['/patient/card'] };
+
+/** At most four for a role: with the account, that is what fits into the bottom bar of a phone. */
+const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
+  patient: [
+    single('/patient', 'shell.menu.home', 'home'),
+    {
+      label: 'shell.menu.record',
+      icon: 'record',
+      pages: [
+        page('/patient/records', 'patient.records.title'),
+        page('/patient/add', 'patient.add.title'),
+        page('/patient/devices', 'patient.devices.title'),
+        page('/patient/download', 'patient.download.title'),
+      ],
+      owns: ['/patient/series', '/patient/entries', '/patient/sealed'],
+    },
+    single('/patient/messages', 'shell.menu.messages', 'message'),
+    {
+      label: 'shell.menu.sharing',
+      icon: 'share',
+      pages: [
+        page('/patient/sharing', 'patient.sharing.title'),
+        page('/patient/accesses', 'patient.accesses.title'),
+        page('/patient/requests', 'patient.requests.title'),
+        page('/patient/doctors', 'patient.doctors.title'),
+        page('/patient/emergency', 'patient.emergency.title'),
+        page('/patient/guardians', 'patient.guardians.menu'),
+      ],
+      owns: ['/patient/wards'],
+    },
+  ],
+  doctor: [
+    single('/doctor', 'shell.menu.home', 'home'),
+    {
+      label: 'shell.menu.patients',
+      icon: 'people',
+      pages: [
+        page('/doctor/patients', 'doctor.patients.title'),
+        page('/doctor/emergency', 'doctor.emergency.title'),
+      ],
+    },
+    single('/doctor/messages', 'shell.menu.messages', 'message'),
+    {
+      label: 'shell.menu.sharing',
+      icon: 'share',
+      pages: [
+        page('/doctor/shared', 'doctor.shared.title'),
+        page('/doctor/delegations', 'doctor.delegations.title'),
+        page('/doctor/requests', 'doctor.requests.title'),
+      ],
+    },
+  ],
+  researcher: [
+    { ...single('/researcher', 'researcher.studies.title', 'laboratory'), owns: ['/researcher/studies'] },
+    single('/researcher/ask', 'researcher.ask.title', 'add'),
+    single('/researcher/requests', 'researcher.requests.title', 'administrative'),
+    single('/researcher/accesses', 'researcher.accesses.title', 'view'),
+  ],
+  administrator: [
+    single('/administrator', 'shell.menu.home', 'home'),
+    {
+      label: 'administrator.people.menu',
+      icon: 'people',
+      pages: [
+        page('/administrator/people', 'shell.menu.everyone'),
+        page('/administrator/approvals', 'administrator.approvals.title'),
+        page('/administrator/moves', 'administrator.moves.menu'),
+        page('/administrator/guardians', 'administrator.guardians.menu'),
+        page('/administrator/recovery', 'administrator.recovery.menu'),
+      ],
+    },
+    single('/administrator/emergencies', 'administrator.emergencies.menu', 'emergency'),
+    {
+      label: 'shell.menu.system',
+      icon: 'server',
+      pages: [
+        page('/administrator/node', 'administrator.node.menu'),
+        page('/administrator/backups', 'administrator.backups.title'),
+      ],
+    },
+  ],
+  auditor: [
+    {
+      label: 'shell.menu.activity',
+      icon: 'trend',
+      pages: [
+        page('/auditor', 'auditor.events.menu'),
+        page('/auditor/activity', 'auditor.activity.menu'),
+        page('/auditor/refusals', 'auditor.refusals.menu'),
+      ],
+    },
+    single('/auditor/emergencies', 'auditor.emergencies.menu', 'emergency'),
+    single('/auditor/chain', 'auditor.chain.title', 'verified'),
+    single('/auditor/export', 'auditor.export.title', 'download'),
+  ],
+};
+
+/** Somebody who waits for approval has an account, and nothing of the role yet. */
+export const menuOf = (role: PersonRole, isActive: boolean): readonly MenuSection[] => [
+  ...(isActive ? SECTIONS[role] : []),
+  ACCOUNT,
+];
+
+/** The section with the longest path that `path` is at or below. */
+export function sectionOf(path: string, menu: readonly MenuSection[]): MenuSection | undefined {
+  return menu
+    .flatMap((section) =>
+      [...section.pages.map((each) => each.path), ...(section.owns ?? [])].map((prefix) => ({
+        section,
+        prefix,
+      })),
+    )
+    .filter(({ prefix }) => `${path}/`.startsWith(`${prefix}/`))
+    .toSorted((a, b) => b.prefix.length - a.prefix.length)[0]?.section;
+}
