@@ -212,7 +212,7 @@ it(
     };
     const office = await window();
     await office.goto('/');
-    await follow(office, 'Recover access');
+    await follow(office, uiText('public.start.recover'));
     await follow(office, 'I have my recovery code');
     await office.getByLabel(uiText('public.sheet.title'), { exact: true }).fill(said.RECOVERY);
     await press(office, uiText('public.recover.action'));

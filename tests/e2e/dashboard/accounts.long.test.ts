@@ -65,7 +65,7 @@ async function register(page: Page): Promise<void> {
   await page.getByLabel(uiText('public.passphrase.again')).fill(FIRST);
   await next();
   await page.getByRole('button', { name: uiText('public.register.action') }).click();
-  await heading(page, 'You have applied').waitFor();
+  await heading(page, 'Application sent').waitFor();
   await eventually(() => keptOf(page)).toBe('');
 }
 

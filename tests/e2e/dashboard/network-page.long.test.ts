@@ -230,7 +230,7 @@ describe('the live view', () => {
   it('has a page for what is not there, which leads back', async () => {
     const served = await serve();
     const { page, violations } = await open(urlOf(served, '/nothing'));
-    await eventually(() => textOf(page, 'h1')).toBe('There is no page at this address');
+    await eventually(() => textOf(page, 'h1')).toBe('Page not found');
     await page.getByRole('link', { name: uiText('shell.not-found.home') }).press('Enter');
     await eventually(() => new URL(page.url()).pathname).toBe('/');
     await eventually(() => textOf(page, 'h1')).not.toContain('no page at this address');

@@ -63,7 +63,7 @@ describe('an emergency at night, with one node dead', () => {
     await typeInto(page.getByLabel(uiText('account.confirm.passphrase')), `${JOURNEY_PASSPHRASE}!`);
     await press(page, uiText('account.mail.confirm'));
     await page
-      .getByText(/No account opens with this here|does not open/)
+      .getByText(/passphrase is incorrect|does not open/)
       .first()
       .waitFor();
     expect(await maria.emergencies.of(maria.keys.id)).toEqual([]);

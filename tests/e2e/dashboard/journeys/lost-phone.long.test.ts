@@ -93,7 +93,7 @@ describe('a lost phone', () => {
     );
     await press(page, uiText('account.recovery.practise.action'));
     await page
-      .getByText(/does not open your account|This is not a recovery code/)
+      .getByText(/doesn’t open your account|isn’t a valid recovery code/)
       .first()
       .waitFor();
     await typeInto(page.getByLabel(uiText('account.recovery.code')), code);
@@ -162,7 +162,7 @@ describe('a lost phone', () => {
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), code);
     await press(page, uiText('public.recover.action'));
     await page
-      .getByText(/The code is right, but the account does not open with it|No account opens/)
+      .getByText(/This code is valid, but it doesn’t open the account|passphrase is incorrect/)
       .first()
       .waitFor();
     await typeInto(page.getByLabel(uiText('public.sheet.title'), { exact: true }), newCode);

@@ -30,7 +30,7 @@ describe('what a share covers', () => {
 describe('the key information', () => {
   it('has days without an hour and an offset', () => {
     const time = { start: '2009-11-12T11:18:02-05:00', end: '2009-11-12T11:40:00-05:00', text: null };
-    expect(timePhrase(time, 10)).toEqual({ date: '2009-11-12' });
+    expect(timePhrase(time, 10)).toEqual({ date: '2009-11-12', instant: time.start });
     expect(timePhrase({ ...time, end: null })).toEqual({ date: time.start });
   });
 });

@@ -88,12 +88,12 @@ describe('times and numbers', () => {
   it.each([
     [-5_000, 'just now'],
     [1_400, 'just now'],
-    [8_000, '8 s ago'],
-    [59_400, '59 s ago'],
-    [60_000, '1 min ago'],
-    [3_599_000, '59 min ago'],
-    [7_200_000, '2 h ago'],
-    [200_000_000, '2 d ago'],
+    [8_000, '8 seconds ago'],
+    [59_400, '59 seconds ago'],
+    [60_000, '1 minute ago'],
+    [3_599_000, '59 minutes ago'],
+    [7_200_000, '2 hours ago'],
+    [200_000_000, '2 days ago'],
   ])('%i ms ago is %j', (elapsedMs, text) => {
     expect(relativeTimeText(elapsedMs)).toBe(text);
   });
