@@ -112,6 +112,11 @@ describe('an Arabic line', () => {
     expect(read(['5 mg', '/', '10 mL'])).toBe('«[5] [ملغ/10 مل]]');
   });
 
+  it('keeps the sign of a blood group behind its letter', () => {
+    expect(read(['A+', ', ', { date: '2026' }])).toBe('«[A+]، 2026]');
+    expect(read(['AB', '-'])).toBe('[AB-]');
+  });
+
   it('leaves a dash between a number and a word of ours between them', () => {
     expect(read(['3', '–', { word: 'length.d', facts: { count: 5 } }])).toBe('«[3]–5 أيام]');
     expect(read([{ word: 'below-limit', facts: { limit: '2.2' } }, ' mmol/L'])).toBe(
