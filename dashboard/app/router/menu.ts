@@ -2,7 +2,7 @@ import type { PersonRole } from '#consensus/ledger';
 import type { IconName } from '../design/icon.tsx';
 import type { TranslationKey } from '../i18n/catalogue-en.ts';
 
-export interface MenuPage {
+interface MenuPage {
   path: string;
   label: TranslationKey;
 }
