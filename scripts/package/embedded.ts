@@ -50,6 +50,22 @@ export const EMBEDDED_COMPONENTS: readonly Embedded[] = [
     notice: 'Copyright Mathias Bynens <https://mathiasbynens.be/>',
   },
   {
+    name: 'PDF.js',
+    version: '6.5.438',
+    purl: 'pkg:npm/pdfjs-dist@6.5.438',
+    licence: 'Apache-2.0',
+    host: 'unpdf@3.1.0',
+    description: 'Bundled into unpdf',
+    notice: 'Copyright Mozilla Foundation',
+  },
+  {
+    name: 'Brotli decoder',
+    licence: 'MIT',
+    host: 'unpdf',
+    description: 'Copied into PDF.js',
+    notice: 'Copyright (c) 2009, 2010, 2013-2016 by the Brotli Authors',
+  },
+  {
     name: 'zxcvbn common passwords',
     type: 'data',
     licence: 'MIT',

@@ -47,7 +47,7 @@ it('imports a folder under the content policy, and finds the text of its PDFs', 
 
   await navigateInApp(page, '/patient/records');
   await page.getByRole('link', { name: /IMG_.*date estimated/ }).waitFor();
-  await page.getByRole('searchbox').fill('gout');
+  await page.getByLabel(uiText('record.search.words')).fill('gout');
   await page.keyboard.press('Enter');
   await page.getByText(uiText('record.search.files')).waitFor();
   await page.getByRole('link', { name: /Rheumatology letter/ }).waitFor();

@@ -90,7 +90,7 @@ describe('parseBundle', () => {
     [
       'nesting without end',
       `{"resourceType":"Bundle","entry":[{"resource":{"resourceType":"X","a":${'['.repeat(500)}${']'.repeat(500)}}}]}`,
-      'not-json',
+      'too-large',
     ],
   ])('refuses %s', (_, bundle, code) => {
     expect(codeOf(() => parseBundle(utf8(bundle)))).toBe(code);
