@@ -148,6 +148,6 @@ export { resolveTimeZoneInput } from './import/table/time-zone.ts';
 export * from './vitals/urgent-limits.ts';
 export * from './vitals/vital-sign-codes.ts';
 export { seededRandom, simulateWearable, type WearableInit } from './vitals/wearable-simulator.ts';
-export { searchTermsOf, splitQueryWords } from './search/search-terms.ts';
+export { addedSearchNames, searchTermsOf, splitQueryWords } from './search/search-terms.ts';
 export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';

@@ -1,28 +1,59 @@
+import { analyteByName } from '../laboratory/analytes.ts';
 import { synonymKeywords } from './synonyms.ts';
 import { rangeKeywordsOf } from './numeric-buckets.ts';
 import { isQueryDate, monthsOfYear, splitQuery } from './query-dates.ts';
-import { searchKeywordsOf } from './tokenizer.ts';
+import { addedNames, expandPhrase, queryPhrases, type QueryPhrase } from './query-expansion.ts';
+import { searchKeywordsOf, wordsOf } from './tokenizer.ts';
+
+/** A query in phrases. A date, a range or a code is a phrase of its own. */
+function parseQuery(query: string): QueryPhrase[] {
+  // A single letter is no keyword, but "K" on its own can only mean the test.
+  const symbol = query.trim().length === 1 ? analyteByName(query) : undefined;
+  const words = splitQuery(symbol?.name ?? query).flatMap((part) =>
+    isQueryDate(part) || rangeKeywordsOf(part) ? [part] : searchKeywordsOf(part),
+  );
+  return queryPhrases(words);
+}
 
 /**
  * What a person typed, as terms that all must match, each a list of keywords of which one is enough: a range such as
  * `8867-4>=100` is the buckets that it consists of, a date its month, `vaccination` also every record of that kind, `high` also
- * every value that is; all else is one keyword.
+ * every value that is, `AF` also "atrial fibrillation"; all else is one keyword.
  */
 export function searchTermsOf(query: string): string[][] {
   const months = monthsOfYear(query);
   if (months !== undefined) return [months.map((month) => `month:${month}`)];
-  return splitQuery(query).flatMap((part) => {
-    if (isQueryDate(part)) return [[`month:${part.slice(0, 7)}`]];
-    const range = rangeKeywordsOf(part);
-    return range ? [range] : searchKeywordsOf(part).map((keyword) => [keyword, ...synonymKeywords(keyword)]);
+  return parseQuery(query).flatMap((phrase) => {
+    const [first = ''] = phrase.words;
+    if (isQueryDate(first)) return [[`month:${first.slice(0, 7)}`]];
+    const range = rangeKeywordsOf(first);
+    if (range) return [range];
+    // The first keyword of each term is a word that was typed.
+    return expandPhrase(phrase).map((term) => [...term, ...synonymKeywords(term[0] ?? '')]);
   });
 }
 
-/** The words of a query, which may be mistyped, apart from its dates, ranges and codes. */
+/** The abbreviations, brands and synonyms that a search looks for besides what was typed. */
+export const addedSearchNames = (query: string): string[] => [
+  ...new Set(parseQuery(query).flatMap(addedNames)),
+];
+
+/** A short word in capitals is an abbreviation, whether we know it or not. */
+const ABBREVIATION = /\b[A-Z][A-Z\d]{1,4}s?\b/g;
+
+/** The words of a query that may be mistyped, and the rest: dates, ranges, codes, abbreviations and terms that we know. */
 export function splitQueryWords(query: string): { words: string[]; others: string[] } {
-  const parts = splitQuery(query).flatMap((part) =>
-    isQueryDate(part) || rangeKeywordsOf(part) ? [part] : searchKeywordsOf(part),
+  const abbreviations = wordsOf(query.match(ABBREVIATION)?.join(' ') ?? '');
+  const { words = [], others = [] } = Object.groupBy(parseQuery(query), ({ words: [word = ''], names }) =>
+    names !== undefined ||
+    /[-:|*<=>]/.test(word) ||
+    abbreviations.includes(word) ||
+    synonymKeywords(word).length > 0
+      ? 'others'
+      : 'words',
   );
-  const isWord = (part: string): boolean => !/[-:|*]/.test(part);
-  return { words: [...new Set(parts.filter(isWord))], others: parts.filter((part) => !isWord(part)) };
+  const textsOf = (phrases: readonly QueryPhrase[]): string[] => [
+    ...new Set(phrases.map((phrase) => phrase.words.join(' '))),
+  ];
+  return { words: textsOf(words), others: textsOf(others) };
 }

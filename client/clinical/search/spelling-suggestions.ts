@@ -5,8 +5,10 @@ import { isObject, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
 const SIMILAR_MAX = 16;
-/** Fewer letters are within, or one slip away from, too many words. */
-const LETTERS_MIN = 4;
+/** Fewer letters begin, are within, or are one slip away from too many words: "AF" is not "after". */
+const PREFIX_LETTERS_MIN = 3;
+const INFIX_LETTERS_MIN = 4;
+const SLIP_LETTERS_MIN = 5;
 
 /** The words by which a resource is found, or the note whose text it is. */
 export function searchableWords(resource: unknown): string[] {
@@ -36,10 +38,14 @@ function proseOf(resource: JsonObject): string {
  */
 export function similarWords(typed: string, known: Iterable<string>): string[] {
   const part = stripAccents(typed);
-  const isLong = part.length >= LETTERS_MIN;
+  if (part.length < PREFIX_LETTERS_MIN) return [];
+  const isLong = part.length >= INFIX_LETTERS_MIN;
   const all = [...known].map((word) => ({ word, text: stripAccents(word) }));
   const within = all.filter(({ text }) => (isLong ? text.includes(part) : text.startsWith(part)));
-  const found = within.length > 0 || !isLong ? within : all.filter(({ text }) => isTypoOf(part, text));
+  const found =
+    within.length > 0 || part.length < SLIP_LETTERS_MIN
+      ? within
+      : all.filter(({ text }) => isTypoOf(part, text));
   return found
     .map(({ word }) => word)
     .toSorted((a, b) => a.length - b.length || a.localeCompare(b))

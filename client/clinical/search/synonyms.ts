@@ -31,8 +31,10 @@ const WORDS: Readonly<Record<string, string>> = {
 /** And for all values that are flagged so. */
 const FLAGS: Readonly<Record<string, string>> = {
   abnormal: 'abnormal',
-  critical: 'critical حرج حرجة',
+  critical: 'critical urgent panic حرج حرجة عاجل',
   high: 'high elevated raised مرتفع مرتفعة',
+  'above-therapeutic': 'high elevated raised مرتفع مرتفعة',
+  'below-therapeutic': 'low منخفض منخفضة',
   low: 'low منخفض منخفضة',
 };
 
@@ -42,7 +44,8 @@ const SIGNS: Readonly<Record<string, string>> = {
   '8867-4': 'pulse hr نبض النبض',
   '2708-6': 'spo2 sats',
   '39156-5': 'bmi',
-  '4548-4': 'hba1c',
+  '9279-1': 'rr',
+  '8310-5': 'temp',
 };
 
 const meanings = (label: string, table: Readonly<Record<string, string>>) =>

@@ -18,7 +18,7 @@ export interface SpellingSuggestion {
 }
 
 /**
- * Finds what has all that was typed. A word that no record has is completed or put right by the words of the record, on this
+ * Finds what has all that was typed. A word that no record has, unless it is an abbreviation or a known term, is completed or put right by the words of the record, on this
  * device: which records are opened for that does not depend on what was typed.
  */
 export async function searchChart(

@@ -41,7 +41,7 @@ describe('a search for a word', () => {
     expect(await found('potassium')).toEqual(['Potassium', undefined]);
     expect(opening.mock.calls.flatMap(([hits]) => hits)).toHaveLength(1);
     const expected = {
-      creat: ['Creatinine', 'creatinine'],
+      creati: ['Creatinine', 'creatinine'],
       potasium: ['Potassium', 'potassium'],
       'pota ser high': ['Potassium', 'potassium,serum'],
       high: ['Potassium', undefined],
@@ -52,7 +52,8 @@ describe('a search for a word', () => {
       '11/13/2026': ['Potassium', undefined],
       '2019': ['Sodium', undefined],
       'sodium serum': ['', undefined],
-      warfarin: ['', ''],
+      warfarin: ['', undefined],
+      zolpidem: ['', ''],
     };
     for (const [typed, rows] of Object.entries(expected)) expect(await found(typed), typed).toEqual(rows);
     // The 12th of November, or the 11th of December.

@@ -1,0 +1,59 @@
+import { describe, expect, it } from 'vitest';
+import { addedSearchNames, searchTermsOf, similarWords, splitQueryWords, wordsOf } from '#client/clinical';
+import { EQUIVALENT_TERMS, WIDER_TERMS } from '../../../client/clinical/search/clinical-terms.ts';
+
+/** Whether a query finds a record that has only these words and codes, as the first release indexed it. */
+function finds(query: string, record: string): boolean {
+  const keywords = record.startsWith('loinc:') ? [record] : wordsOf(record);
+  return searchTermsOf(query).every((term) => term.some((keyword) => keywords.includes(keyword)));
+}
+
+describe('a search for a clinical term', () => {
+  it.each([
+    ['BNP', 'Natriuretic peptide B [Mass/volume] in Serum or Plasma'],
+    ['BNP', 'loinc:33762-6'],
+    ['AF', 'Paroxysmal atrial fibrillation'],
+    ['atrial fibrillation', 'AF'],
+    ['echo', 'Transthoracic echocardiography'],
+    ['Eliquis', 'Apixaban 5 MG Oral Tablet'],
+    ['apixaban', 'Eliquis 5 mg'],
+    ['kidney', 'loinc:2160-0'],
+    ['kidney', 'Chronic renal failure'],
+    ['heart attack', 'Acute myocardial infarction'],
+    ['high blood pressure', 'Essential hypertension'],
+    ['K', 'loinc:2823-3'],
+    ['hb', 'Hemoglobin'],
+    ['WBC', 'Leukocytes'],
+    ['CXR', 'Plain chest X-ray'],
+    ['paroxysmal AF', 'Paroxysmal atrial fibrillation'],
+  ])('finds by "%s" the record "%s"', (query, record) => expect(finds(query, record)).toBe(true));
+
+  it.each([
+    ['AF', 'Ventricular fibrillation'],
+    ['AF', 'Atrial flutter'],
+    ['paroxysmal AF', 'Permanent atrial fibrillation'],
+    ['magnesium', 'Apixaban 5 mg'],
+    ['vitamin K', 'Potassium'],
+    ['heart attack', 'Panic attack'],
+    ['Eliquis', 'Rivaroxaban'],
+  ])('does not find by "%s" the record "%s"', (query, record) => expect(finds(query, record)).toBe(false));
+
+  it('still finds what was typed, and every name that it says it added', () => {
+    for (const term of [...EQUIVALENT_TERMS, ...Object.keys(WIDER_TERMS)].flatMap((names) =>
+      names.split('; '),
+    )) {
+      expect(searchTermsOf(term).length, term).toBeLessThanOrEqual(16);
+      for (const name of [term, ...addedSearchNames(term)])
+        expect(finds(term, name), `${term}: ${name}`).toBe(true);
+    }
+    expect(addedSearchNames('AF')).toEqual(['AFib', 'atrial fibrillation']);
+  });
+
+  it('never takes an abbreviation or a known term for a typing error', () => {
+    expect(splitQueryWords('af echo PSVT heart attack potasium')).toEqual({
+      words: ['potasium'],
+      others: ['af', 'echo', 'psvt', 'heart attack'],
+    });
+    expect(['af', 'tavi'].flatMap((typed) => similarWords(typed, ['after', 'taking', 'taxi']))).toEqual([]);
+  });
+});
