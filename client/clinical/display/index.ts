@@ -32,15 +32,20 @@ export {
   type SeriesReading,
   type SeriesRecord,
 } from './measurements/series.ts';
-export { labResultSeries, type LabResultSeries } from './measurements/lab-results.ts';
+export {
+  isLabResult,
+  labResultSeries,
+  type LabResult,
+  type LabResultSeries,
+} from './measurements/lab-results.ts';
+export {
+  labResultTime,
+  latestValueLines,
+  latestValuePhrase,
+  signScale,
+  trendLines,
+} from './measurements/measurement-lines.ts';
 export { performerOf } from './performer.ts';
 export { READING_TAG } from './measurements/plausibility.ts';
 export { patientSummarySections, type SummarySection } from './summary/patient-summary.ts';
-export {
-  emergencyViewLines,
-  latestValueLines,
-  latestValuePhrase,
-  patientSummaryLines,
-  resourceListLines,
-  trendLines,
-} from './text-views.ts';
+export { emergencyViewLines, patientSummaryLines, resourceListLines } from './text-views.ts';

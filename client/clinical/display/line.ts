@@ -19,7 +19,7 @@ export function renderDisplayLine(display: ResourceDisplay, words: DisplayMessag
 /** `critical, high`: the worst first. */
 export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
   joinPhrases(
-    (['critical', 'high', 'low', 'abnormal'] as const)
+    (['critical', 'high', 'low', 'abnormal', 'above-therapeutic', 'below-therapeutic'] as const)
       .filter((flag) => flags.includes(flag))
       .map((flag) => keyedPhrase(flag)),
   );

@@ -22,7 +22,8 @@ export type DisplayKind =
  */
 export type DisplayStatus = 'current' | 'ended' | 'planned' | 'proposed' | 'not-done' | 'excluded' | 'void';
 
-export type ResultFlag = 'critical' | 'high' | 'low' | 'abnormal';
+/** `critical` is the urgent level: the laboratory marked the value as critical, or it is past the patient's urgent limits. */
+export type ResultFlag = 'critical' | 'high' | 'low' | 'abnormal' | 'above-therapeutic' | 'below-therapeutic';
 
 /** When, as precise as it was written; never the time of recording on the network. */
 export interface DisplayTime {

@@ -1,10 +1,16 @@
 /** Finds an analyte by code or name, and converts its results between units. Nothing is guessed: unknown is undefined. */
+import { codingsOf } from '../resource.ts';
+import { LOINC } from '../vitals/vital-sign-codes.ts';
 import { ANALYTES, HBA1C, type Analyte } from './analyte-table.ts';
 import { parseLabUnit, type LabUnit } from './lab-units.ts';
 
 const BY_CODE = new Map(ANALYTES.flatMap((analyte) => analyte.codes.map((code) => [code, analyte])));
 
 export const analyteByCode = (loinc: string): Analyte | undefined => BY_CODE.get(loinc);
+
+/** The analyte that a CodeableConcept names by a LOINC code. */
+export const analyteIn = (concept: unknown): Analyte | undefined =>
+  codingsOf(concept).flatMap(({ system, code }) => (system === LOINC ? (analyteByCode(code) ?? []) : []))[0];
 
 /** Words that do not change which test is meant. Any other word, such as "urine" or "ionised", does. */
 const NEUTRAL_WORDS = new Set(['serum', 'plasma', 'blood', 'whole', 'level', 'in', 'or']);

@@ -201,7 +201,7 @@ describe('what is outside the usual', () => {
   it('is the same for a temperature in Fahrenheit and in Celsius', () => {
     const code = { coding: [{ system: LOINC, code: '8310-5' }] };
     const warm = (value: number) => ({ resourceType: 'Observation', code, ...quantity(value, '[degF]') });
-    expect(flags(warm(103))).toEqual(['high']);
+    expect(flags(warm(101))).toEqual(['high']);
     expect(flags(warm(98.6))).toEqual([]);
   });
 
@@ -323,7 +323,7 @@ describe('what a person types', () => {
     const like = (typed: string): string => similarWords(typed, known).join();
     expect(['creat', 'cr', 'tension', 'anamie'].map(like)).toEqual([
       'creatine,creatinine',
-      'creatine,creatinine',
+      '',
       'hypertension',
       'anämie',
     ]);

@@ -1,18 +1,21 @@
-import { at, codingsOf, isObject, objectsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
+import { at, codingsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
 import { convertUnit, measuredSignOf, ucumOf } from '../../vitals/units.ts';
+import {
+  urgentMeasureIn,
+  urgentRangeFor,
+  urgentSide,
+  urgentSideOfPart,
+  type UrgentSide,
+} from '../../vitals/urgent-limits.ts';
 import { LOINC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { normalRangeForAge } from './normal-ranges.ts';
+import { referenceRanges, type PatientDemographics, type ReferenceRange } from './reference-range.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { isEmptyPhrase, type Phrase } from '../phrase.ts';
 import type { ResultFlag } from '../types.ts';
 
-/** Whose value it is, as far as limits depend on it. */
-export interface PatientDemographics {
-  readonly sex?: string | undefined;
-  readonly years?: number | undefined;
-}
-
+const NO_FLAGS: readonly ResultFlag[] = [];
 const CRITICAL_HIGH: readonly ResultFlag[] = ['critical', 'high'];
 const CRITICAL_LOW: readonly ResultFlag[] = ['critical', 'low'];
 
@@ -73,89 +76,17 @@ export const interpretationFindings = (part: JsonObject, language: string): Phra
     .map((concept: unknown) => conceptName(concept, language))
     .filter((name) => !isEmptyPhrase(name));
 
-export type ReferenceRange = readonly [low: number | undefined, high: number | undefined];
-
-/** Outside for certain: `< 5` is below 6, and says nothing about 3. */
-function outside(value: number, comparator: string, [low, high]: ReferenceRange): readonly ResultFlag[] {
-  if (low !== undefined && (comparator.startsWith('<') ? value <= low : comparator === '' && value < low))
-    return ['low'];
-  if (high !== undefined && (comparator.startsWith('>') ? value >= high : comparator === '' && value > high))
-    return ['high'];
-  return [];
-}
-
-const SEXES: Readonly<Record<string, RegExp>> = {
-  female: /^(f|w|248152002)$|\b(female|woman|women|weiblich|frau|frauen|femme|mujer|féminin|femenino)s?\b/i,
-  male: /^(m|248153007)$|\b(male|man|men|männlich|mann|männer|homme|hombre|masculin|masculino)s?\b/i,
-};
-
-/** What a record does not tell for certain: a range for it is not used. */
-const STATES = /pregnan|trimester|luteal|follic|menopaus|dialys|schwanger|enceinte|embaraz/i;
-
-/** Whether a range is of people like her. What we do not understand of it (pregnant, on dialysis) may be of others. */
-function appliesToPatient(range: JsonObject, { sex, years }: PatientDemographics): boolean {
-  const type = conceptCodes(range['type'])[0]?.toLowerCase() ?? 'normal';
-  if (!/^(normal|reference)/.test(type)) return false;
-  const [from, to] = [yearsOf(at(range, 'age', 'low')), yearsOf(at(range, 'age', 'high'))];
-  // "Up to 17 years" ends with the eighteenth birthday.
-  const isWhole = to !== undefined && Number.isInteger(to);
-  if (years !== undefined && from !== undefined && years < from) return false;
-  if (years !== undefined && to !== undefined && years > (isWhole ? to + 1 : to)) return false;
-  return objectsOf(range['appliesTo']).every((concept) => {
-    const name = conceptName(concept, 'en');
-    const names = [...conceptCodes(concept), ...(typeof name === 'string' ? [name] : [])];
-    if (names.some((one) => STATES.test(one))) return false;
-    const found = Object.keys(SEXES).find((one) => names.some((own) => SEXES[one]?.test(own)));
-    if (found !== undefined) return sex === undefined || found === sex;
-    return (years === undefined || years >= 18) && names.some((one) => /^(adult|erwachsen)/i.test(one));
-  });
-}
-
-const YEARS: Readonly<Record<string, number>> = {
-  a: 1,
-  mo: 1 / 12,
-  wk: 7 / 365.25,
-  d: 1 / 365.25,
-  h: 1 / 8766,
-};
-function yearsOf(age: unknown): number | undefined {
-  const value = decimalOf(at(age, 'value'));
-  return value === undefined ? undefined : value * (YEARS[unitOf(age) ?? 'a'] ?? 1);
-}
-
-/** `3.5 - 5.0`, `< 14`, `> 60`, when that is all that a range has. */
-function writtenBounds(text: unknown): ReferenceRange {
-  const match =
-    /^\s*(?:(\d+(?:[.,]\d+)?)\s*(?:-|–|to|bis)\s*(\d+(?:[.,]\d+)?)|([<>])=?\s*(\d+(?:[.,]\d+)?))\s*[^\d]*$/.exec(
-      textOf(text) ?? '',
-    );
-  const [from, to, bound] = [match?.[1], match?.[2], match?.[4]].map((one) =>
-    one === undefined ? undefined : Number(one.replace(',', '.')),
-  );
-  if (match?.[3] === '<') return [undefined, bound];
-  return match?.[3] === '>' ? [bound, undefined] : [from, to];
-}
-
-/** The laboratory's own ranges that are of people like her, in the unit of the value. */
-export function referenceRanges(part: JsonObject, measured: PatientDemographics): ReferenceRange[] {
-  const ucumIn = (quantity: unknown): string | undefined => {
-    const unit = unitOf(quantity);
-    return unit === undefined ? undefined : ucumOf(unit);
-  };
-  const unit = ucumIn(part['valueQuantity']);
-  return objectsOf(part['referenceRange'])
-    .filter((range) => appliesToPatient(range, measured))
-    .map((range): ReferenceRange => {
-      if (range['low'] === undefined && range['high'] === undefined) return writtenBounds(range['text']);
-      const [low, high] = [range['low'], range['high']].map((side) => {
-        const value = decimalOf(at(side, 'value'));
-        const own = ucumIn(side);
-        if (value === undefined || own === undefined || unit === undefined || own === unit) return value;
-        return convertUnit(value, own, unit);
-      });
-      return [low, high];
-    })
-    .filter(([low, high]) => low !== undefined || high !== undefined);
+/** Outside for certain: `< 5` is below a lower limit of 5 or 6, and says nothing about one of 3. */
+function outside(value: number, comparator: string, [low, high]: ReferenceRange): 'low' | 'high' | undefined {
+  if (low !== undefined && !comparator.startsWith('>') && (comparator === '<' ? value <= low : value < low))
+    return 'low';
+  if (
+    high !== undefined &&
+    !comparator.startsWith('<') &&
+    (comparator === '>' ? value >= high : value > high)
+  )
+    return 'high';
+  return undefined;
 }
 
 /** The sign that a part measures, when its unit is one of that quantity. */
@@ -174,34 +105,83 @@ export function vitalSignValue(part: JsonObject): { sign: VitalSign; value: numb
 }
 
 /**
- * What one value says about being outside the usual: its own interpretation first, then the laboratory's range for
- * people like her, then our table by age. Silence when none of them fits; never a diagnosis.
+ * How one value stands out. The laboratory's interpretation comes first, then its range for people like the patient, then our
+ * table by age. A value past the urgent limits is `critical` too, unless its source calls it normal and the limits are only
+ * our defaults. A flag is never a diagnosis.
  */
-export function flagsOfPart(part: JsonObject, measured: PatientDemographics): readonly ResultFlag[] {
+export function flagsOfPart(part: JsonObject, patient: PatientDemographics): readonly ResultFlag[] {
   const said = [part['interpretation']]
     .flat()
     .flatMap((concept) => (concept === undefined ? [] : [interpreted(concept)]));
-  if (said.some((flags) => flags !== undefined)) return [...new Set(said.flatMap((flags) => flags ?? []))];
-  const quantity = part['valueQuantity'];
-  const value = decimalOf(at(quantity, 'value'));
-  if (!isObject(quantity) || value === undefined) return [];
-  const comparator = textOf(quantity['comparator']) ?? '';
-  // Several may fit when sex or age is not known: then what all of them say counts.
-  const [first, ...others] = referenceRanges(part, measured).map((bounds) =>
-    outside(value, comparator, bounds),
-  );
-  if (first !== undefined) return others.every((flags) => flags[0] === first[0]) ? first : [];
-  const known = vitalSignValue(part);
-  return known === undefined ? [] : flagsByNormalRange(known.value, known.sign, measured, comparator);
+  const isInterpreted = said.some((flags) => flags !== undefined);
+  const flags = isInterpreted ? said.flatMap((one) => one ?? []) : flagsByRanges(part, patient);
+  const side = urgentSideOfPart(part, patient);
+  if (side === undefined || flags.length > 0) return withUrgency(flags, side);
+  const hasOwnLimits = Object.hasOwn(patient.limits ?? {}, urgentMeasureIn(part['code'])?.code ?? '');
+  const isCalledNormal = isInterpreted || isWithinRanges(part, patient, side);
+  return isCalledNormal && !hasOwnLimits ? NO_FLAGS : withUrgency(flags, side);
 }
 
-/** By our own table: a value in the sign's unit against what is usual at her age. */
-export function flagsByNormalRange(
-  value: number,
-  sign: VitalSign,
+/** Whether the source's own ranges allow a value on this side, as 88 to 92 % allows the saturation of a patient with COPD. */
+function isWithinRanges(part: JsonObject, patient: PatientDemographics, side: UrgentSide): boolean {
+  const value = decimalOf(at(part, 'valueQuantity', 'value')) ?? Number.NaN;
+  const ranges = usualRanges(part, patient);
+  return (
+    ranges.length > 0 &&
+    ranges.every(([low = Infinity, high = -Infinity]) => (side === 'low' ? value >= low : value <= high))
+  );
+}
+
+function withUrgency(flags: readonly ResultFlag[], side: UrgentSide | undefined): readonly ResultFlag[] {
+  return [...new Set<ResultFlag>(side === undefined ? flags : ['critical', side, ...flags])];
+}
+
+function flagsByRanges(part: JsonObject, patient: PatientDemographics): readonly ResultFlag[] {
+  const value = decimalOf(at(part, 'valueQuantity', 'value') ?? part['valueInteger']);
+  if (value === undefined) return [];
+  const comparator = textOf(at(part, 'valueQuantity', 'comparator')) ?? '';
+  // If several ranges may apply, only what all of them say counts.
+  const sideOf = (ranges: readonly ReferenceRange[]): 'low' | 'high' | undefined => {
+    const [first, ...others] = ranges.map((range) => outside(value, comparator, range));
+    return others.every((side) => side === first) ? first : undefined;
+  };
+  const usual = usualRanges(part, patient);
+  const therapeutic = sideOf(referenceRanges(part, patient, 'therapeutic'));
+  const known = usual.length === 0 ? vitalSignValue(part) : undefined;
+  const side = known === undefined ? sideOf(usual) : sideForAge({ ...known, bound: comparator }, patient);
+  const flags: ResultFlag[] = side === undefined ? [] : [side];
+  if (therapeutic === 'high') flags.push('above-therapeutic');
+  // An INR of 1.0 is below the therapeutic range, and normal for whoever takes no warfarin.
+  if (therapeutic === 'low' && usual.length === 0) flags.push('below-therapeutic');
+  return flags;
+}
+
+/** The laboratory's normal ranges, or else those that it recommends. */
+export function usualRanges(part: JsonObject, patient: PatientDemographics): ReferenceRange[] {
+  const normal = referenceRanges(part, patient);
+  return normal.length > 0 ? normal : referenceRanges(part, patient, 'recommended');
+}
+
+/** A value in the unit of its sign. With a bound, the true value lies beyond it. */
+interface Sample {
+  readonly sign: VitalSign;
+  readonly value: number;
+  readonly bound?: string;
+}
+
+function sideForAge(
+  { sign, value, bound = '' }: Sample,
   { years }: PatientDemographics,
-  comparator = '',
-): readonly ResultFlag[] {
+): 'low' | 'high' | undefined {
   const usual = normalRangeForAge(sign, years);
-  return usual === undefined ? [] : outside(value, comparator, usual);
+  return usual && outside(value, bound, usual);
+}
+
+/** Flags of one of a sensor's samples, by our own tables. */
+export function flagsOfSample(sample: Sample, patient: PatientDemographics): readonly ResultFlag[] {
+  const side = sideForAge(sample, patient);
+  const urgent = urgentSide(sample.value, urgentRangeFor(sample.sign.code, patient), sample.bound);
+  return side === undefined && urgent === undefined
+    ? NO_FLAGS
+    : withUrgency(side === undefined ? [] : [side], urgent);
 }

@@ -1,122 +1,211 @@
-import { codingsOf, objectsOf, unitOf, type JsonObject } from '../../resource.ts';
-import { ucumOf } from '../../vitals/units.ts';
-import { LOINC, OBSERVATION_CATEGORY } from '../../vitals/vital-sign-codes.ts';
+/** Groups laboratory results into one series for each test, across codes and units. */
+import { categoryOf } from '../../category.ts';
+import type { Analyte } from '../../laboratory/analyte-table.ts';
+import { convertLabValue } from '../../laboratory/analytes.ts';
+import { at, objectsOf, resourceTypeOf, unitOf, type JsonObject, type Resource } from '../../resource.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
-import { conceptName } from '../datatypes/codeable-concept.ts';
-import { flagsOfPart, referenceRanges, vitalSignOfPart, type ReferenceRange } from './flags.ts';
+import { ucumOf } from '../../vitals/units.ts';
+import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
-import { observationTitle } from '../resources/observation.ts';
-import type { Phrase } from '../phrase.ts';
+import { displayTimeAt } from '../datatypes/element.ts';
+import { quantityUnitText } from '../datatypes/value.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import {
-  comparatorBound,
-  isTargetValue,
-  measurementOf,
-  type Measurement,
-  type SeriesReading,
-  type SeriesRecord,
-} from './series.ts';
-import { quantityText, quantityUnitText } from '../datatypes/value.ts';
+  demographicsAtMeasurement,
+  OBSERVATION_TIME_MEMBERS,
+  observationTitle,
+  resultOf,
+  resultStatus,
+} from '../resources/observation.ts';
+import type { ResultFlag } from '../types.ts';
+import { flagsOfPart, usualRanges, vitalSignOfPart } from './flags.ts';
+import { currentResults, datedResult, type DatedResult } from './newest-results.ts';
+import { doubtAbout } from './plausibility.ts';
+import { referenceRanges, type ReferenceRange } from './reference-range.ts';
+import { comparatorBound, isCounted, isTargetValue, type SeriesRecord } from './series.ts';
+import { loincOf, testIdentity, type TestIdentity } from './test-identity.ts';
 
-export interface LabResultPoint extends SeriesReading {
-  readonly written: string;
-  /** As the laboratory wrote it: `< 5 ng/L`. */
+export interface LabResult extends DatedResult {
+  readonly recordId: string;
+  /** The date as it was written; undefined if there is none. */
+  readonly written: string | undefined;
+  /** As the laboratory wrote it, with its unit: `< 5 ng/L`, `No growth`. */
   readonly text: Phrase;
+  /** In the unit of the series; undefined for a result in words. */
+  readonly value: number | undefined;
+  /** Whether `value` was converted from the unit in `text`. */
+  readonly isConverted: boolean;
+  /** The value is a limit: what was measured lies below or above it. */
+  readonly bound: '<' | '>' | undefined;
+  readonly flags: readonly ResultFlag[];
+  /** Such as `preliminary`; '' for a plain final result. */
+  readonly status: Phrase;
 }
 
-/** One test of a laboratory in one unit: its results in order of time. */
+/** The results of one test. Results in a unit that cannot be converted form another series of the same test. */
 export interface LabResultSeries {
-  /** The same for the same test in the same unit, in whatever record. */
-  readonly key: string;
-  /** A search for it finds every record with this test. */
-  readonly keyword: string;
+  /** The same for the same test in any record and unit. */
+  readonly test: string;
+  /** A search for any of these finds every record with this test. */
+  readonly keywords: readonly string[];
+  /** Whether its LOINC codes alone say which test it is, without the reports and specimens around the results. */
+  readonly isSelfContained: boolean;
   readonly name: Phrase;
+  /** The unit of the newest number. */
   readonly unit: string;
-  /** The laboratory's own range for people like her, at the newest result that has one; null where none is certain. */
+  /** The laboratory's range at the newest result that has one, in `unit`; null if none is certain. */
   readonly range: ReferenceRange | null;
-  readonly readings: readonly LabResultPoint[];
+  /** Oldest first. */
+  readonly results: readonly LabResult[];
+  /** The newest result, and any that it does not replace; newest first. */
+  readonly current: readonly LabResult[];
 }
 
-type Found = Pick<LabResultSeries, 'key' | 'keyword' | 'name' | 'unit' | 'range'> & {
-  readonly reading: LabResultPoint;
-};
+/** A result before it joins a series: its value and range are in its own unit. */
+interface Found {
+  readonly result: LabResult;
+  readonly part: JsonObject;
+  readonly identity: TestIdentity;
+  readonly unit: string;
+  readonly range: ReferenceRange | undefined;
+}
+
+/** Laboratories outside a hospital's system often name no category. */
+export const isLabResult = (resource: unknown): boolean =>
+  categoryOf(resource) === 'laboratory' ||
+  (resourceTypeOf(resource) === 'Observation' &&
+    categoryOf(resource) === 'other' &&
+    at(resource, 'category') === undefined);
 
 /**
- * Every numeric result that is no vital sign, by test and unit: by its LOINC code, or by its name where it has none. What
- * a laboratory measured is here also when it is a sign, such as glucose. Amended, struck and foreign results are in none.
+ * Every result in numbers or words, by test, the most recently measured test first. A vital sign is included only if a laboratory
+ * measured it, such as glucose. Amended and struck results, and those of other people, are left out.
  */
 export function labResultSeries(records: readonly SeriesRecord[], context: RecordContext): LabResultSeries[] {
   const found = records
     .filter(({ isAmended }) => !isAmended)
-    .flatMap((record) => {
-      const measurement = measurementOf(record, context);
-      return measurement?.parts.flatMap((part) => resultOf(part, measurement, context) ?? []) ?? [];
-    });
-  return [...Map.groupBy(found, ({ key }) => key).values()].flatMap((unordered): LabResultSeries[] => {
-    // Records come newest first: of two with one time the one that was written last counts.
-    const group = unordered.toReversed().toSorted((a, b) => a.reading.timeMs - b.reading.timeMs);
-    const newest = group.at(-1);
-    if (newest === undefined) return [];
-    const { reading: _, ...test } = newest;
-    const range = group.findLast((one) => one.range !== null)?.range ?? null;
-    return [{ ...test, range, readings: group.map(({ reading }) => reading) }];
+    .flatMap((record) => resultsIn(record, context))
+    .toSorted((a, b) => b.result.fromMs - a.result.fromMs || 0);
+  return [...Map.groupBy(found, ({ identity }) => identity.key).values()]
+    .flatMap(splitByUnit)
+    .map((group) => seriesOfGroup(group, context));
+}
+
+function resultsIn({ recordId, resource: json }: SeriesRecord, context: RecordContext): Found[] {
+  const type = resourceTypeOf(json);
+  const isReport = type === 'DiagnosticReport' && categoryOf(json) === 'laboratory';
+  const resource = json as Resource;
+  if ((type !== 'Observation' && !isReport) || !isCounted(resource, context)) return [];
+  const doubt = doubtAbout(resource);
+  if (doubt === 'implausible') return [];
+  const patient = demographicsAtMeasurement(resource, context);
+  const time = displayTimeAt(resource, OBSERVATION_TIME_MEMBERS, context.language);
+  const written = time?.start ?? time?.end ?? undefined;
+  const status = joinPhrases([resultStatus(resource, true), doubt && keyedPhrase(doubt)]);
+  return [resource, ...objectsOf(resource['component'])].flatMap((part): Found[] => {
+    const isSign = vitalSignOfPart(part) !== undefined && categoryOf(resource) !== 'laboratory';
+    if (isSign || isTargetValue(part) || part['valueSampledData'] !== undefined) return [];
+    const text = isReport ? conclusionOf(resource, context.language) : resultOf(part, context.language);
+    if (isEmptyPhrase(text)) return [];
+    const usual = usualRanges(part, patient);
+    const ranges = usual.length > 0 ? usual : referenceRanges(part, patient, 'therapeutic');
+    const result: LabResult = {
+      ...datedResult(resource, written),
+      recordId,
+      written,
+      text,
+      value: decimalOf(at(part, 'valueQuantity', 'value') ?? part['valueInteger']),
+      isConverted: false,
+      bound: comparatorBound(at(part, 'valueQuantity', 'comparator')),
+      flags: flagsOfPart(part, patient),
+      status,
+    };
+    const unit = unitOf(part['valueQuantity']) ?? '';
+    // Of several ranges that may apply, none is certain.
+    return [
+      {
+        result,
+        part,
+        identity: testIdentity(part, resource, context),
+        unit,
+        range: ranges.length === 1 ? ranges[0] : undefined,
+      },
+    ];
   });
 }
 
-const isLaboratory = (resource: JsonObject): boolean =>
-  codingsOf(resource['category']).some(
-    ({ system, code }) => system === OBSERVATION_CATEGORY && code === 'laboratory',
-  );
+const conclusionOf = (report: JsonObject, language: string): Phrase =>
+  joinPhrases([
+    nonEmptyText(report['conclusion']),
+    ...uniquePhrases(conceptNames(report['conclusionCode'], language)),
+  ]);
 
-function resultOf(part: JsonObject, measurement: Measurement, context: RecordContext): Found | undefined {
-  const { resource, measured, doubts, parts: _, ...when } = measurement;
-  const [quantity] = objectsOf(part['valueQuantity']);
-  const value = decimalOf(quantity?.['value']);
-  if (quantity === undefined || value === undefined || isTargetValue(part)) return undefined;
-  if (vitalSignOfPart(part) !== undefined && !isLaboratory(resource)) return undefined;
-  const ranges = referenceRanges(part, measured);
-  const bound = comparatorBound(quantity['comparator']);
+/** A number of one result in the unit of another; undefined if there is no exact conversion. */
+function convert(value: number | undefined, from: Found, to: Found): number | undefined {
+  if (value === undefined || ucumOf(from.unit) === ucumOf(to.unit)) return value;
+  return convertLabValue(value, from.unit, to.unit, from.identity.analyte);
+}
+
+/** The results of one series, newest first, and the one whose unit and name the series takes. */
+interface Group {
+  readonly lead: Found;
+  readonly members: Found[];
+}
+
+/** Results in words go with the newest numbers. */
+function splitByUnit(test: readonly Found[]): Group[] {
+  const lead = test.find(({ result }) => result.value !== undefined) ?? test[0];
+  const groups: Group[] = lead === undefined ? [] : [{ lead, members: [] }];
+  for (const found of test) {
+    const group = groups.find(
+      (one) => found.result.value === undefined || convert(1, found, one.lead) !== undefined,
+    );
+    if (group === undefined) groups.push({ lead: found, members: [found] });
+    else group.members.push(found);
+  }
+  return groups;
+}
+
+function seriesOfGroup({ lead, members }: Group, context: RecordContext): LabResultSeries {
+  const { key, analyte, qualifiers } = lead.identity;
+  const results = members.map((found): LabResult => {
+    const value = convert(found.result.value, found, lead);
+    return { ...found.result, value, isConverted: value !== found.result.value };
+  });
+  const ranged = members.find(({ range }) => range !== undefined);
+  const name = analyte?.name ?? withoutProperty(observationTitle(lead.part, context.language));
   return {
-    ...testOf(part, resource, quantity),
-    name: shortName(observationTitle(part, context.language)),
-    unit: quantityUnitText(quantity),
-    // Of several that may be meant none is certain.
-    range: ranges.length === 1 ? (ranges[0] ?? null) : null,
-    reading: {
-      ...when,
-      value,
-      text: quantityText(quantity),
-      ...(bound === undefined ? {} : { bound }),
-      flags: doubts,
-      outside: flagsOfPart(part, measured),
-    },
+    test: key,
+    keywords: keywordsOfTest(lead.part, lead.result.resource, analyte),
+    isSelfContained: analyte !== undefined && members.every(({ part }) => loincOf(part) !== undefined),
+    name: qualifiers.length === 0 ? name : [name, ' (', joinPhrases(qualifiers), ')'],
+    unit: quantityUnitText(lead.part['valueQuantity']),
+    range:
+      ranged === undefined
+        ? null
+        : [convert(ranged.range?.[0], ranged, lead), convert(ranged.range?.[1], ranged, lead)],
+    results: results.toReversed(),
+    current: currentResults(results, context),
   };
 }
 
-/** `Creatinine in Serum or Plasma`: LOINC's `[Mass/volume]` says what the unit beside it says better. */
-const shortName = (name: Phrase): Phrase =>
-  typeof name === 'string' ? name.replace(/ \[[^\]]+\](?= in )/, '') : name;
+/** LOINC's `[Mass/volume]` says what the unit beside it says better. */
+const withoutProperty = (name: Phrase): Phrase =>
+  typeof name === 'string' ? name.replace(/ \[[^\]]+\](?= (in|by|of) )/, '') : name;
 
-/** By what a test is known again, in this record and in a search. */
-function testOf(
-  part: JsonObject,
-  resource: JsonObject,
-  quantity: JsonObject,
-): Pick<LabResultSeries, 'key' | 'keyword'> {
-  const unit = ucumOf(unitOf(quantity) ?? '').replaceAll(/\s/g, '');
-  const code = loincOf(part);
-  // Of a panel without a code for each of its tests all are found by the panel.
-  const whole = loincOf(resource);
-  const [name, panel] = [part, resource].map((one) =>
-    JSON.stringify(conceptName(one['code'], 'en')).toLowerCase(),
-  );
-  const longest = wordsOf(panel ?? '').toSorted((a, b) => b.length - a.length)[0] ?? 'type:observation';
-  return {
-    // Laboratories write `mg/dl` and `mg/dL`.
-    key: `${code ?? (part === resource ? name : `${panel}/${name}`)}|${unit.replaceAll(/l\b/g, 'L')}`,
-    keyword: code !== undefined ? `loinc:${code}` : whole === undefined ? longest : `loinc:${whole}`,
-  };
+function keywordsOfTest(part: JsonObject, resource: JsonObject, analyte: Analyte | undefined): string[] {
+  const longestWord = (name: Phrase): string[] =>
+    wordsOf(JSON.stringify(name))
+      .toSorted((a, b) => b.length - a.length)
+      .slice(0, 1);
+  if (analyte !== undefined)
+    return [
+      ...analyte.codes.map((code) => `loinc:${code}`),
+      ...[analyte.name, ...analyte.aliases].flatMap(longestWord),
+    ];
+  // A test without a code of its own is found by its panel.
+  const code = loincOf(part) ?? loincOf(resource);
+  const [word = 'type:observation'] = longestWord(conceptName(resource['code'], 'en'));
+  return [code === undefined ? word : `loinc:${code}`];
 }
-
-const loincOf = (part: JsonObject): string | undefined =>
-  codingsOf(part['code']).find(({ system }) => system === LOINC)?.code;

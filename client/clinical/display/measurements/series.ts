@@ -4,8 +4,11 @@ import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
-import { flagsByNormalRange, flagsOfPart, vitalSignOfPart, type PatientDemographics } from './flags.ts';
+import { flagsOfPart, flagsOfSample, vitalSignOfPart } from './flags.ts';
+import { normalRangeForAge } from './normal-ranges.ts';
+import type { PatientDemographics } from './reference-range.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
+import { ageOf } from '../datatypes/person.ts';
 import { demographicsAtMeasurement } from '../resources/observation.ts';
 import { gatewayQualityFlags, isPlausible } from './plausibility.ts';
 import { otherSubject } from '../display-resource.ts';
@@ -45,6 +48,8 @@ export interface SeriesReading {
 /** Every reading of one sign, in order of time. */
 export interface Series {
   readonly sign: VitalSign;
+  /** The usual range at the patient's age at the newest reading; undefined where a number alone says nothing. */
+  readonly usual: readonly [low: number, high: number] | undefined;
   readonly readings: readonly SeriesReading[];
 }
 
@@ -67,10 +72,11 @@ export function seriesOf(
       else series.set(sign, [reading]);
     }
   }
-  return [...series].map(([sign, readings]) => ({
-    sign,
-    readings: readings.toSorted((a, b) => a.timeMs - b.timeMs),
-  }));
+  return [...series].map(([sign, unordered]) => {
+    const readings = unordered.toSorted((a, b) => a.timeMs - b.timeMs);
+    const age = ageOf(context.patient?.['birthDate'], readings.at(-1)?.timeMs ?? context.nowMs);
+    return { sign, usual: normalRangeForAge(sign, age?.years), readings };
+  });
 }
 
 const contextOf = (records: readonly SeriesRecord[]): RecordContext =>
@@ -90,9 +96,11 @@ function coveredBy({ writer, resource, isAmended }: SeriesRecord): string[] {
 }
 
 /** Whether it is a measurement of the patient at all. */
-function isCounted(resource: JsonObject, context: RecordContext): boolean {
+export function isCounted(resource: JsonObject, context: RecordContext): boolean {
+  const { standing } = statusRuleOf(resource);
+  // Some laboratories leave the status `registered` beside the first result.
   const isMeasured =
-    statusRuleOf(resource).standing === 'current' &&
+    (standing === 'current' || standing === 'planned') &&
     !isEnteredInError(resource) &&
     !context.isSuperseded(resource);
   return isMeasured && hasOnlyKnownModifiers(resource) && otherSubject(resource, context) === null;
@@ -119,7 +127,9 @@ export function measurementOf(
   const written =
     textOf(resource['effectiveDateTime']) ??
     textOf(resource['effectiveInstant']) ??
-    textOf(at(resource, 'effectivePeriod', 'start'));
+    textOf(at(resource, 'effectivePeriod', 'start')) ??
+    textOf(at(resource, 'effectivePeriod', 'end')) ??
+    textOf(resource['issued']);
   const timeMs = fhirDateStartMs(written);
   if (written === undefined || timeMs === undefined) return undefined;
   return {
@@ -139,14 +149,14 @@ type Found = SeriesReading & { readonly sign: VitalSign };
 function readingsOf(record: SeriesRecord, context: RecordContext): Found[] {
   const measurement = measurementOf(record, context);
   if (measurement === undefined) return [];
-  const { parts, recordId, origin, doubts } = measurement;
+  const { resource, parts, recordId, origin, doubts } = measurement;
   return parts.flatMap((part) =>
     valuesOf(part, measurement).map((found) => ({
       recordId,
       origin,
       ...found,
       flags:
-        isPlausible(found.value, found.sign) || doubts.includes('implausible')
+        isPlausible(found.value, found.sign, resource) || doubts.includes('implausible')
           ? doubts
           : [...doubts, 'implausible'],
     })),
@@ -193,7 +203,7 @@ function valuesOf(
     const value = converted(raw, unit);
     return value === undefined
       ? []
-      : [{ sign, ...sample, value, outside: flagsByNormalRange(value, sign, measured) }];
+      : [{ sign, ...sample, value, outside: flagsOfSample({ ...sample, sign, value }, measured) }];
   });
 }
 
@@ -224,7 +234,7 @@ export function latestValues(series: readonly Series[], nowMs: number): LatestVa
   const isPressure = ({ sign }: Series): boolean => sign === SYSTOLIC || sign === DIASTOLIC;
   const groups = series.filter((one) => !isPressure(one)).map((one) => [one]);
   const pressures = [SYSTOLIC, DIASTOLIC].map(
-    (sign) => series.find((one) => one.sign === sign) ?? { sign, readings: [] },
+    (sign) => series.find((one) => one.sign === sign) ?? { sign, usual: undefined, readings: [] },
   );
   if (series.some(isPressure)) groups.unshift(pressures);
   return groups.flatMap((group): LatestValue[] => {

@@ -4,7 +4,7 @@ import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-c
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../datatypes/element.ts';
 import { narrativeText, sectionTexts } from '../datatypes/narrative.ts';
-import { OBSERVATION_TIME_MEMBERS, referencedResult } from './observation.ts';
+import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { statusRuleOf } from '../status.ts';
@@ -146,22 +146,15 @@ export const bundleRule: DisplayRule = (bundle, context) => {
 export const reportRule: DisplayRule = (report, context) => {
   const { language } = context;
   const status = statusFields(report);
-  const results = objectsOf(report['result']).map(
-    (one) =>
-      referencedResult(one, report, context) ?? {
-        name: '',
-        value: referenceText(one, report, context),
-        flags: [],
-      },
-  );
+  const results = referencedResults(report['result'], report, context);
   const said = joinPhrases([
     nonEmptyText(report['conclusion']),
     ...uniquePhrases(conceptNames(report['conclusionCode'], language)),
   ]);
   const forms = filesText(objectsOf(report['presentedForm']), '');
   const statement = conceptName(report['code'], language);
-  const isSilent =
-    isEmptyPhrase(said) && isEmptyPhrase(forms) && results.every(({ value }) => isEmptyPhrase(value));
+  const hasResults = results.some(({ name, value }) => !isEmptyPhrase(name) && !isEmptyPhrase(value));
+  const isSilent = isEmptyPhrase(said) && isEmptyPhrase(forms) && !hasResults;
   // `registered` is left standing beside the first finding.
   const isEarly = status.standing === 'planned' && !isSilent;
   return {

@@ -1,51 +1,64 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
-import { decodeSamples } from '../../vitals/sampled-data.ts';
+import { analyteIn } from '../../laboratory/analytes.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
+import { decodeSamples, type TimedSample } from '../../vitals/sampled-data.ts';
+import { convertUnit, ucumOf } from '../../vitals/units.ts';
+import { patientLimitsIn, type PatientLimits } from '../../vitals/urgent-limits.ts';
 import { BLOOD_PRESSURE_PANEL, DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
 import { bodySitePhrase, conceptCodes, conceptName, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
-import { displayTimeAt } from '../datatypes/element.ts';
+import { displayTimeAt, referenceText } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import {
   flagsOfPart,
+  flagsOfSample,
   interpretationFindings,
   vitalSignOfPart,
-  type PatientDemographics,
 } from '../measurements/flags.ts';
+import type { PatientDemographics } from '../measurements/reference-range.ts';
+import { organismOf, specimenOf } from '../measurements/test-identity.ts';
+import { narrativeText } from '../datatypes/narrative.ts';
+import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
 import { ageOf } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { DisplayPart, ResultFlag } from '../types.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
-import { isImplausible } from '../measurements/plausibility.ts';
-import { choiceText, quantityUnitText, unitText } from '../datatypes/value.ts';
+import { doubtAbout, isPlausible } from '../measurements/plausibility.ts';
+import { choiceText, notesPhrase, quantityUnitText, unitText } from '../datatypes/value.ts';
 
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
 
-/** Sex, and age on the day of the measurement. */
-export function demographicsAtMeasurement(
-  resource: JsonObject,
-  { patient, nowMs }: Pick<RecordContext, 'patient' | 'nowMs'>,
-): PatientDemographics {
-  if (patient === null) return {};
+const limitsByContext = new WeakMap<RecordContext, PatientLimits>();
+
+/** The patient's sex, age on the day of the measurement, and own urgent limits. */
+export function demographicsAtMeasurement(resource: JsonObject, context: RecordContext): PatientDemographics {
+  const { patient, nowMs } = context;
+  const limits = limitsByContext.get(context) ?? patientLimitsIn(context.resources);
+  limitsByContext.set(context, limits);
+  if (patient === null) return { limits };
   const time = displayTimeAt(resource, OBSERVATION_TIME_MEMBERS, 'en');
   const age = ageOf(patient['birthDate'], fhirDateStartMs(time?.start ?? time?.end) ?? nowMs);
-  return { sex: textOf(patient['gender']), years: age?.years };
+  return { sex: textOf(patient['gender']), years: age?.years, limits };
 }
 
-/** Our name of a sign where the record's own says no more; what people wrote stays otherwise. */
+/** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */
+const LOINC_NAME = /\[[^\]]+\]| in (Serum|Blood|Platelet poor plasma)\b|^LOINC /;
+
+/** Our name of a sign or an analyte where the record's own says no more; what people wrote stays otherwise. */
 export function observationTitle(part: JsonObject, language: string): Phrase {
   const name = conceptName(part['code'], language);
   // What LOINC calls a panel is for those who fill one in.
   if (name === BLOOD_PRESSURE_PANEL.display) return keyedPhrase('sign.85354-9');
   const sign = vitalSignOfPart(part);
-  if (sign === undefined || typeof name !== 'string') return name;
+  if (typeof name !== 'string') return name;
   const displays = objectsOf(at(part, 'code', 'coding')).map(({ display }) => textOf(display));
   const isPlain =
-    nonEmptyText(at(part, 'code', 'text')) === undefined || displays.includes(name) || name === sign.display;
-  return isPlain && conceptCodes(part['code']).includes(sign.code)
-    ? keyedPhrase(`sign.${sign.code}` as DisplayMessageKey)
-    : name;
+    nonEmptyText(at(part, 'code', 'text')) === undefined || displays.includes(name) || name === sign?.display;
+  if (!isPlain) return name;
+  if (sign !== undefined && conceptCodes(part['code']).includes(sign.code))
+    return keyedPhrase(`sign.${sign.code}` as DisplayMessageKey);
+  return (LOINC_NAME.test(name) ? analyteIn(part['code'])?.name : undefined) ?? name;
 }
 
 type Side = 'systolic' | 'diastolic' | 'mean';
@@ -101,11 +114,29 @@ export function pressureText(parts: readonly JsonObject[]): string | undefined {
   return `${numbers.map(({ text }) => text).join('/')} ${numbers.find(({ unit }) => unit !== '')?.unit ?? ''}`.trim();
 }
 
+const samplesOf = (part: JsonObject): TimedSample[] =>
+  part['valueSampledData'] === undefined || vitalSignOfPart(part) === undefined
+    ? []
+    : decodeSamples(0, part['valueSampledData']);
+
+/** A day of samples nearly always leaves the usual range, so a row of them is flagged only if one is urgent. */
+function urgentFlagsOfRow(part: JsonObject, patient: PatientDemographics): ResultFlag[] {
+  const sign = part['valueSampledData'] === undefined ? undefined : vitalSignOfPart(part);
+  if (sign === undefined) return [];
+  const unit = ucumOf(unitOf(at(part, 'valueSampledData', 'origin')) ?? '');
+  const distinct = new Map(samplesOf(part).map((sample) => [sample.bound ?? sample.value, sample]));
+  return [...distinct.values()].flatMap((sample) => {
+    const value = convertUnit(sample.value, unit, sign.ucum);
+    if (value === undefined || !isPlausible(value, sign, part)) return [];
+    const flags = flagsOfSample({ ...sample, sign, value }, patient);
+    return flags.includes('critical') ? flags : [];
+  });
+}
+
 /** A row of samples of a sign by its lowest and highest: "below 2.2" is the news of the night. */
 function rowText(part: JsonObject): Phrase {
   const sampled = part['valueSampledData'];
-  const samples =
-    sampled === undefined || vitalSignOfPart(part) === undefined ? [] : decodeSamples(0, sampled);
+  const samples = samplesOf(part);
   const [first] = samples;
   if (first === undefined) return '';
   let [low, high] = [first, first];
@@ -126,29 +157,82 @@ export const boundedText = (number: string, bound: '<' | '>' | undefined): Phras
     ? number
     : keyedPhrase(bound === '<' ? 'below-limit' : 'above-limit', { limit: number });
 
-function resultOf(part: JsonObject, language: string): Phrase {
+/** What an Observation or a component found, in a number or in words; '' if it says nothing. */
+export function resultOf(part: JsonObject, language: string): Phrase {
   const row = rowText(part);
   const value = isEmptyPhrase(row) ? choiceText(part, 'value', language) : row;
   const findings = interpretationFindings(part, language);
-  const absent = conceptName(part['dataAbsentReason'], language);
-  const missing = isEmptyPhrase(absent) ? '' : keyedPhrase('no-result', { reason: absent });
-  return joinPhrases([isEmptyPhrase(value) ? missing : value, ...findings]);
+  return joinPhrases([isEmptyPhrase(value) ? absentValue(part, language) : value, ...findings]);
 }
 
-/** A result that a panel or a report names by reference; undefined when it is not in the record, or void. */
-export function referencedResult(
-  reference: unknown,
+/** Why there is no value. The reason `as-text` means that there is one, in the reason's text or in the narrative. */
+function absentValue(part: JsonObject, language: string): Phrase {
+  const reason = conceptName(part['dataAbsentReason'], language);
+  if (conceptCodes(part['dataAbsentReason']).includes('as-text')) {
+    const text =
+      typeof reason === 'string' && !/^as.text$/i.test(reason) ? reason : narrativeText(part['text']);
+    if (text !== '') return text;
+  }
+  return isEmptyPhrase(reason) ? '' : keyedPhrase('no-result', { reason });
+}
+
+/** What a reader must know of a result's status wherever it is quoted: `preliminary`, `Cancelled`; '' if it is final. */
+export function resultStatus(resource: JsonObject, hasResult: boolean): Phrase {
+  const { standing, word, aside = '' } = statusRuleOf(resource);
+  if (standing === 'planned' && hasResult) return keyedPhrase('preliminary');
+  return word === undefined ? aside : keyedPhrase(word);
+}
+
+/** The results that a panel or a report refers to, and a count of those that are not in the record. */
+export function referencedResults(
+  references: unknown,
   from: JsonObject,
   context: RecordContext,
-): DisplayPart | undefined {
-  const found = context.resolve(reference, from);
-  if (found === undefined || resourceTypeOf(found) !== 'Observation' || isEnteredInError(found))
-    return undefined;
-  const pressure = pressureText(objectsOf(found['component']));
+): DisplayPart[] {
+  const missing: Phrase[] = [];
+  const parts = objectsOf(references).flatMap((reference): DisplayPart[] => {
+    const found = context.resolve(reference, from);
+    if (found !== undefined && resourceTypeOf(found) === 'Observation')
+      return isEnteredInError(found) ? [] : [quotedResult(found, context)];
+    const name = referenceText(reference, from, context);
+    if (found === undefined) missing.push(name);
+    return found === undefined ? [] : [{ name: '', value: name, flags: [] }];
+  });
+  if (missing.length === 0) return parts;
+  const value = joinPhrases(
+    [keyedPhrase('results-missing', { count: missing.length }), joinPhrases(missing)],
+    ': ',
+  );
+  return [...parts, { name: '', value, flags: [] }];
+}
+
+/** A result inside another resource, with everything that could change its meaning. */
+function quotedResult(found: JsonObject, context: RecordContext): DisplayPart {
+  const { language } = context;
+  const measured = demographicsAtMeasurement(found, context);
+  const components = objectsOf(found['component']);
+  const pressure = pressureText(components);
+  const others = components
+    .filter((part) => pressure === undefined || !isSide(part))
+    .map((part) => joinPhrases([observationTitle(part, language), resultOf(part, language)], ' '));
+  const result = joinPhrases([pressure, resultOf(found, language), ...others]);
+  const [doubt, isSafe] = [doubtAbout(found), hasOnlyKnownModifiers(found)];
+  const aside = joinPhrases([
+    isSafe ? '' : keyedPhrase('not-understood'),
+    resultStatus(found, !isEmptyPhrase(result)),
+    doubt === undefined ? '' : keyedPhrase(doubt),
+    notesPhrase(found['note']),
+  ]);
+  const isFlagged = isSafe && doubt !== 'implausible' && statusRuleOf(found).standing !== 'not-done';
   return {
-    name: observationTitle(found, context.language),
-    value: joinPhrases([pressure, resultOf(found, context.language)]),
-    flags: flagsOfPart(found, demographicsAtMeasurement(found, context)),
+    name: observationTitle(found, language),
+    value:
+      isEmptyPhrase(aside) || isEmptyPhrase(result)
+        ? joinPhrases([result, aside])
+        : [result, ' (', aside, ')'],
+    flags: isFlagged
+      ? [...new Set([found, ...components].flatMap((part) => flagsOfPart(part, measured)))]
+      : [],
   };
 }
 
@@ -167,21 +251,22 @@ function partsOf(
       flags: flagsOfPart(part, measured),
     }));
   // A panel that points to its results instead of holding them.
-  const members = objectsOf(observation['hasMember']).flatMap(
-    (one) => referencedResult(one, observation, context) ?? [],
-  );
+  const members = referencedResults(observation['hasMember'], observation, context);
   return [...parts, ...members].filter(({ value }) => !isEmptyPhrase(value));
 }
 
 export const observationRule: DisplayRule = (observation, context) => {
   const { language } = context;
   const status = statusFields(observation);
-  const isBelieved = !isImplausible(observation);
+  const doubt = doubtAbout(observation);
   const measured = demographicsAtMeasurement(observation, context);
   const pressure = pressureText(objectsOf(observation['component']));
   const own = resultOf(observation, language);
   const sides = objectsOf(observation['component']).filter((part) => pressure !== undefined && isSide(part));
-  const flags = [observation, ...sides].flatMap((part): readonly ResultFlag[] => flagsOfPart(part, measured));
+  const flags = [observation, ...sides].flatMap((part) => [
+    ...flagsOfPart(part, measured),
+    ...urgentFlagsOfRow(part, measured),
+  ]);
   const parts = partsOf(observation, context, measured);
   // Some laboratories leave `registered` standing beside the first result.
   const isEarly = status.standing === 'planned' && (!isEmptyPhrase(own) || parts.length > 0);
@@ -191,13 +276,15 @@ export const observationRule: DisplayRule = (observation, context) => {
     statement: observationTitle(observation, language),
     qualifiers: [
       isEarly ? keyedPhrase('preliminary') : '',
+      organismOf(observation, context),
+      specimenOf(observation, context),
       bodySitePhrase(observation['bodySite'], language),
       nonEmptyText(at(observation, 'method', 'text')) ?? '',
-      isBelieved ? '' : keyedPhrase('implausible'),
+      doubt === undefined ? '' : keyedPhrase(doubt),
     ],
     value: joinPhrases([pressure, own], '; '),
     parts,
-    isBelieved,
+    isBelieved: doubt !== 'implausible',
     valueFlags: [...new Set(flags)],
     time: displayTimeAt(observation, OBSERVATION_TIME_MEMBERS, language),
   };

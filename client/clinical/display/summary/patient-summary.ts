@@ -1,6 +1,5 @@
 import { categoryOf } from '../../category.ts';
 import { resourceTypeOf, type Resource } from '../../resource.ts';
-import { fhirDateStartMs } from '../datatypes/date.ts';
 import type { DisplayMessages } from '../english.ts';
 import { isDocument } from './document-sections.ts';
 import type { Entry } from './entry.ts';
@@ -13,8 +12,8 @@ import {
 import { keyInformationSectionFor, MEDICATION_SECTIONS, type KeyInformationSectionId } from './sections.ts';
 import { renderDisplayLine } from '../line.ts';
 import { keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
-import { displayResource, otherSubject } from '../display-resource.ts';
-import type { ResourceDisplay } from '../types.ts';
+import { isLabResult } from '../measurements/lab-results.ts';
+import { newestResults } from '../measurements/newest-results.ts';
 import type { RecordContext } from '../record-context.ts';
 
 /** A section of an International Patient Summary. */
@@ -46,12 +45,9 @@ const SECTIONS: readonly (readonly [title: string, code: string, of: readonly Ke
     ['Family history', '10157-6', ['family']],
   ];
 
-/** Laboratories that are no part of a hospital's system often name no category. */
 const isResult = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'DiagnosticReport' ||
-  (resourceTypeOf(resource) === 'Observation' &&
-    (categoryOf(resource) === 'laboratory' ||
-      (categoryOf(resource) === 'other' && resource['category'] === undefined)));
+  (resourceTypeOf(resource) === 'Observation' && isLabResult(resource));
 const isVital = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'Observation' && categoryOf(resource) === 'vital-signs';
 
@@ -90,8 +86,8 @@ export function patientSummarySections(
   // A directive that a newer one took back is no result either.
   const isOther = (one: Resource): boolean =>
     isResult(one) && !known.has(one) && keyInformationSectionFor(one) !== 'directives';
-  const results = [...(bloodGroups?.items ?? []), ...newestOfEach(context, isOther)];
-  const vitals = newestOfEach(context, isVital);
+  const results = [...(bloodGroups?.items ?? []), ...newestResults(context, isOther)];
+  const vitals = newestResults(context, isVital);
   const shown = countFindings([
     ...new Set([
       ...held.flatMap(({ resources }) => resources),
@@ -178,19 +174,4 @@ function findingSection(
       empty: entries.length > 0 ? null : 'unavailable',
     },
   ];
-}
-
-/** The newest finding under each name; what was cancelled, struck or is of somebody else is none. */
-function newestOfEach(context: RecordContext, isMeant: (resource: Resource) => boolean): Entry[] {
-  const whenOf = ({ time }: ResourceDisplay): number => fhirDateStartMs(time?.start ?? time?.end) ?? 0;
-  const seen = new Set<string>();
-  return context.resources
-    .filter((resource) => isMeant(resource) && otherSubject(resource, context) === null)
-    .map((resource) => ({ resource, display: displayResource(resource, context) }))
-    .filter(({ display }) => display.standing === 'current' && display.isSafe && display.isBelieved)
-    .toSorted((a, b) => whenOf(b.display) - whenOf(a.display))
-    .filter(({ display: { statement, qualifiers } }) => {
-      const name = JSON.stringify([statement, qualifiers]);
-      return !seen.has(name) && seen.add(name);
-    });
 }

@@ -1,4 +1,4 @@
-import type { PlotLine, PlotSeries } from './plot-series.ts';
+import type { PlotLine, PlotSeries, Span } from './plot-series.ts';
 
 const DAY_MS = 86_400_000;
 /** More of them are a block of ink. */
@@ -36,7 +36,7 @@ export function aggregateIntoBands(series: PlotSeries): PlotSeries {
 }
 
 function bandOf(whole: PlotLine, buckets: readonly { from: number; to: number }[]): PlotLine {
-  const { isEntered: _, bounds: __, ...line } = whole;
+  const { isEntered: _, bounds: __, levels: ___, ...line } = whole;
   const sorted = buckets.map(({ from, to }) =>
     Array.from(line.values.slice(from, to))
       .filter((value) => !Number.isNaN(value))
@@ -58,20 +58,20 @@ function bandMidpointMs(atMs: number, resolution: 'day' | 'week'): number {
   return date.getTime();
 }
 
-/** The part within a frame that somebody drew, which is the axis then. */
-export function zoomSeries(series: PlotSeries, [fromMs, toMs]: readonly [number, number]): PlotSeries {
+/** The part of a series within a span of time, which may be empty. */
+export function zoomSeries(series: PlotSeries, [fromMs, toMs]: Span): PlotSeries {
   const { timesMs, lines } = series;
-  const from = timesMs.findIndex((at) => at >= fromMs);
+  const from = timesMs.findLastIndex((at) => at < fromMs) + 1;
   const to = timesMs.findLastIndex((at) => at <= toMs) + 1;
-  if (from < 0 || to <= from) return series;
   return {
     ...series,
     spanMs: [fromMs, toMs],
     timesMs: timesMs.slice(from, to),
-    lines: lines.map(({ isEntered, bounds, ...line }) => ({
+    lines: lines.map(({ isEntered, bounds, levels, ...line }) => ({
       ...line,
       values: line.values.slice(from, to),
       ...(isEntered === undefined ? {} : { isEntered: isEntered.slice(from, to) }),
+      ...(levels === undefined ? {} : { levels: levels.slice(from, to) }),
       ...(bounds === undefined ? {} : { bounds: bounds.slice(from, to) }),
     })),
   };

@@ -1,40 +1,41 @@
 import { useEffect, useRef } from 'preact/hooks';
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { clockText, dateText, numberText } from '../../i18n/format.ts';
-import { bidiIsolate, t } from '../../i18n/translate.ts';
-import {
-  plotColumns,
-  plotTimeText,
-  timeAxisRange,
-  withGaps,
-  withUnit,
-  type PlotLine,
-  type PlotSeries,
-} from './plot-series.ts';
+import { clockText, dateText } from '../../i18n/format.ts';
+import { bidiIsolate } from '../../i18n/translate.ts';
+import { aggregateIntoBands } from './plot-bands.ts';
+import { drawMarks } from './plot-marks.ts';
+import { measuredText, withGaps, type PlotLine, type PlotSeries, type Span } from './plot-series.ts';
 
 const DAY_S = 86_400;
+const AXIS_HEIGHT = 26;
 
-interface Drawing {
+export interface PlotCanvasProps {
+  /** With one line: each quantity has its own scale and its own usual range. */
   series: PlotSeries;
+  spanMs: Span;
   height: number;
-  syncKey: string | undefined;
-  /** Somebody drew a frame around a part of it, in Unix milliseconds. */
-  onFrame: (frame: readonly [number, number]) => void;
+  hasTimeLabels: boolean;
+  /** Somebody dragged across a part of the plot. */
+  onZoom: (spanMs: Span) => void;
+  /** The time under the pointer; undefined when the pointer leaves. */
+  onPoint: (timeMs: number | undefined) => void;
 }
 
 /** The drawing itself, loaded when the first plot is shown. */
-export function PlotCanvas({ series, height, syncKey, onFrame }: Drawing) {
+export function PlotCanvas(props: PlotCanvasProps) {
+  const { series, spanMs, height, hasTimeLabels } = props;
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const element = box.current;
     if (element === null) return;
-    const { times, columns } = withGaps(series);
-    const options = uplotOptions(element, { series, height, syncKey, onFrame });
-    const plot = new UPlot(options, [times, ...columns], element);
+    const drawn = aggregateIntoBands(series);
+    const { times, columns } = withGaps(drawn);
+    const plot = new UPlot(uplotOptions(element, props, drawn), [times, ...columns], element);
     const observer = new ResizeObserver(() => {
       // Its own drawing changes the height of the box, and the first report is of the size that it has.
-      if (element.clientWidth !== plot.width) plot.setSize({ width: element.clientWidth, height });
+      if (element.clientWidth !== plot.width)
+        plot.setSize({ width: element.clientWidth, height: plot.height });
     });
     observer.observe(element);
     const scheme = matchMedia('(prefers-color-scheme: dark)');
@@ -45,134 +46,96 @@ export function PlotCanvas({ series, height, syncKey, onFrame }: Drawing) {
       scheme.removeEventListener('change', redraw);
       plot.destroy();
     };
-  }, [series, height, syncKey]);
-  return (
-    <div ref={box} class="plot-canvas" role="img" aria-label={series.label} dir="ltr" translate={false} />
-  );
+  }, [series, spanMs, height, hasTimeLabels]);
+  return <div ref={box} class="plot-canvas" aria-hidden="true" dir="ltr" translate={false} />;
 }
 
 type Color = (name: string) => string;
 
-function uplotOptions(element: HTMLElement, { series, height, syncKey, onFrame }: Drawing): UPlot.Options {
+function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotSeries): UPlot.Options {
+  const { series, spanMs, height, hasTimeLabels, onZoom, onPoint } = props;
   const color: Color = (name) => getComputedStyle(element).getPropertyValue(name);
   const axis = {
     stroke: () => color('--plot-text'),
     grid: { stroke: () => color('--plot-grid'), width: 1 },
-    ticks: { stroke: () => color('--plot-grid'), width: 1 },
-    font: '13px system-ui, sans-serif',
+    ticks: { show: false },
+    font: '12px system-ui, sans-serif',
   };
-  const references = series.lines.flatMap(({ reference }) => reference ?? []);
+  const [line = { label: '', values: [] }] = drawn.lines;
   return {
     width: Math.max(1, element.clientWidth),
-    height,
-    // Seconds of the browser's own zone: the same as in every other time of the page.
-    series: [
-      {
-        value: legendValue((at) => plotTimeText(series, at * 1000), ''),
-        label: t('record.plot.time'),
-      },
-      ...series.lines.flatMap((line, i) => drawnAs(line, { unit: series.unit, isSecond: i > 0, color })),
-    ],
-    bands: bandsIn(series, color),
+    height: height + (hasTimeLabels ? AXIS_HEIGHT : 0),
+    // The same margins in every plot, so that their times line up.
+    padding: [8, 20, hasTimeLabels ? 0 : 8, 0],
+    series: [{}, ...columnStyles(line, color)],
+    bands: line.lows === undefined ? [] : [{ series: [2, 1], fill: () => color('--plot-spread') }],
     scales: {
-      ...(series.spanMs === undefined
-        ? {}
-        : { x: { range: (_, low, high) => timeAxisRange(series, low, high) } }),
-      y: { range: (_, low, high) => rangeOf(low, high, references) },
+      x: { range: () => [spanMs[0] / 1000, spanMs[1] / 1000] },
+      y: { range: (_, low, high) => valueRange(low, high, line.reference) },
     },
     axes: [
-      { ...axis, values: (_, splits) => timeLabels(splits), space: 84 },
-      { ...axis, size: 52 },
+      {
+        ...axis,
+        size: hasTimeLabels ? AXIS_HEIGHT : 0,
+        space: 76,
+        values: (_, splits) => (hasTimeLabels ? timeLabels(splits) : []),
+      },
+      { ...axis, size: 48, space: 22, values: (_, splits) => splits.map(measuredText) },
     ],
-    legend: { markers: { dash: (_, i) => (plotDash(series, i) === undefined ? 'solid' : 'dashed') } },
+    legend: { show: false },
     cursor: {
-      ...(syncKey === undefined ? {} : { sync: { key: syncKey } }),
+      y: false,
+      points: { show: false },
+      sync: { key: 'plots' },
       drag: { x: true, y: false, setScale: false },
     },
     hooks: {
-      drawClear: [(plot) => drawReferences(plot, references, color('--plot-band'))],
+      drawClear: [(plot) => drawReference(plot, line.reference, color('--plot-band'))],
+      draw: [(plot) => drawMarks(plot, series, color)],
+      setCursor: [
+        (plot) => {
+          const { left = -1 } = plot.cursor;
+          onPoint(left < 0 ? undefined : plot.posToVal(left, 'x') * 1000);
+        },
+      ],
       setSelect: [
         (plot) => {
           const { left, width } = plot.select;
           if (width === 0) return;
-          const frame = [plot.posToVal(left, 'x') * 1000, plot.posToVal(left + width, 'x') * 1000] as const;
+          const span = [plot.posToVal(left, 'x') * 1000, plot.posToVal(left + width, 'x') * 1000] as const;
           plot.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
-          onFrame(frame);
+          onZoom(span);
         },
       ],
     },
   };
 }
 
-/** What the legend says of a column: the value under the pointer, and the newest while nobody points. */
-const legendValue =
-  (text: (value: number) => string, none: string) =>
-  (plot: UPlot, pointed: number | null, column: number, index: number | null): string => {
-    const values = plot.data[column];
-    const value = index === null ? values?.[values.length - 1] : pointed;
-    return value == null ? none : text(value);
+/** One style for each column of `plotColumns`. */
+function columnStyles(line: PlotLine, color: Color): UPlot.Series[] {
+  const stroke = (): string => color('--plot-line');
+  const edge: UPlot.Series = { stroke: 'transparent', points: { show: false } };
+  const entered: UPlot.Series = {
+    paths: () => null,
+    points: { show: true, size: 8, width: 1.75, stroke, fill: () => color('--plot-hole') },
   };
-
-const DASH = [7, 4];
-
-/** The columns of a line as `plotColumns` gives them; the second line of a plot is dashed. */
-function drawnAs(
-  line: PlotLine,
-  { unit, isSecond, color }: { unit: string; isSecond: boolean; color: Color },
-): UPlot.Series[] {
-  const value = legendValue(numberText, '–');
-  const edge = (label: string): UPlot.Series => ({
-    label,
-    value,
-    stroke: 'transparent',
-    points: { show: false },
-  });
   return [
-    ...(line.lows === undefined ? [] : [edge(t('record.plot.lowest')), edge(t('record.plot.highest'))]),
+    ...(line.lows === undefined ? [] : [edge, { ...edge }]),
     {
-      label: withUnit(line.label, unit),
-      stroke: () => color('--plot-line'),
-      width: 1.75,
-      ...(isSecond ? { dash: DASH } : {}),
+      stroke,
+      width: 1.5,
       spanGaps: false,
       // In a band only a value that stands alone is a point.
       points: {
-        size: 6,
+        size: 5,
+        fill: stroke,
         filter: (plot, i, isShown) =>
           isShown && line.lows === undefined ? null : isolatedPoints(plot.data[i]),
       },
-      value,
     },
-    ...(line.isEntered?.includes(1) === true ? [{ ...enteredPoints(color), value }] : []),
+    ...(line.isEntered?.includes(1) === true ? [entered] : []),
   ];
 }
-
-const plotDash = ({ lines }: PlotSeries, i: number): readonly number[] | undefined =>
-  i > plotColumns(lines[0] ?? { label: '', values: [] }).length ? DASH : undefined;
-
-/** Between lowest and highest, which stand before the line itself. */
-function bandsIn({ lines }: PlotSeries, color: Color): UPlot.Band[] {
-  const bands: UPlot.Band[] = [];
-  let next = 1;
-  for (const line of lines) {
-    if (line.lows !== undefined) bands.push({ series: [next + 1, next], fill: () => color('--plot-spread') });
-    next += plotColumns(line).length;
-  }
-  return bands;
-}
-
-/** Open diamonds on the line of what was measured. */
-const enteredPoints = (color: Color): UPlot.Series => ({
-  label: t('record.plot.entered'),
-  paths: () => null,
-  points: {
-    show: true,
-    size: 9,
-    width: 2,
-    stroke: () => color('--plot-line'),
-    fill: () => color('--plot-hole'),
-  },
-});
 
 /** A value between two gaps has no line: it is drawn as a point. */
 function isolatedPoints(values: ArrayLike<number | null | undefined> | undefined): number[] {
@@ -183,48 +146,40 @@ function isolatedPoints(values: ArrayLike<number | null | undefined> | undefined
   return found;
 }
 
-type Reference = NonNullable<PlotLine['reference']>;
-
-function rangeOf(
+function valueRange(
   low: number | null,
   high: number | null,
-  references: readonly Reference[],
+  reference: PlotLine['reference'],
 ): [number, number] {
-  const edges = references.flatMap((one) => [one.low, one.high]).filter(Number.isFinite);
+  const edges = reference === undefined ? [] : [reference.low, reference.high].filter(Number.isFinite);
   const from = Math.min(low ?? Infinity, ...edges);
   const to = Math.max(high ?? -Infinity, ...edges);
   if (!Number.isFinite(from) || !Number.isFinite(to)) return [0, 1];
   // Of one value alone, or of many that are the same, a tenth: creatinine is 0.9, a weight is 90.
-  const room = (to - from) * 0.08 || Math.abs(to) * 0.1 || 1;
+  const room = (to - from) * 0.12 || Math.abs(to) * 0.1 || 1;
   return [from - room, to + room];
 }
 
-/** The bands in which values usually lie, under the lines. */
-function drawReferences(plot: UPlot, references: readonly Reference[], fill: string): void {
+/** The band in which values usually lie, under the line. Open on one side, it goes on to the edge. */
+function drawReference(plot: UPlot, reference: PlotLine['reference'], fill: string): void {
+  if (reference === undefined) return;
   const { ctx, bbox } = plot;
+  const top = reference.high === Infinity ? bbox.top : plot.valToPos(reference.high, 'y', true);
+  const foot = reference.low === -Infinity ? bbox.top + bbox.height : plot.valToPos(reference.low, 'y', true);
   ctx.save();
   ctx.fillStyle = fill;
-  for (const { low, high } of references) {
-    // Open on one side, it goes on to the edge.
-    const top = high === Infinity ? bbox.top : plot.valToPos(high, 'y', true);
-    const foot = low === -Infinity ? bbox.top + bbox.height : plot.valToPos(low, 'y', true);
-    ctx.fillRect(bbox.left, top, bbox.width, foot - top);
-  }
+  ctx.fillRect(bbox.left, top, bbox.width, foot - top);
   ctx.restore();
 }
 
-/** The day where it begins or nothing but days is shown, the time of day elsewhere. */
+/** The day at midnight and the time of day elsewhere, in the browser's zone like every other time on the page. */
 function timeLabels(splits: readonly number[]): string[] {
   const step = (splits[1] ?? 0) - (splits[0] ?? 0);
-  const isLong = (splits.at(-1) ?? 0) - (splits[0] ?? 0) > 300 * DAY_S;
-  let before = '';
   return splits.map((at) => {
-    // Without its year, unless there are several.
-    const day = bidiIsolate(dateText(at * 1000).slice(0, isLong ? undefined : -5));
-    if (step >= DAY_S) return day;
-    const isNew = day !== before;
-    before = day;
     const clock = clockText(at * 1000).slice(0, 5);
-    return isNew ? `${clock}\n${day}` : clock;
+    if (step < DAY_S && clock !== '00:00') return clock;
+    const date = dateText(at * 1000);
+    // Months with their year, days without it.
+    return bidiIsolate(step > 27 * DAY_S ? date.replace(/^\d+\W/, '') : date.replace(/\W\d{4}$/, ''));
   });
 }

@@ -1,5 +1,10 @@
-import { dateText, minuteText } from '../../i18n/format.ts';
+import { dateText, minuteText, numberText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
+
+/** First and last moment, in Unix milliseconds. */
+export type Span = readonly [fromMs: number, toMs: number];
+
+export const LEVEL_URGENT = 2;
 
 type Numbers = Float64Array | readonly number[];
 
@@ -14,11 +19,13 @@ export interface PlotLine {
   isEntered?: Uint8Array | readonly number[];
   /** -1 and 1 where what was measured lies below or above the value; absent when nowhere. */
   bounds?: Int8Array | readonly number[];
+  /** 1 where a value is out of range, and `LEVEL_URGENT` where it is urgent. */
+  levels?: Uint8Array | readonly number[];
   /** In which values usually lie; infinite where it is open. */
   reference?: { low: number; high: number };
 }
 
-/** What is measured together, over time: mostly one quantity, both pressures in one plot. */
+/** What is measured together, over time: mostly one quantity, or both pressures. */
 export interface PlotSeries {
   /** Unix milliseconds, rising. */
   timesMs: Numbers;
@@ -27,7 +34,7 @@ export interface PlotSeries {
   unit: string;
   label: string;
   /** First and last moment of the axis, Unix milliseconds: what was asked for, however little was found. */
-  spanMs?: readonly [number, number];
+  spanMs?: Span;
   /** The day says enough, and some have no time of day at all. */
   isByDay?: boolean;
   /** Times further apart than this are a gap: no line is drawn over it. Default: four times the usual distance. */
@@ -83,19 +90,34 @@ function usualDistanceMs(timesMs: ArrayLike<number>): number {
   return distances.toSorted((a, b) => a - b)[Math.floor(distances.length / 2)] ?? Number.POSITIVE_INFINITY;
 }
 
-/**
- * What the axis of time shows, in seconds: all that was asked for, or the part that somebody drew a frame around.
- * @param low, high what the plot would show by itself: the first and the last point, until there is a frame
- */
-export function timeAxisRange(
-  { timesMs, spanMs }: Pick<PlotSeries, 'timesMs' | 'spanMs'>,
-  low: number,
-  high: number,
-): [number, number] {
-  const [first = 0, last = 0] = [timesMs[0], timesMs.at(-1)];
-  const isWhole = low <= first / 1000 && high >= last / 1000;
-  if (spanMs === undefined || !isWhole) return [low, high];
-  return [Math.min(spanMs[0], first) / 1000, Math.max(spanMs[1], last) / 1000];
+/** A single moment is shown within a day. */
+const SPAN_MIN_MS = 86_400_000;
+
+/** The time axis of several plots: all that was asked for, and every value. */
+export function sharedSpan(all: readonly Pick<PlotSeries, 'timesMs' | 'spanMs'>[]): Span {
+  const ends = all
+    .flatMap(({ timesMs, spanMs = [] }) => [...spanMs, timesMs[0], timesMs.at(-1)])
+    .filter((end) => end !== undefined);
+  const [fromMs, toMs] = [Math.min(...ends), Math.max(...ends)];
+  return [fromMs < toMs ? fromMs : toMs - SPAN_MIN_MS, toMs];
+}
+
+/** The index of the value that is nearest to a time; undefined if there is none. */
+export function nearestValue(timesMs: Numbers, values: Numbers, atMs: number): number | undefined {
+  const before = timesMs.findLastIndex((timeMs, i) => timeMs <= atMs && !Number.isNaN(values[i]));
+  const after = timesMs.findIndex((timeMs, i) => timeMs > atMs && !Number.isNaN(values[i]));
+  if (before < 0 || after < 0) return before < 0 && after < 0 ? undefined : Math.max(before, after);
+  return atMs - (timesMs[before] ?? 0) <= (timesMs[after] ?? 0) - atMs ? before : after;
+}
+
+/** Four significant digits, so that a troponin of 0.004 is not 0 and a converted value has no long tail. */
+export const measuredText = (value: number): string =>
+  Math.abs(value) >= 1000 ? numberText(value, 0) : numberText(Number(value.toPrecision(4)), 8);
+
+/** `4–5.6`, or the one side that a range has; the side that it lacks is infinite. */
+export function rangeText([low, high]: readonly [number, number]): string {
+  if (low === -Infinity) return `≤ ${measuredText(high)}`;
+  return high === Infinity ? `≥ ${measuredText(low)}` : `${measuredText(low)}–${measuredText(high)}`;
 }
 
 export const withUnit = (label: string, unit: string): string =>

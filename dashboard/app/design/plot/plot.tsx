@@ -1,161 +1,176 @@
 import './plot.css';
 import type { ComponentType } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { numberText } from '../../i18n/format.ts';
-import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { Button } from '../button.tsx';
-import { Literal, Time } from '../literal.tsx';
+import { Literal } from '../literal.tsx';
 import { Loading } from '../loading.tsx';
-import { aggregateIntoBands, plotResolution, zoomSeries } from './plot-bands.ts';
 import { minMax } from './min-max.ts';
-import { plotTimeText, withUnit, type PlotLine, type PlotSeries } from './plot-series.ts';
-import { Table } from '../table.tsx';
+import { plotResolution, zoomSeries } from './plot-bands.ts';
+import type { PlotCanvasProps } from './plot-canvas.tsx';
+import {
+  LEVEL_URGENT,
+  measuredText,
+  nearestValue,
+  plotTimeText,
+  rangeText,
+  sharedSpan,
+  type PlotLine,
+  type PlotSeries,
+  type Span,
+} from './plot-series.ts';
+import { PlotTable, PlotValue } from './plot-table.tsx';
 
-type Frame = readonly [number, number];
-type Canvas = ComponentType<{
-  series: PlotSeries;
-  height: number;
-  syncKey: string | undefined;
-  onFrame: (frame: Frame) => void;
-}>;
+type Canvas = ComponentType<PlotCanvasProps>;
 
-/** Values over time with their usual range, and the same as a table for who can not see it. */
-export function Plot({
-  series,
-  height = 220,
-  syncKey,
-}: {
-  series: PlotSeries;
-  height?: number;
-  syncKey?: string;
-}) {
+/** Heights in pixels for one, two, and more plots. */
+const HEIGHTS = [240, 150];
+const HEIGHT_MIN = 76;
+
+/** Quantities over time, stacked on one time axis, and the same as tables. Dragging across one plot zooms all of them. */
+export function Plot({ series }: { series: readonly PlotSeries[] }) {
   const [isTable, setTable] = useState(false);
-  const [Drawn, setDrawn] = useState<{ Canvas: Canvas }>();
-  const [frame, setFrame] = useState<Frame>();
+  const [drawing, setDrawing] = useState<{ Canvas: Canvas }>();
+  const [zoom, setZoom] = useState<Span>();
   useEffect(() => {
     let isCurrent = true;
     void import('./plot-canvas.tsx').then(({ PlotCanvas }) => {
-      if (isCurrent) setDrawn({ Canvas: PlotCanvas });
+      if (isCurrent) setDrawing({ Canvas: PlotCanvas });
     });
     return () => {
       isCurrent = false;
     };
   }, []);
-  useEffect(() => setFrame(undefined), [series]);
-  const part = useMemo(() => (frame === undefined ? series : zoomSeries(series, frame)), [series, frame]);
-  const drawn = useMemo(() => aggregateIntoBands(part), [part]);
-  const resolution = plotResolution(part);
+  useEffect(() => setZoom(undefined), [series]);
+  const spanMs = useMemo(() => zoom ?? sharedSpan(series), [series, zoom]);
+  // One plot for each line: in a shared one, a diastolic pressure of 125 would lie in the systolic's usual range.
+  const rows = useMemo(
+    () =>
+      series
+        .map((one) => (zoom === undefined ? one : zoomSeries(one, zoom)))
+        .flatMap((one) =>
+          one.lines.map((line, i) => ({
+            one: { ...one, lines: [line] },
+            line,
+            isLast: i === one.lines.length - 1,
+          })),
+        ),
+    [series, zoom],
+  );
+  const height = HEIGHTS[rows.length - 1] ?? HEIGHT_MIN;
   return (
-    <figure class="plot">
+    <div class="plot">
+      <div class="plot-bar">
+        {isTable ? null : <Legend series={rows.map(({ one }) => one)} />}
+        <div class="actions no-print">
+          {zoom === undefined || isTable ? null : (
+            <Button kind="quiet" onClick={() => setZoom(undefined)}>
+              {t('record.plot.whole')}
+            </Button>
+          )}
+          <Button kind="quiet" onClick={() => setTable(!isTable)}>
+            {t(isTable ? 'record.plot.plot' : 'record.plot.table')}
+          </Button>
+        </div>
+      </div>
       {isTable ? (
-        <PlotTable series={series} />
-      ) : Drawn === undefined ? (
+        series.map((one, i) => <PlotTable key={i} series={one} />)
+      ) : drawing === undefined ? (
         <Loading />
       ) : (
-        <Drawn.Canvas series={drawn} height={height} syncKey={syncKey} onFrame={setFrame} />
+        rows.map(({ one, line, isLast }, i) => (
+          <PlotRow
+            key={i}
+            {...drawing}
+            line={line}
+            series={one}
+            spanMs={spanMs}
+            height={height}
+            hasTimeLabels={isLast}
+            onZoom={setZoom}
+          />
+        ))
       )}
+    </div>
+  );
+}
+
+/** One quantity: its name and the value under the pointer, or else the newest, beside its plot. */
+function PlotRow({
+  Canvas,
+  line,
+  ...canvas
+}: Omit<PlotCanvasProps, 'onPoint'> & { Canvas: Canvas; line: PlotLine }) {
+  const { series } = canvas;
+  const [pointedMs, setPointedMs] = useState<number>();
+  const i = nearestValue(series.timesMs, line.values, pointedMs ?? Infinity);
+  const description = useMemo(() => describe(series, line), [series, line]);
+  return (
+    <figure class="plot-row">
       <figcaption>
-        <PlotDescription series={part} />{' '}
-        {isTable || resolution === 'each' ? null : t(`record.plot.${resolution}`)}
-      </figcaption>
-      <div class="actions">
-        <Button kind="quiet" onClick={() => setTable(!isTable)}>
-          {t(isTable ? 'record.plot.plot' : 'record.plot.table')}
-        </Button>
-        {frame === undefined || isTable ? null : (
-          <Button kind="quiet" onClick={() => setFrame(undefined)}>
-            {t('record.plot.whole')}
-          </Button>
+        <strong>{line.label}</strong>
+        {i === undefined ? null : (
+          <span class="plot-value">
+            <PlotValue line={line} i={i} unit={series.unit} />
+          </span>
         )}
-      </div>
+        <span class="soft">
+          {i === undefined ? (
+            t('record.series.empty')
+          ) : (
+            <Literal>{plotTimeText(series, series.timesMs[i] ?? 0)}</Literal>
+          )}
+        </span>
+        {line.reference === undefined ? null : (
+          <span class="soft">
+            {t('record.plot.reference', { range: rangeText([line.reference.low, line.reference.high]) })}
+          </span>
+        )}
+        <span class="hidden">{description}</span>
+      </figcaption>
+      <Canvas {...canvas} onPoint={setPointedMs} />
     </figure>
   );
 }
 
-/** What the drawing says, for who can not see it. */
-function PlotDescription({ series }: { series: PlotSeries }) {
-  const { timesMs, lines, unit } = series;
-  const [first, last] = [timesMs[0], timesMs.at(-1)];
-  if (first === undefined || last === undefined) return null;
-  const count = numberText(timesMs.length);
-  const sentences = lines.flatMap(({ label, values, reference }) => {
-    const extremes = minMax(values);
-    if (extremes === undefined) return [];
-    const facts = { low: numberText(extremes.low), high: numberText(extremes.high), unit };
-    const range =
-      lines.length === 1
-        ? t('record.plot.range', facts)
-        : listText([label, t('record.plot.range', facts)], ': ');
-    return reference === undefined ? [range] : [range, referenceText(reference, unit)];
+/** What the drawing shows, for screen readers. */
+function describe({ unit }: PlotSeries, { values, levels = [] }: PlotLine): string {
+  const extremes = minMax(values);
+  if (extremes === undefined) return '';
+  return t('record.plot.summary', {
+    count: Array.from(values).filter((value) => !Number.isNaN(value)).length,
+    low: measuredText(extremes.low),
+    high: measuredText(extremes.high),
+    unit,
+    outside: levels.filter((level) => level !== 0).length,
+    urgent: levels.filter((level) => level === LEVEL_URGENT).length,
   });
-  const when = t('record.plot.summary', {
-    count,
-    first: plotTimeText(series, first),
-    last: plotTimeText(series, last),
-  });
-  return [when, ...sentences].join(' ');
 }
 
-function referenceText({ low, high }: NonNullable<PlotLine['reference']>, unit: string): string {
-  if (low === -Infinity) return t('record.plot.reference.to', { high: numberText(high), unit });
-  if (high === Infinity) return t('record.plot.reference.from', { low: numberText(low), unit });
-  return t('record.plot.reference', { low: numberText(low), high: numberText(high), unit });
-}
-
-function PlotTable({ series }: { series: PlotSeries }) {
-  const { timesMs, lines, unit, label } = series;
-  const rows = Array.from(timesMs, (atMs, i) => ({ atMs, i }))
-    .filter(({ i }) => lines.some(({ values }) => !Number.isNaN(values[i] ?? Number.NaN)))
-    .toReversed();
-  const isTyped = (i: number): boolean => lines.some(({ isEntered }) => isEntered?.[i] === 1);
-  return (
-    <Table
-      caption={label}
-      rows={rows}
-      keyOf={({ i }) => String(i)}
-      columns={[
-        {
-          label: t('record.plot.time'),
-          isHead: true,
-          cell: ({ atMs }) =>
-            series.isByDay === true ? (
-              <Literal>{plotTimeText(series, atMs)}</Literal>
-            ) : (
-              <Time atMs={atMs} withSeconds />
-            ),
-          sort: ({ atMs }) => atMs,
-        },
-        ...lines.map((line) => ({
-          label: withUnit(lines.length === 1 ? t('record.plot.value') : line.label, unit),
-          isNumber: true,
-          cell: ({ i }: { i: number }) => <Value line={line} i={i} />,
-          sort: ({ i }: { i: number }) => line.values[i] ?? 0,
-        })),
-        ...(lines.every(({ isEntered }) => isEntered === undefined)
-          ? []
-          : [
-              {
-                label: t('record.plot.origin'),
-                cell: ({ i }: { i: number }) => t(isTyped(i) ? 'record.plot.entered' : 'record.plot.sensed'),
-              },
-            ]),
-      ]}
-    />
+/** Explains only the marks that are in use. */
+function Legend({ series }: { series: readonly PlotSeries[] }) {
+  const lines = series.flatMap((one) => one.lines);
+  const resolutions = new Set(series.map(plotResolution));
+  const hasEntered = series.some(
+    (one) => plotResolution(one) === 'each' && one.lines[0]?.isEntered?.includes(1) === true,
   );
-}
-
-function Value({ line: { reference, values, bounds }, i }: { line: PlotLine; i: number }) {
-  const value = values[i] ?? Number.NaN;
-  if (Number.isNaN(value)) return <span class="soft">–</span>;
-  const isOutside = reference !== undefined && (value < reference.low || value > reference.high);
+  const keys = [
+    ['usual', t('record.results.usual'), lines.some(({ reference }) => reference !== undefined)],
+    ['outside', t('design.level.out-of-range'), lines.some(({ levels }) => levels?.includes(1) === true)],
+    ['urgent', t('design.level.urgent'), lines.some(({ levels }) => levels?.includes(LEVEL_URGENT) === true)],
+    ['entered', t('record.plot.entered'), hasEntered],
+    ['spread', t('record.plot.day'), resolutions.has('day')],
+    ['spread', t('record.plot.week'), resolutions.has('week')],
+  ] as const;
   return (
-    <>
-      <bdi translate={false}>
-        {['< ', '', '> '][(bounds?.[i] ?? 0) + 1]}
-        {numberText(value)}
-      </bdi>
-      {isOutside ? ` ${t('record.plot.outside')}` : ''}
-    </>
+    <div class="plot-legend" aria-hidden="true">
+      {keys.map(([mark, text, isUsed]) =>
+        isUsed ? (
+          <span key={text} data-mark={mark}>
+            {text}
+          </span>
+        ) : null,
+      )}
+    </div>
   );
 }

@@ -13,7 +13,7 @@ import {
   PatientBanner,
   ProofStatus,
   SummaryList,
-  Tag,
+  ResultFlags,
   Time,
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
@@ -112,12 +112,7 @@ function Finding({ read }: { read: ResourceDisplayView }) {
         <ul class="held">
           {read.parts.map(({ name, value: found, flags }, i) => (
             <li key={i}>
-              {formatPhrase(name)}: <strong>{formatPhrase(found)}</strong>{' '}
-              {flags.map((flag) => (
-                <Tag key={flag} tone="halt">
-                  {formatPhrase({ word: flag })}
-                </Tag>
-              ))}
+              {formatPhrase(name)}: <strong>{formatPhrase(found)}</strong> <ResultFlags flags={flags} />
             </li>
           ))}
         </ul>

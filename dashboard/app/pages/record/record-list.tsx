@@ -138,7 +138,7 @@ function withoutCopies(list: RecordListView): RecordListView {
 
 /** How many there are, and by which words they were found where these are not those that were typed. */
 function SearchResults({
-  list: { rows, coming, left, similar },
+  list: { rows, coming, left, similar, alsoSearched },
   words,
 }: {
   list: RecordListView;
@@ -156,6 +156,11 @@ function SearchResults({
           <strong>
             <Literal>{instead}</Literal>
           </strong>
+        </p>
+      )}
+      {alsoSearched.length === 0 ? null : (
+        <p class="soft">
+          {t('record.search.also')} <Literal>{listText(alsoSearched)}</Literal>
         </p>
       )}
       <p class="soft">{t('record.search.files')}</p>

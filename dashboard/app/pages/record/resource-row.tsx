@@ -1,4 +1,4 @@
-import { Tag } from '../../design/index.ts';
+import { ResultFlags, Tag } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -39,11 +39,7 @@ export function ResourceTags({ read: { struck, flags } }: { read: ResourceDispla
   return (
     <>
       {struck === null ? null : <Tag>{formatPhrase(struck)}</Tag>}
-      {flags.map((flag) => (
-        <Tag key={flag} tone="halt">
-          {formatPhrase({ word: flag })}
-        </Tag>
-      ))}
+      <ResultFlags flags={flags} />
     </>
   );
 }

@@ -24,7 +24,7 @@ const LATEST_OF_DEVICE = 12;
 
 // These names are stored. Increase the number when the shape of a view changes.
 const KEY_INFORMATION_CACHE_KEY = { name: 'holds 1', program: import.meta.url };
-const LATEST_CACHE_KEY = { name: 'latest 2', program: import.meta.url };
+const LATEST_CACHE_KEY = { name: 'latest 3', program: import.meta.url };
 
 interface LatestView {
   vitals: VitalView[];
@@ -53,10 +53,9 @@ async function latestOf(chart: ChartAccess): Promise<LatestView> {
     (await share?.limitDeviceHits(hits, LATEST_OF_DEVICE, options)) ?? hits,
   );
   const displayContext = await loadDisplayContext(chart, records);
-  const tests = records.filter(({ hit }) => hit.compartment.category === 'laboratory');
   return {
     vitals: latestVitals(seriesOf(records.map(toSeriesRecord), displayContext)),
-    results: labResultViews(tests, displayContext),
+    results: labResultViews(records, displayContext),
     proof: await searchProofView(client, found, options),
   };
 }

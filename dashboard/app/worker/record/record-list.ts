@@ -1,6 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import type { Hit, OpenedRecord } from '#client/sdk';
 import {
+  addedSearchNames,
   at,
   BLOOD_PRESSURE_PANEL,
   LOINC,
@@ -33,6 +34,8 @@ export interface RecordListView {
   rows: RecordListRow[];
   /** In a list of nothing but laboratory results: the newest of each test. */
   results: LabResultView[];
+  /** Abbreviations, brands and synonyms that were searched for besides what was typed. */
+  alsoSearched: string[];
   /** Records of this list that are being opened. */
   coming: number;
   /** Older records that were found but are not among these rows. */
@@ -87,6 +90,7 @@ export async function buildRecordList(
   const devices = new Set(found.hits.filter((hit) => !taken.has(hit)).map(({ writer }) => toHex(writer)));
   const frame = {
     similar,
+    alsoSearched: [...new Set(keywords.flatMap(addedSearchNames))],
     left: found.hits.length - hits.length,
     proof: await searchProofView(client, found, options),
     isComplete: found.complete,

@@ -31,7 +31,7 @@ async function draw(points: number): Promise<number> {
   const sinceMs = performance.now();
   const lines = [{ ...line, label: 'Heart rate', reference: { low: 60, high: 100 } }];
   const series = { timesMs, lines, unit: '/min', label: 'Heart rate' };
-  render(h(Plot, { series }), root);
+  render(h(Plot, { series: [series] }), root);
   while (root.querySelector('canvas') === null) await frame();
   await frame();
   await frame();

@@ -140,7 +140,7 @@ describe('results of a laboratory', () => {
     return labResultSeries(records, createRecordContext(resources, { nowMs: START_MS }));
   };
 
-  it('are one course by LOINC code and unit, in order of time, within the newest range that was given', () => {
+  it('are one trend, in order of time, within the newest range that was given', () => {
     const range = (low: number, high: number) => ({
       referenceRange: [{ low: { value: low }, high: { value: high } }],
     });
@@ -151,27 +151,28 @@ describe('results of a laboratory', () => {
       lab('2025-03-01', 9.9, { status: 'entered-in-error' }),
     );
     expect(others).toEqual([]);
-    expect(course).toMatchObject({ name: 'HbA1c', unit: '%', range: [4, 5.6], keyword: 'loinc:4548-4' });
-    expect(course!.readings.map(({ value, bound, outside }) => [value, bound, outside])).toEqual([
+    expect(course).toMatchObject({ name: 'HbA1c', unit: '%', range: [4, 5.6] });
+    expect(course!.keywords).toContain('loinc:4548-4');
+    expect(course!.results.map(({ value, bound, flags }) => [value, bound, flags])).toEqual([
       [6.2, undefined, ['high']],
       [7.1, undefined, ['high']],
       [5, '<', []],
     ]);
   });
 
-  it('are apart by unit, and by name where there is no code, also in a panel', () => {
+  it('are apart by a unit that cannot be converted, and by name where there is no code, also in a panel', () => {
     const named = (text: string, unit: string) => ({ code: { text }, valueQuantity: { value: 1, unit } });
     const panel = { code: { text: 'Blood count' }, component: [named('Platelets', 'G/L')] };
     const found = of(
       lab('2026-01-01', 1, named('Ferritin', 'mg/dl')),
       lab('2026-02-01', 1, named('ferritin', 'mg/dL')),
-      lab('2026-02-01', 1, named('Ferritin', 'ug/L')),
+      lab('2026-02-01', 1, named('Ferritin', 'pmol/L')),
       lab('2026-02-01', 1, { ...panel, valueQuantity: undefined }),
     );
-    expect(found.map(({ keyword, readings }) => [keyword, readings.length])).toEqual([
-      ['ferritin', 2],
-      ['ferritin', 1],
-      ['blood', 1],
+    expect(found.map(({ name, unit, results }) => [name, unit, results.length])).toEqual([
+      ['Ferritin', 'mg/dL', 2],
+      ['Ferritin', 'pmol/L', 1],
+      ['Platelets', 'G/L', 1],
     ]);
   });
 

@@ -5,10 +5,10 @@ import {
   defaultShare,
   shareMonths,
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
-import { DIASTOLIC, SYSTOLIC, type SeriesReading } from '#client/clinical';
+import { DIASTOLIC, measureBloodPressure, seriesOf, SYSTOLIC, type SeriesReading } from '#client/clinical';
 import { aggregateIntoBands, zoomSeries } from '../../../../dashboard/app/design/plot/plot-bands.ts';
 import { minMax } from '../../../../dashboard/app/design/plot/min-max.ts';
-import { timeAxisRange, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';
+import { nearestValue, sharedSpan, withGaps } from '../../../../dashboard/app/design/plot/plot-series.ts';
 import { measurementPlots } from '../../../../dashboard/app/worker/record/measurements/series.ts';
 import {
   localNow,
@@ -79,12 +79,31 @@ describe('the share wizard', () => {
 });
 
 describe('a plot', () => {
-  it('has the time that was asked for as its axis, also for one reading, and shows less when somebody looks closer', () => {
-    const spanMs = [1_000_000, 9_000_000] as const;
-    expect(timeAxisRange({ timesMs: [5_000_000], spanMs }, 5000, 5000)).toEqual([1000, 9000]);
-    const several = { timesMs: [2_000_000, 3_000_000, 9_500_000], spanMs };
-    expect(timeAxisRange(several, 2000, 9500)).toEqual([1000, 9500]);
-    expect(timeAxisRange(several, 2500, 3500)).toEqual([2500, 3500]);
+  it('shares one time axis with the others: what was asked for, and every value', () => {
+    const spanMs = [1000, 9000] as const;
+    expect(sharedSpan([{ timesMs: [5000], spanMs }])).toEqual([1000, 9000]);
+    expect(sharedSpan([{ timesMs: [5000], spanMs }, { timesMs: [2000, 9500] }])).toEqual([1000, 9500]);
+  });
+
+  it('names the value that is nearest to the pointer, and none where nothing was measured', () => {
+    const nearest = (atMs: number) => nearestValue([10, 20, 30, 40], [1, Number.NaN, 3, Number.NaN], atMs);
+    expect([0, 19, 21, Infinity].map(nearest)).toEqual([0, 0, 2, 2]);
+    expect(nearestValue([10], [Number.NaN], 10)).toBeUndefined();
+  });
+
+  it('marks each pressure by its own limits', () => {
+    const resource = measureBloodPressure(
+      { value: 145 },
+      { value: 125 },
+      { subject: 'Patient/p', effective: '2026-11-22T10:00:00Z' },
+    );
+    const [plot] = measurementPlots(seriesOf([{ recordId: '1', writer: '', isAmended: false, resource }]), {
+      toMs: nowMs,
+    });
+    expect(plot?.lines.map(({ usual, levels }) => [usual, levels[0]])).toEqual([
+      [[90, 139], 1],
+      [[60, 89], 2],
+    ]);
   });
 
   it('draws no line over a gap, and none to a value that is not there', () => {
@@ -132,12 +151,16 @@ describe('a plot', () => {
     });
     const found = measurementPlots(
       [
-        { sign: SYSTOLIC, readings: [reading(1, 120), reading(2, 130), reading(2, 131)] },
-        { sign: DIASTOLIC, readings: [reading(2, 80), reading(3, 85)] },
+        {
+          sign: SYSTOLIC,
+          usual: SYSTOLIC.usual,
+          readings: [reading(1, 120), reading(2, 130), reading(2, 131)],
+        },
+        { sign: DIASTOLIC, usual: DIASTOLIC.usual, readings: [reading(2, 80), reading(3, 85)] },
       ],
       { toMs: 9 },
     );
-    expect(found).toMatchObject([{ code: '85354-9', entered: 4, spanMs: [1, 9] }]);
+    expect(found).toMatchObject([{ code: '85354-9', spanMs: [1, 9] }]);
     expect([...(found[0]?.timesMs ?? [])]).toEqual([1, 2, 2, 3]);
     expect(found[0]?.lines.map(({ values }) => [...values])).toEqual([
       [120, 130, 131, Number.NaN],

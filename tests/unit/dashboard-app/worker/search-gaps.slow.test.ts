@@ -26,7 +26,7 @@ async function told(context: WorkerContext, whose: ChartRef) {
   const list = await recordCalls['record.list'](context, { ...whose, keywords: [], count: 10 });
   const search = await recordCalls['record.list'](context, { ...whose, keywords: ['penicillin'], count: 10 });
   const latest = await recordCalls['record.latest'](context, whose);
-  const series = await recordCalls['record.series'](context, { ...whose, code: '8867-4', months: 3 });
+  const series = await recordCalls['record.series'](context, { ...whose, code: '8867-4', days: 92 });
   return {
     gaps: [...new Set([holds, list, search, latest, series].map(({ proof }) => proof?.gap))],
     isComplete: [list, search, series].some(({ isComplete }) => isComplete),

@@ -27,7 +27,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.latest', OWN, 20, 160],
   ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
   ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
-  ['then', 'record.series', { ...OWN, code: '8867-4', months: 12 }, 20, 110],
+  ['then', 'record.series', { ...OWN, code: '8867-4', days: 366 }, 20, 110],
   ['then', 'record.open', { ...OWN, record: '$record' }, 20, 160],
   ['then', 'record.node-view', { ...OWN, record: '$record' }, 20, 110],
   ['then', 'record.some', { ...OWN, ids: [] }, 20, 110],

@@ -1,41 +1,45 @@
-import { Literal, Panel, Table } from '../../../design/index.ts';
-import type { LabResultView } from '../../../worker/record/measurements/lab-results.ts';
+import './lab-results.css';
+import { Literal, Panel, ResultFlags, Table } from '../../../design/index.ts';
+import { rangeText } from '../../../design/plot/plot-series.ts';
+import type { LabResultView, LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
-import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { Sparkline } from './sparkline.tsx';
-import { rangeText } from './reference-range.ts';
 
-/** The newest result of each test of a laboratory, with its usual range and how it went. `base`: where the pages of the record are. */
+/** The newest result of each test, urgent ones first, with its range and trend. `base`: where the pages of the record are. */
 export function LabResults(props: { results: readonly LabResultView[]; base: string; caption?: string }) {
   const { results, base, caption = t('record.results.title') } = props;
   if (results.length === 0) return null;
   return (
-    <Panel>
-      <Table
-        caption={caption}
-        rows={results}
-        keyOf={({ course }) => course.code}
-        columns={[
-          {
-            label: t('record.results.test'),
-            isHead: true,
-            cell: ({ record, course }) => <a href={`${base}/records/${record}`}>{nameOf(course)}</a>,
-            sort: ({ course }) => nameOf(course),
-          },
-          { label: t('record.plot.value'), cell: (result) => <ResultValue result={result} /> },
-          {
-            label: t('record.results.usual'),
-            cell: ({ course }) => <Literal>{referenceRangeLabel(course)}</Literal>,
-          },
-          {
-            label: t('record.when'),
-            cell: ({ time }) => <Literal>{formatPhrase(time)}</Literal>,
-            sort: ({ course }) => course.timesMs.at(-1) ?? 0,
-          },
-          { label: t('record.results.course'), cell: ({ course }) => <TrendSparkline course={course} /> },
-        ]}
-      />
+    <Panel title={caption} icon="laboratory">
+      <div class="lab-results">
+        <Table
+          caption={caption}
+          isCaptionHidden
+          rows={results}
+          keyOf={({ record, course }) => `${record} ${course.code}`}
+          columns={[
+            {
+              label: t('record.results.test'),
+              isHead: true,
+              cell: ({ record, course }) => (
+                <a href={`${base}/records/${record}`}>
+                  <Literal>{nameOf(course)}</Literal>
+                </a>
+              ),
+              sort: ({ course }) => nameOf(course),
+            },
+            { label: t('record.results.result'), cell: (result) => <LabValue result={result} /> },
+            { label: t('record.results.range'), cell: ({ course }) => <Range course={course} /> },
+            {
+              label: t('record.results.date'),
+              cell: ({ time }) => <Literal>{formatPhrase(time)}</Literal>,
+              sort: ({ timeMs }) => timeMs,
+            },
+            { label: t('record.results.course'), cell: ({ course }) => <TrendSparkline course={course} /> },
+          ]}
+        />
+      </div>
     </Panel>
   );
 }
@@ -44,26 +48,25 @@ type TrendSeries = LabResultView['course'];
 
 const nameOf = ({ name }: TrendSeries): string => formatPhrase(name ?? '') || t('clinical.untitled');
 
-function ResultValue({ result: { value, flags } }: { result: LabResultView }) {
+/** A result as the laboratory wrote it, with its level and status. */
+export function LabValue({ result: { value, flags, status } }: { result: LabValueView }) {
   return (
     <>
       <strong>
         <Literal>{formatPhrase(value)}</Literal>
       </strong>{' '}
-      {flags.length === 0 ? null : (
-        <span class="is-outside">{listText(flags.map((flag) => formatPhrase({ word: flag })))}</span>
-      )}
+      <ResultFlags flags={flags} /> {status === '' ? null : <span class="soft">{formatPhrase(status)}</span>}
     </>
   );
 }
 
 function TrendSparkline({ course: { timesMs, lines } }: { course: TrendSeries }) {
   const [line] = lines;
-  if (line === undefined || timesMs.length < 2) return <span class="soft">–</span>;
+  if (line === undefined || timesMs.length < 2) return null;
   return <Sparkline timesMs={timesMs} values={line.values} usual={line.usual ?? undefined} />;
 }
 
-const referenceRangeLabel = ({ lines }: TrendSeries): string => {
+function Range({ course: { lines } }: { course: TrendSeries }) {
   const usual = lines[0]?.usual;
-  return usual == null ? '–' : rangeText(usual);
-};
+  return usual == null ? null : <Literal>{rangeText(usual)}</Literal>;
+}

@@ -1,6 +1,6 @@
 import { at, numberOf, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { currentLocale, listText } from '../../../i18n/locale.ts';
-import { numberText } from '../../../i18n/format.ts';
+import { rangeText } from '../../../design/plot/plot-series.ts';
 
 /** The range that the laboratory wrote beside its result, as text; empty when there is none, or several. */
 export function referenceRangeText(resource: string | null): string {
@@ -13,10 +13,4 @@ export function referenceRangeText(resource: string | null): string {
   if (low === undefined && high === undefined) return textOf(range['text']) ?? '';
   const unit = textOf(at(range, low === undefined ? 'high' : 'low', 'unit')) ?? '';
   return listText([rangeText([low ?? -Infinity, high ?? Infinity]), currentLocale().unit(unit)], ' ').trim();
-}
-
-/** `4–5.6`, or the one side that a range has; infinite is the side that it has not. */
-export function rangeText([low, high]: readonly [number, number]): string {
-  if (low === -Infinity) return `≤ ${numberText(high)}`;
-  return high === Infinity ? `≥ ${numberText(low)}` : `${numberText(low)}–${numberText(high)}`;
 }

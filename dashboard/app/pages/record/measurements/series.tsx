@@ -1,35 +1,87 @@
 import '../record.css';
-import { useState } from 'preact/hooks';
-import { Link } from '../../../design/index.ts';
+import { useEffect, useState } from 'preact/hooks';
+import {
+  Chips,
+  EmptyState,
+  GapNotice,
+  Link,
+  PageLayout,
+  PatientBanner,
+  ProofStatus,
+} from '../../../design/index.ts';
 import type { PageProps } from '../../../router/route.ts';
 import { useCall } from '../../../state/use-call.ts';
+import { measurementName } from '../../../i18n/clinical-names.ts';
 import { t } from '../../../i18n/translate.ts';
-import { DEFAULT_PLOT_PERIOD, MeasurementResults, MeasurementsPage } from './measurement-plots.tsx';
+import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
+import { MeasurementPlots } from './measurement-plots.tsx';
 import { BackLink } from '../back-link.tsx';
 import { chartLocation } from '../chart-location.ts';
 import { RecordAccessGuard } from '../access-guard.tsx';
+
+/** Days back from now; 0 for a whole life. */
+const PERIOD_DAYS = { day: 1, week: 7, month: 31, year: 366, all: 0 } as const;
+type Period = keyof typeof PERIOD_DAYS;
+const PERIODS = Object.keys(PERIOD_DAYS) as Period[];
+
+const PRESSURES = ['8480-6', '8462-4'];
 
 /** One vital sign over time, or all of them. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const code = parameters['code'] ?? '';
-  const [period, setPeriod] = useState(DEFAULT_PLOT_PERIOD);
-  const state = useCall('record.series', { ...chart.chartRef, code, months: Number(period) });
+  const [chosen, setChosen] = useState<Period>();
+  const period = chosen ?? 'month';
+  const state = useCall('record.series', { ...chart.chartRef, code, days: PERIOD_DAYS[period] });
+  const title =
+    code === 'all' ? t('record.series.all') : measurementName(PRESSURES.includes(code) ? '85354-9' : code);
+  const choices = PERIODS.map((value) => ({ value, label: t(`record.series.period.${value}`) }));
   return (
-    <MeasurementsPage code={code} period={period} onPeriod={setPeriod}>
+    <PageLayout
+      title={title}
+      isWide
+      actions={
+        <Chips label={t('record.series.span')} choices={choices} value={period} onChange={setChosen} />
+      }
+    >
       <RecordAccessGuard state={state} chart={chart}>
         {(page) => (
-          <MeasurementResults page={page}>
-            {chart.reader === 'patient' ? (
-              <>
-                <p>{t('record.series.empty.text')}</p>
-                <Link to="/patient/add">{t('patient.home.add')}</Link>
-              </>
-            ) : null}
-          </MeasurementResults>
+          // An empty month widens to a year, unless the reader asked for the month.
+          <Results
+            page={page}
+            canAdd={chart.reader === 'patient'}
+            onEmpty={() => setChosen(chosen ?? 'year')}
+          />
         )}
       </RecordAccessGuard>
       <BackLink chart={chart} />
-    </MeasurementsPage>
+    </PageLayout>
+  );
+}
+
+function Results({ page, canAdd, onEmpty }: { page: SeriesPage; canAdd: boolean; onEmpty: () => void }) {
+  const { banner, found, proof, isComplete } = page;
+  useEffect(() => {
+    if (found.length === 0) onEmpty();
+  }, [found]);
+  // A share may leave out the months that were asked for.
+  const none = banner.gap === 'unshared' ? 'record.list.unshared' : 'record.series.empty';
+  return (
+    <>
+      <PatientBanner banner={banner} />
+      <GapNotice proof={proof} />
+      {found.length > 0 ? null : (
+        <EmptyState title={t(isComplete ? none : 'record.list.unknown')}>
+          {canAdd ? (
+            <>
+              <p>{t('record.series.empty.text')}</p>
+              <Link to="/patient/add">{t('patient.home.add')}</Link>
+            </>
+          ) : null}
+        </EmptyState>
+      )}
+      <MeasurementPlots found={found} />
+      <ProofStatus {...proof} />
+    </>
   );
 }

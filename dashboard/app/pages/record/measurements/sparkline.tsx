@@ -12,7 +12,7 @@ export function Sparkline({
 }: {
   timesMs: Float64Array | readonly number[];
   values: Float64Array | readonly number[];
-  usual: [number, number] | undefined;
+  usual: readonly [number, number] | undefined;
 }) {
   const extremes = minMax(values);
   const [first, last] = [timesMs[0], timesMs.at(-1)];

@@ -1,18 +1,24 @@
-import { Link } from '../../../design/index.ts';
+import { Link, Literal, Panel, Table } from '../../../design/index.ts';
 import { useCall } from '../../../state/use-call.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
+import type { TrendView } from '../../../worker/record/measurements/lab-results.ts';
 import { CallResult } from '../../common/call-result.tsx';
+import { LabValue } from './lab-results.tsx';
 import { MeasurementPlots } from './measurement-plots.tsx';
 import type { ChartLocation } from '../chart-location.ts';
 
-/** How what stands in one record went over the years; nothing for what was measured once. */
+/** How the tests of one record changed over the years; nothing for what was measured once. */
 export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocation; record: string }) {
   const state = useCall('record.course', { ...chartRef, record });
   return (
     <CallResult state={state}>
-      {({ sign, found, isComplete }) => (
+      {({ sign, found, histories, isComplete }) => (
         <>
           <MeasurementPlots found={found} />
+          {histories.map((history, i) => (
+            <History key={i} history={history} base={base} />
+          ))}
           {isComplete ? null : <p>{t('record.list.incomplete')}</p>}
           {sign === '' ? null : (
             <p>
@@ -22,5 +28,37 @@ export function Trend({ chart: { chartRef, base }, record }: { chart: ChartLocat
         </>
       )}
     </CallResult>
+  );
+}
+
+/** Every result of a test in the laboratory's own unit or words. */
+function History({
+  history: { name, results },
+  base,
+}: {
+  history: TrendView['histories'][number];
+  base: string;
+}) {
+  return (
+    <Panel>
+      <Table
+        caption={t('record.results.history', { test: formatPhrase(name) })}
+        rows={results.map((result, i) => ({ ...result, key: String(i) }))}
+        keyOf={({ key }) => key}
+        pageSize={10}
+        columns={[
+          {
+            label: t('record.results.date'),
+            isHead: true,
+            cell: ({ record, time }) => (
+              <a href={`${base}/records/${record}`}>
+                <Literal>{formatPhrase(time)}</Literal>
+              </a>
+            ),
+          },
+          { label: t('record.results.result'), cell: (result) => <LabValue result={result} /> },
+        ]}
+      />
+    </Panel>
   );
 }

@@ -1,20 +1,15 @@
 import '../record.css';
 import './vitals.css';
-import { EmptyState, Link, Literal } from '../../../design/index.ts';
+import { EmptyState, Link, Literal, ResultFlags } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
 import { minuteText, relativeTimeText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
-import { listText } from '../../../i18n/locale.ts';
 import { t } from '../../../i18n/translate.ts';
 import { Sparkline } from './sparkline.tsx';
 
 /** A device's clock may be so far ahead without being wrong. */
 const CLOCK_SKEW_MS = 120_000;
-
-/** Each in the same place for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight; then the others. */
-const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
-const rank = ({ code }: VitalView): number => (ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length);
 
 /** `base`: where the series are. */
 export function Vitals(props: { vitals: readonly VitalView[]; base: string; isComplete: boolean }) {
@@ -29,11 +24,9 @@ export function Vitals(props: { vitals: readonly VitalView[]; base: string; isCo
         </EmptyState>
       ) : (
         <div class="vitals">
-          {vitals
-            .toSorted((a, b) => rank(a) - rank(b))
-            .map((vital) => (
-              <Vital key={vital.code} vital={vital} base={base} />
-            ))}
+          {vitals.map((vital) => (
+            <Vital key={vital.code} vital={vital} base={base} />
+          ))}
         </div>
       )}
       {vitals.length < 2 ? null : (
@@ -53,9 +46,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
       <span class="vital-value">
         <Literal>{formatPhrase(value)}</Literal>
       </span>
-      {flags.length === 0 ? null : (
-        <span class="is-outside small">{listText(flags.map((flag) => formatPhrase({ word: flag })))}</span>
-      )}
+      <ResultFlags flags={flags} />
       <Sparkline
         timesMs={recent.timesMs}
         values={recent.values}

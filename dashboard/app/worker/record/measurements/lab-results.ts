@@ -1,55 +1,74 @@
+import { toHex } from '#crypto';
 import type { OpenedRecord } from '#client/sdk';
 import {
+  isLabResult,
   labResultSeries,
+  labResultTime,
   seriesOf,
+  type LabResult,
+  type LabResultSeries,
   type Phrase,
   type RecordContext,
   type ResultFlag,
 } from '#client/clinical';
 import { toSeriesRecord } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
-import { findAndOpenRecords, recordById } from '../find-and-open.ts';
+import { findAndOpenRecords, recordById, type ChartQuery } from '../find-and-open.ts';
 import { loadDisplayContext } from '../key-information.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
-/** The newest result of a test, and those before it. */
-export interface LabResultView {
+/** One result, in a number or in words. */
+export interface LabValueView {
   /** Where it stands, in hex. */
   record: string;
   /** With its unit, as the laboratory wrote it. */
   value: Phrase;
   time: Phrase;
+  /** For sorting; 0 if it has no date. */
+  timeMs: number;
   flags: readonly ResultFlag[];
+  /** Such as "preliminary"; empty for a plain final result. */
+  status: Phrase;
+}
+
+/** A current result of a test, and the numbers before it. */
+export interface LabResultView extends LabValueView {
   course: SeriesView;
 }
 
-/** Every test of these records by its newest result, the newest first. */
+const valueView = (result: LabResult): LabValueView => ({
+  record: result.recordId,
+  value: result.text,
+  time: labResultTime(result),
+  timeMs: Number.isFinite(result.fromMs) ? result.fromMs : 0,
+  flags: result.flags,
+  status: result.status,
+});
+
+/** The current results of every laboratory test in these records: urgent ones first, then the newest. */
 export function labResultViews(
   records: readonly OpenedRecord[],
   displayContext: RecordContext,
 ): LabResultView[] {
   const nowMs = Date.now();
-  return labResultSeries(records.map(toSeriesRecord), displayContext)
+  const urgency = ({ flags }: LabResultView): number => Number(flags.includes('critical'));
+  const results = records.map(toSeriesRecord).filter(({ resource }) => isLabResult(resource));
+  return labResultSeries(results, displayContext)
     .flatMap((series) => {
-      const newest = series.readings.at(-1);
-      return newest === undefined ? [] : [{ series, newest }];
+      const course = labResultPlot(series, nowMs);
+      return series.current.map((result) => ({ ...valueView(result), course }));
     })
-    .toSorted((a, b) => b.newest.timeMs - a.newest.timeMs)
-    .map(({ series, newest }) => ({
-      record: newest.recordId,
-      value: newest.text,
-      time: { date: newest.written },
-      flags: newest.outside,
-      course: labResultPlot(series, nowMs),
-    }));
+    .toSorted((a, b) => urgency(b) - urgency(a) || b.timeMs - a.timeMs);
 }
 
 /** What one measurement is part of. */
 export interface TrendView {
   /** LOINC code under which the curve of a vital sign is; empty for what is none. */
   sign: string;
-  /** Tests of a laboratory that were measured more than once, over the whole life. */
+  /** Plots of the tests that have more than one number, over the whole life. */
   found: SeriesView[];
+  /** The tests that have more than one result, with all of them as reported, newest first. */
+  histories: { name: Phrase; results: LabValueView[] }[];
   isComplete: boolean;
 }
 
@@ -57,18 +76,44 @@ export interface TrendView {
 export async function getTrend(chart: ChartAccess, input: { record: string }): Promise<TrendView> {
   const opened = await recordById(chart, input.record);
   const [one, displayContext] = [[toSeriesRecord(opened)], await loadDisplayContext(chart, [opened])];
-  const [sign] = seriesOf(one, displayContext);
-  const tests = labResultSeries(one, displayContext);
-  const view = { sign: sign?.sign.code ?? '', found: [], isComplete: true };
-  if (tests.length === 0) return view;
-  const anyOf = [...new Set(tests.map(({ keyword }) => keyword))];
-  const found = await findAndOpenRecords(chart, { anyOf });
-  const keys = new Set(tests.map(({ key }) => key));
-  const all = labResultSeries(
-    found.records.map(toSeriesRecord),
-    await loadDisplayContext(chart, found.records),
-  );
-  const repeated = all.filter(({ key, readings }) => keys.has(key) && readings.length > 1);
+  const sign = seriesOf(one, displayContext)[0]?.sign.code ?? '';
+  const anyOf = [...new Set(labResultSeries(one, displayContext).flatMap(({ keywords }) => keywords))];
+  if (anyOf.length === 0) return { sign, found: [], histories: [], isComplete: true };
+
+  const records = new Map([[input.record, opened]]);
+  const load = async (query: ChartQuery): Promise<{ tests: LabResultSeries[][]; isComplete: boolean }> => {
+    const found = await findAndOpenRecords(chart, query);
+    for (const record of found.records) records.set(toHex(record.hit.recordId), record);
+    const all = [...records.values()];
+    const series = labResultSeries(all.map(toSeriesRecord), await loadDisplayContext(chart, all));
+    const tests = [...Map.groupBy(series, ({ test }) => test).values()].filter((units) =>
+      units.some(({ results }) => results.some(({ recordId }) => recordId === input.record)),
+    );
+    return { tests, isComplete: found.isComplete };
+  };
+  const first = await load({ anyOf });
+  // Reports and specimens say which organism or specimen a result is of. Without them, different tests would merge.
+  const needsReports =
+    isLabResult(one[0]?.resource) &&
+    first.tests.some(
+      (units) => resultsOf(units).length > 1 && units.some(({ isSelfContained }) => !isSelfContained),
+    );
+  const { tests, isComplete } = needsReports
+    ? await load({ categories: ['laboratory'], isByPeople: true })
+    : first;
   const nowMs = Date.now();
-  return { ...view, found: repeated.map((test) => labResultPlot(test, nowMs)), isComplete: found.isComplete };
+  return {
+    sign,
+    found: tests
+      .flat()
+      .map((series) => labResultPlot(series, nowMs))
+      .filter(({ timesMs }) => timesMs.length > 1),
+    histories: tests
+      .map((units) => ({ name: units[0]?.name ?? '', results: resultsOf(units) }))
+      .filter(({ results }) => results.length > 1),
+    isComplete: isComplete && first.isComplete,
+  };
 }
+
+const resultsOf = (units: readonly LabResultSeries[]): LabValueView[] =>
+  units.flatMap(({ results }) => results.map(valueView)).toSorted((a, b) => b.timeMs - a.timeMs);

@@ -1,14 +1,16 @@
 import {
   DIASTOLIC,
+  signScale,
   SYSTOLIC,
   type LabResultSeries,
   type Phrase,
+  type ResultFlag,
   type Series,
   type SeriesReading,
 } from '#client/clinical';
 import { loadKeyInformation, type BannerView } from '../key-information.ts';
 import type { ProofView } from '../proof.ts';
-import { loadVitalSeries } from './vitals.ts';
+import { loadVitalSeries, vitalRank } from './vitals.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
 /** What one plot shows: one sign, both parts of the blood pressure, or one test of a laboratory. */
@@ -18,7 +20,7 @@ export interface SeriesView {
   /** What the laboratory calls its test; null for a sign, which has a name of ours. */
   name: Phrase | null;
   unit: string;
-  /** What was looked at, from its first month until now. */
+  /** What was looked at, from its start until now. */
   spanMs: [number, number];
   timesMs: Float64Array;
   lines: {
@@ -31,9 +33,9 @@ export interface SeriesView {
     isEntered: Uint8Array | null;
     /** -1 and 1 where what was measured lies below or above the value. */
     bounds: Int8Array;
+    /** 1 where a value is out of range, 2 where it is urgent. */
+    levels: Uint8Array;
   }[];
-  sensed: number;
-  entered: number;
   /** Readings that the gateway did not believe. */
   doubted: number;
 }
@@ -48,39 +50,24 @@ export interface SeriesPage {
 const PRESSURE = '85354-9';
 const PRESSURES: readonly string[] = [SYSTOLIC.code, DIASTOLIC.code];
 
-const UNITS: Readonly<Record<string, string>> = {
-  Cel: '°C',
-  'mm[Hg]': 'mmHg',
-  '/min': '/min',
-  'kg/m2': 'kg/m²',
-  '{steps}': '',
-};
+const DAY_MS = 86_400_000;
 
-/** UCUM as people write it. */
-const unitOf = (ucum: string): string => UNITS[ucum] ?? ucum;
-
-/** `code`: of a sign, of either pressure for both, or `all`; `months`: 0 for a whole life. */
+/** `code`: of a sign, of either pressure for both, or `all`; `days`: how far back, or 0 for a whole life. */
 export async function loadSeriesPlots(
   chart: ChartAccess,
-  input: { code: string; months: number },
+  { code, days }: { code: string; days: number },
 ): Promise<SeriesPage> {
-  const [{ banner }, { series: all, proof, isComplete }] = await Promise.all([
-    loadKeyInformation(chart),
-    loadVitalSeries(chart, input.months),
-  ]);
+  // Under a share of past months, the period ends with the last of them.
   const last = new Date(chart.share?.newestMs ?? Date.now());
-  const fromMs =
-    input.months === 0
-      ? undefined
-      : Date.UTC(last.getUTCFullYear(), last.getUTCMonth() - input.months + 1, 1);
-  const wanted = PRESSURES.includes(input.code) ? PRESSURE : input.code;
-  const found = measurementPlots(all, { ...(fromMs === undefined ? {} : { fromMs }), toMs: Date.now() });
-  return {
-    banner,
-    found: found.filter(({ code }) => wanted === 'all' || code === wanted),
-    proof,
-    isComplete,
-  };
+  const toMs = Math.min(Date.now(), Date.UTC(last.getUTCFullYear(), last.getUTCMonth() + 1) - 1);
+  const span = days > 0 ? { fromMs: toMs - days * DAY_MS, toMs } : { toMs };
+  const [{ banner }, { series, proof, isComplete }] = await Promise.all([
+    loadKeyInformation(chart),
+    loadVitalSeries(chart, span),
+  ]);
+  const wanted = PRESSURES.includes(code) ? PRESSURE : code;
+  const found = measurementPlots(series, span).filter((plot) => wanted === 'all' || plot.code === wanted);
+  return { banner, found, proof, isComplete };
 }
 
 /** Plots of everything that was measured, both pressures in one. Without `fromMs` each begins with its first value. */
@@ -88,8 +75,13 @@ export function measurementPlots(
   all: readonly Series[],
   span: { fromMs?: number; toMs: number },
 ): SeriesView[] {
-  const pressures = PRESSURES.flatMap((code) => all.filter(({ sign }) => sign.code === code));
-  const others = all.filter((one) => !pressures.includes(one)).map((one) => [one]);
+  const { fromMs = -Infinity } = span;
+  const shown = all
+    .map((one) => ({ ...one, readings: one.readings.filter(({ timeMs }) => timeMs >= fromMs) }))
+    .filter(({ readings }) => readings.length > 0)
+    .toSorted((a, b) => vitalRank(a.sign.code) - vitalRank(b.sign.code));
+  const pressures = PRESSURES.flatMap((code) => shown.filter(({ sign }) => sign.code === code));
+  const others = shown.filter((one) => !pressures.includes(one)).map((one) => [one]);
   return [...(pressures.length === 0 ? [] : [pressures]), ...others].map((group) => plotOf(group, span));
 }
 
@@ -98,52 +90,59 @@ function plotOf(group: readonly Series[], { fromMs, toMs }: { fromMs?: number; t
   const [first] = group;
   const one = rows.map((row) => row.find((reading) => reading !== undefined));
   const timesMs = Float64Array.from(one, (reading) => reading?.timeMs ?? 0);
+  const largest = one.reduce((max, reading) => Math.max(max, reading?.value ?? 0), 0);
+  const { unit, factor } = signScale(first?.sign.ucum ?? '', largest);
   return {
     code: PRESSURES.includes(first?.sign.code ?? '') ? PRESSURE : (first?.sign.code ?? ''),
     name: null,
-    unit: unitOf(first?.sign.ucum ?? ''),
+    unit,
     spanMs: [fromMs ?? timesMs[0] ?? toMs, toMs],
     timesMs,
-    lines: group.map(({ sign }, i) => ({
+    lines: group.map(({ sign, usual }, i) => ({
       code: sign.code,
-      usual: [sign.usual[0], sign.usual[1]],
-      values: Float64Array.from(rows, (row) => row[i]?.value ?? Number.NaN),
-      bounds: Int8Array.from(rows, (row) => sideOf(row[i])),
+      usual: usual === undefined ? null : [usual[0] * factor, usual[1] * factor],
+      values: Float64Array.from(rows, (row) => (row[i]?.value ?? Number.NaN) * factor),
+      bounds: Int8Array.from(rows, (row) => sideOf(row[i]?.bound)),
+      levels: Uint8Array.from(rows, (row) =>
+        levelOf(row[i]?.flags.includes('implausible') === false ? row[i].outside : []),
+      ),
       isEntered: Uint8Array.from(rows, (row) => (row[i]?.origin === 'entered' ? 1 : 0)),
     })),
-    sensed: one.filter((reading) => reading?.origin === 'sensed').length,
-    entered: one.filter((reading) => reading?.origin === 'entered').length,
     doubted: rows.filter((row) => row.some((reading) => (reading?.flags.length ?? 0) > 0)).length,
   };
 }
 
-const sideOf = (reading: Pick<SeriesReading, 'bound'> | undefined): number =>
-  reading?.bound === undefined ? 0 : reading.bound === '<' ? -1 : 1;
+const sideOf = (bound: SeriesReading['bound']): number => (bound === undefined ? 0 : bound === '<' ? -1 : 1);
 
-/** The course of a test from its first result until now, with the laboratory's range. */
+/** See `PlotLine.levels`. */
+const levelOf = (flags: readonly ResultFlag[]): number =>
+  flags.includes('critical') ? 2 : Math.min(1, flags.length);
+
+/** The dated numbers of a test from the first until now, with the laboratory's range. */
 export function labResultPlot(
-  { key, name, unit, range, readings }: LabResultSeries,
+  { test, name, unit, range, results }: LabResultSeries,
   toMs: number,
 ): SeriesView {
-  const timesMs = Float64Array.from(readings, ({ timeMs }) => timeMs);
+  const numbers = results.filter(({ value, fromMs }) => value !== undefined && Number.isFinite(fromMs));
+  const timesMs = Float64Array.from(numbers, ({ fromMs }) => fromMs);
+  const code = `${test} ${unit}`;
   return {
-    code: key,
+    code,
     name,
     unit,
     spanMs: [timesMs[0] ?? toMs, toMs],
     timesMs,
     lines: [
       {
-        code: key,
+        code,
         usual: range === null ? null : [range[0] ?? -Infinity, range[1] ?? Infinity],
-        values: Float64Array.from(readings, ({ value }) => value),
+        values: Float64Array.from(numbers, ({ value = Number.NaN }) => value),
         isEntered: null,
-        bounds: Int8Array.from(readings, sideOf),
+        bounds: Int8Array.from(numbers, ({ bound }) => sideOf(bound)),
+        levels: Uint8Array.from(numbers, ({ flags }) => levelOf(flags)),
       },
     ],
-    sensed: readings.length,
-    entered: 0,
-    doubted: readings.filter(({ flags }) => flags.length > 0).length,
+    doubted: 0,
   };
 }
 

@@ -28,7 +28,8 @@ export interface VitalView {
   flags: readonly ResultFlag[];
   /** Later readings that nobody believes. */
   doubted: number;
-  usual: [number, number];
+  /** At the patient's age; undefined where a number alone says nothing. */
+  usual: readonly [number, number] | undefined;
   /** A few values before it, oldest first, for the small line. */
   recent: { timesMs: number[]; values: number[] };
 }
@@ -36,13 +37,30 @@ export interface VitalView {
 export const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
 const RECENT_MAX = 240;
 
-export const latestVitals = (all: readonly Series[]): VitalView[] =>
-  latestValues(all, Date.now()).map((newest) => vitalOf(newest, all));
+/** The same order for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight, then the others. */
+const ORDER = ['85354-9', '8867-4', '9279-1', '2708-6', '8310-5', '29463-7'];
+export const vitalRank = (code: string): number =>
+  ORDER.includes(code) ? ORDER.indexOf(code) : ORDER.length;
 
-/** `months`: how far back; 0 for a whole life. */
-export async function loadVitalSeries(chart: ChartAccess, months: number) {
-  const newestMs = chart.share?.newestMs ?? Date.now();
-  const span = months === 0 ? {} : { months: recentMonths(Math.max(1, Math.trunc(months)), newestMs) };
+export const latestVitals = (all: readonly Series[]): VitalView[] =>
+  latestValues(all, Date.now())
+    .map((newest) => vitalOf(newest, all))
+    .toSorted((a, b) => vitalRank(a.code) - vitalRank(b.code));
+
+/** A record is filed under its local month, which may be a day behind UTC. */
+const ZONE_MARGIN_MS = 86_400_000;
+
+/** Every series in the months that the span touches; without `fromMs`, in a whole life. */
+export async function loadVitalSeries(
+  chart: ChartAccess,
+  { fromMs, toMs }: { fromMs?: number; toMs: number },
+) {
+  const month = (timeMs: number): number =>
+    new Date(timeMs).getUTCFullYear() * 12 + new Date(timeMs).getUTCMonth();
+  const span =
+    fromMs === undefined
+      ? {}
+      : { months: recentMonths(month(toMs) - month(fromMs - ZONE_MARGIN_MS) + 1, toMs) };
   const { records, proof, isComplete } = await findAndOpenRecords(chart, {
     categories: VITAL_CATEGORIES,
     ...span,
@@ -72,7 +90,7 @@ function vitalOf(newest: LatestValue, all: readonly Series[]): VitalView {
     origin: first?.origin ?? 'entered',
     flags: outside,
     doubted,
-    usual: [own?.sign.usual[0] ?? 0, own?.sign.usual[1] ?? 0],
+    usual: own?.usual,
     recent: {
       timesMs: recent.map((one) => one.timeMs),
       values: recent.map(({ value }) => value),

@@ -1,0 +1,121 @@
+/** The newest values and the trends of a record as lines of plain text. */
+import { WEIGHT } from '../../vitals/vital-sign-codes.ts';
+import { decimalText } from '../datatypes/decimal.ts';
+import { unitText } from '../datatypes/value.ts';
+import type { DisplayMessageKey, DisplayMessages } from '../english.ts';
+import { flagsPhrase } from '../line.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
+import type { RecordContext } from '../record-context.ts';
+import { boundedText } from '../resources/observation.ts';
+import { isLabResult, labResultSeries, type LabResult, type LabResultSeries } from './lab-results.ts';
+import { latestValues, seriesOf, type LatestValue, type SeriesReading, type SeriesRecord } from './series.ts';
+
+const recordsIn = (context: RecordContext): SeriesRecord[] =>
+  context.resources.map((resource, i) => ({ recordId: String(i), writer: '', isAmended: false, resource }));
+
+const labSeriesIn = (context: RecordContext): LabResultSeries[] =>
+  labResultSeries(
+    recordsIn(context).filter(({ resource }) => isLabResult(resource)),
+    context,
+  );
+
+/** Newborns are weighed in grams, and small children to ten grams: doses are calculated from it. */
+const GRAMS_BELOW_KG = 5;
+const TWO_PLACES_BELOW_KG = 20;
+
+/** The unit and precision in which the values of a sign are read, given the largest. Conversion leaves digits that nobody measured. */
+export function signScale(ucum: string, largest: number): { unit: string; factor: number; places: number } {
+  if (ucum === WEIGHT.ucum && largest < GRAMS_BELOW_KG) return { unit: 'g', factor: 1000, places: 0 };
+  const isSmallChild = ucum === WEIGHT.ucum && largest < TWO_PLACES_BELOW_KG;
+  const places = ucum === 'mm[Hg]' || ucum === '/min' ? 0 : isSmallChild ? 2 : 1;
+  return { unit: unitText(ucum), factor: 1, places };
+}
+
+/** Readings with their unit once, and a dash for what was not measured. */
+function readingsPhrase(
+  readings: readonly (SeriesReading | undefined)[],
+  ucum: string,
+  between: string,
+): Phrase {
+  const largest = readings.reduce((max, reading) => Math.max(max, reading?.value ?? 0), 0);
+  const { unit, factor, places } = signScale(ucum, largest);
+  const numbers = readings.map((reading) =>
+    reading === undefined
+      ? '–'
+      : boundedText(decimalText(Number((reading.value * factor).toFixed(places))), reading.bound),
+  );
+  return joinPhrases([joinPhrases(numbers, between), unit], ' ');
+}
+
+/** `120/80 mmHg`. */
+export const latestValuePhrase = ({ ucum, readings }: LatestValue): Phrase =>
+  readingsPhrase(readings, ucum, '/');
+
+const datePhrase = ({ written, timeMs }: { readonly written?: string; readonly timeMs: number }): Phrase => ({
+  date: written ?? new Date(timeMs).toISOString(),
+});
+
+/** When a laboratory result was taken. */
+export const labResultTime = ({ written }: LabResult): Phrase =>
+  written === undefined ? keyedPhrase('no-date') : { date: written };
+
+const signName = (code: string): Phrase => keyedPhrase(`sign.${code}` as DisplayMessageKey);
+
+function withAsides(value: Phrase, ...asides: Phrase[]): Phrase {
+  const aside = joinPhrases(asides);
+  return isEmptyPhrase(aside) ? value : [value, ' (', aside, ')'];
+}
+
+/** The newest value of each sign that can be believed, then the current results of each test. */
+export function latestValueLines(context: RecordContext, words: DisplayMessages): string[] {
+  const signs = latestValues(seriesOf(recordsIn(context), context), context.nowMs).map((newest): Phrase => {
+    const { code, outside, doubted } = newest;
+    const later = doubted === 0 ? '' : keyedPhrase('later-doubted', { count: doubted });
+    return [
+      signName(code),
+      ': ',
+      withAsides(latestValuePhrase(newest), flagsPhrase(outside), later),
+      ', ',
+      datePhrase(newest),
+    ];
+  });
+  const tests = labSeriesIn(context).flatMap(({ name, current }) =>
+    current.map((result): Phrase => [
+      name,
+      ': ',
+      withAsides(result.text, flagsPhrase(result.flags), result.status),
+      ', ',
+      labResultTime(result),
+    ]),
+  );
+  return [...signs, ...tests].map((line) => renderPhraseInline(line, words));
+}
+
+/** The points of every trend: a line for each measurement or row of samples, then a line for each test. */
+export function trendLines(context: RecordContext, words: DisplayMessages): string[] {
+  const signs = seriesOf(recordsIn(context), context).flatMap(({ sign, readings }) =>
+    [...Map.groupBy(readings, ({ recordId }) => recordId).values()].flatMap((row): Phrase[] => {
+      const [first] = row;
+      if (first === undefined) return [];
+      const believed = row.filter(({ flags }) => !flags.includes('implausible'));
+      const doubted = row.length - believed.length;
+      const values = believed.length === 0 ? '' : readingsPhrase(believed, sign.ucum, ', ');
+      const doubts = doubted === 0 ? '' : keyedPhrase('doubted', { count: doubted });
+      return [[signName(sign.code), ', ', datePhrase(first), ': ', joinPhrases([values, doubts], '; ')]];
+    }),
+  );
+  const tests = labSeriesIn(context).map(({ name, unit, results }): Phrase => {
+    const points = results.map((result): Phrase => {
+      const { text, value = 0, bound, isConverted, flags, status } = result;
+      const converted: Phrase = [boundedText(decimalText(Number(value.toPrecision(3))), bound), ' ', unit];
+      const reported = isConverted ? keyedPhrase('reported-as', { value: text }) : '';
+      return [
+        withAsides(isConverted ? converted : text, reported, flagsPhrase(flags), status),
+        ', ',
+        labResultTime(result),
+      ];
+    });
+    return [name, ': ', joinPhrases(points, '; ')];
+  });
+  return [...signs, ...tests].map((line) => renderPhraseInline(line, words));
+}

@@ -1,0 +1,68 @@
+/** Chooses the results that a summary shows: the newest of each test, and whatever is not known to be older. */
+import type { Resource } from '../../resource.ts';
+import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
+import { displayResource, otherSubject } from '../display-resource.ts';
+import type { RecordContext } from '../record-context.ts';
+import type { ResourceDisplay } from '../types.ts';
+import { parentsOf, testIdentity } from './test-identity.ts';
+
+/** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
+export interface DatedResult {
+  readonly resource: Resource;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export function datedResult(resource: Resource, written: string | null | undefined): DatedResult {
+  return {
+    resource,
+    fromMs: fhirDateStartMs(written) ?? -Infinity,
+    toMs: fhirDateEndMs(written ?? '') ?? Infinity,
+  };
+}
+
+const isSettled = ({ resource }: DatedResult): boolean =>
+  !['registered', 'preliminary', 'partial'].includes(String(resource['status'])) &&
+  resource['dataAbsentReason'] === undefined;
+
+/**
+ * Of the results of one test, newest first, those that no other replaces. Two results of the same time or report stand side
+ * by side, such as two organisms in one culture. A preliminary or failed result does not replace the last final one.
+ */
+export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
+  const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
+  const newest = [sorted[0], sorted.find(isSettled)].flatMap((one) => one ?? []);
+  const isBeside = (one: T, other: T): boolean => {
+    if (one.toMs >= other.fromMs && one.fromMs <= other.toMs) return true;
+    // A report of a whole stay may list a number for every day, and those do replace each other.
+    const report =
+      one.resource['valueQuantity'] === undefined ? parentsOf(one.resource, context).at(-1) : undefined;
+    return report !== undefined && report === parentsOf(other.resource, context).at(-1);
+  };
+  return sorted.filter((one) => newest.some((other) => isBeside(one, other)));
+}
+
+/** The current results of each test, newest first. What was cancelled, struck, not believed or is of somebody else is left out. */
+export function newestResults(
+  context: RecordContext,
+  isMeant: (resource: Resource) => boolean,
+): { resource: Resource; display: ResourceDisplay }[] {
+  const results = context.resources
+    .filter((resource) => isMeant(resource) && otherSubject(resource, context) === null)
+    .map((resource) => ({ resource, display: displayResource(resource, context) }))
+    .filter(({ display }) => display.standing === 'current' && display.isSafe && display.isBelieved)
+    .map(({ resource, display }) => ({
+      ...datedResult(resource, display.time?.start ?? display.time?.end),
+      display,
+    }));
+  const tests = Map.groupBy(
+    results,
+    ({ resource }) => resource.resourceType + testIdentity(resource, resource, context).key,
+  );
+  const current = [...tests.values()].flatMap((test) => currentResults(test, context));
+  // The same result may have come from two sources.
+  const distinct = new Map(current.map((result) => [JSON.stringify(result.display), result]));
+  return [...distinct.values()]
+    .toSorted((a, b) => b.fromMs - a.fromMs || 0)
+    .map(({ resource, display }) => ({ resource, display }));
+}
