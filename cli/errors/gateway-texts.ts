@@ -35,7 +35,7 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
     'Send LOINC codes of vital signs; the facts name the reading.',
   ],
   'unit-mismatch': [
-    'The unit of a reading is of another quantity than its code, or not known.',
+    'The unit of a reading is unknown, does not fit its code, or is missing from a glucose value above 33.4.',
     'Send a unit of that quantity, such as the one that the facts name; values are converted.',
   ],
   replayed: [

@@ -139,7 +139,7 @@ export { cohortTable, type CohortRow } from './export/cohort-table.ts';
 export { exportForResearch, type ResearchReport } from './export/research-export.ts';
 export { safeHarborFindings, type SafeHarborFinding } from './export/safe-harbor-check.ts';
 export { convertUnit, knownUnit, measuredSignOf, ucumOf } from './vitals/units.ts';
-export { isColumnMeaning } from './import/table/layout.ts';
+export { isColumnMeaning } from './import/table/header-row.ts';
 export { COLUMN_MEANINGS, columnRoleFor } from './import/table/column-names.ts';
 export { SPREADSHEET_EPOCHS, type SpreadsheetEpoch } from './import/table/serial-date.ts';
 export { StepSourceByDay } from './import/table/step-deduplication.ts';

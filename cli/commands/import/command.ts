@@ -9,7 +9,6 @@ import {
   RecordsError,
   REJECT_TEXTS,
   selectPeople,
-  StepSourceByDay,
   type Checkpoint,
   type FilePerson,
   type ImportAnswers,
@@ -39,6 +38,7 @@ import {
   placeOf,
   printPreviewJson,
   type ImportFileOptions,
+  surveySteps,
 } from './preview.ts';
 import { matchPeopleInFiles } from './patient-matching.ts';
 import {
@@ -102,7 +102,7 @@ async function importFiles(args: CommandArgs): Promise<ExitCode> {
       ...answers,
       subject: `Patient/${patient ? toHex(patient) : 'you'}`,
       signal: io.signal,
-      stepDays: new StepSourceByDay(),
+      stepDays: await surveySteps(files, answers, io.signal),
     });
   return await importFilesAs(args, await connectPerson(args), files, answers);
 }
@@ -120,7 +120,7 @@ export async function importFilesAs(
     ...answers,
     subject: `Patient/${patientId}`,
     signal: io.signal,
-    stepDays: new StepSourceByDay(),
+    stepDays: await surveySteps(files, answers, io.signal),
   };
   const isUndone = options.flag('undo');
   const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
@@ -361,7 +361,7 @@ function reportText(
     `left out    ${rejectsOf(report)}`,
     ...Object.entries(rejected).map(
       ([code, count]) =>
-        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{unit\}|, and it could be \{choices\})$/, '')}`,
+        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{unit\}|, and it could be \{choices\}|, because of "\{qualifier\}")$/, '')}`,
     ),
     ...listed.map((one) => wrapLine(lineText(one), columns)),
   ];

@@ -29,12 +29,12 @@ export const IMPORT_OPTIONS = {
   },
   '--days-since <year>': 'epoch of spreadsheet dates such as 44632: 1900, or 1904 for files from old Macs',
   '--column <heading=measure>': {
-    description: 'what a column holds, such as "RR oben=systolic"',
+    description: `what a column holds, such as "RR oben=systolic": ${COLUMN_MEANINGS.join(', ')}`,
     repeatable: true,
   },
   '--about <patient>': {
     description:
-      "whose records to take from a file about several people: the Patient's id or name in the file",
+      "whose records to take from a file about several people: the Patient's id or name, or the name of a sheet or a column",
     repeatable: true,
   },
 } as const;

@@ -6,6 +6,7 @@ import {
   previewResource,
   RecordsError,
   rejectText,
+  StepSourceByDay,
   subjectPatientId,
   unitName,
   type FilePerson,
@@ -15,7 +16,6 @@ import {
   type ImportOverview,
   type OpenedFile,
   type SkippedImportItem,
-  type StepSourceByDay,
 } from '#client/clinical';
 import { explainRecordsError } from '../../errors/clinical-texts.ts';
 import { documentJson, formatDocument } from './documents.ts';
@@ -43,6 +43,17 @@ export async function openImportFile(
   return await (rest ? openFolder(rest, options) : openRecords(localFile(path, size), options));
 }
 
+/** Decides whose steps count where several of these files have the same hours or days. */
+export const surveySteps = (
+  files: readonly ImportInputFile[],
+  answers: ImportAnswers,
+  signal: AbortSignal,
+): Promise<StepSourceByDay> =>
+  new StepSourceByDay().survey(
+    files.length > 1 ? files : [],
+    async (file) => (await openImportFile(file, { ...answers, subject: 'Patient/you', signal })).items,
+  );
+
 /** What an option mends, for those reasons that one mends. */
 export function suggestedFix({ code, about = {} }: SkippedImportItem): string | undefined {
   const { column = '', choices = [] } = about;
@@ -52,6 +63,8 @@ export function suggestedFix({ code, about = {} }: SkippedImportItem): string | 
       return units;
     case 'unit-unknown':
       return `--unit "${column}=..." for the unit that it is in`;
+    case 'column-qualified':
+      return `--column "${column}=..." with its measure if it is one`;
     case 'zone-missing':
       return '--zone Europe/Berlin, or where it was written';
     case 'person-missing':

@@ -105,7 +105,9 @@ async function applyAnswer(
   if (failure?.code === 'no-time-column' || failure?.code === 'no-measure-column') {
     const columns: Record<string, string> = {};
     const meanings = COLUMN_MEANINGS.join(', ');
-    for (const { about } of leftOut.filter(({ code }) => code === 'column-unknown')) {
+    for (const { about } of leftOut.filter(
+      ({ code }) => code === 'column-unknown' || code === 'column-qualified',
+    )) {
       const reply = (
         await ask(`What does the column "${about?.column}" hold? (${meanings}; Enter for none) `)
       ).trim();
@@ -115,9 +117,12 @@ async function applyAnswer(
   }
   const people = has('person-missing')?.about?.choices ?? [];
   if (people.length > 0 && init.people === undefined) {
-    const reply = (await ask(`Whose readings belong into this record? [${people.join('/')}] `)).trim();
-    const person = people.find((one) => one.toLowerCase() === reply.toLowerCase());
-    if (person !== undefined) return { ...init, people: [person] };
+    const reply = await ask(
+      `Whose readings belong in this record? Separate several with commas. [${people.join('/')}] `,
+    );
+    const named = new Set([reply, ...reply.split(',')].map((one) => one.trim().toLowerCase()));
+    const chosen = people.filter((one) => named.has(one.toLowerCase()));
+    if (chosen.length > 0) return { ...init, people: chosen };
   }
   for (const { code, about } of leftOut) {
     const { column, choices = [] } = about ?? {};

@@ -105,7 +105,7 @@ function kindOfXml(text: string): DetectedFormat {
 
 function kindOfJson(text: string, isWhole: boolean, name: string): DetectedFormat {
   // Every resource says what it is; readings of apps are lists of something else.
-  if (!text.includes('"resourceType"') && /^(?:\[|\{\s*"[^"]*"\s*:\s*\[)\s*\{/.test(text)) return 'json';
+  if (!text.includes('"resourceType"') && /^\[\s*\{|:\s*\[\s*\{/.test(text)) return 'json';
   const end = text.indexOf('\n');
   const isNamedLines = /\.(?:ndjson|jsonl)$/i.test(name);
   // One long line is a bundle, or one record of many.

@@ -17,7 +17,17 @@ export const REJECT_CODES = [
   'measure-unknown',
   'implausible',
   'bad-row',
+  /** More cells than headings, so the values may have shifted. */
+  'too-many-cells',
   'no-rows',
+  /** A row of data above the first heading row. */
+  'no-heading',
+  /** A row with a time or a remark, but nothing measured. */
+  'no-value',
+  'formula-without-result',
+  'sheet-hidden',
+  /** What a device writes in place of a reading. */
+  'device-error',
   /** One answer of the person mends these for a whole table. */
   'unit-missing',
   'zone-missing',
@@ -25,12 +35,14 @@ export const REJECT_CODES = [
   /** A table about several people. */
   'person-missing',
   'column-unknown',
+  /** The name of a vital sign with a qualifier that may make it something else: skin, room, target. */
+  'column-qualified',
   /** An average or an extreme, which is no reading. */
   'column-summary',
   'not-a-reading',
   /** A systolic value without its diastolic one, or the reverse. */
   'half-pressure',
-  /** "Low", "> 400": a bound of the device, no value. */
+  /** "Lo" or "Hi" for a vital sign, which cannot be stored without a number. */
   'not-a-number',
   /** What a FHIR server says beside its records. */
   'server-remark',
@@ -121,6 +133,8 @@ export interface RejectDetails {
   readonly column?: string;
   /** As the file has it. */
   readonly unit?: string;
+  /** The word that makes a column something other than the vital sign that it names. */
+  readonly qualifier?: string;
   /** Of values in this column, when it is more than one. */
   readonly count?: number;
   /** Units, people or dates of which the person may say one. */
@@ -152,6 +166,9 @@ export interface ImportOptions {
 /** Bytes of a file, in any pieces: a browser's `File.stream()`, a Node stream, a list. */
 export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
+/** A file can have another name in every row; further ones are counted together. */
+const WARNINGS_MAX = 2_000;
+
 /** Collects warnings, so that each is reported once with its count. */
 export class WarningCounter {
   readonly #warnings = new Map<
@@ -159,8 +176,10 @@ export class WarningCounter {
     { line: number; code: RejectCode; about: RejectDetails; count: number }
   >();
 
-  add(code: RejectCode, line: number, about: RejectDetails): void {
-    const key = `${code}|${about.column ?? ''}|${about.unit ?? ''}`;
+  add(code: RejectCode, line: number, details: RejectDetails): void {
+    const named = `${code}|${details.column ?? ''}|${details.unit ?? ''}`;
+    const hasRoom = this.#warnings.size < WARNINGS_MAX || this.#warnings.has(named);
+    const [key, about] = hasRoom ? [named, details] : [code, {}];
     const known = this.#warnings.get(key);
     if (known) known.count += 1;
     else this.#warnings.set(key, { line, code, about, count: 1 });

@@ -19,22 +19,31 @@ export const REJECT_TEXTS = {
   'not-a-resource': 'is no FHIR resource',
   ambiguous: 'can be read in two ways',
   'too-large': 'is larger than one record may be',
-  'bad-time': 'has no date and time, or none that can be',
+  'bad-time': 'has no valid date and time',
   'date-number': 'has dates as the numbers that a spreadsheet counts; the first could be {choices}',
   'bad-value': 'has no number where a value should be',
-  'unit-unknown': 'has a unit that this measure does not have: {unit}',
-  'measure-unknown': 'is a measure that is not read here',
-  implausible: 'has a value that no living person has: check its unit',
-  'bad-row': 'is no whole row: a quote in it does not end',
+  'unit-unknown': 'has a unit that does not fit this measure: {unit}',
+  'measure-unknown': 'is not a measure that can be imported',
+  implausible: 'has a value outside the possible range: check its unit',
+  'bad-row': 'has a quotation mark that is never closed',
+  'too-many-cells':
+    'has more cells than the table has headings: check for a decimal comma or a missing heading',
+  'no-heading': 'looks like a reading, but has no headings above it',
+  'no-value': 'has no measured value',
+  'formula-without-result':
+    'is a formula that was saved without its result: open the workbook and save it again',
+  'sheet-hidden': 'is a hidden sheet: unhide it to import it',
+  'device-error': 'has an error code of the device instead of a reading',
+  'column-qualified': 'may not be a measurement of the patient, because of "{qualifier}"',
   'no-rows': 'is a heading without rows',
   'unit-missing': 'names no unit, and it could be {choices}',
   'zone-missing': 'has times without a time zone',
   'date-order-missing': 'has dates in which day and month could be either',
-  'person-missing': 'names several people: {choices}',
-  'column-unknown': 'is a column that is not read here',
-  'column-summary': 'is an average or an extreme, no single reading',
-  'not-a-reading': 'is no reading: a setting, an alarm, or counted elsewhere',
-  'half-pressure': 'has one of the two values of a blood pressure alone',
+  'person-missing': 'may be about several people: {choices}',
+  'column-unknown': 'is a column that is not imported',
+  'column-summary': 'is an average, a minimum or a maximum, not a single reading',
+  'not-a-reading': 'is not a reading: it is a setting, a target or an alarm, or it is counted elsewhere',
+  'half-pressure': 'has only one of the two values of a blood pressure',
   'not-a-number': 'says only that it was too high or too low to measure',
   'server-remark': 'is a remark of the server, no record',
   'older-version': 'is an older version of a record in this file',
@@ -51,13 +60,18 @@ export const REJECT_TEXTS = {
 } as const satisfies Record<RejectCode, string>;
 
 /** The reason with its facts, in English. */
-export function rejectText(code: RejectCode, { unit = '', choices = [], limit }: RejectDetails = {}): string {
+export function rejectText(
+  code: RejectCode,
+  { unit = '', qualifier = '', choices = [], limit }: RejectDetails = {},
+): string {
   if (limit !== undefined) return limitText(limit);
-  return REJECT_TEXTS[code].replace('{unit}', unitName(unit)).replace(
-    '{choices}',
-    choices
-      .map(unitName)
-      .join(', ')
-      .replace(/, (?=[^,]+$)/, ' or '),
-  );
+  return REJECT_TEXTS[code]
+    .replace('{unit}', () => unitName(unit))
+    .replace('{qualifier}', () => qualifier)
+    .replace('{choices}', () =>
+      choices
+        .map(unitName)
+        .join(', ')
+        .replace(/, (?=[^,]+$)/, ' or '),
+    );
 }

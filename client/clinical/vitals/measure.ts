@@ -31,8 +31,12 @@ export interface MeasureContext {
   readonly performer?: string;
 }
 
+export type Comparator = '<' | '<=' | '>=' | '>';
+
 export interface MeasuredValue {
   readonly value: number;
+  /** The true value lies beyond `value`, which is the limit of the device. */
+  readonly comparator?: Comparator;
   /** UCUM code or a common spelling of it; the sign's own unit when left out. */
   readonly unit?: string | undefined;
 }
@@ -84,12 +88,18 @@ function baseObservation(context: MeasureContext, category: keyof typeof CATEGOR
 }
 
 /** The reading in the sign's own unit. @throws RecordsError `unit-unknown`, `implausible`. */
-export function toSignQuantity(sign: VitalSign, { value, unit }: MeasuredValue) {
+export function toSignQuantity(sign: VitalSign, { value, unit, comparator }: MeasuredValue) {
   const converted = convertUnit(value, unit === undefined ? sign.ucum : ucumOf(unit), sign.ucum);
   if (converted === undefined) throw new RecordsError('unit-unknown');
   const [low, high] = sign.plausible;
   if (!(converted >= low && converted <= high)) throw new RecordsError('implausible');
-  return { value: converted, unit: sign.unit, system: UCUM, code: sign.ucum };
+  return {
+    value: converted,
+    ...(comparator && { comparator }),
+    unit: sign.unit,
+    system: UCUM,
+    code: sign.ucum,
+  };
 }
 
 /**
@@ -104,6 +114,18 @@ export function measure(sign: VitalSign, reading: MeasuredValue, context: Measur
     valueQuantity: toSignQuantity(sign, reading),
   };
 }
+
+/** What a laboratory or a meter reported, in its own words. */
+export type LaboratoryResult = Pick<
+  Observation,
+  'code' | 'valueQuantity' | 'valueString' | 'interpretation' | 'referenceRange' | 'note'
+> & { readonly status?: Observation['status'] };
+
+/** A laboratory result as it was reported: nothing is converted or checked for plausibility. */
+export const recordLaboratoryResult = (result: LaboratoryResult, context: MeasureContext): Observation => ({
+  ...baseObservation(context, 'laboratory'),
+  ...result,
+});
 
 /** A blood pressure with both parts. @throws RecordsError `unit-unknown`, `implausible`. */
 export function measureBloodPressure(

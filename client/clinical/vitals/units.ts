@@ -33,7 +33,7 @@ const CONVERSIONS: Readonly<Record<string, Readonly<Record<string, Conversion>>>
 /** Units as devices, files and people write them, by UCUM code: small letters, without spaces and full stops. */
 const SPELLINGS: Readonly<Record<string, string>> = {
   '/min':
-    'bpm beats/min beats/minute beatsperminute breaths/min breaths/minute breathsperminute count/min count/minute 1/min /min min-1 {beats}/min rpm brpm spm lpm resp/min schläge/min schläge/minute schlägeprominute atemzüge/min bat/min battementsparminute lat/min latidos/min battiti/min slagen/min 回/分 次/分',
+    'bpm permin perminute beatspermin breathspermin beats/min beats/minute beatsperminute breaths/min breaths/minute breathsperminute count/min count/minute 1/min /min min-1 {beats}/min rpm brpm spm lpm resp/min schläge/min schläge/minute schlägeprominute atemzüge/min bat/min battementsparminute lat/min latidos/min battiti/min slagen/min 回/分 次/分',
   Hz: 'hz',
   '/s': 'count/s',
   'mm[Hg]': 'mmhg mm[hg] torr',
@@ -51,7 +51,7 @@ const SPELLINGS: Readonly<Record<string, string>> = {
   m: 'm meter meters metre metres mètres metros metri',
   '[in_i]': 'in inch inches [in_i] " zoll pulgadas pouces pollici',
   '[ft_i]': "ft feet foot [ft_i] '",
-  '%': '% percent pct prozent pourcent',
+  '%': '% percent percentage pct prozent pourcent',
   'mg/dL': 'mg/dl mgdl mg% mg/100ml',
   'mmol/L': 'mmol/l mmoll mmol',
   '{steps}': '{steps} count counts {count} step steps schritte pas pasos passi passos stappen 歩',

@@ -43,6 +43,7 @@ const loinc = (code: string) => coding(LOINC, code);
 const quantity = (sign: VitalSign) =>
   z.strictObject({
     value: z.number().check(z.minimum(sign.plausible[0]), z.maximum(sign.plausible[1])),
+    comparator: z.optional(z.enum(['<', '<=', '>=', '>'])),
     unit: z.string().check(z.minLength(1), z.maxLength(40)),
     system: z.literal(UCUM),
     code: z.literal(sign.ucum),

@@ -2,6 +2,7 @@ import {
   BLOOD_PRESSURE_PANEL,
   convertUnit,
   DIASTOLIC,
+  GLUCOSE,
   SYSTOLIC,
   ucumOf,
   vitalSignOf,
@@ -19,6 +20,11 @@ const TIME_MS_MAX = 253_402_300_799_999;
 /** How far ahead of the gateway a device's clock may be, and how old what it buffered may be. */
 export const READING_AHEAD_MS_MAX = 5 * 60_000;
 export const READING_BEHIND_MS_MAX = 31 * 24 * 3_600_000;
+
+/** Glucose in blood as mass per volume. It is converted, and stored under the code of `GLUCOSE`. */
+const GLUCOSE_BY_MASS = '2339-0';
+/** No meter or sensor reads more than 600 mg/dL. A larger number without a unit is more likely in mg/dL, and low. */
+const GLUCOSE_WITHOUT_UNIT_MAX = 33.4;
 
 export const READING_FLAGS = ['clock', 'implausible'] as const;
 export type ReadingFlag = (typeof READING_FLAGS)[number];
@@ -83,7 +89,9 @@ export function decodeDeviceMessage(bytes: Uint8Array, patient: string): DeviceR
   if (readings.length > MESSAGE_READINGS_MAX)
     throw new GatewayError('message-too-large', { readingsMax: MESSAGE_READINGS_MAX });
   let before = 0;
-  return readings.map(({ n, timeMs, code, unit, value: single, values }, index) => {
+  return readings.map(({ n, timeMs, value: single, values, ...sent }, index) => {
+    const isByMass = sent.code === GLUCOSE_BY_MASS;
+    const [code, unit] = isByMass ? [GLUCOSE.code, sent.unit ?? 'mg/dL'] : [sent.code, sent.unit];
     const signs = vitalSignsForCode(code);
     if (signs === undefined) throw new GatewayError('code-unknown', { index });
     const given = values ?? (single === undefined ? [] : [single]);
@@ -91,7 +99,9 @@ export function decodeDeviceMessage(bytes: Uint8Array, patient: string): DeviceR
     const converted = given.map((one, i) => inOwnUnit(one, unit, signs[i]));
     if (n <= before) throw new GatewayError('out-of-order', { index, n });
     before = n;
-    if (!converted.every((one) => one !== undefined))
+    const needsUnit =
+      code === GLUCOSE.code && unit === undefined && given.some((one) => one > GLUCOSE_WITHOUT_UNIT_MAX);
+    if (needsUnit || !converted.every((one) => one !== undefined))
       throw new GatewayError('unit-mismatch', { index, expected: signs[0]?.ucum ?? '' });
     return { n, timeMs, code, values: converted };
   });

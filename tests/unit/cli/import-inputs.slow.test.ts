@@ -81,7 +81,9 @@ it.each(IMPORT_INPUTS)(
     expect(reasons).toEqual(leftOut);
     for (const { text } of looked.leftOut) expect(text).not.toMatch(/[{}]|undefined/);
     expect(code).toBe(
-      leftOut.some((reason) => /nothing-found|breaks-off|file-damaged|format-unknown/.test(reason)) ? 1 : 0,
+      leftOut.some((reason) => /nothing-found|breaks-off|file-damaged|format-unknown|no-measure/.test(reason))
+        ? 1
+        : 0,
     );
 
     if (leftOut.includes('format-unknown')) {
@@ -98,15 +100,17 @@ it.each(IMPORT_INPUTS)(
         .flatMap(({ what, unit, count }) => Array(count).fill([what, unit].filter(Boolean).join(' ')))
         .toSorted(),
     ).toEqual(kinds.toSorted());
-    const ofWholeFile = /nothing-found|breaks-off|file-damaged/;
+    const ofWholeFile = /nothing-found|breaks-off|file-damaged|no-measure/;
     expect(page.leftOut.map(({ line, code: reason, about }) => [line, reason, about?.column])).toEqual(
       looked.leftOut
         .filter(({ code: reason }) => !ofWholeFile.test(reason))
         .map(({ line, code: reason, column }) => [line, reason, column]),
     );
-    const broken = looked.leftOut.find(({ code: reason }) => /breaks-off|file-damaged/.test(reason));
+    const broken = looked.leftOut.find(({ code: reason }) =>
+      /breaks-off|file-damaged|no-measure/.test(reason),
+    );
     expect(page.failure).toEqual(
-      broken && { code: broken.code, ...(broken.code === 'breaks-off' && { line: broken.line }) },
+      broken && { code: broken.code, ...(broken.code !== 'file-damaged' && { line: broken.line }) },
     );
   },
 );

@@ -14,7 +14,7 @@ import {
   type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
 import { BloodPressurePairer } from './blood-pressure.ts';
-import { StepSourceByMinute } from './step-deduplication.ts';
+import { StepRecords } from './step-deduplication.ts';
 import { decodeTextStream } from '../streams/text-decoding.ts';
 import { observationItem } from '../observation-item.ts';
 import {
@@ -38,6 +38,7 @@ const SLICE_LENGTH = 16 * 1024;
 const QUANTITY = 'HKQuantityTypeIdentifier';
 const SYSTOLIC = `${QUANTITY}BloodPressureSystolic`;
 const DIASTOLIC = `${QUANTITY}BloodPressureDiastolic`;
+const STEP_COUNT = 'StepCount';
 const SIGNS: Readonly<Record<string, VitalSign>> = {
   [`${QUANTITY}HeartRate`]: HEART_RATE,
   [`${QUANTITY}RespiratoryRate`]: RESPIRATION,
@@ -47,7 +48,7 @@ const SIGNS: Readonly<Record<string, VitalSign>> = {
   [`${QUANTITY}Height`]: HEIGHT,
   [`${QUANTITY}BodyMassIndex`]: BODY_MASS_INDEX,
   [`${QUANTITY}BloodGlucose`]: GLUCOSE,
-  [`${QUANTITY}StepCount`]: STEPS,
+  [`${QUANTITY}${STEP_COUNT}`]: STEPS,
 };
 
 const TIME = /^(\d{4}-\d{2}-\d{2}) (\d{2}:\d{2}:\d{2}) ([+-]\d{2})(\d{2})$/;
@@ -80,7 +81,7 @@ class ExportReader {
   isRooted = false;
   readonly #subject: string;
   readonly #pressures: BloodPressurePairer;
-  readonly #steps = new StepSourceByMinute();
+  readonly #steps = new StepRecords();
   readonly #warnings = new WarningCounter();
   #inCorrelation = 0;
 
@@ -105,8 +106,12 @@ class ExportReader {
     this.items.push(...this.#pressures.closeCorrelation());
   }
 
-  /** What nothing came for, and what is told once. */
+  /** The steps, what nothing came for, and what is told once. */
   *finish(): Generator<ParsedItem> {
+    for (const { isCounted, line, ...steps } of this.#steps.take())
+      if (isCounted)
+        yield this.#reading(STEPS, { ...steps, type: `${QUANTITY}${STEP_COUNT}` }, line, STEP_COUNT);
+      else this.#warnings.add('not-a-reading', line, { column: STEP_COUNT });
     yield* this.#pressures.finish();
     yield* this.#warnings.take();
   }
@@ -130,10 +135,9 @@ class ExportReader {
       return;
     }
     const source = attributes['sourceName'] ?? '';
-    if (sign === STEPS && !this.#steps.isCountedBy(source, Date.parse(start), Date.parse(end)))
-      return this.#warnings.add('not-a-reading', line, { column });
     const tag = { type, source, unit: attributes['unit'] ?? '', start, end, value };
-    if (sign) this.items.push(this.#reading(sign, tag, line, column));
+    if (sign === STEPS) this.#steps.add({ ...tag, line });
+    else if (sign) this.items.push(this.#reading(sign, tag, line, column));
     else this.items.push(...this.#pressures.add({ ...tag, isUpper: type === SYSTOLIC, line }));
   }
 
@@ -223,7 +227,7 @@ export async function* parseAppleHealthExport(
  * Apple Health's `export.xml` as Observations: heart and respiratory rate, saturation, temperature, weight, height,
  * body mass index, glucose, steps and blood pressure, each in the unit of our table. Other measures are reported as
  * `measure-unknown`, once each. Memory does not grow with the file but for 14 bytes a reading, which find duplicates,
- * and for pressures until the correlation that joins them.
+ * for pressures until the correlation that joins them, and for steps, which come last because sources compete for them.
  *
  * @param subject FHIR reference of the patient whose phone it is
  * @throws RecordsError `format-unknown` for other XML, `breaks-off` where the file ends to be XML; what came before it stands.

@@ -1,38 +1,114 @@
-const MINUTE_MS = 60_000;
-const DAY_MINUTES = 1440;
-/** Longer ones are sums by hand or of other apps: the steps in them may stand anywhere. */
-const WALK_MINUTES_MAX = 60;
+/** Steps that one source counted between two times, as FHIR writes them. */
+export interface StepRecord {
+  readonly source: string;
+  readonly unit: string;
+  readonly start: string;
+  readonly end: string;
+  readonly value: number;
+  readonly line: number;
+}
+
+/** Two devices never begin and end together. Records that overlap by less at their edges are different walks. */
+const EDGE_MS_MAX = 30_000;
+const EDGE_SHARE = 0.1;
+/** The length of `2026-03-13T08:00:00`. */
+const LOCAL_LENGTH = 19;
+const [FROM, TO, VALUE, LINE, START, END, LABEL, FIELDS] = [0, 1, 2, 3, 4, 5, 6, 7];
 
 /**
- * Who counted in each minute. A phone in the pocket and a watch on the wrist both write the steps of one walk: they are
- * taken from the one that comes first in the export. A byte a minute, only for days with steps.
+ * The step records of an export, held as seven numbers each until it ends. A phone in the pocket and a watch on the wrist both
+ * count one walk. Only records of different sources that overlap compete, and those that add up to the most steps are kept.
  */
-export class StepSourceByMinute {
-  readonly #days = new Map<number, Uint8Array>();
-  readonly #sources = new Map<string, number>();
+export class StepRecords {
+  readonly #numbers: number[] = [];
+  /** Source, unit and the zones of both times, of which an export has few combinations. */
+  readonly #labels: (readonly string[])[] = [];
+  readonly #labelIndexes = new Map<string, number>();
 
-  isCountedBy(source: string, startMs: number, endMs: number): boolean {
-    const own = this.#sources.get(source) ?? Math.min(this.#sources.size + 1, 255);
-    this.#sources.set(source, own);
-    const first = Math.floor(startMs / MINUTE_MS);
-    const last = Math.min(Math.floor(endMs / MINUTE_MS), first + DAY_MINUTES);
-    const minutes = Array.from({ length: last - first + 1 }, (_, i) => first + i);
-    const isOthers = (minute: number): boolean => ![0, own].includes(this.#counterOf(minute));
-    const isWalk = minutes.length <= WALK_MINUTES_MAX;
-    // Two devices never begin and end together: the middle says whether it is the same walk.
-    if (isWalk ? isOthers(Math.floor((first + last) / 2)) : minutes.some(isOthers)) return false;
-    for (const minute of minutes) if (this.#counterOf(minute) === 0) this.#mark(minute, own);
-    return true;
+  add({ source, unit, start, end, value, line }: StepRecord): void {
+    const key = JSON.stringify([source, unit, start.slice(LOCAL_LENGTH), end.slice(LOCAL_LENGTH)]);
+    const label = this.#labelIndexes.get(key) ?? this.#labels.push(JSON.parse(key) as string[]) - 1;
+    this.#labelIndexes.set(key, label);
+    const [from, to] = [Date.parse(start), Date.parse(end)];
+    const edge = Math.min(EDGE_MS_MAX, (to - from) * EDGE_SHARE);
+    const local = (time: string): number => Date.parse(`${time.slice(0, LOCAL_LENGTH)}Z`);
+    this.#numbers.push(
+      from + edge,
+      Math.max(to - edge, from + edge + 1),
+      value,
+      line,
+      local(start),
+      local(end),
+      label,
+    );
   }
 
-  #counterOf(minute: number): number {
-    return this.#days.get(Math.floor(minute / DAY_MINUTES))?.[minute % DAY_MINUTES] ?? 0;
+  /** Every record in the order of the export, and whether its steps count. */
+  *take(): Generator<StepRecord & { readonly isCounted: boolean }> {
+    const counted = this.#choose();
+    for (const [i, isCounted] of counted.entries()) {
+      const [source = '', unit = '', startZone, endZone] = this.#labels[this.#get(i, LABEL)] ?? [];
+      const local = (field: number): string =>
+        new Date(this.#get(i, field)).toISOString().slice(0, LOCAL_LENGTH);
+      const [start, end] = [`${local(START)}${startZone}`, `${local(END)}${endZone}`];
+      yield {
+        source,
+        unit,
+        start,
+        end,
+        value: this.#get(i, VALUE),
+        line: this.#get(i, LINE),
+        isCounted: isCounted === 1,
+      };
+    }
   }
 
-  #mark(minute: number, source: number): void {
-    const day = Math.floor(minute / DAY_MINUTES);
-    const minutes = this.#days.get(day) ?? new Uint8Array(DAY_MINUTES);
-    minutes[minute % DAY_MINUTES] = source;
-    this.#days.set(day, minutes);
+  #get(record: number | undefined, field: number): number {
+    return this.#numbers[(record ?? -1) * FIELDS + field] ?? Number.NaN;
+  }
+
+  /** Weighted interval scheduling (Kleinberg and Tardos, Algorithm Design, 6.1). */
+  #choose(): Uint8Array {
+    const count = this.#numbers.length / FIELDS;
+    const byEnd = Array.from({ length: count }, (_, i) => i).sort(
+      (a, b) => this.#get(a, TO) - this.#get(b, TO) || a - b,
+    );
+    /** The most steps among the first n records. */
+    const best = new Float64Array(count + 1);
+    for (const [n, record] of byEnd.entries())
+      best[n + 1] = Math.max(
+        best[n] ?? 0,
+        this.#get(record, VALUE) + (best[this.#endedBefore(byEnd, record)] ?? 0),
+      );
+    const chosen: number[] = [];
+    for (let n = count; n > 0;) {
+      const record = byEnd[n - 1] ?? 0;
+      const isBetter = best[n] !== best[n - 1];
+      if (isBetter) chosen.push(record);
+      n = isBetter ? this.#endedBefore(byEnd, record) : n - 1;
+    }
+    chosen.reverse();
+    const sourceOf = (record = -1): string | undefined => this.#labels[this.#get(record, LABEL)]?.[0];
+    // A source does not compete with itself.
+    return Uint8Array.from({ length: count }, (_, record) => {
+      for (
+        let n = this.#endedBefore(chosen, record);
+        this.#get(chosen[n], FROM) < this.#get(record, TO);
+        n += 1
+      )
+        if (sourceOf(chosen[n]) !== sourceOf(record)) return 0;
+      return 1;
+    });
+  }
+
+  /** How many records of a list that is sorted by its ends have ended when this one begins. */
+  #endedBefore(byEnd: readonly number[], record: number): number {
+    let [low, high] = [0, byEnd.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#get(byEnd[middle], TO) <= this.#get(record, FROM)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }

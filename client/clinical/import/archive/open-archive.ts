@@ -136,24 +136,31 @@ function readFolder(
       yield chunk;
     }
   };
-  const files = data.map((file) => ({ ...file, open: () => counted(file.open()) }));
-  if (options.keepsDocuments === true) return { items: parseFiles(files, skipped, options), documents };
+  if (options.keepsDocuments === true)
+    return { items: parseFiles(data, skipped, options, counted), documents };
   const unread = documents.map(({ name }): SkippedFile => ({ name, code: 'file-unknown' }));
   const reported = skipped.filter(({ code }) => code !== 'system-file');
-  return { items: parseFiles(files, [...reported, ...unread], options), documents: [] };
+  return { items: parseFiles(data, [...reported, ...unread], options, counted), documents: [] };
 }
 
 async function* parseFiles(
   files: readonly FolderFile[],
   skipped: readonly SkippedFile[],
-  options: OpenRecordsOptions,
+  { stepDays = new StepSourceByDay(), ...options }: OpenRecordsOptions,
+  counted: (source: ByteSource) => ByteSource,
 ): AsyncGenerator<ParsedItem> {
-  const together = { stepDays: new StepSourceByDay(), ...options };
+  await stepDays.survey(files, async ({ name, open }) => {
+    const { head, isWhole } = await peekOnly(open());
+    const kind = detectFormat(head, isWhole, name);
+    if (kind !== 'csv' && kind !== 'xlsx' && kind !== 'json') throw new RecordsError('no-table');
+    return parseFile(kind, { head, source: open() }, { ...options, name }, { bytesRead: 0 });
+  });
+  const together = { ...options, stepDays };
   const lost = [...skipped];
   let failure: RecordsError | undefined;
   for (const { name, open } of files) {
     try {
-      const file = await peek(open());
+      const file = await peek(counted(open()));
       const kind = detectFormat(file.head, file.isWhole, name);
       if (kind === 'zip' || kind === 'gzip') throw new RecordsError('file-damaged');
       for await (const item of parseFile(kind, file, { ...together, name }, { bytesRead: 0 }))

@@ -1,25 +1,53 @@
+/** Takes one heading apart: name, unit and qualifiers. The name decides what a column holds; a unit alone never does. */
+import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { knownUnit } from '../../vitals/units.ts';
-import { GLUCOSE } from '../../vitals/vital-sign-codes.ts';
-import { columnRoleFor, isAggregateHeading, type ColumnRole } from './column-names.ts';
+import { DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
+import {
+  columnRoleFor,
+  isAggregateHeading,
+  isFillerWord,
+  isVitalRole,
+  phraseRole,
+  type ColumnRole,
+  type VitalRole,
+} from './column-names.ts';
+import { parseZoneName, type DateOrder } from './parse-time.ts';
+import { isDayPart, isEvening, isNeutralWord, isPlannedWord } from './qualifiers.ts';
+import type { ImportTimeZone } from './time-zone.ts';
+
+/** Which half of the day a clock of twelve hours is in. */
+export type Meridiem = 'am' | 'pm' | 'evening';
 
 /** What the heading of a column says. */
 export interface ColumnHeading {
   /** As it stands in the file. */
   readonly text: string;
-  /** The same without unit, accents, case and marks. */
+  /** The same without its unit. */
+  readonly name: string;
+  /** The same without brackets, accents, case and marks. */
   readonly words: string;
-  readonly role?: ColumnRole;
+  readonly role?: ColumnRole | undefined;
+  /** In place of a role: the vital sign that is named, and the words that may make it something else. */
+  readonly qualified?: { readonly role: VitalRole; readonly qualifier: string } | undefined;
   /** UCUM, or as it was written when it is none of ours. */
-  readonly unit?: string;
-  /** The unit as it stands in brackets. */
-  readonly unitText?: string;
+  readonly unit?: string | undefined;
+  /** The unit as it was written, with or without brackets. */
+  readonly writtenUnit?: string | undefined;
+  /** What stands in brackets. It is part of the id of a reading, so it must not change between releases. */
+  readonly unitText?: string | undefined;
   /** An average or an extreme of several readings. */
-  readonly isSummary?: true;
+  readonly isSummary?: boolean;
+  /** What the heading of a time says about its cells. */
+  readonly zone?: ImportTimeZone | undefined;
+  readonly order?: DateOrder | undefined;
+  readonly meridiem?: Meridiem | undefined;
 }
 
 const BRACKETS = /[([{<]([^)\]}>]*)[)\]}>]?/g;
-/** What else stands in brackets: a pattern for dates, or where and how it was measured. */
+/** Brackets that are no part of the id of a reading. */
 const NO_UNIT = /^(?:[ymdhs:./\-\sta]+|utc|gmt|local|optional|manual|oral|ear|forehead)$/i;
+const HEADING_LENGTH_MAX = 200;
+const PHRASE_WORDS_MAX = 4;
 
 /** Small letters parted by one space: `HeartRate`, `heart_rate` and `Heart rate` are the same. */
 export const normalizeHeading = (text: string): string =>
@@ -33,54 +61,140 @@ export const normalizeHeading = (text: string): string =>
     .replaceAll(/[^\p{L}\p{N}]+/gu, ' ')
     .trim();
 
+export function parseHeading(heading: string): ColumnHeading {
+  const text = heading.trim();
+  // Samsung puts the name of the table before that of the column.
+  const written = text
+    .slice(0, HEADING_LENGTH_MAX)
+    .normalize('NFKC')
+    .replace(/^com\.[a-z_.]+\.(?=\w+$)/, '');
+  const brackets = [...written.matchAll(BRACKETS)].map(([, inner = '']) => inner.trim());
+  const outside = written.replaceAll(BRACKETS, ' ').trim();
+  const time = timeHeading(outside, brackets);
+  if (time) return { text, name: outside, ...time };
+
+  const split = columnRoleFor(normalizeHeading(outside)) === undefined ? splitUnit(outside) : undefined;
+  const [bare, trailingUnit] = split ?? [outside];
+  const words = normalizeHeading(bare);
+  const notes = brackets
+    .flatMap((inner) => (isUnit(inner) ? inner : inner.split(/[,;]/)))
+    .map((note) => note.trim());
+  const writtenUnit =
+    trailingUnit ?? notes.find((note) => knownUnit(note) !== undefined) ?? notes.find(isUnit);
+  const remarks = notes.filter((note) => note !== '' && !isUnit(note));
+  const unit = writtenUnit === undefined ? knownUnit(outside) : (knownUnit(writtenUnit) ?? writtenUnit);
+  const unitText =
+    brackets.find((inner) => knownUnit(inner) !== undefined) ??
+    brackets.find((inner) => inner !== '' && !NO_UNIT.test(inner));
+  const name = [bare, ...remarks.map((remark) => `(${remark})`)].join(' ');
+  const parsed = { text, name, words, unit, writtenUnit, unitText: split ? undefined : unitText };
+
+  const plain = columnRoleFor(words);
+  const isSummary = [words, ...remarks.map(normalizeHeading)].some(isAggregateHeading);
+  if (isSummary && plain !== 'low' && plain !== 'high') return { ...parsed, isSummary };
+  if (plain !== undefined && remarks.length === 0) return { ...parsed, role: plain };
+  if (plain !== undefined && plain !== 'value' && !isVitalRole(plain)) return { ...parsed, role: plain };
+  const vital = vitalSignIn(name);
+  if (vital)
+    return vital.qualifier === '' ? { ...parsed, role: vital.role } : { ...parsed, qualified: vital };
+  if (plain === undefined && outside.includes('/') && isUnit(outside))
+    return { ...parsed, role: 'value', writtenUnit: outside };
+  // The unit of a value may be one that we do not know, and is kept as written.
+  const isValue = plain === 'value' && !normalizeHeading(name).split(' ').some(isPlannedWord);
+  return isValue ? { ...parsed, role: 'value' } : parsed;
+}
+
+/** A unit that we know, or anything in the form `mg/24h` or `°R`. */
+function isUnit(text: string): boolean {
+  if (text === '') return false;
+  if (knownUnit(text) !== undefined || (!/^(?:inr|1)$/i.test(text) && parseLabUnit(text) !== undefined))
+    return true;
+  return /^(?:°\S+|[^\s/,]{0,7}\/[^\s,]{1,12}|pg|s|sec)$/.test(text) && vitalSignIn(text) === undefined;
+}
+
 /** `Glucose mg/dL` and `weight_kg`: a unit behind the name, without brackets. */
 function splitUnit(name: string): readonly [string, string] | undefined {
   const parts = name.split(/[\s_,:]+/).filter((part) => part !== '');
   for (const count of [1, 2, 3]) {
-    const unit = knownUnit(parts.slice(-count).join(' '));
-    const before = normalizeHeading(parts.slice(0, -count).join(' '));
-    if (unit !== undefined && before !== '' && parts.length > count) return [before, unit];
+    const [before, unit] = [parts.slice(0, -count).join(' '), parts.slice(-count).join(' ')];
+    if (normalizeHeading(before) === '') continue;
+    if (unit.includes('/') && (knownUnit(unit) ?? parseLabUnit(unit)) !== undefined) return [before, unit];
+    // A single letter is a unit only behind a vital sign: "Vitamin K" is not in kelvin.
+    if (knownUnit(unit) !== undefined && (!/^[a-z]$/i.test(unit) || vitalSignIn(before)))
+      return [before, unit];
   }
   return undefined;
 }
 
-export function parseHeading(text: string): ColumnHeading {
-  // Samsung puts the name of the table before that of the column.
-  const written = text
-    .normalize('NFKC')
-    .trim()
-    .replace(/^com\.[a-z_.]+\.(?=\w+$)/, '');
-  const inBrackets = [...written.matchAll(BRACKETS)].map(([, inner = '']) => inner.trim());
-  const name = written.replaceAll(BRACKETS, ' ').trim();
-  const words = normalizeHeading(name);
-  const summary =
-    isAggregateHeading(words) ||
-    inBrackets.some(
-      (inner) =>
-        !inner.includes('/') && knownUnit(inner) === undefined && isAggregateHeading(normalizeHeading(inner)),
-    );
-  const noted = inBrackets.find((inner) => knownUnit(inner) !== undefined);
-  const foreign = inBrackets.find(
-    (inner) => inner !== '' && !NO_UNIT.test(inner) && !isAggregateHeading(normalizeHeading(inner)),
+/** The vital sign that a name contains, and its other words unless all of them are neutral. */
+function vitalSignIn(name: string): ColumnHeading['qualified'] {
+  const written = name.replaceAll(/(\p{Ll})(\p{Lu})/gu, '$1 $2').match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
+  const words = written.map(normalizeHeading);
+  const roles = new Set<VitalRole>();
+  const rest: number[] = [];
+  for (let at = 0; at < words.length;) {
+    const [role, length = 1] = phraseAt(words, at) ?? [];
+    if (role === undefined) rest.push(at);
+    else roles.add(role);
+    at += length;
+  }
+  if (roles.has(SYSTOLIC) && roles.has(DIASTOLIC)) {
+    roles.add('pressure').delete(SYSTOLIC);
+    roles.delete(DIASTOLIC);
+  } else if (roles.has(SYSTOLIC) || roles.has(DIASTOLIC)) roles.delete('pressure');
+  const [role, other] = roles;
+  if (role === undefined || other !== undefined) return undefined;
+  const isTelling = (word = ''): boolean => !isFillerWord(word) && !isNeutralWord(word, role);
+  const telling = rest.filter((at) => isTelling(words[at]));
+  // The number in "User 2" is part of the qualifier.
+  const kept = rest.filter(
+    (at) => telling.includes(at) || (telling.includes(at - 1) && /^\d+$/.test(words[at] ?? '')),
   );
-  const bracketText = noted ?? foreign;
-  const bracketUnit = noted === undefined ? foreign : knownUnit(noted);
-  const split = columnRoleFor(words) === undefined ? splitUnit(name) : undefined;
-  const own = knownUnit(name);
-  const [plain, unit] = split ?? [words, bracketUnit ?? own];
-  const named = columnRoleFor(plain);
-  // "Reading [mg/dL]", or "mg/dL" alone: the one measure that has this unit. "Ketones (mmol/L)" is another.
-  const isUnitAlone = named === 'value' || own !== undefined;
-  const role = isUnitAlone && unit !== undefined ? (roleOfUnit(unit) ?? named) : named;
+  return { role, qualifier: kept.map((at) => written[at]).join(' ') };
+}
+
+function phraseAt(words: readonly string[], at: number): readonly [VitalRole, number] | undefined {
+  for (let length = Math.min(PHRASE_WORDS_MAX, words.length - at); length > 0; length -= 1) {
+    const role = phraseRole(words.slice(at, at + length).join(' '));
+    if (isVitalRole(role)) return [role, length];
+  }
+  // Adjectives, which have many endings.
+  if (/^(?:systol|sistol|skurcz)/.test(words[at] ?? '')) return [SYSTOLIC, 1];
+  return /^(?:diastol|rozkurcz)/.test(words[at] ?? '') ? [DIASTOLIC, 1] : undefined;
+}
+
+const ZONE_IN_NAME = /(?<![a-z])(?:(?:utc|gmt)(?:\s*[+-][\d:]+)?|zulu|[CEMP][SD]T|[CEW]ES?T|MES?Z)(?![a-z])/i;
+const ORDERS: readonly (readonly [DateOrder, RegExp])[] = [
+  ['dmy', /^(?:dd?|tt|jj)[./-]mm?[./-][yja]{2}/i],
+  ['mdy', /^mm?[./-]dd?[./-]yy/i],
+  ['ymd', /^yy[./-]mm[./-]dd/i],
+];
+
+/** `Time (UTC)`, `Date (DD/MM/YYYY)`, `Evening time`, `Time 2`; undefined for any other heading. */
+function timeHeading(
+  outside: string,
+  brackets: readonly string[],
+): Omit<ColumnHeading, 'text' | 'name'> | undefined {
+  const spaced = outside.replaceAll(/(\p{Ll})(\p{Lu})/gu, '$1 $2');
+  const all = normalizeHeading(spaced.replace(ZONE_IN_NAME, ' ')).split(' ');
+  const words = all.filter((word) => !isDayPart(word) && !/^\d$/.test(word)).join(' ');
+  if (columnRoleFor(words) !== 'time') return undefined;
+  const notes = brackets.flatMap((inner) => inner.split(',')).map((note) => note.trim());
+  const named = [...notes, ...[spaced, ...notes].map((text) => ZONE_IN_NAME.exec(text)?.[0] ?? '')];
   return {
-    text: text.trim(),
-    words: plain,
-    ...(summary ? { isSummary: true } : role === undefined ? {} : { role }),
-    ...(unit === undefined ? {} : { unit }),
-    ...(split !== undefined || bracketText === undefined ? {} : { unitText: bracketText }),
+    words,
+    role: 'time',
+    zone: named.map((text) => parseZoneName(text.replace(/^zulu$/i, 'Z'))).find((zone) => zone !== undefined),
+    order: ORDERS.find(([, pattern]) => notes.some((note) => pattern.test(note)))?.[0],
+    meridiem: parseMeridiem([outside, ...brackets].join(' ')),
   };
 }
 
-/** A column that is called by its unit alone, where only one measure has it. */
-const roleOfUnit = (unit: string): ColumnRole | undefined =>
-  unit === 'mg/dL' || unit === 'mmol/L' ? GLUCOSE : undefined;
+/** Undefined if the text names both halves of the day, or neither. */
+export function parseMeridiem(text: string): Meridiem | undefined {
+  const words = normalizeHeading(text.replaceAll(/\b([ap])\.\s?m\b/gi, '$1m')).split(' ');
+  const isAm = words.some((word) => /^(?:am|上午|午前|오전)$/.test(word));
+  const isPm = words.some((word) => /^(?:pm|下午|午後|오후)$/.test(word));
+  if (isAm !== isPm) return isAm ? 'am' : 'pm';
+  return words.some(isEvening) ? 'evening' : undefined;
+}

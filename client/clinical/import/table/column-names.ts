@@ -13,18 +13,32 @@ import {
   type VitalSign,
 } from '../../vitals/vital-sign-codes.ts';
 
-/** What a column holds. `pressure` is `121/79` in one cell; `kind` names the measure of `value` in every row. */
+/** `pressure` is both values of a blood pressure in one cell: `121/79`. */
+export type VitalRole = VitalSign | 'pressure';
+
+/** Columns that say more about a laboratory result in the same row. */
+export type LaboratoryRole = 'range' | 'low' | 'high' | 'flag' | 'status' | 'specimen' | 'loinc' | 'note';
+
+/**
+ * What a column holds. `laboratory` is the test that the heading names. A `value` is named in each row: by a `test`, which
+ * is a laboratory's, or by a `kind`, which may be anything.
+ */
 export type ColumnRole =
-  | VitalSign
-  | 'pressure'
+  | VitalRole
+  | 'laboratory'
+  | 'value'
+  | 'test'
+  | 'kind'
+  | LaboratoryRole
   | 'time'
+  | 'meridiem'
   | 'zone'
   | 'unit'
-  | 'kind'
-  | 'value'
-  | 'event'
   | 'person'
   | 'control';
+
+export const isVitalRole = (role: ColumnRole | undefined): role is VitalRole =>
+  typeof role === 'object' || role === 'pressure';
 
 /**
  * Headings as devices, apps and people write them: small letters, words parted by one space, without accents, brackets
@@ -85,7 +99,11 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
     blutzuckerwert, blutzuckermessung, gewebezucker, glukosewert verlauf, glukose scan, teststreifen blutzucker, glycemie,
     glucose sanguin, glucosa, glucemia, azucar en sangre, medicion de glucosa en sangre, glicemia, glicose, glicose no
     sangue, bloedsuiker, bloedglucose, glukoza, blodsocker, blodglukos, cukier, cukier we krwi, poziom cukru,
-    poziom glukozy, taux de glucose, azucar, глюкоза, сахар крови, kan sekeri, 혈당, السكر, سكر الدم, الجلوكوز, 血糖, 血糖値, 血糖值`,
+    poziom glukozy, taux de glucose, azucar, historial de glucosa, glucosa historica, historico glucosa, escaneo de glucosa,
+    glucosa leida, tira reactiva para glucosa, glucosa de la tira, nivel de glucosa, valor de glucosa, historische glucose,
+    historie glucose, historique de la glycemie, numerisation de la glycemie, storico del glucosio, glicemia con scansione,
+    sensorglucose, sensorglukose, glucosa del sensor, glucose du capteur, cgm glukosewert, bgm, bg value, bgvalue, bg level,
+    udt cgms, глюкоза, сахар крови, kan sekeri, 혈당, السكر, سكر الدم, الجلوكوز, 血糖, 血糖値, 血糖值`,
   ],
   [
     WEIGHT,
@@ -115,16 +133,20 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
     uhrzeit, datum uhrzeit, datum und uhrzeit, zeitpunkt, zeitstempel, geratezeitstempel, messzeit, messzeitpunkt,
     messdatum, heure, date heure, date et heure, horodatage, horodatage de l appareil, fecha, hora, fecha y hora,
     fecha hora, data, ora, data ora, data e ora, data e hora, data hora, tijd, tijdstip, datum en tijd, data i godzina,
-    godzina, czas, tid, klockslag, datum tid, datum och tid, дата, время, дата и время, tarih, saat, 날짜, 시간, 측정일시, التاريخ, الوقت, التاريخ والوقت, timestamp unix ms, unix time, unix timestamp, epoch, 日時, 日付, 時刻, 測定日時, 測定日, 測定時刻, 测量时间, 测量日期, 时间, 日期, created at, created, creation date, creationdate, date created,
+    godzina, czas, tid, klockslag, datum tid, datum och tid, дата, время, дата и время, tarih, saat, 날짜, 시간, 측정일시, التاريخ, الوقت, التاريخ والوقت, timestamp unix ms, unix time, unix timestamp, epoch, 日時, 日付, 時刻, 測定日時, 測定日, 測定時刻, 测量时间, 测量日期, 时间, 日期,
+    采集时间, event date time, display time, cycle start time, sello de tiempo del dispositivo, marca de hora del dispositivo,
+    marca temporal, marca de tiempo, tijdstempel, tijdstempel apparaat, timestamp del dispositivo, collected, collected at,
+    collected on, collection date, collection time, date collected, sample date, specimen date, draw date, date drawn,
+    entnahme, entnahmedatum, abnahmedatum, date de prelevement, fecha de toma, result date, report date, befunddatum, created at, created, creation date, creationdate, date created,
     createtime, create time, csv date, updated at`,
   ],
   [
     'zone',
-    'time offset, zone, time zone, timezone, utc offset, offset, tz, zeitzone, fuseau horaire, zona horaria',
+    'time offset, zone, time zone, timezone, cycle timezone, utc offset, offset, tz, zeitzone, fuseau horaire, zona horaria',
   ],
   [
     'unit',
-    'unit, units, bg unit, b g unit, einheit, b g einheit, bg einheit, unite, unidad, unita, unidade, eenheid',
+    'unit, units, bg unit, b g unit, einheit, b g einheit, bg einheit, unite, unidad, unita, unidade, eenheid, uom, unit of measure, result unit, result units, unidades, unites, maßeinheit',
   ],
   // Cuffs and scales of a household know several people.
   [
@@ -134,7 +156,7 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
   ],
   [
     'kind',
-    'type, item type, event type, measure, measurement, parameter, metric, vital sign, vital, messgroße, messwerttyp',
+    'type, item type, event type, measure, measurement, parameter, metric, vital sign, vital, metric name, parameter name, parametre, parametro, messgroße, messwerttyp',
   ],
   // A strip that measured the liquid of the maker, not blood.
   [
@@ -142,7 +164,39 @@ const HEADINGS: readonly (readonly [ColumnRole, string])[] = [
     `control test, control solution, control result, control, funktionskontrolle, kontrolltest, kontrolllosung,
     test de controle, solution de controle, prueba de control, test di controllo, controletest`,
   ],
-  ['value', 'value, reading, result, qty, quantity, wert, messwert, valeur, valor, valore, waarde'],
+  ['meridiem', 'am pm, ampm, a m p m, meridiem'],
+  ['laboratory', 'laboratory result, laboratory, lab result'],
+  [
+    'test',
+    `test name, test, tests, lab test, laboratory test, analyte, analyte name, analyt, component, component name, marker,
+    biomarker, investigation, assay, analysis, analyse, untersuchung, laborwert, laborparameter, bezeichnung, examen, exame,
+    esame, prueba, analisis, determinacion, bepaling, onderzoek, badanie, анализ, الفحص, التحليل, 検査項目, 检验项目`,
+  ],
+  [
+    'value',
+    `value, reading, result, results, result value, your value, your result, sensor reading, qty, quantity, wert, messwert,
+    ergebnis, resultat, resultado, risultato, uitslag, wynik, valeur, valor, valore, waarde, результат, النتيجة, 結果, 结果`,
+  ],
+  [
+    'range',
+    `reference range, range, reference, ref, ref range, reference interval, ref interval, reference values, normal range,
+    normal values, normal, standard range, referenz, referenzbereich, normbereich, normwert, normalwert, valeurs de reference,
+    valores de referencia, rango de referencia, valori di riferimento, referentiewaarde, referentie, norma, المعدل الطبيعي,
+    基準値, 参考范围`,
+  ],
+  [
+    'low',
+    'low, ref low, reference low, range low, normal low, lower limit, ref min, reference min, untergrenze',
+  ],
+  [
+    'high',
+    'high, ref high, reference high, range high, normal high, upper limit, ref max, reference max, obergrenze',
+  ],
+  ['flag', 'flag, flags, abnormal, abnormal flag, interpretation, bewertung'],
+  ['status', 'status, result status'],
+  ['specimen', 'specimen, specimen type, sample type, sample, material, muestra'],
+  ['loinc', 'loinc, loinc code'],
+  ['note', 'note, notes, comment, comments, remark, remarks, kommentar, bemerkung, commentaire, comentario'],
 ];
 
 /** Words that say of a heading only that something was measured there: `Date de la mesure`, `Blood sugar reading`. */
@@ -162,19 +216,21 @@ for (const [role, words] of HEADINGS)
     RANKS.set(heading, RANKS.size);
   }
 
-export const columnRoleFor = (words: string): ColumnRole | undefined => {
+export const isFillerWord = (word: string): boolean => FILLERS.has(word);
+
+/** The role of exactly these words. */
+export const phraseRole = (words: string): ColumnRole | undefined => ROLES.get(words);
+
+/** The role of a heading that has no qualifier. */
+export function columnRoleFor(words: string): ColumnRole | undefined {
   const core = words.split(' ').filter((word) => !FILLERS.has(word));
-  const role = ROLES.get(words) ?? ROLES.get(core.join(' '));
-  if (role !== undefined) return role;
-  // Whatever stands beside these two, they mean one thing.
-  if (/\b(?:systol|sistol|skurcz)/.test(words)) return SYSTOLIC;
-  return /\b(?:diastol|rozkurcz)/.test(words) ? DIASTOLIC : undefined;
-};
-/** What a person may say that a column holds: the first name of each row, and whatever else stands there. */
+  return ROLES.get(words) ?? ROLES.get(core.join(' '));
+}
+
+const OFFERED = new Set<ColumnRole>(['pressure', 'time', 'laboratory', 'test', 'value']);
+/** What the questions offer as the meaning of a column. Every other heading is accepted as an answer too. */
 export const COLUMN_MEANINGS: readonly string[] = HEADINGS.flatMap(([role, words]) =>
-  typeof role === 'object' || role === 'pressure' || role === 'time'
-    ? (words.split(',')[0] ?? '').trim()
-    : [],
+  typeof role === 'object' || OFFERED.has(role) ? (words.split(',')[0] ?? '').trim() : [],
 );
 export const timeColumnRank = (words: string): number => RANKS.get(words) ?? Number.MAX_SAFE_INTEGER;
 
@@ -183,69 +239,5 @@ const SUMMARIES =
   /(?:^| )(?:avg|average|mean|median|min|minimum|max|maximum|lowest|highest|resting|nightly|durchschnitt|mittelwert|mittlere|ruhe|ruhepuls|moyenne|promedio|media|medio|gemiddelde|srednia|srednie|medel|snitt)(?: |$)/;
 export const isAggregateHeading = (words: string): boolean => SUMMARIES.test(words);
 
-/** A table that a device or an app writes, where its headings alone do not say everything. */
-export interface DeviceTableFormat {
-  readonly name: string;
-  /** Headings that it has, among others. */
-  readonly headings: readonly string[];
-  /** In the name of the file, where the headings could be of another measure as well. */
-  readonly file?: RegExp;
-  /** What its column of values holds, where no other column says it. */
-  readonly value?: VitalSign;
-  /** What other columns hold, where their headings do not say it. */
-  readonly columns?: Readonly<Record<string, VitalSign>>;
-  /** Units of columns that name none: each of the measures that have it. */
-  readonly units?: readonly string[];
-  /** Its times are of this zone, whatever a column says of the zone of the place. */
-  readonly zone?: string;
-  /** Rows that are readings, by their event; others are settings and alarms. */
-  readonly events?: { readonly heading: string; readonly readings: readonly string[] };
-  /** Its rows are sums of a day: one of each device, and one of all together, which has this cell. */
-  readonly days?: { readonly heading: string; readonly all: string };
-}
-
-/** To teach the import another device whose headings leave something open, add a row. */
-export const DEVICE_TABLE_FORMATS: readonly DeviceTableFormat[] = [
-  {
-    name: 'Samsung Health',
-    headings: ['start time', 'time offset', 'count'],
-    file: /step_count/,
-    columns: { count: STEPS },
-    zone: 'UTC',
-  },
-  {
-    name: 'Samsung Health',
-    headings: ['start time', 'time offset', 'datauuid'],
-    units: ['kg', 'cm', 'Cel', 'mmol/L'],
-    zone: 'UTC',
-  },
-  {
-    name: 'Samsung Health',
-    headings: ['count', 'source type', 'day time'],
-    columns: { count: STEPS },
-    days: { heading: 'source type', all: '-2' },
-  },
-  {
-    name: 'Samsung Health',
-    headings: ['step count', 'day time'],
-    days: { heading: 'deviceuuid', all: 'VfS0qUERdZ' },
-  },
-  { name: 'Garmin', headings: ['actual', 'goal'], file: /steps/i, columns: { actual: STEPS } },
-  { name: 'Withings', headings: ['date', 'value'], file: /steps/i, value: STEPS },
-  {
-    name: 'Zepp',
-    headings: ['time', 'weight', 'fat rate', 'body water rate'],
-    units: ['kg', 'cm'],
-  },
-  {
-    name: 'Dexcom Clarity',
-    headings: ['event type', 'glucose value', 'transmitter id'],
-    events: { heading: 'event type', readings: ['egv', 'calibration'] },
-  },
-  { name: 'Nightscout', headings: ['sgv', 'date string'], units: ['mg/dL'] },
-  // Strips must not be too cold: no other meter says so.
-  { name: 'Accu-Chek', headings: ['temperaturwarnung'], value: GLUCOSE },
-  { name: 'Accu-Chek', headings: ['temperature warning'], value: GLUCOSE },
-  // Its archive has the seconds of the pulse in UTC.
-  { name: 'Fitbit', headings: ['date time', 'bpm', 'confidence'], zone: 'UTC' },
-];
+/** Whether a time column says when the row was entered or reported, which may be long after the measurement. */
+export const isEntryTime = (words: string): boolean => /creat|updated|csv|result|report|befund/.test(words);

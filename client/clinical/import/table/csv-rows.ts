@@ -1,13 +1,8 @@
 import Papa from 'papaparse';
+import type { SourceRow } from './table-row.ts';
 
 /** More than any row of measurements has. What is longer is a quote that does not end. */
 const ROW_LENGTH_MAX = 64 * 1024;
-
-/** One row with the line on which it begins; no fields when a quote in it does not end. */
-export interface CsvRow {
-  readonly line: number;
-  readonly fields: readonly string[] | null;
-}
 
 const linesIn = (fields: readonly string[]): number =>
   fields.reduce((sum, field) => sum + (field.includes('\n') ? field.split('\n').length - 1 : 0), 1);
@@ -18,14 +13,6 @@ function placeOf(text: string, lines: number): number {
   for (let i = 0; i < lines; i += 1) at = text.indexOf('\n', at) + 1;
   return at;
 }
-
-/** Digits and marks of Arabic and Persian as those that numbers are read in. */
-const plainDigits = (text: string): string =>
-  /[\u0660-\u066C\u06F0-\u06F9]/.test(text)
-    ? text.replaceAll(/[\u0660-\u066C\u06F0-\u06F9]/g, (mark) =>
-        mark === '٫' ? '.' : mark === '٬' ? "'" : mark === '٪' ? '%' : String(mark.charCodeAt(0) % 16),
-      )
-    : text;
 
 /** Rows of a text that comes in pieces (RFC 4180 with any separator and any line ends), in bounded memory. */
 export class CsvRowReader {
@@ -44,22 +31,22 @@ export class CsvRowReader {
   }
 
   /** The rows that are whole. */
-  *push(piece: string): Generator<CsvRow> {
+  *push(piece: string): Generator<SourceRow> {
     // One kind of line end, also where its two characters come in two pieces.
     const text = this.#endsInReturn && piece.startsWith('\n') ? piece.slice(1) : piece;
     this.#endsInReturn = piece === '' ? this.#endsInReturn : piece.endsWith('\r');
-    this.#text += plainDigits(text.includes('\r') ? text.replaceAll(/\r\n?/g, '\n') : text);
+    this.#text += text.includes('\r') ? text.replaceAll(/\r\n?/g, '\n') : text;
     if (this.#isSkipping) this.#skip();
     yield* this.#rows(false);
   }
 
   /** What is left when the text has ended. */
-  *end(): Generator<CsvRow> {
+  *end(): Generator<SourceRow> {
     if (this.#text !== '' && !this.#text.endsWith('\n')) this.#text += '\n';
     yield* this.#rows(true);
   }
 
-  *#rows(isLast: boolean): Generator<CsvRow> {
+  *#rows(isLast: boolean): Generator<SourceRow> {
     while (this.#text !== '') {
       const parser = new Papa.Parser({ delimiter: this.#separator, newline: '\n' });
       const { data, meta } = parser.parse(this.#text, 0, true) as {

@@ -1,30 +1,80 @@
-import Papa from 'papaparse';
-import { isObject, objectsOf, type JsonObject } from '../../resource.ts';
-import { parseCsv, type TableImportOptions } from './csv-parser.ts';
-import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
-import { parseFhirJson } from '../fhir/json-parser.ts';
-import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
-import type { ByteSource, ParsedItem } from '../import-item.ts';
 import { jsonValueSpan, tryParseJson, withoutBom } from '../../json-bytes.ts';
+import { BUNDLE_BYTES_MAX } from '../../parse-bundle.ts';
+import { RecordsError } from '../../records-error.ts';
+import { isObject, objectsOf, type JsonObject } from '../../resource.ts';
+import { parseFhirJson } from '../fhir/json-parser.ts';
+import type { ByteSource, ParsedItem } from '../import-item.ts';
+import { readAllBytes, type ByteCounter } from '../streams/byte-reader.ts';
+import { normalizeHeading, parseHeading } from './column-heading.ts';
+import { isFillerWord, isVitalRole } from './column-names.ts';
+import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
+import { readParts, type TablePart } from './table-parts.ts';
+import { COLUMNS_MAX, type TableImportOptions } from './table-reader.ts';
+import type { SourceRow } from './table-row.ts';
 
-/** The members of an object as columns; of an object within it, each by its own name. */
-function cellsOf(row: JsonObject): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(row).flatMap(([name, value]) => {
-      if (isObject(value)) return Object.entries(value).filter(([, inner]) => !isObject(inner));
-      return Array.isArray(value) ? [] : [[name, value] as const];
-    }),
-  );
+/** How deep lists and values are looked for. What lies deeper in a row is reported as one cell. */
+const DEPTH_MAX = 4;
+const LISTS_MAX = 100;
+
+/** The cells of a row by their paths, so that `goals.steps` never replaces `steps`. */
+function* cellsOf(
+  row: JsonObject,
+  parents: readonly string[] = [],
+): Generator<readonly [readonly string[], string]> {
+  for (const [name, value] of Object.entries(row)) {
+    const path = [...parents, name];
+    if (isObject(value) && path.length < DEPTH_MAX) yield* cellsOf(value, path);
+    else if (typeof value === 'string') yield [path, value];
+    // A number has no marks between thousands: a fourth decimal says so.
+    else if (typeof value === 'number') yield [path, String(value).replace(/\.\d{3}$/, '$&0')];
+    else if (typeof value === 'boolean') yield [path, String(value)];
+    else yield [path, value === null || (Array.isArray(value) && value.length === 0) ? '' : '[list]'];
+  }
 }
 
-/** Lists of readings: the file itself, or lists that it names. */
-function tablesIn(value: unknown): JsonObject[][] {
-  const lists = Array.isArray(value)
-    ? [value]
-    : isObject(value)
-      ? Object.values(value).filter(Array.isArray)
-      : [];
-  return lists.map(objectsOf).filter((rows) => rows.length > 0);
+const saysNothing = (name: string): boolean =>
+  normalizeHeading(name)
+    .split(' ')
+    .every((word) => isNeutralWord(word) || isFillerWord(word));
+
+/** A member's heading includes the objects around it as qualifiers, except those that only group values. */
+function headingOf(path: readonly string[], hasOwnTime: boolean): string {
+  const name = path.at(-1) ?? '';
+  const parents = path.slice(0, -1).filter((parent) => !saysNothing(parent));
+  const { role } = parseHeading(name);
+  const isOfMeasure = parents.every((parent) => isVitalRole(parseHeading(parent).role));
+  const isPlanned = parents.some((parent) => normalizeHeading(parent).split(' ').some(isPlannedWord));
+  const standsAlone =
+    ((role === 'time' || role === 'unit') && isOfMeasure) || (role === 'time' && !hasOwnTime && !isPlanned);
+  return standsAlone ? name : [...parents, name].join('.');
+}
+
+function* rowsOf(list: readonly JsonObject[]): Generator<SourceRow> {
+  const columns = new Map<string, { readonly path: readonly string[]; readonly index: number }>();
+  for (const row of list)
+    for (const [path] of cellsOf(row)) {
+      const key = path.join('\0');
+      if (!columns.has(key)) columns.set(key, { path, index: columns.size });
+      if (columns.size > COLUMNS_MAX) throw new RecordsError('too-large', { columnsMax: COLUMNS_MAX });
+    }
+  const paths = [...columns.values()].map(({ path }) => path);
+  const hasOwnTime = paths.some((path) => path.length === 1 && parseHeading(path[0] ?? '').role === 'time');
+  yield { line: 1, fields: paths.map((path) => headingOf(path, hasOwnTime)) };
+  for (const [i, row] of list.entries()) {
+    const fields = paths.map(() => '');
+    for (const [path, text] of cellsOf(row)) fields[columns.get(path.join('\0'))?.index ?? 0] = text;
+    yield { line: i + 2, fields };
+  }
+}
+
+/** Lists of objects: the file itself, or the lists in it, named by their paths. */
+function* listsIn(value: unknown, path: readonly string[] = []): Generator<TablePart> {
+  const rows = Array.isArray(value) ? objectsOf(value) : [];
+  if (rows.length > 0) {
+    const named = path.filter((name) => !saysNothing(name));
+    yield { name: (named.length > 0 ? named : path).join('.'), rows: () => rowsOf(rows) };
+  } else if (isObject(value) && path.length < DEPTH_MAX)
+    for (const [name, inner] of Object.entries(value)) yield* listsIn(inner, [...path, name]);
 }
 
 const isFhir = (value: unknown): boolean =>
@@ -33,7 +83,7 @@ const isFhir = (value: unknown): boolean =>
 /**
  * Readings as JSON, as apps and devices write them: a list of objects is a table, whose headings are the names of the
  * members. Lines are counted in readings.
- * @throws RecordsError as `parseCsv`, and as `parseFhirJson` for what has no list
+ * @throws RecordsError as `readParts`, and as `parseFhirJson` for what has no list
  */
 export async function* parseJsonTable(
   source: ByteSource,
@@ -45,12 +95,8 @@ export async function* parseJsonTable(
   const value = tryParseJson(withoutBom(bytes));
   // Refuses nesting that is too deep.
   if (value !== undefined) jsonValueSpan(withoutBom(bytes), 0);
-  const tables = isFhir(value) ? [] : tablesIn(value);
-  if (tables.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
-  for (const table of tables) {
-    const rows = table.map(cellsOf);
-    const columns = [...new Set(rows.flatMap(Object.keys))];
-    const text = Papa.unparse({ fields: columns, data: rows as unknown[] });
-    yield* parseCsv([new TextEncoder().encode(text)], options, { bytesRead: 0 });
-  }
+  const lists = isFhir(value) ? [] : [...listsIn(value)];
+  if (lists.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
+  if (lists.length > LISTS_MAX) throw new RecordsError('too-large', { tablesMax: LISTS_MAX });
+  yield* readParts(lists, { ...options, source: 'json' });
 }

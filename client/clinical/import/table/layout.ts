@@ -1,5 +1,13 @@
-/** Infers the meaning and format of a table's columns from its header and first rows. */
+/** Infers the conventions of a table from its headings and first rows: units, decimal mark, order of dates, times. */
+import { analyteByName } from '../../laboratory/analytes.ts';
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
+import { RESPIRATION, type VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { normalizeHeading, parseHeading } from './column-heading.ts';
+import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
+import type { DeviceTableFormat } from './device-formats.ts';
+import { deviceFormatOf, tableContext, type ImportColumn, type TableHints } from './header-row.ts';
+import { isConcentration } from './laboratory-result.ts';
+import { inferDateOrder, toFhirDateTime, type DateOrder, type TimeCell } from './parse-time.ts';
 import {
   inferDecimalMark,
   inferUnit,
@@ -8,281 +16,230 @@ import {
   parseQuantityCell,
   type DecimalMark,
 } from './parse-value.ts';
-import { DIASTOLIC, RESPIRATION, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
-import type { ImportAnswers } from '../import-item.ts';
-import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
+import type { TableContext } from './qualifiers.ts';
 import {
-  columnRoleFor,
-  DEVICE_TABLE_FORMATS,
-  timeColumnRank,
-  type ColumnRole,
-  type DeviceTableFormat,
-} from './column-names.ts';
-import { inferDateOrder, parseTimeCell, type DateOrder, type TimeCell } from './parse-time.ts';
-import { parseTimeZone, resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
+  describeTimeColumn,
+  sampleCells,
+  timeGroups,
+  type SampleRows,
+  type TimeGroup,
+} from './time-columns.ts';
+import { resolveTimeZoneInput, type ImportTimeZone } from './time-zone.ts';
 
-/** The first rows of a table, from which its conventions are inferred. */
-type SampleRows = readonly (readonly string[])[];
-
-export interface ImportColumn extends ColumnHeading {
-  readonly index: number;
-}
-/** A column of one measure, or of both pressures. */
-export interface MeasureColumn extends ImportColumn {
-  readonly role: VitalSign | 'pressure';
-  /** Its own, the person's, the device's, or the only one that its values allow. */
-  readonly unit?: string;
+/** A column of measured values. */
+export interface ValueColumn extends ImportColumn {
+  /** For cells that name no unit: from an answer, from the device, or the only one that the values allow. */
+  readonly assumedUnit?: string | undefined;
   /** The column with the rest, in the part of the unit: stones here, pounds there. */
-  readonly rest?: number;
+  readonly rest?: ImportColumn;
 }
 
-/** What every column of a table means, and by which habits its cells are written. */
+/** What every column of a table means, and by which conventions its cells are written. */
 export interface TableLayout {
-  readonly line: number;
   readonly columns: readonly ImportColumn[];
-  readonly form: DeviceTableFormat | undefined;
-  readonly measures: readonly MeasureColumn[];
-  /** One column, or one with the date and one with the clock. */
-  readonly times: readonly ImportColumn[];
-  /** The index of each of these columns; -1 where the table has none. */
-  readonly at: Readonly<Record<'zone' | 'unit' | 'kind' | 'value' | 'event' | 'person' | 'control', number>>;
-  /** Whom the rows are about, where a column says it. */
+  readonly context: TableContext;
+  readonly format: DeviceTableFormat | undefined;
+  readonly values: readonly ValueColumn[];
+  readonly groups: readonly TimeGroup[];
+  /** Columns that are about the whole row. `name` names its value, and `event` is the device's. */
+  readonly at: Readonly<Record<'zone' | 'name' | 'event' | 'person' | 'control', ImportColumn | undefined>>;
+  /** Every named row is a laboratory result, whether or not we know its test. */
+  readonly isLaboratory: boolean;
+  /** Whom the rows or the columns are about, where the table says it. */
   readonly people: readonly string[];
   readonly mark: DecimalMark | undefined;
   readonly zone: ImportTimeZone | undefined;
   readonly order: DateOrder | undefined;
+  readonly isNewestFirst: boolean;
+  /** An empty date means the date above, even in a row without a clock. */
+  readonly namesDaysOnce: boolean;
 }
-
-/** Whether a person may say that a column holds this. */
-export const isColumnMeaning = (text: string): boolean => columnRoleFor(normalizeHeading(text)) !== undefined;
-
-const isSign = (role: ColumnRole | undefined): role is VitalSign => typeof role === 'object';
-export const isMeasureColumn = (column: ImportColumn): column is MeasureColumn =>
-  isSign(column.role) || column.role === 'pressure';
-
-/** What is known of a table before it is read: what the person said, and how its file is called. */
-export type TableHints = ImportAnswers & { readonly name?: string };
-
-const formOf = (
-  columns: readonly ColumnHeading[],
-  { name = '' }: TableHints,
-): DeviceTableFormat | undefined =>
-  DEVICE_TABLE_FORMATS.find(
-    ({ headings, file }) =>
-      file?.test(name) !== false &&
-      headings.every((heading) => columns.some(({ words }) => words === heading)),
-  );
-
-/** Beside these, sugar is what somebody ate. */
-const FOOD =
-  /(?:^| )(?:carbs?|carbohydrates?|protein|fat|fats|fiber|fibre|kohlenhydrate|eiweiss|eiweiß|fett|glucides|proteines|lipides|carbohidratos|proteinas|grasas)(?: |$)/;
-const SUGAR = /^(?:sugars?|zucker|azucar|sucre|cukier)(?: |$)/;
-
-/** The columns of a heading row, by their words and by what the person said of them. */
-export function parseHeaderRow(row: readonly string[], answers: TableHints): ImportColumn[] {
-  const said = new Map(
-    Object.entries(answers.columns ?? {}).map(([name, meaning]) => [
-      normalizeHeading(name),
-      normalizeHeading(meaning),
-    ]),
-  );
-  const headings = row.map(parseHeading);
-  const form = formOf(headings, answers);
-  const isFood = row.filter((text) => FOOD.test(normalizeHeading(text))).length > 1;
-  const columns = headings.map(({ role: found, ...plain }, index): ImportColumn => {
-    const isEaten = isFood && SUGAR.test(plain.words);
-    const own = form?.columns?.[plain.words] ?? (found === 'value' ? form?.value : undefined) ?? found;
-    const heading: ColumnHeading = own === undefined || isEaten ? plain : { ...plain, role: own };
-    const meaning = said.get(heading.words) ?? said.get(normalizeHeading(plain.text));
-    if (meaning === undefined) return { ...heading, index };
-    const role = columnRoleFor(meaning);
-    const { isSummary: _, role: __, ...rest } = heading;
-    return { ...rest, index, ...(role === undefined ? {} : { role }) };
-  });
-  const [first, ...others] = columns;
-  // Garmin gives the column of its days no name; rows of titles and of units have other gaps, or no names at all.
-  const isNamed =
-    others.every(({ text }) => text !== '') && others.some(({ text }) => knownUnit(text) === undefined);
-  return first?.words === '' && isNamed && !others.some(({ role }) => role === 'time')
-    ? [{ ...first, text: '1', role: 'time' }, ...others]
-    : columns;
-}
-
-/** A heading row names a time and a measure; data do not. */
-export const isHeaderRow = (columns: readonly ImportColumn[]): boolean =>
-  columns.some(({ role }) => role === 'time') &&
-  (columns.some(isMeasureColumn) ||
-    ['kind', 'value'].every((role) => columns.some((one) => one.role === role)));
-
-/**
- * A heading row of a table without a measure, such as of meals or sleep: what stands under it is in none of our columns.
- * @param isAfterGap an empty line or a title stands before it
- */
-export const isUnrelatedHeaderRow = (columns: readonly ImportColumn[], isAfterGap: boolean): boolean => {
-  const named = columns.filter(({ text }) => text !== '');
-  return (
-    named.length > 1 &&
-    (isAfterGap || named.some(({ role }) => role === 'time')) &&
-    !named.some(({ text }) => /^[\d.,:/-]+$/.test(text))
-  );
-};
 
 export function inferTableLayout(
-  line: number,
-  columns: readonly ImportColumn[],
+  headings: readonly ImportColumn[],
   rows: SampleRows,
-  answers: TableHints,
+  hints: TableHints & { readonly source?: 'workbook' | 'json' },
 ): TableLayout {
-  const form = formOf(columns, answers);
-  const times = timesOf(columns, rows);
-  const mark = markOf(columns, rows);
-  const order = answers.dateOrder ?? orderOf(times, rows);
-  const zone = parseTimeZone(form?.zone ?? '') ?? resolveTimeZoneInput(answers.zone ?? '');
-  const place = (role: ColumnRole): number => columns.findIndex((column) => column.role === role);
-  const at = {
-    zone: place('zone'),
-    unit: place('unit'),
-    kind: place('kind'),
-    value: place('value'),
-    person: place('person'),
-    control: place('control'),
-    event: columns.findIndex(({ words }) => words === (form?.events ?? form?.days)?.heading),
-  };
+  const format = deviceFormatOf(headings, hints);
+  const columns = headings.map((column) => byCells(column, headings, rows));
+  const find = (role: ColumnRole): ImportColumn | undefined => columns.find((column) => column.role === role);
+  const name = find('value') && (find('test') ?? find('kind'));
+  const measured = columns.filter(
+    (column) =>
+      isVitalRole(column.role) ||
+      column.role === 'laboratory' ||
+      (name !== undefined && column.role === 'value' && isNamedValue(column, columns)),
+  );
+  const mark = decimalMarkOf([...measured, ...columns.filter(({ role }) => role === 'range')], rows);
+  const hasUnits = find('unit') !== undefined;
+  const values = joinParts(
+    measured.map((column) => withUnit(column, rows, { hints, format, mark, hasUnits })),
+    rows,
+  );
+  const described = columns
+    .filter(({ role }) => role === 'time')
+    .map((column) => describeTimeColumn(column, rows));
+  const groups = timeGroups(
+    columns,
+    measured,
+    described,
+    rows,
+    format === undefined && hints.source !== 'json',
+  );
+  const dates = groups.flatMap(
+    ({ date, heading }) => heading ?? described.find(({ column }) => column === date)?.times ?? [],
+  );
+  const order = hints.dateOrder ?? dateOrderOf(dates);
+  const person = find('person');
+  const dateColumn = groups[0]?.date;
+  const filled = rows.filter((row) => measured.some(({ index }) => !isBlankCell(row[index] ?? '')));
+  const undated = filled.length - sampleCells(filled, dateColumn?.index ?? -1).length;
   return {
-    line,
-    // A time that cannot be read is a column that was not read.
-    columns: columns.map((column) => {
-      const { role, ...unread } = column;
-      return role === 'time' && !times.includes(column) && isStrange(column, rows) ? unread : column;
-    }),
-    times,
-    at,
-    people: [...new Set(cellsOf(rows, at.person))],
-    measures: joined(
-      columns
-        .filter(isMeasureColumn)
-        .map((column) => breathsOr(column, rows))
-        .map((column) => withUnit(column, rows, { answers, form, mark, hasUnits: at.unit >= 0 })),
-      rows,
-    ),
-    form,
+    columns,
+    context: tableContext(columns, hints),
+    format,
+    values,
+    groups,
+    at: {
+      zone: find('zone'),
+      name,
+      person,
+      control: find('control'),
+      event: columns.find(({ words }) => words === (format?.events ?? format?.days)?.heading),
+    },
+    isLaboratory: name !== undefined && isLaboratoryTable(name, columns, rows),
+    people: [
+      ...new Set([
+        ...sampleCells(rows, person?.index ?? -1),
+        ...values.flatMap((column) => column.person ?? []),
+      ]),
+    ],
     mark,
-    zone,
+    zone: resolveTimeZoneInput(hints.zone ?? ''),
     order,
+    isNewestFirst: isDescending(dates, order),
+    namesDaysOnce:
+      hints.source !== 'json' && (name !== undefined || (undated > 1 && undated * 3 >= filled.length)),
   };
 }
 
-const cellsOf = (rows: SampleRows, index: number): string[] =>
-  rows.map((row) => (row[index] ?? '').trim()).filter((cell) => !isBlankCell(cell));
-
-function withUnit(
-  column: MeasureColumn,
-  rows: SampleRows,
-  known: {
-    answers: ImportAnswers;
-    form: DeviceTableFormat | undefined;
-    mark: DecimalMark | undefined;
-    hasUnits: boolean;
-  },
-): MeasureColumn {
-  const { role } = column;
-  if (role === 'pressure') return column;
-  const said = (known.answers.units ?? []).find(
-    ({ measure, unit }) =>
-      (measure === undefined ||
-        normalizeHeading(measure) === column.words ||
-        columnRoleFor(normalizeHeading(measure)) === role) &&
-      fitsSign(unit, role),
-  );
-  // A unit that the file names and we know stands above what was said for the rest of it.
-  if (column.unit !== undefined && (knownUnit(column.unit) !== undefined || said === undefined))
-    return column;
-  const unit = said?.unit ?? known.form?.units?.find((one) => fitsSign(one, role));
-  if (unit !== undefined) return { ...column, unit: knownUnit(unit) ?? unit };
-  const quantities = cellsOf(rows, column.index).flatMap(
-    (cell) => parseQuantityCell(cell, role, known.mark) ?? [],
-  );
-  const plain = quantities.filter(({ unit: own }) => own === undefined).map(({ value }) => value);
-  const inferred = known.hasUnits ? undefined : inferUnit(role, plain, known.mark);
-  return inferred === undefined ? column : { ...column, unit: inferred };
-}
+/** Of several columns such as "Value" and "Quantity", the first counts, with those that repeat its heading. */
+const isNamedValue = (column: ImportColumn, columns: readonly ImportColumn[]): boolean =>
+  column.date !== undefined || column.words === columns.find(({ role }) => role === 'value')?.words;
 
 const BREATHS_MAX = 60;
-/** "RR" is a blood pressure in German and a respiratory rate in English: two numbers a cell, or one. */
-const breathsOr = (column: MeasureColumn, rows: SampleRows): MeasureColumn => {
-  const cells = cellsOf(rows, column.index);
-  const isRate =
-    column.words === 'rr' && cells.length > 0 && cells.every((cell) => Number(cell) <= BREATHS_MAX);
-  return isRate ? { ...column, role: RESPIRATION } : column;
-};
+
+/** Headings with two meanings, which their cells tell apart. */
+function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: SampleRows): ImportColumn {
+  if (column.words !== 'rr' && column.words !== 'name') return column;
+  const cells = sampleCells(rows, column.index);
+  // "RR" is a blood pressure in German and a respiratory rate in English.
+  if (column.role === 'pressure' && cells.length > 0 && cells.every((cell) => Number(cell) <= BREATHS_MAX))
+    return { ...column, role: RESPIRATION };
+  // "Name" is that of a person or of a test.
+  const hasValue = columns.some(({ role }) => role === 'value');
+  const isMeasure = (cell: string): boolean =>
+    analyteByName(cell) !== undefined || isVitalRole(parseHeading(cell).role);
+  const namesValues =
+    hasValue && !columns.some(({ role }) => role === 'test') && [...new Set(cells)].some(isMeasure);
+  return column.role === 'person' && namesValues ? { ...column, role: 'test' } : column;
+}
+
+function isLaboratoryTable(name: ImportColumn, columns: readonly ImportColumn[], rows: SampleRows): boolean {
+  if (columns.some(({ role }) => role === 'range' || role === 'specimen' || role === 'loinc')) return true;
+  const names = [...new Set(sampleCells(rows, name.index))].map(parseHeading);
+  const hasAnalyte = names.some((one) => !isVitalRole(one.role) && analyteByName(one.name) !== undefined);
+  // "Type" also heads the events of a pump or an app, of which few are tests.
+  if (name.role !== 'test') return hasAnalyte && /^param/.test(name.words);
+  const units = columns.flatMap(({ role, index, writtenUnit }) =>
+    role === 'unit' ? sampleCells(rows, index) : (writtenUnit ?? []),
+  );
+  return (
+    hasAnalyte ||
+    name.words !== 'test' ||
+    units.some(isConcentration) ||
+    rows.some((row) => row.some(isWordResult))
+  );
+}
+
+const isWordResult = (cell: string): boolean =>
+  /^(?:negativ|positiv|not detected|detected|(?:non-?)?reactive|no growth)/i.test(cell);
+
+export const fitsSign = (unit: string, sign: VitalSign): boolean =>
+  convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;
+
+/** The unit that an answer or the device gives to values that name none. */
+export function givenUnit(
+  column: Pick<ImportColumn, 'text' | 'words'>,
+  sign: VitalSign,
+  hints: TableHints,
+  format: DeviceTableFormat | undefined,
+): string | undefined {
+  const answer = hints.units?.find(({ measure, unit }) => {
+    const words = normalizeHeading(measure ?? column.words);
+    const isMeant =
+      words === column.words || words === normalizeHeading(column.text) || columnRoleFor(words) === sign;
+    return isMeant && fitsSign(unit, sign);
+  });
+  const unit = answer?.unit ?? format?.units?.find((one) => fitsSign(one, sign));
+  return unit === undefined ? undefined : (knownUnit(unit) ?? unit);
+}
+
+function withUnit(
+  column: ImportColumn,
+  rows: SampleRows,
+  table: Pick<TableLayout, 'format' | 'mark'> & { readonly hints: TableHints; readonly hasUnits: boolean },
+): ValueColumn {
+  const { role } = column;
+  if (typeof role !== 'object' || knownUnit(column.unit ?? '') !== undefined) return column;
+  const given = givenUnit(column, role, table.hints, table.format);
+  // An answer also replaces a unit that we do not know.
+  if (given !== undefined) return { ...column, unit: undefined, assumedUnit: given };
+  if (column.unit !== undefined || table.hasUnits) return column;
+  const plain = sampleCells(rows, column.index).flatMap((cell) => {
+    const quantity = parseQuantityCell(cell, role, table.mark);
+    return quantity === undefined || quantity.unit !== undefined ? [] : quantity.value;
+  });
+  return { ...column, assumedUnit: inferUnit(role, plain, table.mark) };
+}
 
 /** Stones with the pounds beside them, feet with inches: two columns of one value each time. */
-function joined(measures: readonly MeasureColumn[], rows: SampleRows): readonly MeasureColumn[] {
-  return measures.flatMap((column, i) => {
-    const [before, next] = [measures[i - 1], measures[i + 1]];
+function joinParts(values: readonly ValueColumn[], rows: SampleRows): readonly ValueColumn[] {
+  return values.flatMap((column, i) => {
+    const [before, next] = [values[i - 1], values[i + 1]];
     if (before && isRestOf(before, column, rows)) return [];
-    return next && isRestOf(column, next, rows) ? { ...column, rest: next.index } : column;
+    return next && isRestOf(column, next, rows) ? { ...column, rest: next } : column;
   });
 }
 
-function isRestOf(column: MeasureColumn, next: MeasureColumn, rows: SampleRows): boolean {
-  const [part, count] = minorUnit(column.unit ?? '') ?? [];
-  if (part === undefined || count === undefined || next.unit !== part || next.role !== column.role)
+function isRestOf(column: ValueColumn, next: ValueColumn, rows: SampleRows): boolean {
+  const [part, count] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
+  if (count === undefined || (next.unit ?? next.assumedUnit) !== part || next.role !== column.role)
     return false;
-  const numbers = [column, next].map(({ index }) => cellsOf(rows, index).map((cell) => Number(cell)));
-  return (numbers[0] ?? []).every(Number.isInteger) && (numbers[1] ?? []).every((rest) => rest < count);
+  const [wholes = [], rests = []] = [column, next].map(({ index }) => sampleCells(rows, index).map(Number));
+  return wholes.every(Number.isInteger) && rests.every((rest) => rest < count);
 }
 
-const isStrange = (column: ImportColumn, rows: SampleRows): boolean =>
-  cellsOf(rows, column.index).length > 0 && timesIn(column, rows).length === 0;
-
-const fitsSign = (unit: string, sign: VitalSign): boolean =>
-  convertUnit(1, knownUnit(unit) ?? unit, sign.ucum) !== undefined;
-
-function markOf(columns: readonly ImportColumn[], rows: SampleRows): DecimalMark | undefined {
+function decimalMarkOf(columns: readonly ImportColumn[], rows: SampleRows): DecimalMark | undefined {
   const marks = new Set<DecimalMark>();
-  for (const { index } of columns.filter((column) => isMeasureColumn(column) || column.role === 'value'))
-    for (const cell of cellsOf(rows, index)) {
-      const mark = cell.includes('/') ? undefined : inferDecimalMark(cell);
+  for (const { index } of columns)
+    for (const cell of sampleCells(rows, index)) {
+      const mark = /\/\s*\d/.test(cell) ? undefined : inferDecimalMark(cell);
       if (mark !== undefined) marks.add(mark);
     }
   return marks.size === 1 ? [...marks][0] : undefined;
 }
 
-const timesIn = (column: ImportColumn, rows: SampleRows): TimeCell[] =>
-  cellsOf(rows, column.index).flatMap((cell) => parseTimeCell(cell) ?? []);
-
-/** The column that has date and clock; otherwise one for each. */
-function timesOf(columns: readonly ImportColumn[], rows: SampleRows): ImportColumn[] {
-  const named = columns
-    .filter(({ role }) => role === 'time')
-    .toSorted((a, b) => timeColumnRank(a.words) - timeColumnRank(b.words));
-  const has = (test: (time: TimeCell) => boolean): ImportColumn | undefined =>
-    named.find((column) => timesIn(column, rows).some(test));
-  const whole = has(({ date, clock, epochMs }) => epochMs !== undefined || (date && clock) !== undefined);
-  if (whole) return [whole];
-  const [day, clock] = [
-    has(({ date, clock: time }) => date !== undefined && time === undefined),
-    has(({ date, clock: time }) => date === undefined && time !== undefined),
-  ];
-  const found = [day, clock].filter((column) => column !== undefined);
-  return found.length === 0 ? named.slice(0, 1) : [...new Set(found)];
-}
-
-function orderOf(times: readonly ImportColumn[], rows: SampleRows): DateOrder | undefined {
-  const shown = new Set(
-    times.flatMap((column) => timesIn(column, rows)).flatMap((time) => inferDateOrder(time) ?? []),
-  );
+function dateOrderOf(dates: readonly TimeCell[]): DateOrder | undefined {
+  const shown = new Set(dates.flatMap((time) => inferDateOrder(time) ?? []));
   return shown.size === 1 ? [...shown][0] : undefined;
 }
 
-/** The systolic and the diastolic columns that stand for one measurement each: the first with the first. */
-export function pressurePairs(
-  layout: TableLayout,
-): (readonly [MeasureColumn | undefined, MeasureColumn | undefined])[] {
-  const [upper, lower] = [SYSTOLIC, DIASTOLIC].map((sign) =>
-    layout.measures.filter(({ role }) => role === sign),
-  );
-  const count = Math.max(upper?.length ?? 0, lower?.length ?? 0);
-  return Array.from({ length: count }, (_, i) => [upper?.[i], lower?.[i]] as const);
+function isDescending(times: readonly TimeCell[], order: DateOrder | undefined): boolean {
+  const dated = times.filter(({ date }) => date !== undefined);
+  const [first = 0, last = 0] = [dated[0], dated.at(-1)].map((time) => {
+    const moment = time && toFhirDateTime(time, { zone: 0, order }, Date.now());
+    return moment && 'iso' in moment ? moment.localMs : Number.NaN;
+  });
+  return first > last;
 }

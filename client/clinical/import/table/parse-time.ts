@@ -1,4 +1,4 @@
-import { formatUtcOffset, parseTimeZone, utcOffsetAtLocalTime, type ImportTimeZone } from './time-zone.ts';
+import { formatUtcOffset, parseTimeZone, utcOffsetsAtLocalTime, type ImportTimeZone } from './time-zone.ts';
 
 /** Which of the numbers of `03/04/2026` is the day. */
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
@@ -11,7 +11,7 @@ export interface TimeCellOptions {
   readonly order?: DateOrder | undefined;
 }
 
-interface Clock {
+export interface Clock {
   readonly hour: number;
   readonly minute: number;
   readonly second: number;
@@ -64,47 +64,103 @@ const LETTERS = new Map<string, number>(
   }),
 );
 
-/** Month names of the languages that devices write, by the platform's own tables. */
-const MONTHS = new Map<string, number>();
-function monthOf(name: string): number | undefined {
-  if (MONTHS.size === 0)
-    for (const language of ['en', 'de', 'fr', 'es', 'it', 'pt', 'nl', 'sv', 'pl'])
-      for (const month of ['long', 'short'] as const)
-        for (const part of [{ month }, { month, day: 'numeric' } as const]) {
-          const format = new Intl.DateTimeFormat(language, { ...part, timeZone: 'UTC' });
-          for (let i = 0; i < 12; i += 1) {
-            const parts = format.formatToParts(Date.UTC(2026, i, 3));
-            MONTHS.set(plain(parts.find(({ type }) => type === 'month')?.value ?? ''), i + 1);
-          }
-        }
-  return MONTHS.get(plain(name)) ?? MONTHS.get(plain(name).slice(0, 3));
-}
+/** The zone that a heading or a cell names: an offset, a place, or letters with one meaning. */
+export const parseZoneName = (text: string): ImportTimeZone | undefined =>
+  LETTERS.get(text.trim().toUpperCase()) ?? parseTimeZone(text);
+
 const plain = (text: string): string =>
   text
     .toLowerCase()
     .normalize('NFD')
     .replaceAll(/\p{M}|\./gu, '');
 
-function dateOf(text: string): Pick<TimeCell, 'date' | 'isOpen'> | undefined {
+const LANGUAGES = ['en', 'de', 'fr', 'es', 'it', 'pt', 'nl', 'sv', 'pl'];
+let calendarNames: { months: Map<string, number>; weekdays: Set<string> } | undefined;
+
+/** Names of months and weekdays in the languages that devices write, from the platform's own tables. */
+function names(): NonNullable<typeof calendarNames> {
+  if (calendarNames) return calendarNames;
+  calendarNames = { months: new Map(), weekdays: new Set() };
+  for (const language of LANGUAGES)
+    for (const width of ['long', 'short'] as const)
+      for (const parts of [{ month: width }, { month: width, day: 'numeric', weekday: width } as const]) {
+        const format = new Intl.DateTimeFormat(language, { ...parts, timeZone: 'UTC' });
+        // The same day of twelve months falls on every weekday.
+        for (let month = 0; month < 12; month += 1)
+          for (const { type, value } of format.formatToParts(Date.UTC(2026, month, 3))) {
+            if (type === 'month') calendarNames.months.set(plain(value), month + 1);
+            if (type === 'weekday') calendarNames.weekdays.add(plain(value));
+          }
+      }
+  return calendarNames;
+}
+
+export const isMonthName = (word: string): boolean => /^\p{L}/u.test(word) && names().months.has(plain(word));
+const isWeekday = (word: string): boolean =>
+  names().weekdays.has(plain(word)) || /^[月火水木金土日]$/.test(word);
+
+function monthOf(word: string): number | undefined {
+  const { months } = names();
+  return months.get(plain(word)) ?? (isWeekday(word) ? undefined : months.get(plain(word).slice(0, 3)));
+}
+
+type WrittenDate = Pick<TimeCell, 'date' | 'isOpen'>;
+
+const FIRST_WORD = /^([\p{L}-]+)\.?,?\s*(.+)$/u;
+const LAST_WORD = /^(.+?)[\s,(]+([\p{L}-]+)\.?\)?$/u;
+
+/** "mar." is Tuesday in three languages and March in others: it is the weekday if the rest is a date without it. */
+function dateOf(text: string): WrittenDate | undefined {
+  if (!/\p{L}/u.test(text)) return dateWithoutWeekday(text);
+  const [, first = '', behind = ''] = FIRST_WORD.exec(text) ?? [];
+  const [, before = '', last = ''] = LAST_WORD.exec(text) ?? [];
+  return (
+    (isWeekday(first) ? dateWithoutWeekday(behind) : undefined) ??
+    (isWeekday(last) ? dateWithoutWeekday(before) : undefined) ??
+    dateWithoutWeekday(text)
+  );
+}
+
+function dateWithoutWeekday(text: string): WrittenDate | undefined {
   const compact = /^(\d{4})(\d{2})(\d{2})$/.exec(text);
   const written = compact ?? /^(\d{4})\s?[-./年]\s?(\d{1,2})\s?[-./月]\s?(\d{1,2})日?$/.exec(text);
   if (written) return { date: [Number(written[1]), Number(written[2]), Number(written[3])] };
   const figures = /^(\d{1,2})\s?[-./]\s?(\d{1,2})\s?[-./]\s?(\d{4}|\d{2})$/.exec(text);
   if (figures) return { date: [Number(figures[1]), Number(figures[2]), Number(figures[3])], isOpen: true };
-  // Names: a weekday before and words such as "de" between say nothing.
-  const words = text.match(/\d+|\p{L}+\.?/gu) ?? [];
-  const [first = '', second = '', ...others] = words.filter((word) => /^\d+$/.test(word));
-  const month = words.flatMap((word) => (/^\d/.test(word) ? [] : (monthOf(word) ?? [])))[0];
-  if (month === undefined || second === '' || others.length > 0) return undefined;
+  // Words such as "de" between the parts say nothing.
+  const [first = '', second = '', ...others] = text.match(/\d+/g) ?? [];
+  if (second === '' || others.length > 0) return undefined;
+  const [month, ...otherMonths] = new Set(
+    (text.match(/\p{L}+/gu) ?? []).flatMap((word) => monthOf(word) ?? []),
+  );
+  if (month === undefined || otherMonths.length > 0) return undefined;
   if (first.length === 4) return { date: [Number(first), month, Number(second)] };
   return { date: [yearOf(Number(second)), month, Number(first)] };
 }
+
+/** `10:48:26PM Mar 13, 2026`. */
+const CLOCK_FIRST = /^(\d{1,2}:\d{2}(?::\d{2})?(?: ?[ap]\.? ?m\b\.?)?),? (?!\D*$|[+-]|UTC|GMT)(.+)$/i;
+/** `PM 8:15`, as in Chinese, Japanese and Korean. */
+const MERIDIEM_FIRST = /(?:(\bAM|上午|午前|오전)|\bPM|下午|午後|오후) ?(\d{1,2}:\d{2}(?::\d{2})?)$/i;
+const HOUR_ALONE = /(?<=^| )(\d{1,2})(?= ?[ap]\.? ?m\.?$)/i;
+
+/** The same time with its parts in the order date, clock, AM or PM. */
+const inUsualOrder = (text: string): string =>
+  text
+    .replace(CLOCK_FIRST, '$2 $1')
+    .replace(MERIDIEM_FIRST, (_, am: string | undefined, clock: string) => ` ${clock} ${am ? 'AM' : 'PM'}`)
+    .replace(HOUR_ALONE, '$1:00')
+    .trim();
+
+/** No way of writing a time is longer. */
+const TIME_LENGTH_MAX = 100;
 
 const yearOf = (figures: number): number => (figures < 100 ? 2000 + figures : figures);
 
 /** Takes apart what a cell says of a time: date, clock, zone, or seconds since 1970. Undefined when it says none. */
 export function parseTimeCell(cell: string): TimeCell | undefined {
-  const text = cell.trim().replaceAll(/[\s\u202F\u00A0]+/g, ' ');
+  if (cell.length > TIME_LENGTH_MAX) return undefined;
+  const text = inUsualOrder(cell.trim().replaceAll(/[\s\u202F\u00A0]+/g, ' '));
   if (UNIX_MILLISECONDS.test(text)) return { epochMs: Number(text) };
   if (UNIX_SECONDS.test(text)) return { epochMs: Math.round(Number(text) * 1000) };
   // `930` and `1905`, as people write a clock beside a date.
@@ -122,7 +178,7 @@ export function parseTimeCell(cell: string): TimeCell | undefined {
   const said = Number(match[1]);
   if (half !== undefined && (said < 1 || said > 12)) return undefined;
   const hour = half === undefined ? said : (said % 12) + (half.startsWith('p') ? 12 : 0);
-  const zone = LETTERS.get(match[6]?.toUpperCase() ?? '') ?? parseTimeZone(match[6] ?? '');
+  const zone = parseZoneName(match[6] ?? '');
   const clock = { hour, minute: Number(match[2]), second: Number(match[3] ?? 0), fraction: match[4] ?? '' };
   return { ...date, clock, ...(zone === undefined ? {} : { zone }) };
 }
@@ -156,6 +212,14 @@ function calendarOf({ date, isOpen }: TimeCell, order: DateOrder | undefined, no
 
 const two = (value: number): string => String(value).padStart(2, '0');
 
+export interface FhirTime {
+  readonly iso: string;
+  /** The clock on the wall, as if it were UTC. */
+  readonly localMs: number;
+  /** The later of the two moments, for a time in the hour that repeats when clocks are set back. */
+  readonly repeatedIso?: string;
+}
+
 /**
  * The time as FHIR writes it: with its zone, or a day alone where no clock was written.
  * @param nowMs what lies more than a year behind it is no measurement
@@ -164,10 +228,10 @@ export function toFhirDateTime(
   written: TimeCell,
   rules: TimeCellOptions,
   nowMs: number,
-): { readonly iso: string } | { readonly fault: TimeCellError } {
+): FhirTime | { readonly fault: TimeCellError } {
   if (written.epochMs !== undefined) {
     if (written.epochMs > nowMs + AHEAD_MS_MAX) return { fault: 'bad-time' };
-    return { iso: new Date(written.epochMs).toISOString().replace('.000', '') };
+    return { iso: new Date(written.epochMs).toISOString().replace('.000', ''), localMs: written.epochMs };
   }
   const calendar = calendarOf(written, rules.order, nowMs);
   if (calendar === null) return { fault: 'date-order-missing' };
@@ -179,10 +243,13 @@ export function toFhirDateTime(
     back.getUTCMonth() === month - 1 && back.getUTCDate() === day && hour < 24 && minute < 60 && second < 60;
   if (!isReal || year < YEAR_MIN || localMs > nowMs + AHEAD_MS_MAX) return { fault: 'bad-time' };
   const date = `${year}-${two(month)}-${two(day)}`;
-  if (written.clock === undefined) return { iso: date };
+  if (written.clock === undefined) return { iso: date, localMs };
   const zone = written.zone ?? rules.zone;
   if (zone === undefined) return { fault: 'zone-missing' };
   const parts = /[1-9]/.test(fraction) ? `.${fraction}` : '';
   const clock = `${two(hour)}:${two(minute)}:${two(second)}${parts}`;
-  return { iso: `${date}T${clock}${formatUtcOffset(utcOffsetAtLocalTime(zone, localMs))}` };
+  const [offset, repeated] = utcOffsetsAtLocalTime(zone, localMs);
+  const iso = `${date}T${clock}${formatUtcOffset(offset)}`;
+  if (repeated === undefined) return { iso, localMs };
+  return { iso, localMs, repeatedIso: `${date}T${clock}${formatUtcOffset(repeated)}` };
 }

@@ -1,3 +1,4 @@
+import type { Comparator } from '../../vitals/measure.ts';
 import { convertUnit, knownUnit } from '../../vitals/units.ts';
 import { STEPS, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { lookupOwn } from '../../resource.ts';
@@ -17,9 +18,9 @@ const GROUPED = /^[+-]?\d{1,3}(?:([.,])\d{3})(?:\1\d{3})*$/;
 
 /** The decimal mark that a number shows by itself; undefined when it could be one between thousands. */
 export function inferDecimalMark(cell: string): DecimalMark | undefined {
-  const digits = (QUANTITY.exec(cell)?.[1] ?? '').trim();
+  const digits = (QUANTITY.exec(splitComparator(cell)[1])?.[1] ?? '').trim();
   const marks = digits.replaceAll(/[^.,]/g, '');
-  if (marks === '' || GROUPED.test(digits)) return undefined;
+  if (marks === '' || (GROUPED.test(digits) && !digits.startsWith('0'))) return undefined;
   const last = marks.at(-1) as DecimalMark;
   return marks.indexOf(last) === marks.length - 1 ? last : undefined;
 }
@@ -47,10 +48,30 @@ export function parseNumberCell(text: string, isWhole: boolean, mark?: DecimalMa
   return isWhole && !Number.isInteger(value) ? undefined : value;
 }
 
+/** Whether `250,000` or `1.020` could have its mark between thousands, and the table does not show which it is. */
+export const isAmbiguousNumber = (text: string, mark: DecimalMark | undefined): boolean =>
+  mark === undefined && /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text.trim());
+
+const COMPARATORS: Readonly<Record<string, Comparator>> = {
+  '<': '<',
+  '<=': '<=',
+  '≤': '<=',
+  '>': '>',
+  '>=': '>=',
+  '≥': '>=',
+};
+
+/** `< 40` as its comparator and the rest. */
+export function splitComparator(cell: string): readonly [Comparator | undefined, string] {
+  const [written = '', sign = ''] = /^([<>]=?|[≤≥])\s*/.exec(cell) ?? [];
+  return [lookupOwn(COMPARATORS, sign), cell.slice(written.length)];
+}
+
 /** A value with the unit that its cell names, as UCUM or as it was written. */
 export interface CellQuantity {
   readonly value: number;
   readonly unit?: string;
+  readonly comparator?: Comparator;
 }
 
 /** Units that people write in two parts, `11 st 3 lb`: the smaller one, and how many of it make the larger. */
@@ -75,12 +96,18 @@ function inParts(cell: string): CellQuantity | undefined {
   return isPart ? { value: Number((Number(whole) * count + value).toPrecision(12)), unit: part } : undefined;
 }
 
-/** `121`, `121 mmHg`, `10.432` steps, `5'9"`; undefined when it is no number. */
+/** `121`, `121 mmHg`, `10.432` steps, `5'9"`, `< 40`; undefined when it is no number. */
 export function parseQuantityCell(
   cell: string,
   sign: VitalSign,
   mark?: DecimalMark,
 ): CellQuantity | undefined {
+  const [comparator, bound] = splitComparator(cell);
+  const quantity = exactQuantity(bound, sign, mark);
+  return quantity && comparator ? { ...quantity, comparator } : quantity;
+}
+
+function exactQuantity(cell: string, sign: VitalSign, mark?: DecimalMark): CellQuantity | undefined {
   const parts = inParts(cell);
   if (parts) return parts;
   const match = QUANTITY.exec(cell);

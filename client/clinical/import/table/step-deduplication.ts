@@ -1,17 +1,86 @@
+import { RecordsError } from '../../records-error.ts';
+import { at, codingsOf, numberOf, textOf } from '../../resource.ts';
+import { STEPS } from '../../vitals/vital-sign-codes.ts';
+import type { ImportItem, ParsedItem } from '../import-item.ts';
+
+/** The slot of a day's total, behind those of its hours. */
+const WHOLE_DAY = 24;
+/** A file with this many items and no steps among them is not read further for its steps. */
+const ITEMS_WITHOUT_STEPS_MAX = 500;
+
+const TABLE_FILE = /\.(?:[ct]sv|txt|xlsx?|json)(?:\.gz)?$/i;
+
+const slotOf = (time: string): number => (time.length > 10 ? Number(time.slice(11, 13)) : WHOLE_DAY);
+
+/** The parts of one table lie in files that are called by their days. */
+const tableOf = (file: string, time: string): string =>
+  slotOf(time) === WHOLE_DAY ? file : file.replaceAll(/\d+/g, '');
+
 /**
- * Who counted the steps of each day. The files of one phone have them several times, as sums and in parts, and so have
- * phones and watches beside each other: a day is taken from the first table that has it.
+ * Decides which table's steps count, among files that are imported together. The files of one phone have the same steps as
+ * totals and in parts, and so have a phone and a watch. Only what overlaps competes: in each hour the larger count wins, and
+ * a day's total competes with the sum of its hours. Of equal counts the first wins.
  */
 export class StepSourceByDay {
-  readonly #tables = new Map<string, string>();
+  readonly #days = new Map<string, Map<string, Float64Array>>();
+  readonly #surveyed = new Set<string>();
 
-  /** @param time as FHIR writes it; @param file by its name */
+  /**
+   * Counts the steps of these files, before the first of them is imported.
+   * @param read reads a file without `stepDays`; a file that cannot be read has no steps
+   */
+  async survey<File extends { readonly name: string }>(
+    files: readonly File[],
+    read: (file: File) => Promise<AsyncIterable<ParsedItem | ImportItem>>,
+  ): Promise<this> {
+    for (const file of files) {
+      if (!TABLE_FILE.test(file.name) || this.#surveyed.has(file.name)) continue;
+      this.#surveyed.add(file.name);
+      try {
+        await this.#count(file.name, await read(file));
+      } catch (error) {
+        if (!(error instanceof RecordsError)) throw error;
+      }
+    }
+    return this;
+  }
+
+  async #count(file: string, items: AsyncIterable<ParsedItem | ImportItem>): Promise<void> {
+    let allowance = ITEMS_WITHOUT_STEPS_MAX;
+    for await (const item of items) {
+      allowance -= 1;
+      if (allowance < 0) return;
+      if (item.kind !== 'record' || codingsOf(item.resource['code'])[0]?.code !== STEPS.code) continue;
+      allowance = Infinity;
+      const time = textOf(item.resource['effectiveDateTime']);
+      if (time !== undefined)
+        this.#add(file, time, numberOf(at(item.resource, 'valueQuantity', 'value')) ?? 0);
+    }
+  }
+
+  #add(file: string, time: string, steps: number): void {
+    const [day, table, slot] = [time.slice(0, 10), tableOf(file, time), slotOf(time)];
+    const tables = this.#days.get(day) ?? new Map<string, Float64Array>();
+    const counts = tables.get(table) ?? new Float64Array(WHOLE_DAY + 1).fill(-1);
+    counts[slot] = Math.max(0, counts[slot] ?? 0) + steps;
+    this.#days.set(day, tables.set(table, counts));
+  }
+
+  /** @param file by its name @param time as FHIR writes it */
   isCountedBy(file: string, time: string): boolean {
-    const day = time.slice(0, 10);
-    // Parts of one table lie in files that are called by their days.
-    const table = time === day ? file : file.replaceAll(/\d+/g, '');
-    const first = this.#tables.get(day) ?? table;
-    this.#tables.set(day, first);
-    return first === table;
+    const tables = this.#days.get(time.slice(0, 10));
+    if (tables === undefined) return true;
+    const winner = (slot: number): readonly [string | undefined, number] => {
+      let best: readonly [string | undefined, number] = [undefined, -1];
+      for (const [table, counts] of tables)
+        if ((counts[slot] ?? -1) > best[1]) best = [table, counts[slot] ?? -1];
+      return best;
+    };
+    const [own, slot] = [tableOf(file, time), slotOf(time)];
+    const [[table = own], [dayTable, total]] = [winner(slot), winner(WHOLE_DAY)];
+    if (table !== own) return false;
+    if (dayTable === undefined || tables.size === 1) return true;
+    const byHours = Array.from({ length: WHOLE_DAY }, (_, hour) => Math.max(0, winner(hour)[1]));
+    return (slot === WHOLE_DAY) === total >= byHours.reduce((sum, steps) => sum + steps);
   }
 }

@@ -55,16 +55,15 @@ function offsetAt(place: string, timeMs: number): number {
 }
 
 /**
- * Minutes ahead of UTC of a local time, given as if it were UTC. Where clocks are set back it is the first of the two,
- * where they are set forward the time before it goes on, as calendars do (RFC 5545, 3.3.5).
+ * Minutes ahead of UTC of a local time, given as if it were UTC. A time in the hour that repeats when clocks are set back
+ * has two offsets, the earlier moment first. A time that was skipped keeps the offset before it (RFC 5545, 3.3.5).
  */
-export function utcOffsetAtLocalTime(zone: ImportTimeZone, localMs: number): number {
-  if (typeof zone === 'number') return zone;
-  const [before, after] = [localMs - 24 * HOUR_MS, localMs + 24 * HOUR_MS].map((ms) => offsetAt(zone, ms));
-  const fits = [before, after].find(
-    (offset) => offset !== undefined && offsetAt(zone, localMs - offset * 60_000) === offset,
-  );
-  return fits ?? before ?? 0;
+export function utcOffsetsAtLocalTime(zone: ImportTimeZone, localMs: number): readonly [number, number?] {
+  if (typeof zone === 'number') return [zone];
+  const [before, after] = [offsetAt(zone, localMs - 24 * HOUR_MS), offsetAt(zone, localMs + 24 * HOUR_MS)];
+  const fits = (offset: number): boolean => offsetAt(zone, localMs - offset * 60_000) === offset;
+  if (before === after || !fits(after)) return [before];
+  return fits(before) ? [before, after] : [after];
 }
 
 /** `+01:00`, or `Z`. */

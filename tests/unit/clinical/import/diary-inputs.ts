@@ -146,20 +146,15 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
       'Date,Ketones (mmol/L),Cholesterol (mg/dL),Glucose (mg/dL),Target glucose (mg/dL)',
       '2026-02-03,1.2,190,108,120',
     ),
-    stored: ['Blood glucose 5.995 mmol/L'],
-    leftOut: [
-      'Ketones (mmol/L) column-unknown',
-      'Cholesterol (mg/dL) column-unknown',
-      'Target glucose (mg/dL) column-unknown',
-    ],
+    stored: ['Ketones 1.2 mmol/L', '190 mg/dL', 'Blood glucose 5.995 mmol/L'],
+    leftOut: ['Target glucose (mg/dL) column-qualified'],
   },
   {
-    name: 'a column that is called by its unit',
+    name: 'a column that is called by its unit, and named by an answer',
     file: 'accu-chek.csv',
     content: csvText('Datum;Uhrzeit;mg/dL', '28.02.2026;07:00;108', '28.02.2026;09:00;HI'),
-    answers: ZONE,
-    stored: ['Blood glucose 5.995 mmol/L 2026-02-28T07:00:00+01:00'],
-    leftOut: ['mg/dL not-a-number'],
+    answers: [...ZONE, '--column', 'mg/dL=glucose'],
+    stored: ['Blood glucose 5.995 mmol/L 2026-02-28T07:00:00+01:00', 'HI 2026-02-28T09:00:00+01:00'],
   },
   {
     name: 'a weight with a comma that could be in pounds',
@@ -245,6 +240,7 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
     ),
     answers: ZONE,
     stored: ['Blood pressure 118/74 mmHg 2026-02-28T07:00:00+01:00', 'Heart rate 62'],
+    leftOut: ['no-value'],
   },
   {
     name: 'a meter whose heading says only "value", with a test of its own liquid',
@@ -260,13 +256,8 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
       '28.02.2026;12:20;112;mg/dl; ; ;X',
     ),
     answers: ZONE,
-    stored: ['Blood glucose 3.219 mmol/L 2026-02-28T07:00:00+01:00'],
-    leftOut: [
-      'Messwert not-a-number',
-      'Messwert bad-value',
-      'Funktionskontrolle not-a-reading',
-      'Nüchtern column-unknown',
-    ],
+    stored: ['Blood glucose 3.219 mmol/L 2026-02-28T07:00:00+01:00', 'LO 2026-02-28T12:00:00+01:00'],
+    leftOut: ['Messwert bad-value', 'Funktionskontrolle not-a-reading', 'Nüchtern column-unknown'],
   },
   {
     name: 'tables of other things below, whose columns stand otherwise',
@@ -336,7 +327,7 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
       1,
     ),
     stored: ['Blood glucose 3.219 mmol/L 2026-02-03T07:00:00Z', 'Blood glucose 6.217'],
-    leftOut: ['_id column-unknown', 'direction column-unknown'],
+    leftOut: ['_id column-unknown', 'trend.direction column-unknown'],
   },
   {
     name: 'the pulse of an archive of JSON, whose times are UTC',

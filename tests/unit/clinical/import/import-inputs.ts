@@ -1,5 +1,6 @@
 import { strToU8, zipSync } from 'fflate';
 import { DIARY_INPUTS, TABLE_CONVENTION_INPUTS } from './diary-inputs.ts';
+import { MEANING_INPUTS } from './meaning-inputs.ts';
 import {
   csvText,
   latin1Bytes,
@@ -62,7 +63,7 @@ const PHONES: readonly ImportTestCase[] = [
       steps('Phone', '07:01:00', '07:10:00', 840),
       steps('Phone', '09:00:00', '09:05:00', 410),
       steps('Watch', '09:04:40', '09:15:00', 950),
-      steps('Diary', '00:00:00', '23:59:00', 2300),
+      steps('Diary', '00:00:00', '23:59:00', 2100),
     ),
     stored: ['Steps 870', 'Steps 410', 'Steps 950'],
     leftOut: ['StepCount not-a-reading'],
@@ -295,7 +296,7 @@ const ARCHIVES: readonly ImportTestCase[] = [
     file: 'day.csv',
     content: csvText('date,weight_kg,carbs_g,protein_g,Sugar', '2026-02-03,64.3,250,120,40'),
     stored: ['Body weight 64.3 kg'],
-    leftOut: ['carbs_g column-unknown', 'protein_g column-unknown', 'Sugar column-unknown'],
+    leftOut: ['carbs_g column-unknown', 'protein_g column-unknown', 'Sugar column-qualified'],
   },
 ];
 
@@ -305,6 +306,7 @@ export const IMPORT_INPUTS: readonly ImportTestCase[] = [
   ...DIARY_INPUTS,
   ...TABLE_CONVENTION_INPUTS,
   ...WORKBOOK_INPUTS,
+  ...MEANING_INPUTS,
   ...ARCHIVES,
   ...PHONES,
   ...RECORDS,

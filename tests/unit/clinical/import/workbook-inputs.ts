@@ -5,8 +5,10 @@ import { csvText, type ImportTestCase } from './table-inputs.ts';
 type Cell = string | readonly [number, keyof typeof FORMATS];
 const FORMATS = { plain: 0, day: 14, moment: 22, clock: 20, percent: 9, own: 164 } as const;
 
-const sheetOf = (rows: readonly (readonly Cell[])[]): string => {
+const sheetOf = (rows: readonly (readonly Cell[])[], merged: string): string => {
   const cellOf = (cell: Cell, place: string): string => {
+    if (typeof cell === 'string' && cell.startsWith('='))
+      return `<c r="${place}"><f>${cell.slice(1)}</f><v></v></c>`;
     if (typeof cell === 'string') return `<c r="${place}" t="inlineStr"><is><t>${cell}</t></is></c>`;
     return `<c r="${place}" s="${Object.keys(FORMATS).indexOf(cell[1])}"><v>${cell[0]}</v></c>`;
   };
@@ -14,14 +16,21 @@ const sheetOf = (rows: readonly (readonly Cell[])[]): string => {
     const cells = row.map((cell, k) => (cell === '' ? '' : cellOf(cell, `${'ABCDEFGH'[k]}${i + 1}`)));
     return cells.join('') === '' ? '' : `<row r="${i + 1}">${cells.join('')}</row>`;
   });
-  return `<worksheet><sheetData>${body.join('')}</sheetData></worksheet>`;
+  return `<worksheet><sheetData>${body.join('')}</sheetData>${merged && `<mergeCells><mergeCell ref="${merged}"/></mergeCells>`}</worksheet>`;
 };
 
 /** A workbook as Excel keeps it, with the parts that matter. */
-function workbook(sheets: Readonly<Record<string, readonly (readonly Cell[])[]>>, settings = ''): Uint8Array {
+export function workbook(
+  sheets: Readonly<Record<string, readonly (readonly Cell[])[]>>,
+  settings = '',
+  { hidden = '', merged = '' } = {},
+): Uint8Array {
   const names = Object.keys(sheets);
   const formats = Object.values(FORMATS).map((id) => `<xf numFmtId="${id}"/>`);
-  const list = names.map((name, i) => `<sheet name="${name}" sheetId="${i + 1}" r:id="r${i}"/>`);
+  const list = names.map(
+    (name, i) =>
+      `<sheet name="${name}" sheetId="${i + 1}" state="${name === hidden ? 'hidden' : 'visible'}" r:id="r${i}"/>`,
+  );
   const targets = names.map(
     (_, i) => `<Relationship Id="r${i}" Type="x/worksheet" Target="worksheets/sheet${i}.xml"/>`,
   );
@@ -31,7 +40,7 @@ function workbook(sheets: Readonly<Record<string, readonly (readonly Cell[])[]>>
     'xl/_rels/workbook.xml.rels': `<Relationships>${targets.join('')}<Relationship Id="s" Type="x/styles" Target="/xl/styles.xml"/></Relationships>`,
     'xl/styles.xml': `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="[$-407]dd/mm/yyyy\\ hh:mm;@"/></numFmts><cellStyleXfs><xf numFmtId="22"/></cellStyleXfs><cellXfs>${formats.join('')}</cellXfs></styleSheet>`,
     ...Object.fromEntries(
-      names.map((name, i) => [`xl/worksheets/sheet${i}.xml`, sheetOf(sheets[name] ?? [])]),
+      names.map((name, i) => [`xl/worksheets/sheet${i}.xml`, sheetOf(sheets[name] ?? [], merged)]),
     ),
   };
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, text]) => [name, strToU8(text)])));

@@ -59,7 +59,9 @@ function openQuestions(overview: ImportOverview, answers: ImportAnswers): OpenQu
         : [],
     ),
     columns: isStrange
-      ? leftOut.flatMap(({ code, about }) => (code === 'column-unknown' ? (about?.column ?? []) : []))
+      ? leftOut.flatMap(({ code, about }) =>
+          code === 'column-unknown' || code === 'column-qualified' ? (about?.column ?? []) : [],
+        )
       : [],
     chosen: selectPeople(people).map(({ id }) => id),
     people:
@@ -226,7 +228,8 @@ function meaningName(meaning: string): string {
   const role = columnRoleFor(meaning);
   if (typeof role === 'object') return measurementName(role.code);
   if (role === 'pressure') return `${measurementName('85354-9')} (120/80)`;
-  return t(role === 'time' ? 'patient.import.ask.column.time' : 'patient.import.ask.column.none');
+  const isOffered = role === 'time' || role === 'laboratory' || role === 'test' || role === 'value';
+  return t(`patient.import.ask.column.${isOffered ? role : 'none'}`);
 }
 
 /** The unit of a column, and what a column holds. */

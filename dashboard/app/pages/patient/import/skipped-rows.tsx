@@ -13,11 +13,15 @@ export function limitReason({ kind, max }: ImportLimit): string {
   return t(`patient.import.limit.${kind}`, { max: isBytes ? fileSizeText(max) : numberText(max) });
 }
 
-function reasonText(code: string, { unit = '', choices = [], limit }: RejectDetails): string {
+function reasonText(code: string, { unit = '', qualifier = '', choices = [], limit }: RejectDetails): string {
   if (limit !== undefined) return limitReason(limit);
   const key = `patient.import.reject.${code}`;
   if (!hasTranslation(key)) return code;
-  return t(key as string as RejectKey, { unit: unitName(unit), choices: listText(choices.map(unitName)) });
+  return t(key as string as RejectKey, {
+    unit: unitName(unit),
+    qualifier,
+    choices: listText(choices.map(unitName)),
+  });
 }
 
 interface SkippedRow {

@@ -1,0 +1,244 @@
+/** Reads a row of headings as a whole: what each column holds depends on the columns beside it. */
+import { analyteByName } from '../../laboratory/analytes.ts';
+import { knownUnit } from '../../vitals/units.ts';
+import { GLUCOSE, HEART_RATE, STEPS, WEIGHT, type VitalSign } from '../../vitals/vital-sign-codes.ts';
+import { lookupOwn } from '../../resource.ts';
+import type { ImportAnswers } from '../import-item.ts';
+import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
+import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
+import { DEVICE_TABLE_FORMATS, type DeviceTableFormat } from './device-formats.ts';
+import { isConcentration, isUsualResult } from './laboratory-result.ts';
+import { parseTimeCell, type TimeCell } from './parse-time.ts';
+import {
+  contextQualifier,
+  isDayPart,
+  isFoodDiary,
+  isPlaceWord,
+  isPlannedWord,
+  type TableContext,
+} from './qualifiers.ts';
+
+export interface ImportColumn extends ColumnHeading {
+  readonly index: number;
+  /** Whose values it holds, in a table with a column for each person. */
+  readonly person?: string;
+  /** When its values were measured, in a table with a column for each date. */
+  readonly date?: TimeCell;
+}
+
+/** What is known of a table before it is read: the answers, and the names of its file and of its sheet or list. */
+export type TableHints = ImportAnswers & { readonly name?: string; readonly part?: string };
+
+/** Whether a person may say that a column holds this. */
+export const isColumnMeaning = (text: string): boolean => columnRoleFor(normalizeHeading(text)) !== undefined;
+
+export const deviceFormatOf = (
+  columns: readonly ColumnHeading[],
+  { name = '' }: TableHints,
+): DeviceTableFormat | undefined =>
+  DEVICE_TABLE_FORMATS.find(
+    ({ headings, file }) =>
+      file?.test(name) !== false &&
+      headings.every((heading) => columns.some(({ words }) => words === heading)),
+  );
+
+const fileStem = (name = ''): string => name.replace(/^.*[/\\]/, '').replace(/\.\w+$/, '');
+
+export const tableContext = (columns: readonly ColumnHeading[], hints: TableHints): TableContext => ({
+  headings: columns.map(({ words }) => words),
+  title: normalizeHeading(`${fileStem(hints.name)} ${hints.part ?? ''}`),
+});
+
+const has = (columns: readonly ImportColumn[], ...roles: readonly ColumnRole[]): boolean =>
+  columns.some(({ role }) => role !== undefined && roles.includes(role));
+
+/** The columns of a heading row, by their words, their neighbours and the answers. */
+export function parseHeaderRow(row: readonly string[], hints: TableHints): ImportColumn[] {
+  const headings = row.map((text, index): ImportColumn => ({ ...parseHeading(text), index }));
+  const context = tableContext(headings, hints);
+  const columns = withLaboratoryColumns(
+    withDateColumns(withPeople(withNamedValues(headings, hints))),
+    context,
+  );
+  const qualified = deviceFormatOf(headings, hints)?.qualified;
+  const inContext = columns.map((column) => {
+    const { role, name, index } = column;
+    if (!isVitalRole(role)) return column;
+    const qualifier =
+      role === qualified?.sign
+        ? qualified.qualifier
+        : contextQualifier(role, normalizeHeading(name), index, context);
+    return qualifier === undefined ? column : { ...column, role: undefined, qualified: { role, qualifier } };
+  });
+  return withUnnamedTime(withAnswers(inContext, hints));
+}
+
+/** Signs that a file or a sheet is safely called after. A file called "temperature" may be of a room. */
+const TITLE_SIGNS: readonly VitalSign[] = [GLUCOSE, HEART_RATE, STEPS, WEIGHT];
+
+/** A column called "Value" holds what its device measures, or what its sheet or file is called. */
+function withNamedValues(columns: readonly ImportColumn[], hints: TableHints): ImportColumn[] {
+  const format = deviceFormatOf(columns, hints);
+  const titles = has(columns, 'kind', 'test', 'person') ? [] : [hints.part ?? '', fileStem(hints.name)];
+  const titled = titles.map((title) => columnRoleFor(normalizeHeading(title.replaceAll(/\d/g, ''))));
+  const named = format?.value ?? TITLE_SIGNS.find((sign) => titled.includes(sign));
+  const hasVitalSign = format?.value === undefined && columns.some(({ role }) => isVitalRole(role));
+  return columns.map((column) => {
+    const isNamed = column.role === 'value' && !hasVitalSign;
+    const role = lookupOwn(format?.columns ?? {}, column.words) ?? (isNamed ? named : undefined);
+    return role === undefined ? column : { ...column, role };
+  });
+}
+
+/** One vital sign under several qualifiers that could be names: "Weight (Maria)" and "Weight (Jonas)". */
+function withPeople(columns: readonly ImportColumn[]): readonly ImportColumn[] {
+  const candidates = columns.flatMap(({ qualified }) => {
+    const words = normalizeHeading(qualified?.qualifier ?? '').split(' ');
+    const isName = words.length <= 2 && !words.some((word) => isPlannedWord(word) || isPlaceWord(word));
+    return qualified && isName && !has(columns, qualified.role) ? qualified : [];
+  });
+  const people = candidates
+    .filter((one) =>
+      candidates.some(({ role, qualifier }) => role === one.role && qualifier !== one.qualifier),
+    )
+    .map(({ qualifier }) => qualifier);
+  return columns.map(({ qualified, ...column }) =>
+    qualified && people.includes(qualified.qualifier)
+      ? { ...column, role: qualified.role, person: qualified.qualifier }
+      : { ...column, qualified },
+  );
+}
+
+/** A cumulative report: a row for each test, and a column for each date. */
+function withDateColumns(columns: readonly ImportColumn[]): readonly ImportColumn[] {
+  const isUnnamed = columns[0]?.text === '' || columns[0]?.words === 'name';
+  const isNamed = has(columns, 'test', 'kind');
+  if (has(columns, 'time', 'value') || !(isNamed || (isUnnamed && has(columns, 'unit', 'range'))))
+    return columns;
+  const dated = columns.map((column): ImportColumn => {
+    const date = column.role === undefined ? parseTimeCell(column.text) : undefined;
+    return date?.date === undefined ? column : { ...column, role: 'value', date };
+  });
+  return isNamed || !has(dated, 'value')
+    ? dated
+    : dated.map((column) => (column.index === 0 ? { ...column, role: 'test' } : column));
+}
+
+/** Columns named after laboratory tests. Beside two that we know, every other concentration is a result as well. */
+function withLaboratoryColumns(
+  columns: readonly ImportColumn[],
+  context: TableContext,
+): readonly ImportColumn[] {
+  const open = columns.filter(
+    ({ role, isSummary, words }) => role === undefined && !isSummary && words !== '',
+  );
+  const named = open.filter(
+    ({ name, writtenUnit = '' }) => analyteByName(name) !== undefined || isUsualResult(name, writtenUnit),
+  );
+  // Without a unit, sodium may have been eaten and "Alt" may be an altitude.
+  const needsNoUnit = (name: string): boolean =>
+    !isFoodDiary(context) && (named.length > 1 || name.length > 3 || name === 'INR');
+  const known = named.filter(({ name, writtenUnit }) =>
+    writtenUnit === undefined
+      ? needsNoUnit(name)
+      : isUsualResult(name, writtenUnit) || isConcentration(writtenUnit),
+  );
+  const isResult = (column: ImportColumn): boolean =>
+    known.includes(column) ||
+    (known.length > 1 &&
+      open.includes(column) &&
+      isConcentration(column.writtenUnit ?? '') &&
+      !normalizeHeading(column.name).split(' ').some(isPlannedWord));
+  return columns.map((column) =>
+    isResult(column) ? { ...column, role: 'laboratory', qualified: undefined } : column,
+  );
+}
+
+/** An answer names a column by its whole heading, or by the part outside brackets if no column has exactly that heading. */
+function withAnswers(columns: readonly ImportColumn[], hints: TableHints): readonly ImportColumn[] {
+  const meanings = new Map<ImportColumn, ColumnRole | undefined>();
+  for (const [heading, meaning] of Object.entries(hints.columns ?? {})) {
+    const said = normalizeHeading(heading);
+    const exact = columns.filter(({ text }) => normalizeHeading(text) === said);
+    const named = exact.length > 0 ? exact : columns.filter(({ words }) => words === said);
+    const unqualified = named.filter(({ qualified }) => qualified === undefined);
+    for (const column of unqualified.length > 0 ? unqualified : named)
+      meanings.set(column, columnRoleFor(normalizeHeading(meaning)));
+  }
+  return columns.map((column) => {
+    if (!meanings.has(column)) return column;
+    const { person: _, ...rest } = column;
+    return { ...rest, role: meanings.get(column), qualified: undefined, isSummary: false };
+  });
+}
+
+/** Garmin gives the column of its days no name; rows of titles and of units have other gaps, or no names at all. */
+function withUnnamedTime(columns: readonly ImportColumn[]): ImportColumn[] {
+  const [first, ...others] = columns;
+  const isNamed =
+    others.every(({ text }) => text !== '') && others.some(({ text }) => knownUnit(text) === undefined);
+  return first?.words === '' && first.role === undefined && isNamed && !has(others, 'time')
+    ? [{ ...first, text: '1', role: 'time' }, ...others]
+    : [...columns];
+}
+
+export const hasTime = (columns: readonly ImportColumn[]): boolean =>
+  columns.some(({ role, date }) => role === 'time' || date !== undefined);
+
+/** Whether the table has a value in each row that another cell names. A column called "Name" may be such a cell. */
+export const hasNamedRows = (columns: readonly ImportColumn[]): boolean =>
+  has(columns, 'value') && (has(columns, 'test', 'kind') || columns.some(({ words }) => words === 'name'));
+
+export const hasMeasure = (columns: readonly ImportColumn[]): boolean =>
+  columns.some(({ role }) => isVitalRole(role) || role === 'laboratory') || hasNamedRows(columns);
+
+/** A heading row names a time and a measure; data do not. */
+export const isHeaderRow = (columns: readonly ImportColumn[]): boolean =>
+  hasTime(columns) && hasMeasure(columns);
+
+/**
+ * A heading row of a table without a measure, such as of meals or sleep: what stands under it is in none of our columns.
+ * @param isAfterGap an empty line or a title stands before it
+ */
+export function isUnrelatedHeaderRow(columns: readonly ImportColumn[], isAfterGap: boolean): boolean {
+  const named = columns.filter(({ text }) => text !== '');
+  return (
+    named.length > 1 &&
+    (isAfterGap || has(named, 'time')) &&
+    !named.some(({ text }) => /^[\d.,:/-]+$/.test(text))
+  );
+}
+
+/**
+ * Joins a heading that stands in two rows, such as "Blood pressure" above "Systolic" and "Diastolic", or "Maria" and "Jonas"
+ * above the same headings twice. A cell of the upper row covers the empty cells to its right.
+ * @returns undefined if the upper row is a title, or the lower row is data
+ */
+export function joinHeaderRows(upper: readonly string[], lower: readonly string[]): string[] | undefined {
+  const [above, below] = [upper.map((text) => text.trim()), lower.map((text) => text.trim())];
+  const isData = (text: string): boolean => /^[\d\s.,:/-]+$/.test(text) || parseTimeCell(text) !== undefined;
+  const filled = below.filter((text) => text !== '');
+  if (filled.length === 0 || [...above, ...below].some(isData)) return undefined;
+  const isGroup = (text: string): boolean =>
+    isPlannedWord(normalizeHeading(text)) || isPlaceWord(normalizeHeading(text));
+  const isNeeded =
+    above.some((text, i) => (below[i] ?? '') === '' && parseHeading(text).role === 'time') ||
+    above.slice(1).some(isGroup) ||
+    (new Set(filled).size < filled.length && above.filter((text) => text !== '').length > 1);
+  if (!isNeeded) return undefined;
+  let group = '';
+  return Array.from({ length: Math.max(above.length, below.length) }, (_, i) => {
+    const [own = '', text = ''] = [above[i], below[i]];
+    if (own !== '' || text === '') group = text === '' ? '' : own;
+    if (text === '') return own;
+    const { role } = parseHeading(text);
+    const isShared = role !== undefined && !isVitalRole(role) && role !== 'value';
+    if (isShared) return role === 'time' && isDayPart(normalizeHeading(group)) ? `${group} ${text}` : text;
+    // "Blood pressure" is often written above the pulse as well.
+    const isOther =
+      isVitalRole(role) &&
+      isVitalRole(parseHeading(group).role) &&
+      parseHeading(`${group} ${text}`).role === undefined;
+    return isOther ? text : `${group} ${text}`.trim();
+  });
+}

@@ -1,0 +1,161 @@
+/** A laboratory result from the cells of a table. Name, value, unit and range are kept as written. */
+import { analyteByName, analyteCode } from '../../laboratory/analytes.ts';
+import { parseLabUnit } from '../../laboratory/lab-units.ts';
+import { lookupOwn } from '../../resource.ts';
+import type { LaboratoryResult } from '../../vitals/measure.ts';
+import { LOINC } from '../../vitals/vital-sign-codes.ts';
+import { normalizeHeading } from './column-heading.ts';
+import type { LaboratoryRole } from './column-names.ts';
+import { isAmbiguousNumber, parseNumberCell, splitComparator, type DecimalMark } from './parse-value.ts';
+
+/** The texts of one result; empty or left out where the table has none. */
+export type LaboratoryCells = Readonly<Record<'name' | 'value' | 'unit', string>> &
+  Readonly<Partial<Record<LaboratoryRole, string>>>;
+
+export const isConcentration = (unit: string): boolean =>
+  /^(?:mass|moles|equivalents|activity|count)$/.test(parseLabUnit(unit)?.kind ?? '');
+
+/** The LOINC code of a test, if its name and unit leave no doubt. */
+function loincCode(name: string, unit: string): string | undefined {
+  const analyte = analyteByName(name);
+  return analyte && analyteCode(analyte, unit);
+}
+
+/** Whether a name is that of a test which is reported in this unit. Glucose meters also measure ketones. */
+export const isUsualResult = (name: string, unit: string): boolean =>
+  loincCode(name, unit) !== undefined ||
+  (/^(?:blood ?)?[kc]eton(?:e|es|en|as)?$/i.test(name) && isConcentration(unit));
+
+export const isBloodSpecimen = (specimen = ''): boolean =>
+  /^(?:(?:whole|venous|capillary|edta|blood|serum|plasma|blut|vollblut|sang|sangre|suero|or|ser|plas) ?)*$/.test(
+    normalizeHeading(specimen),
+  );
+
+const INTERPRETATION = 'http://terminology.hl7.org/CodeSystem/v3-ObservationInterpretation';
+const FLAGS: Readonly<Record<string, string>> = {
+  h: 'H',
+  high: 'H',
+  hoch: 'H',
+  '↑': 'H',
+  l: 'L',
+  low: 'L',
+  niedrig: 'L',
+  '↓': 'L',
+  hh: 'HH',
+  'critical high': 'HH',
+  ll: 'LL',
+  'critical low': 'LL',
+  critical: 'AA',
+  aa: 'AA',
+  a: 'A',
+  abnormal: 'A',
+  '*': 'A',
+  normal: 'N',
+};
+
+/** A flag as it was written, with its HL7 code where it has one. */
+export function interpretation(
+  text: string,
+  code = lookupOwn(FLAGS, text.toLowerCase()),
+): NonNullable<LaboratoryResult['interpretation']> {
+  return [{ ...(code === undefined ? {} : { coding: [{ system: INTERPRETATION, code }] }), text }];
+}
+
+const STATUSES: Readonly<Record<string, NonNullable<LaboratoryResult['status']>>> = {
+  final: 'final',
+  'final result': 'final',
+  preliminary: 'preliminary',
+  prelim: 'preliminary',
+  pending: 'preliminary',
+  vorlaufig: 'preliminary',
+  corrected: 'corrected',
+  amended: 'amended',
+};
+
+/** A number, then a unit or a flag or both: `5.4 mmol/L`, `2.9 L`, `2.9 mmol/L (L)`. */
+const NUMBER_AND_REST = /^([+-]?\d+(?:[.,]\d+)*)\s*(.*)$/su;
+const TRAILING_FLAG = /(?:^|\s)\(?(HH|LL|H|L|high|low|High|Low|[*↑↓])\)?$/u;
+
+function parseNumber(text: string, mark: DecimalMark | undefined): number | undefined {
+  return isAmbiguousNumber(text, mark)
+    ? undefined
+    : parseNumberCell(text, false, text.startsWith('0') ? undefined : mark);
+}
+
+/** Undefined for a result in words, such as `negative`, `1:160`, `2+` or `3-5`. */
+function numericResult({ value: cell, unit }: LaboratoryCells, mark: DecimalMark | undefined) {
+  const [comparator, bound] = splitComparator(cell);
+  const [, digits = '', rest = ''] = NUMBER_AND_REST.exec(bound) ?? [];
+  const value = parseNumber(digits, mark);
+  const [flagged = '', flag] = TRAILING_FLAG.exec(rest) ?? [];
+  const ownUnit = rest.slice(0, rest.length - flagged.length).trim();
+  // Without another unit, "3.2 L" may be litres.
+  const isLitres = flag === 'L' && ownUnit === '' && (unit === '' || unit === 'L');
+  const isUnit = ownUnit === '' || ownUnit === unit || parseLabUnit(ownUnit) !== undefined;
+  if (value === undefined || isLitres || !isUnit) return undefined;
+  const written = ownUnit || unit;
+  return {
+    quantity: { value, ...(comparator && { comparator }), ...(written === '' ? {} : { unit: written }) },
+    flag,
+  };
+}
+
+const BETWEEN = /^([+-]?[\d.,]+)\s*(?:[-–—~]|to|bis)\s*([+-]?[\d.,]+)\s*(.*)$/su;
+
+function referenceRange(cells: LaboratoryCells, unit: string | undefined, mark: DecimalMark | undefined) {
+  const { range = '', low = '', high = '' } = cells;
+  const limits = low && high ? `${low} - ${high}` : low ? `>= ${low}` : high ? `<= ${high}` : '';
+  const text = range && limits ? `${range} (${limits})` : range || limits;
+  if (text === '') return undefined;
+  const [comparator, bound] = splitComparator(text);
+  const [, from = '', to = '', rest = ''] = BETWEEN.exec(text) ?? [];
+  const [lowest, highest] = (
+    comparator === undefined
+      ? rest === '' || rest === unit
+        ? [from, to]
+        : []
+      : comparator.startsWith('<')
+        ? ['', bound]
+        : [bound]
+  ).map((digits) => parseNumber(digits, mark));
+  const limit = (value: number) => ({ value, ...(unit === undefined ? {} : { unit }) });
+  return [
+    {
+      ...(lowest === undefined ? {} : { low: limit(lowest) }),
+      ...(highest === undefined ? {} : { high: limit(highest) }),
+      text,
+    },
+  ];
+}
+
+export function laboratoryResult(cells: LaboratoryCells, mark: DecimalMark | undefined): LaboratoryResult {
+  const { name, value, unit, specimen = '', loinc = '', status = '', note = '' } = cells;
+  const numeric = numericResult(cells, mark);
+  const isBlood = isBloodSpecimen(specimen);
+  const isCoded = /^\d{1,7}-\d$/.test(loinc);
+  const code = isCoded
+    ? loinc
+    : numeric && isBlood
+      ? loincCode(name, numeric.quantity.unit ?? '')
+      : undefined;
+  const knownStatus = lookupOwn(STATUSES, normalizeHeading(status));
+  // Portals call the column of their flags "Status".
+  const flags = [cells.flag, numeric?.flag, knownStatus ? '' : status].flatMap((flag) =>
+    flag ? interpretation(flag) : [],
+  );
+  const range = referenceRange(cells, numeric?.quantity.unit, mark);
+  const notes = [note, isCoded ? '' : loinc, isBlood ? specimen : ''].filter((text) => text !== '');
+  return {
+    ...(knownStatus && { status: knownStatus }),
+    code: {
+      ...(code === undefined ? {} : { coding: [{ system: LOINC, code }] }),
+      text: isBlood ? name : `${name} (${specimen})`,
+    },
+    ...(numeric
+      ? { valueQuantity: numeric.quantity }
+      : { valueString: value.endsWith(unit) ? value : `${value} ${unit}` }),
+    ...(flags.length === 0 ? {} : { interpretation: flags }),
+    ...(range && { referenceRange: range }),
+    ...(notes.length === 0 ? {} : { note: notes.map((text) => ({ text })) }),
+  };
+}

@@ -1,0 +1,94 @@
+/**
+ * Words beside the name of a vital sign. Only the words listed as neutral leave its meaning alone: any other word means that
+ * the column is reported and not stored. The other lists catch tables whose heading is plain but whose context is not.
+ */
+import { HEART_RATE, HEIGHT, GLUCOSE, TEMPERATURE, WEIGHT } from '../../vitals/vital-sign-codes.ts';
+import type { VitalRole } from './column-names.ts';
+
+const wordSet = (words: string): ReadonlySet<string> => new Set(words.trim().split(/\s+/));
+
+const EVENING = wordSet('evening abend abends soir tarde sera avond kvall wieczor');
+const DAY_PARTS = new Set([
+  ...EVENING,
+  ...wordSet(`am pm morning noon midday afternoon night bedtime morgen morgens fruh mittag mittags nacht nachts matin midi
+    nuit manana noche mattina mattino notte manha noite ochtend middag morgon rano`),
+]);
+
+/** When, how or in which order it was measured, and the names under which JSON groups its values. */
+const NEUTRAL = new Set([
+  ...DAY_PARTS,
+  ...wordSet(`fasting fasted nuchtern ayunas jeun digiuno before after pre post prandial postprandial meal meals breakfast
+    lunch dinner supper vor nach essen random 1st 2nd 3rd first second third no nr
+    oral ear forehead rectal axillary armpit tympanic temporal core capillary fingerstick meter manual home optional
+    body blood my your s value values level wert valor valeur waarde actual daily
+    data vitals vital signs metrics health summary activity stats fields properties attributes payload result details`),
+]);
+
+/** Neutral only beside a blood pressure or a pulse: "steps left" are not steps taken. */
+const CUFF =
+  wordSet(`left right arm upper wrist sitting seated standing lying supine cuff nibp links rechts sitzend stehend
+  liegend pression presion pressao arterial arterielle arteriosa sanguinea druck`);
+
+const PLANNED =
+  wordSet(`goal goals target targets ideal desired plan planned example examples template demo forecast predicted
+  limit limits threshold thresholds alarm alarms alert alerts settings ziel ziele zielwert soll beispiel beispiele vorlage
+  objectif objectifs cible exemple objetivo objetivos ejemplo obiettivo doel`);
+
+const NOT_BODY_TEMPERATURE =
+  wordSet(`skin wrist room ambient air water indoor outdoor outside inside weather device battery
+  fridge haut raum zimmer luft außen wasser peau piel ambiente pelle huid`);
+
+export const isDayPart = (words: string): boolean => DAY_PARTS.has(words);
+export const isEvening = (word: string): boolean => EVENING.has(word);
+
+export function isNeutralWord(word: string, role?: VitalRole): boolean {
+  const isCuff = role === 'pressure' || role === HEART_RATE || role?.ucum === 'mm[Hg]';
+  return NEUTRAL.has(word) || /^\d{1,2}h?$/.test(word) || (isCuff && CUFF.has(word));
+}
+
+/** Whether a word says that a value was set or made up, and not measured. */
+export const isPlannedWord = (word: string): boolean => PLANNED.has(word);
+
+/** Whether a word says that a temperature is not the body's. */
+export const isPlaceWord = (word: string): boolean => NOT_BODY_TEMPERATURE.has(word);
+
+const LIFTING =
+  /\b(?:reps?|repetitions?|sets|set (?:order|index|number|type)|rpe|wiederholungen|wdh|satze|repeticiones)\b/;
+const WEIGHED =
+  /^(?:exercise|lift|ubung|ejercicio|exercice|food|ingredient|item|product|pet|animal)(?: name| title)?$/;
+const SURROUNDINGS =
+  /\b(?:humidity|dew ?point|wind|rain|precipitation|co2|altitude|elevation|latitude|lat|longitude|cadence|speed|watts|luftfeuchtigkeit|luftfeuchte|feuchtigkeit|humidite|humedad)\b/;
+const NUTRIENT =
+  /(?:^| )(?:carbs?|carbohydrates?|protein|fat|fats|fiber|fibre|calories|kohlenhydrate|eiweiss|eiweiß|fett|glucides|proteines|lipides|carbohidratos|proteinas|grasas)(?: |$)/;
+const SUGAR = /^(?:sugars?|zucker|azucar|sucre|cukier)(?: |$)/;
+const OF_THE_BODY = /body|korper|corpor|lichaam|kropp|ciala|core|oral|ear|forehead|rectal|axillary/;
+
+/** What surrounds a column, as normalised words. */
+export interface TableContext {
+  readonly headings: readonly string[];
+  /** The names of the file and of the sheet or list. */
+  readonly title: string;
+}
+
+export const isFoodDiary = ({ headings }: TableContext): boolean =>
+  headings.filter((words) => NUTRIENT.test(words) && !/reactive|total protein/.test(words)).length > 1;
+
+/**
+ * The heading or title that makes a plain name mean something else: a weight beside repetitions was lifted, a temperature
+ * beside humidity is the air's, and sugar beside protein was eaten.
+ */
+export function contextQualifier(
+  role: VitalRole,
+  words: string,
+  index: number,
+  context: TableContext,
+): string | undefined {
+  const { headings, title } = context;
+  const beside = (pattern: RegExp): string | undefined => headings.find((other) => pattern.test(other));
+  if (role === GLUCOSE) return SUGAR.test(words) && isFoodDiary(context) ? beside(NUTRIENT) : undefined;
+  if (OF_THE_BODY.test(words)) return undefined;
+  if (role === WEIGHT)
+    return beside(LIFTING) ?? headings.slice(0, index).find((other) => WEIGHED.test(other));
+  if (role === TEMPERATURE) return beside(SURROUNDINGS) ?? title.split(' ').find(isPlaceWord);
+  return role === HEIGHT ? beside(SURROUNDINGS) : undefined;
+}

@@ -1,0 +1,74 @@
+import type { RowTime } from './row-time.ts';
+
+const HOUR_MS = 3_600_000;
+/** Two hours of one row a second, for several measures. */
+const HELD_ROWS_MAX = 30_000;
+
+export interface TimedRow {
+  /** The first time of the row decides for all of them. */
+  readonly times: readonly RowTime[];
+  /** Rows of one series follow each other in time: one person, one measure. */
+  readonly series: string;
+}
+
+const localMsOf = ({ times: [time] }: TimedRow): number | undefined =>
+  time !== undefined && 'iso' in time ? time.localMs : undefined;
+
+/**
+ * Tells apart the two passes of the hour that repeats when clocks are set back, by the order of the rows. Rows of that hour are
+ * held until it ends. If their order does not show exactly one step back, all stay in the first pass.
+ */
+export class RepeatedHour<Row extends TimedRow> {
+  #held: Row[] = [];
+  #beforeMs: number | undefined;
+
+  /** The rows that are ready, in their order. */
+  push(row: Row): Row[] {
+    const [time] = row.times;
+    const localMs = localMsOf(row);
+    const isRepeated = time !== undefined && 'iso' in time && time.repeatedIso !== undefined;
+    const [first] = this.#held;
+    const continues =
+      first !== undefined &&
+      this.#held.length < HELD_ROWS_MAX &&
+      (localMs === undefined || (isRepeated && Math.abs(localMs - (localMsOf(first) ?? 0)) < HOUR_MS));
+    const ready = continues ? [] : this.flush(localMs);
+    if (continues || isRepeated) this.#held.push(row);
+    else {
+      ready.push(row);
+      this.#beforeMs = localMs ?? this.#beforeMs;
+    }
+    return ready;
+  }
+
+  /** @param afterMs the local time of the row that follows */
+  flush(afterMs?: number): Row[] {
+    const held = this.#held;
+    if (held.length === 0) return [];
+    this.#held = [];
+    const timed = held.filter((row) => localMsOf(row) !== undefined);
+    const later = new Set<Row>();
+    for (const rows of Map.groupBy(timed, ({ series }) => series).values())
+      for (const row of this.#secondPass(rows, afterMs)) later.add(row);
+    return held.map((row) => (later.has(row) ? { ...row, times: row.times.map(inSecondPass) } : row));
+  }
+
+  #secondPass(rows: readonly Row[], afterMs: number | undefined): readonly Row[] {
+    const firstMs = (rows[0] && localMsOf(rows[0])) ?? 0;
+    const isNewestFirst =
+      this.#beforeMs === undefined ? (afterMs ?? Infinity) < firstMs : this.#beforeMs > firstMs;
+    const oldestFirst = isNewestFirst ? rows.toReversed() : rows;
+    const times = oldestFirst.map((row) => localMsOf(row) ?? 0);
+    // In an hourly series the clock stands still instead of going back.
+    const isHourly =
+      times.length === 2 && [this.#beforeMs, afterMs].some((ms) => Math.abs((ms ?? 0) - firstMs) === HOUR_MS);
+    const turns = times.flatMap((ms, i) => {
+      const step = ms - (times[i - 1] ?? -Infinity);
+      return step < 0 || (step === 0 && isHourly) ? i : [];
+    });
+    return turns.length === 1 ? oldestFirst.slice(turns[0]) : [];
+  }
+}
+
+const inSecondPass = (time: RowTime): RowTime =>
+  'iso' in time ? { ...time, iso: time.repeatedIso ?? time.iso } : time;

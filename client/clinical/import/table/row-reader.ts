@@ -1,0 +1,266 @@
+import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
+import { normalizeHeading } from './column-heading.ts';
+import type { ImportColumn } from './header-row.ts';
+import { inferTableLayout, type TableLayout, type ValueColumn } from './layout.ts';
+import type { TimeCell } from './parse-time.ts';
+import { isBlankCell } from './parse-value.ts';
+import { isPlannedWord } from './qualifiers.ts';
+import { RepeatedHour, type TimedRow } from './repeated-hour.ts';
+import { RowTimeReader, type RowTime } from './row-time.ts';
+import {
+  formatSerialDate,
+  inferSpreadsheetEpoch,
+  isSerialDate,
+  parseSerialDate,
+  SPREADSHEET_EPOCHS,
+  type SpreadsheetEpoch,
+} from './serial-date.ts';
+import { shiftedRowTest } from './shifted-row.ts';
+import type { TableImportOptions } from './table-reader.ts';
+import { plainText, TableRow, type SourceRow } from './table-row.ts';
+import type { TimeGroup } from './time-columns.ts';
+import { hasValue, ValueReader } from './value-reader.ts';
+
+/** Of a mark that a row may have. */
+const NO = /^(?:0|no|false|nein|non|nee|off)$/i;
+const NOT_MEASURED = /^(?:cancell?ed|entered.in.error|storniert|control solution|kontrolllösung)$/i;
+
+export interface TableHeader {
+  readonly line: number;
+  readonly columns: readonly ImportColumn[];
+  /** The date of a table that has none in its rows: from its title, or the name of its file. */
+  readonly day?: TimeCell | undefined;
+}
+
+/** Why a column that is not read is left out. */
+export function unreadColumn(
+  column: ImportColumn | undefined,
+  index: number,
+): readonly [RejectCode, RejectDetails] {
+  const about = { column: column?.text || `${index + 1}` };
+  if (column?.qualified) return ['column-qualified', { ...about, qualifier: column.qualified.qualifier }];
+  return [column?.isSummary === true ? 'column-summary' : 'column-unknown', about];
+}
+
+interface PreparedRow extends TimedRow {
+  readonly row: TableRow;
+  readonly source: SourceRow;
+}
+
+/** Value columns of one time and one person. */
+interface ValueGroup {
+  readonly time: number;
+  readonly person: string | undefined;
+  readonly columns: readonly ValueColumn[];
+}
+
+/** Reads the rows of a section whose layout is known, and reports every cell that was not stored. */
+export class RowReader {
+  readonly #line: number;
+  readonly #options: TableImportOptions;
+  readonly #layout: TableLayout;
+  readonly #timeIndexes: readonly number[];
+  readonly #daysSince: SpreadsheetEpoch | undefined;
+  readonly #times: readonly RowTimeReader[];
+  readonly #groups: readonly ValueGroup[];
+  readonly #values: ValueReader;
+  readonly #isShifted: (cells: readonly string[]) => boolean;
+  readonly #repeatedHour = new RepeatedHour<PreparedRow>();
+  /** Of a table of days that has several rows for each, the one that counts most. */
+  readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
+  /** What one answer mends, and what is true of a whole column: told once, at the end. */
+  readonly #warnings = new WarningCounter();
+
+  constructor(
+    { line, columns, day }: TableHeader,
+    sample: readonly SourceRow[],
+    options: TableImportOptions,
+  ) {
+    const nowMs = options.nowMs ?? Date.now();
+    this.#line = line;
+    this.#options = options;
+    this.#timeIndexes = columns.flatMap(({ role, index }) => (role === 'time' ? index : []));
+    const days = this.#timeIndexes.flatMap((index) => sample.map(({ fields }) => fields?.[index] ?? ''));
+    this.#daysSince = options.daysSince ?? inferSpreadsheetEpoch(days, nowMs);
+    const rows = sample.map(({ fields }) => this.#cellsOf(fields ?? []));
+    const layout = inferTableLayout(columns, rows, options);
+    this.#layout = layout;
+    this.#times = layout.groups.map((group) => new RowTimeReader(group, layout, nowMs, day));
+    this.#groups = layout.groups.flatMap(({ values }, time) => {
+      const own = layout.values.filter((column) => values.some(({ index }) => index === column.index));
+      return [...Map.groupBy(own, ({ person }) => person)].map(([person, group]) => ({
+        time,
+        person,
+        columns: group,
+      }));
+    });
+    this.#values = new ValueReader(layout, options, this.#warnings, line);
+    this.#isShifted = options.source === undefined ? shiftedRowTest(layout, rows) : () => false;
+  }
+
+  *push(source: SourceRow): Generator<ParsedItem> {
+    const { values, at } = this.#layout;
+    const cells = this.#cellsOf(source.fields ?? []);
+    // A merged date or name holds for each row that it covers. A merged value was measured once.
+    for (const [index, text] of source.covered ?? [])
+      if (!values.some((column) => column.index === index)) {
+        while (cells.length <= index) cells.push('');
+        cells[index] = plainText(text);
+      }
+    const row = new TableRow(source.line, cells);
+    const isMeasured = values.some((column) => hasValue(row, column, this.#layout));
+    const times = this.#times.map((reader) => reader.read(row, isMeasured));
+    const series = `${row.peek(at.person)}|${row.peek(at.name)}|${row.peek(at.event)}`;
+    for (const ready of this.#repeatedHour.push({ source, row, times, series })) yield* this.#read(ready);
+  }
+
+  *end(): Generator<ParsedItem> {
+    for (const ready of this.#repeatedHour.flush()) yield* this.#read(ready);
+    yield* this.#values.end();
+    for (const { item } of this.#sums.values()) yield item;
+    yield* this.#warnings.take();
+  }
+
+  /** Plain text, and dates as dates where it is known from when their numbers count. */
+  #cellsOf(fields: readonly string[]): string[] {
+    const cells = fields.map(plainText);
+    if (this.#daysSince !== undefined)
+      for (const index of this.#timeIndexes) {
+        const cell = cells[index] ?? '';
+        if (isSerialDate(cell)) cells[index] = formatSerialDate(parseSerialDate(cell), this.#daysSince);
+      }
+    return cells;
+  }
+
+  *#read({ source, row, times }: PreparedRow): Generator<ParsedItem> {
+    const { line, fields, uncalculated = [] } = source;
+    const { columns, values } = this.#layout;
+    if (fields === null) return yield { kind: 'reject', line, code: 'bad-row' };
+    if (this.#isShifted(row.cells)) return yield { kind: 'reject', line, code: 'too-many-cells' };
+    for (const index of uncalculated) {
+      const [code, about] = unreadColumn(columns[index], index);
+      if (columns[index]?.role === undefined) this.#warnings.add(code, this.#line, about);
+      else yield { kind: 'reject', line, code: 'formula-without-result', about };
+    }
+    // Columns that we do not read are named first, whatever becomes of the row.
+    const isNamed = this.#reportLeftOver(row, ({ role }) => role === undefined) || uncalculated.length > 0;
+    if (!values.some((column) => hasValue(row, column, this.#layout)))
+      return this.#reportEmptyRow(row, times, isNamed);
+    const notReading = this.#notReadingColumn(row);
+    if (notReading)
+      return yield { kind: 'reject', line, code: 'not-a-reading', about: { column: notReading.text } };
+    let isWhole = true;
+    for (const group of this.#groups)
+      if (group.columns.some((column) => hasValue(row, column, this.#layout)))
+        isWhole = (yield* this.#readGroup(row, group, times)) && isWhole;
+    // A reason that is about the time or the person covers the cells that describe the values.
+    this.#reportLeftOver(row, (column) => isWhole || values.some(({ index }) => index === column.index));
+  }
+
+  /** @returns false if the values were left out for their time or their person */
+  *#readGroup(row: TableRow, group: ValueGroup, times: readonly RowTime[]): Generator<ParsedItem, boolean> {
+    const { at, format } = this.#layout;
+    const [time, reader] = [times[group.time], this.#times[group.time]];
+    if (time === undefined || reader === undefined) return true;
+    reader.take(row);
+    const named = row.take(at.person);
+    const person = group.person ?? (isBlankCell(named) ? '' : named);
+    const isWanted = this.#isWanted(
+      row.line,
+      person,
+      group.person === undefined ? at.person : group.columns[0],
+    );
+    if (!isWanted || 'fault' in time) {
+      if (isWanted && 'fault' in time) yield* this.#reportTime(row, reader.group, time.fault);
+      for (const column of group.columns) for (const part of [column, column.rest]) row.take(part);
+      return false;
+    }
+    for (const item of this.#values.read(row, group.columns, time.iso, person))
+      if (item.kind !== 'record') yield item;
+      else if (format?.days) this.#sum(item, time.iso, row);
+      else yield person === '' ? item : { ...item, person };
+    return true;
+  }
+
+  /** The column that says that a row is a target, an alarm, a test of the meter or a cancelled result. */
+  #notReadingColumn(row: TableRow): ImportColumn | undefined {
+    const { at, format, columns } = this.#layout;
+    const [event, control] = [row.take(at.event), row.take(at.control)];
+    if (format?.events && !format.events.readings.includes(event.toLowerCase())) return at.event;
+    if (!isBlankCell(control) && !NO.test(control)) return at.control;
+    return columns.find((column) => {
+      if (column === at.name || (column.role !== 'kind' && column.role !== 'status')) return false;
+      const text = row.peek(column);
+      return (
+        NOT_MEASURED.test(text) ||
+        (column.role === 'kind' && normalizeHeading(text).split(' ').some(isPlannedWord))
+      );
+    });
+  }
+
+  /** Reports and takes the cells of these columns that nothing took. @returns whether there were any */
+  #reportLeftOver(
+    row: TableRow,
+    isMeant: (column: Pick<ImportColumn, 'role' | 'index'>) => boolean,
+  ): boolean {
+    const { columns, groups, at } = this.#layout;
+    let isAny = false;
+    for (const index of row.leftOver()) {
+      const column = columns[index];
+      const isMeridiem = groups.some(({ meridiem }) => meridiem?.index === index);
+      const isRead = index === at.event?.index || isMeridiem;
+      if (!isMeant({ index, role: isRead ? 'meridiem' : column?.role })) continue;
+      isAny = true;
+      row.take({ index });
+      const [code, about] = unreadColumn(column, index);
+      const isTime = groups.some(({ date, clock }) => date?.index === index || clock?.index === index);
+      this.#warnings.add(isTime ? 'no-value' : code, isTime ? row.line : this.#line, about);
+    }
+    return isAny;
+  }
+
+  /** The time of a row without values goes with its remarks, or heads the rows below. Otherwise the row is reported. */
+  #reportEmptyRow(row: TableRow, [time]: readonly RowTime[], isNamed: boolean): void {
+    const { groups, namesDaysOnce } = this.#layout;
+    const hasNote = this.#reportLeftOver(row, ({ role }) => role === 'note');
+    const cells = row.leftOver();
+    const isDay = cells.length === 1 && time !== undefined && 'iso' in time && !time.iso.includes('T');
+    const headsRows = isDay && (namesDaysOnce || groups[0]?.clock !== undefined);
+    if (cells.length > 0 && !isNamed && !hasNote && !headsRows) this.#warnings.add('no-value', row.line, {});
+  }
+
+  *#reportTime(row: TableRow, { date, clock, values }: TimeGroup, fault: RejectCode): Generator<ParsedItem> {
+    const column = [date, clock].flatMap((one) => one?.text ?? []).join(' + ') || (values[0]?.text ?? '');
+    if (fault !== 'bad-time') return this.#warnings.add(fault, row.line, { column });
+    const counted = this.#timeIndexes.find((index) => isSerialDate(row.peek({ index })));
+    if (counted === undefined)
+      return yield { kind: 'reject', line: row.line, code: fault, about: { column } };
+    const days = parseSerialDate(row.peek({ index: counted }));
+    const choices = SPREADSHEET_EPOCHS.map((since) => formatSerialDate(days, since, false));
+    this.#warnings.add('date-number', row.line, {
+      column: this.#layout.columns[counted]?.text ?? '',
+      choices,
+    });
+  }
+
+  /** Keeps the row of a day that counts all devices, or else the one that counts most. */
+  #sum(item: ParsedItem, day: string, row: TableRow): void {
+    const { format, at, values } = this.#layout;
+    const count = row.peek(at.event) === format?.days?.all ? Infinity : Number(row.peek(values[0]));
+    const most = this.#sums.get(day);
+    if (most) this.#warnings.add('not-a-reading', item.line, { column: format?.days?.heading ?? '' });
+    if (most === undefined || count > most.count) this.#sums.set(day, { item, count });
+  }
+
+  /** Whether values are of the person whose record this is. Of several people, an answer has to say who that is. */
+  #isWanted(line: number, person: string, column: ImportColumn | undefined): boolean {
+    const { people } = this.#layout;
+    if (person === '') return true;
+    const about = { column: column?.text ?? '' };
+    const wanted = this.#options.people ?? (people.length > 1 ? undefined : people);
+    if (wanted?.includes(person)) return true;
+    if (wanted === undefined) this.#warnings.add('person-missing', this.#line, { ...about, choices: people });
+    else this.#warnings.add('other-person', line, about);
+    return false;
+  }
+}

@@ -1,0 +1,132 @@
+/** Reads the time of each row from the cells of a time group. */
+import { normalizeHeading, parseMeridiem, type Meridiem } from './column-heading.ts';
+import { isAggregateHeading } from './column-names.ts';
+import type { TableLayout } from './layout.ts';
+import {
+  parseTimeCell,
+  parseZoneName,
+  toFhirDateTime,
+  type Clock,
+  type FhirTime,
+  type TimeCell,
+  type TimeCellError,
+} from './parse-time.ts';
+import { isBlankCell } from './parse-value.ts';
+import { isDayPart } from './qualifiers.ts';
+import type { TableRow } from './table-row.ts';
+import type { TimeGroup } from './time-columns.ts';
+import { parseTimeZone } from './time-zone.ts';
+
+export type RowTime = FhirTime | { readonly fault: TimeCellError };
+
+const BAD_TIME = { fault: 'bad-time' } as const;
+const DAY_MS = 24 * 3_600_000;
+
+/** The day of the rows above, for diaries that name each day once. */
+interface CurrentDay {
+  readonly day: TimeCell;
+  /** It stands alone above its readings, or in the title or file name. */
+  readonly isHeading: boolean;
+  /** The last clock on this day, in minutes. */
+  minutes?: number | undefined;
+}
+
+export class RowTimeReader {
+  readonly group: TimeGroup;
+  readonly #layout: TableLayout;
+  readonly #nowMs: number;
+  #current: CurrentDay | undefined;
+
+  /** @param day of the whole table, where it has no column for the date */
+  constructor(group: TimeGroup, layout: TableLayout, nowMs: number, day: TimeCell | undefined) {
+    this.group = group;
+    this.#layout = layout;
+    this.#nowMs = nowMs;
+    if (day !== undefined && group.date === undefined) this.#current = { day, isHeading: true };
+  }
+
+  /** Must see every row in order, whether or not it has values. */
+  read(row: TableRow, hasValue: boolean): RowTime {
+    const written = this.group.heading ?? this.#written(row, hasValue);
+    if (written === undefined) return BAD_TIME;
+    const time = this.#layout.format?.days ? dayOf(written) : this.#zoned(written, row);
+    const { zone, order } = this.#layout;
+    return toFhirDateTime(time, { zone, order: order ?? this.group.date?.order }, this.#nowMs);
+  }
+
+  /** Accounts for the cells that gave the time. */
+  take(row: TableRow): void {
+    const { date, clock, meridiem } = this.group;
+    row.take(date);
+    row.take(clock);
+    if (/^(?:am|pm)$/.test(parseMeridiem(row.peek(meridiem)) ?? '')) row.take(meridiem);
+    if (parseZoneName(row.peek(this.#layout.at.zone)) !== undefined) row.take(this.#layout.at.zone);
+  }
+
+  #written(row: TableRow, hasValue: boolean): TimeCell | undefined {
+    const { date, clock, meridiem } = this.group;
+    const [first, second] = [date, clock].map((column) =>
+      isBlankCell(row.peek(column)) ? {} : parseTimeCell(row.peek(column)),
+    );
+    if (first === undefined || (row.cells.every(isBlankCell) && this.#current?.isHeading !== true))
+      this.#current = undefined;
+    if (first === undefined) return undefined;
+    if (first.epochMs !== undefined) return first;
+    const { clock: ownClock, zone: _, ...day } = first;
+    if (first.date !== undefined) this.#current = { day, isHeading: !hasValue && ownClock === undefined };
+    if (second === undefined) return undefined;
+    const { clock: said, zone } = clock === undefined ? first : second;
+    const half = parseMeridiem(row.peek(meridiem)) ?? (clock ?? date)?.meridiem;
+    const exact = said && half ? inHalf(said, half) : said;
+    const minutes = exact && exact.hour * 60 + exact.minute;
+    const current = this.#current;
+    if (current === undefined || (said && !exact)) return undefined;
+    if (first.date === undefined && !(hasValue && this.#continues(current, minutes, row))) return undefined;
+    current.minutes = minutes ?? current.minutes;
+    return { ...current.day, ...(exact && { clock: exact }), ...(zone === undefined ? {} : { zone }) };
+  }
+
+  /** Whether a row without a date belongs to the day above. A clock that goes back may be of the next day. */
+  #continues(current: CurrentDay, minutes: number | undefined, row: TableRow): boolean {
+    if (this.group.date === undefined) return true;
+    const words = row.cells.map(normalizeHeading);
+    if (minutes === undefined)
+      return (
+        words.some(isDayPart) ||
+        (this.#layout.namesDaysOnce &&
+          !words.some((cell) => isAggregateHeading(cell) || /^(?:total|sum)/.test(cell)))
+      );
+    return current.isHeading || this.#layout.isNewestFirst || minutes >= (current.minutes ?? 0);
+  }
+
+  /** The zone of the cell, else of the heading or device, else of the row. A time in UTC is shown in the zone of its row. */
+  #zoned(time: TimeCell, row: TableRow): TimeCell {
+    if (time.zone !== undefined || time.clock === undefined) return time;
+    const { at, format, order } = this.#layout;
+    const fixed = this.group.clock?.zone ?? this.group.date?.zone ?? parseTimeZone(format?.zone ?? '');
+    const place = parseZoneName(row.peek(at.zone));
+    const zone = fixed ?? place;
+    if (zone === undefined) return time;
+    if (fixed === undefined || typeof place !== 'number') return { ...time, zone };
+    const moment = toFhirDateTime(time, { order, zone }, this.#nowMs);
+    if (!('iso' in moment)) return time;
+    const local = new Date(Date.parse(moment.iso) + place * 60_000).toISOString().slice(0, -1);
+    return { ...parseTimeCell(local), zone: place };
+  }
+}
+
+/** Undefined if the clock contradicts the half of the day. */
+function inHalf(clock: Clock, half: Meridiem): Clock | undefined {
+  const { hour } = clock;
+  // 00:30 and 1:30 "in the evening" are after midnight.
+  if (half === 'evening') return hour >= 4 && hour < 12 ? { ...clock, hour: hour + 12 } : clock;
+  if (half === 'am') return hour > 12 ? undefined : { ...clock, hour: hour % 12 };
+  return hour === 0 ? undefined : { ...clock, hour: (hour % 12) + 12 };
+}
+
+/** The day whose midnight it is, wherever that was. */
+function dayOf(time: TimeCell): TimeCell {
+  const { clock: _, zone: __, epochMs, ...day } = time;
+  if (epochMs === undefined) return day;
+  return parseTimeCell(new Date(Math.round(epochMs / DAY_MS) * DAY_MS).toISOString().slice(0, 10)) ?? {};
+}

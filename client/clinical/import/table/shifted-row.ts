@@ -1,0 +1,33 @@
+import type { TableLayout } from './layout.ts';
+import { sampleCells, type SampleRows } from './time-columns.ts';
+
+const isNumeric = (cell = ''): boolean => /^\d/.test(cell);
+
+/**
+ * Returns a test for rows of a text file whose values may have moved to the right, as when `71,45` is typed for a weight between
+ * commas. A remark at the end of a row that has a separator in it moves nothing.
+ */
+export function shiftedRowTest(
+  { columns, values }: TableLayout,
+  sample: SampleRows,
+): (cells: readonly string[]) => boolean {
+  const last = columns.length - 1;
+  const endsInValue = values.some(({ index }) => index === last);
+  const filled = sample.filter((row) => row.length > 1);
+  const exact = filled.filter((row) => row.length === columns.length);
+  const isWidthKept = exact.length * 2 >= filled.length;
+  const fractional = values.filter(({ index }) =>
+    sampleCells(exact, index).some((cell) => /^\d+\.\d/.test(cell)),
+  );
+  return (cells) => {
+    if (cells.length <= columns.length) return false;
+    const extra = cells.slice(columns.length).find((cell) => cell !== '');
+    const isPushedOut = !endsInValue && isNumeric(cells[last]);
+    if (extra !== undefined && (isPushedOut || (isNumeric(extra) && (endsInValue || cells[last] === ''))))
+      return true;
+    // Only an empty cell was pushed out, or words: look for the two halves of a number.
+    const isSplit = ({ index }: { index: number }): boolean =>
+      /^\d+,\d{1,2}$/.test(`${cells[index]},${cells[index + 1]}`);
+    return isWidthKept && fractional.some(isSplit);
+  };
+}

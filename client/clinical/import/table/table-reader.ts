@@ -1,0 +1,213 @@
+/**
+ * Reads tables of vital signs and laboratory results from rows, whatever file they come from. Every cell under a heading is either
+ * stored, used for the time, unit or name of something stored, or reported.
+ */
+import { RecordsError } from '../../records-error.ts';
+import { WarningCounter, type ImportAnswers, type ImportOptions, type ParsedItem } from '../import-item.ts';
+import { normalizeHeading } from './column-heading.ts';
+import { columnRoleFor, isEntryTime, isVitalRole } from './column-names.ts';
+import {
+  hasMeasure,
+  hasNamedRows,
+  hasTime,
+  isHeaderRow,
+  isUnrelatedHeaderRow,
+  joinHeaderRows,
+  parseHeaderRow,
+  type ImportColumn,
+} from './header-row.ts';
+import { parseTimeCell, type TimeCell } from './parse-time.ts';
+import { isBlankCell } from './parse-value.ts';
+import { unreadColumn, type TableHeader } from './row-reader.ts';
+import { isUnitRow, TableSection } from './section.ts';
+import type { StepSourceByDay } from './step-deduplication.ts';
+import { plainText, type SourceRow } from './table-row.ts';
+
+export type TableImportOptions = ImportOptions &
+  ImportAnswers & {
+    readonly subject: string;
+    /** Of the file. */
+    readonly name?: string;
+    /** Of the sheet or the list. */
+    readonly part?: string;
+    /** Left out for text with separators. */
+    readonly source?: 'workbook' | 'json';
+    readonly nowMs?: number;
+    /** Of all files that are imported together. */
+    readonly stepDays?: StepSourceByDay;
+  };
+
+/** The first heading row must be among this many rows. */
+export const TITLE_ROWS_MAX = 100;
+export const COLUMNS_MAX = 1_024;
+
+/** Files that hold one day and are called by it, as those of Google Fit. */
+const DAY_AS_NAME = /(?:^|\/)(\d{4}-\d{2}-\d{2})\.\w+$/;
+
+const filledCells = ({ fields }: SourceRow): string[] =>
+  (fields ?? []).map(plainText).filter((cell) => !isBlankCell(cell));
+
+export class TableReader {
+  readonly #options: TableImportOptions;
+  readonly #warnings = new WarningCounter();
+  /** The rows before the first heading row; undefined once it was found. */
+  #titles: SourceRow[] | undefined = [];
+  #previous: SourceRow | undefined;
+  /** A row with one text, which is the title of the next table if a heading follows. */
+  #caption: SourceRow | undefined;
+  #section: TableSection | undefined;
+  /** The heading of a table of something else, whose rows are being passed over. */
+  #unrelated: TableHeader | undefined;
+
+  constructor(options: TableImportOptions) {
+    this.#options = options;
+  }
+
+  /** The number of columns under the current heading. */
+  get width(): number | undefined {
+    return this.#section?.header.columns.length;
+  }
+
+  /** @throws RecordsError `too-large`, `no-table`, `no-time-column`, `no-measure-column` */
+  *push(row: SourceRow): Generator<ParsedItem> {
+    if ((row.fields?.findLastIndex((field) => field !== '') ?? 0) >= COLUMNS_MAX)
+      throw new RecordsError('too-large', { columnsMax: COLUMNS_MAX, line: row.line });
+    const previous = this.#previous;
+    this.#previous = row;
+    const section = this.#section;
+    if (section?.isData(row) === true) return yield* this.#add(row);
+    if (
+      this.#unrelated?.columns.some(
+        ({ role, index }) => role === 'time' && /\d/.test(row.fields?.[index] ?? ''),
+      )
+    )
+      return yield* this.#add(row);
+    const own = parseHeaderRow((row.fields ?? []).slice(0, COLUMNS_MAX), this.#options);
+    const header = this.#headerAt(row, own, previous);
+    if (header) return yield* this.#open(header);
+    if (this.#titles) {
+      if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
+      return;
+    }
+    const isAfterGap = previous === undefined || filledCells(previous).length < 2;
+    const [text = '', ...others] = filledCells(row);
+    if (isUnrelatedHeaderRow(own, isAfterGap && section?.hasRowsOfWords !== true)) {
+      if (section) yield* section.end();
+      this.#section = undefined;
+      this.#caption = undefined;
+      this.#unrelated = { line: row.line, columns: own };
+    } else if (others.length === 0 && /^\D+$/.test(text) && plainText(row.fields?.[0] ?? '') === text) {
+      yield* this.#add(undefined);
+      this.#caption = row;
+    } else yield* this.#add(row);
+  }
+
+  /** Adds a row to the current table, after the caption that no heading followed. */
+  *#add(row: SourceRow | undefined): Generator<ParsedItem> {
+    const rows = [this.#caption, row];
+    this.#caption = undefined;
+    for (const one of rows)
+      if (one && this.#section) yield* this.#section.push(one);
+      else if (one && this.#unrelated) this.#passOver(one, this.#unrelated);
+  }
+
+  /** @throws RecordsError `no-table`, `no-time-column`, `no-measure-column` */
+  *end(): Generator<ParsedItem> {
+    if (this.#titles) yield* this.#refuse(this.#titles);
+    yield* this.#add(undefined);
+    if (this.#section) yield* this.#section.end();
+    yield* this.#warnings.take();
+  }
+
+  /** The heading that ends in this row, alone or together with the row above. */
+  #headerAt(
+    row: SourceRow,
+    own: readonly ImportColumn[],
+    above: SourceRow | undefined,
+  ): TableHeader | undefined {
+    const { line, fields } = row;
+    const mayJoin = this.#section?.isEmpty !== true || !isUnitRow(fields ?? []);
+    const joined = mayJoin && above?.fields && fields ? joinHeaderRows(above.fields, fields) : undefined;
+    const both = parseHeaderRow(joined ?? [], this.#options);
+    const day = parseTimeCell(DAY_AS_NAME.exec(this.#options.name ?? '')?.[1] ?? '');
+    if (isHeaderRow(both)) {
+      // The row above may have looked like a whole heading.
+      if (this.#section?.isEmpty === true) this.#section = undefined;
+      return { line, columns: both, day };
+    }
+    if (isHeaderRow(own)) return { line, columns: own, day };
+    if (!hasNamedRows(own)) return undefined;
+    // A laboratory report names its date once, above the results.
+    const reported = dateInTitles(this.#titles ?? (above ? [above] : [])) ?? (this.#titles ? day : undefined);
+    return reported && { line, columns: own, day: reported };
+  }
+
+  *#open(header: TableHeader): Generator<ParsedItem> {
+    if (this.#section) yield* this.#section.end();
+    for (const row of this.#titles ?? [])
+      if (looksLikeData(row)) this.#warnings.add('no-heading', row.line, {});
+    this.#titles = undefined;
+    this.#caption = undefined;
+    this.#unrelated = undefined;
+    this.#section = new TableSection(header, this.#options);
+  }
+
+  #passOver({ fields }: SourceRow, { line, columns }: TableHeader): void {
+    for (const [index, field] of (fields ?? []).entries()) {
+      const [code, about] = unreadColumn(columns[index], index);
+      if (columns[index]?.role !== 'time' && !isBlankCell(field.trim()))
+        this.#warnings.add(code, line, about);
+    }
+  }
+
+  /** Names the columns of the row that is most like a heading, so that an answer can say what they hold. */
+  *#refuse(rows: readonly SourceRow[]): Generator<ParsedItem, never> {
+    const [best] = rows
+      .map(({ line, fields }) => {
+        const columns = parseHeaderRow(fields ?? [], this.#options).filter(({ text }) => text !== '');
+        return { line, columns, score: headingScore(columns) };
+      })
+      .toSorted((a, b) => b.score - a.score || a.line - b.line);
+    const { line = 1, columns = [] } = best ?? {};
+    // Data from the first row on.
+    if (columns.some(({ text }) => parseTimeCell(text) !== undefined))
+      throw new RecordsError('no-table', { line });
+    const isMeasured = hasMeasure(columns);
+    for (const column of columns) {
+      const [code, about] = unreadColumn(column, column.index);
+      const isKnown =
+        column.role === 'time' || isVitalRole(column.role) || (isMeasured && column.role !== undefined);
+      if (!isKnown) yield { kind: 'reject', line, code, about };
+    }
+    const code = columns.length < 2 ? 'no-table' : hasTime(columns) ? 'no-measure-column' : 'no-time-column';
+    throw new RecordsError(code, { line });
+  }
+}
+
+/** How much a row looks like a heading: by the columns that we know, then by all of them. */
+export function headingScore(columns: readonly ImportColumn[]): number {
+  const named = columns.filter(({ text }) => text !== '');
+  return named.filter(({ role, qualified }) => role ?? qualified).length * COLUMNS_MAX + named.length;
+}
+
+function looksLikeData(row: SourceRow): boolean {
+  const [first = '', ...others] = filledCells(row);
+  return parseTimeCell(first)?.date !== undefined && others.some((cell) => /^\d[\d.,/]*$/.test(cell));
+}
+
+/** The date behind a label such as "Collected:" in the rows above a table; undefined if they give several. */
+function dateInTitles(rows: readonly SourceRow[]): TimeCell | undefined {
+  const found = rows.flatMap((row) => {
+    const parts = filledCells(row).flatMap((cell) => cell.split(/(?<=\p{L}):\s*/u));
+    return parts.flatMap((label, i) => {
+      const words = normalizeHeading(label);
+      const time = columnRoleFor(words) === 'time' ? parseTimeCell(parts[i + 1] ?? '') : undefined;
+      return time?.date === undefined ? [] : { time, isEntry: isEntryTime(words) };
+    });
+  });
+  const measured = found.filter(({ isEntry }) => !isEntry);
+  const [only, other] = measured.length > 0 ? measured : found;
+  return other === undefined && only?.time.date
+    ? { date: only.time.date, isOpen: only.time.isOpen === true }
+    : undefined;
+}

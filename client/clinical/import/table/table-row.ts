@@ -1,0 +1,63 @@
+import { isBlankCell } from './parse-value.ts';
+
+/** A row as a file has it. */
+export interface SourceRow {
+  /** The line on which it begins, from 1. */
+  readonly line: number;
+  /** Null when a quote in the row does not end. */
+  readonly fields: readonly string[] | null;
+  /** Workbooks: the text of merged cells that begin in a row above, by column. */
+  readonly covered?: ReadonlyMap<number, string>;
+  /** Workbooks: the columns of formulas that were saved without their result. */
+  readonly uncalculated?: readonly number[];
+}
+
+const ARABIC_MARKS: Readonly<Record<string, string>> = { '٫': '.', '٬': "'", '٪': '%' };
+
+/** Without what only looks different: Arabic and Persian digits, characters of double width, and the spaces around. */
+export function plainText(field: string): string {
+  if (!/[^\u0020-\u007E]/.test(field)) return field.trim();
+  return (
+    field
+      .replaceAll(
+        /[\u0660-\u066C\u06F0-\u06F9]/g,
+        (mark) => ARABIC_MARKS[mark] ?? String(mark.charCodeAt(0) % 16),
+      )
+      // Superscripts stay: 10⁹ is not 109.
+      .replaceAll(/[^⁰¹²³⁴-⁹µ]+/g, (run) => run.normalize('NFKC'))
+      .trim()
+  );
+}
+
+/**
+ * The cells of a row, and which of them are accounted for. Code that stores or reports a cell takes it; the section reports
+ * every cell that nothing took. So no cell can vanish because a reader forgot about it.
+ */
+export class TableRow {
+  readonly line: number;
+  readonly cells: readonly string[];
+  readonly #isTaken: boolean[] = [];
+
+  constructor(line: number, cells: readonly string[]) {
+    this.line = line;
+    this.cells = cells;
+  }
+
+  /** The text of a cell, without accounting for it. Empty if the table has no such column. */
+  peek(column: { readonly index: number } | undefined): string {
+    return column === undefined ? '' : (this.cells[column.index] ?? '');
+  }
+
+  take(column: { readonly index: number } | undefined): string {
+    if (column !== undefined) this.#isTaken[column.index] = true;
+    return this.peek(column);
+  }
+
+  /** The columns of cells that say something and were not taken. */
+  leftOver(): number[] {
+    const indexes: number[] = [];
+    for (const [index, cell] of this.cells.entries())
+      if (this.#isTaken[index] !== true && !isBlankCell(cell)) indexes.push(index);
+    return indexes;
+  }
+}

@@ -1,0 +1,161 @@
+/** Decides which columns give the time of which values. */
+import { parseMeridiem } from './column-heading.ts';
+import { isEntryTime, timeColumnRank } from './column-names.ts';
+import type { ImportColumn } from './header-row.ts';
+import { parseTimeCell, type TimeCell } from './parse-time.ts';
+import { isBlankCell } from './parse-value.ts';
+
+/** The first rows of a table, from which its conventions are inferred. */
+export type SampleRows = readonly (readonly string[])[];
+
+/** Value columns that share a time, and the columns that give it. */
+export interface TimeGroup {
+  readonly values: readonly ImportColumn[];
+  /** It may have the clock as well. */
+  readonly date?: ImportColumn | undefined;
+  readonly clock?: ImportColumn | undefined;
+  /** AM or PM. */
+  readonly meridiem?: ImportColumn | undefined;
+  /** A date that stands in the heading of the values. */
+  readonly heading?: TimeCell;
+}
+
+export const sampleCells = (rows: SampleRows, index: number): string[] =>
+  rows.map((row) => row[index] ?? '').filter((cell) => !isBlankCell(cell));
+
+export const isMidnight = ({ clock }: TimeCell): boolean =>
+  clock !== undefined && clock.hour + clock.minute + clock.second === 0;
+
+/** Spreadsheets and databases put the first day of their calendar before a time of day. */
+const hasDummyDate = ({ date }: TimeCell): boolean => [1899, 1900, 1904, 1970].includes(date?.[0] ?? 0);
+
+/** What the cells of a time column turn out to hold. */
+interface TimeColumn {
+  readonly column: ImportColumn;
+  readonly times: readonly TimeCell[];
+  readonly hasDate: boolean;
+  /** Not if every clock is the midnight with which programs write a date. */
+  readonly hasClock: boolean;
+}
+
+export function describeTimeColumn(column: ImportColumn, rows: SampleRows): TimeColumn {
+  const times = sampleCells(rows, column.index).flatMap((cell) => parseTimeCell(cell) ?? []);
+  const isClock = times.every(
+    (time) => time.epochMs === undefined && (!time.date || (hasDummyDate(time) && time.clock)),
+  );
+  const hasClock = times.some(
+    (time) => time.epochMs !== undefined || (time.clock && (isClock || !isMidnight(time))),
+  );
+  return { column, times, hasDate: !isClock, hasClock };
+}
+
+/**
+ * A value takes the nearest time to its left, in a table that has several: morning and evening in one row, or two tables side
+ * by side. Where each time follows its values, it takes the nearest to its right.
+ * @param isOrdered whether the order of the columns means anything; it does not in JSON, or in the export of a database
+ */
+export function timeGroups(
+  columns: readonly ImportColumn[],
+  values: readonly ImportColumn[],
+  described: readonly TimeColumn[],
+  rows: SampleRows,
+  isOrdered: boolean,
+): TimeGroup[] {
+  const dated = values.flatMap((column) => (column.date ? { values: [column], heading: column.date } : []));
+  if (dated.length > 0) return dated;
+  const first = values[0]?.index ?? 0;
+  const last = values.at(-1)?.index ?? 0;
+  const trails = described.some(
+    ({ column: { words, index } }) =>
+      index > last &&
+      (described.find(({ column }) => column.words === words)?.column.index ?? 0) < last &&
+      described.every(({ column }) => column.words !== words || column.index > first),
+  );
+  const runs = splitIntoRuns(trails ? columns.toReversed() : columns, values, described, isOrdered);
+  const groups = (trails ? runs.toReversed() : runs).map((run): TimeGroup => {
+    const times = described.filter(({ column }) => run.includes(column));
+    return {
+      values: values.filter((column) => run.includes(column)),
+      ...chooseTimes(times),
+      meridiem: run.find((column) => isMeridiemColumn(column, times, rows)),
+    };
+  });
+  return groups
+    .map((group, i) => ({
+      ...group,
+      date:
+        group.date ??
+        groups.slice(0, i).findLast(({ date }) => date)?.date ??
+        groups.find(({ date }) => date)?.date,
+    }))
+    .filter((group) => group.values.length > 0);
+}
+
+/** A run ends at a time column that follows values and gives again what the run already has. */
+function splitIntoRuns(
+  columns: readonly ImportColumn[],
+  values: readonly ImportColumn[],
+  described: readonly TimeColumn[],
+  isOrdered: boolean,
+): ImportColumn[][] {
+  const runs: ImportColumn[][] = [];
+  let run: ImportColumn[] = [];
+  for (const column of columns) {
+    const time = described.find((one) => one.column === column);
+    const known = time === undefined ? [] : described.filter((one) => run.includes(one.column));
+    const isCovered =
+      (time?.hasDate !== true || known.some(({ hasDate }) => hasDate)) &&
+      (time?.hasClock !== true || known.some(({ hasClock }) => hasClock));
+    const isAgain =
+      known.some((one) => one.column.words === column.words) ||
+      (isOrdered &&
+        time !== undefined &&
+        time.times.length > 0 &&
+        isCovered &&
+        !isEntryTime(column.words) &&
+        values.some((value) => columns.indexOf(value) > columns.indexOf(column)));
+    if (isAgain && run.some((one) => values.includes(one))) {
+      runs.push(run);
+      run = [];
+    }
+    run.push(column);
+  }
+  return [...runs, run];
+}
+
+/** The column with date and clock, or else one for each. The time of entry counts only if it does not contradict the date. */
+function chooseTimes(columns: readonly TimeColumn[]): Pick<TimeGroup, 'date' | 'clock'> {
+  const ranked = columns.toSorted((a, b) => timeColumnRank(a.column.words) - timeColumnRank(b.column.words));
+  const measured = ranked.find(({ column, hasDate }) => hasDate && !isEntryTime(column.words));
+  const agrees = ({ times }: TimeColumn): boolean =>
+    measured === undefined || times.every(({ date }, i) => String(date) === String(measured.times[i]?.date));
+  const usable = ranked.filter((one) => !isEntryTime(one.column.words) || agrees(one));
+  const clock = usable.find(({ hasDate, hasClock }) => hasClock && !hasDate)?.column;
+  const whole = usable.find(
+    ({ column, hasDate, hasClock }) =>
+      hasDate && hasClock && (clock === undefined || !isEntryTime(column.words)),
+  );
+  if (whole) return { date: whole.column };
+  const atMidnight = clock
+    ? undefined
+    : usable.find(({ hasDate, times }) => hasDate && times.some(isMidnight));
+  const date = (atMidnight ?? usable.find(({ hasDate }) => hasDate))?.column;
+  // A column of times that cannot be read is named in the reason for each row.
+  return date === undefined && clock === undefined ? { date: ranked[0]?.column } : { date, clock };
+}
+
+/** By its heading, or by its cells if it stands next to a time. */
+function isMeridiemColumn(
+  { role, index, qualified }: ImportColumn,
+  times: readonly TimeColumn[],
+  rows: SampleRows,
+): boolean {
+  if (role !== undefined && role !== 'time') return role === 'meridiem';
+  if (qualified || !times.some(({ column }) => Math.abs(column.index - index) === 1)) return false;
+  const cells = [...new Set(sampleCells(rows, index))];
+  return (
+    cells.length < 8 &&
+    cells.every((cell) => /^\D{1,12}$/.test(cell)) &&
+    cells.some((cell) => !/\s\S\S/.test(cell) && parseMeridiem(cell) !== undefined)
+  );
+}

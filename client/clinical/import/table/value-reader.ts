@@ -1,0 +1,405 @@
+/** Turns the value cells of a row into Observations, or into the reasons why they are none. */
+import { analyteByName } from '../../laboratory/analytes.ts';
+import { lookupOwn } from '../../resource.ts';
+import {
+  measure,
+  measureBloodPressure,
+  recordLaboratoryResult,
+  type LaboratoryResult,
+} from '../../vitals/measure.ts';
+import { knownUnit, ucumOf } from '../../vitals/units.ts';
+import {
+  DIASTOLIC,
+  GLUCOSE,
+  LOINC,
+  STEPS,
+  SYSTOLIC,
+  TEMPERATURE,
+  type VitalSign,
+} from '../../vitals/vital-sign-codes.ts';
+import type { ParsedItem, RejectCode, RejectDetails, WarningCounter } from '../import-item.ts';
+import { observationItem } from '../observation-item.ts';
+import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
+import { isVitalRole, type ColumnRole, type LaboratoryRole } from './column-names.ts';
+import type { DeviceCode } from './device-formats.ts';
+import type { ImportColumn } from './header-row.ts';
+import {
+  interpretation,
+  isBloodSpecimen,
+  isConcentration,
+  isUsualResult,
+  laboratoryResult,
+} from './laboratory-result.ts';
+import { fitsSign, givenUnit, type TableLayout, type ValueColumn } from './layout.ts';
+import { commonUnits, isBlankCell, minorUnit, parseQuantityCell, type CellQuantity } from './parse-value.ts';
+import { contextQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
+import type { TableImportOptions } from './table-reader.ts';
+import type { TableRow } from './table-row.ts';
+
+const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
+const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
+const DEVICE_ERROR = /^(?:e|er|err|error|fehler|erreur) ?\d*$/;
+const BOTH_PRESSURES = /^(\d{2,3})\s*[/|\\-]\s*(\d{2,3})\s*(.*)$/;
+const LABORATORY_ROLES: readonly LaboratoryRole[] = [
+  'range',
+  'low',
+  'high',
+  'flag',
+  'status',
+  'specimen',
+  'loinc',
+  'note',
+];
+/** Names that are kept parsed, and halves of a blood pressure that wait for the other half in a later row. */
+const KEPT_MAX = 10_000;
+
+/** One value cell on its way to a record. */
+interface ValueCell {
+  readonly row: TableRow;
+  readonly column: ValueColumn;
+  readonly effective: string;
+  /** Whose it is, where the table says it. */
+  readonly person: string;
+}
+
+interface HalfPressure extends ValueCell {
+  /** Undefined if the cell was reported. */
+  readonly quantity: CellQuantity | undefined;
+}
+
+const reject = ({ row, column }: ValueCell, code: RejectCode, about: RejectDetails = {}): ParsedItem => ({
+  kind: 'reject',
+  line: row.line,
+  code,
+  about: { column: column.text, ...about },
+});
+
+/** Whether a value cell says something. "None" and "nil" are results in a laboratory, and placeholders elsewhere. */
+export const hasValue = (row: TableRow, column: ValueColumn, { isLaboratory }: TableLayout): boolean =>
+  !isBlankCell(row.peek(column)) || (isLaboratory && /^(?:none|nil)$/i.test(row.peek(column)));
+
+export class ValueReader {
+  readonly #layout: TableLayout;
+  readonly #options: TableImportOptions;
+  readonly #warnings: WarningCounter;
+  readonly #headerLine: number;
+  readonly #names = new Map<string, ColumnHeading>();
+  readonly #halves = new Map<string, HalfPressure>();
+  readonly #companions = new Map<string, ImportColumn | undefined>();
+
+  constructor(
+    layout: TableLayout,
+    options: TableImportOptions,
+    warnings: WarningCounter,
+    headerLine: number,
+  ) {
+    this.#layout = layout;
+    this.#options = options;
+    this.#warnings = warnings;
+    this.#headerLine = headerLine;
+  }
+
+  /** Takes the value cells of one time and person, and the cells that describe them. Blood pressures come first. */
+  *read(
+    row: TableRow,
+    columns: readonly ValueColumn[],
+    effective: string,
+    person: string,
+  ): Generator<ParsedItem> {
+    const [upper = [], lower = []] = [SYSTOLIC, DIASTOLIC].map((sign) =>
+      columns.filter(({ role }) => role === sign),
+    );
+    for (let i = 0; i < Math.max(upper.length, lower.length); i += 1) {
+      const halves: HalfPressure[] = [];
+      for (const column of [upper[i], lower[i]])
+        if (column && hasValue(row, column, this.#layout))
+          halves.push(yield* this.#half({ row, column, effective, person }));
+      yield* this.#joined(halves[0], halves[1]);
+    }
+    for (const column of columns) {
+      if (column.role === SYSTOLIC || column.role === DIASTOLIC || !hasValue(row, column, this.#layout))
+        continue;
+      const cell = { row, column, effective, person };
+      if (column.role === 'value') yield* this.#named(cell);
+      else if (column.role === 'laboratory') yield this.#laboratory(cell, column);
+      else yield* this.#vital(cell);
+    }
+  }
+
+  /** Reports the halves of blood pressures whose other half never came. */
+  *end(): Generator<ParsedItem> {
+    for (const half of this.#halves.values()) yield* this.#joined(half, undefined);
+    this.#halves.clear();
+  }
+
+  /** The column of this role that belongs to a value: the only one, or else the next one before another value. */
+  #companion(column: ValueColumn, role: ColumnRole): ImportColumn | undefined {
+    const key = `${column.index} ${typeof role === 'object' ? role.code : role}`;
+    if (!this.#companions.has(key)) {
+      const { columns, values } = this.#layout;
+      const all = columns.filter((other) => other.role === role);
+      const next = values.find(({ index }) => index > column.index)?.index ?? Infinity;
+      const isShared =
+        all.length === 1 &&
+        (values.length === 1 || role === 'unit' || (column.date !== undefined && role !== 'flag'));
+      this.#companions.set(
+        key,
+        isShared ? all[0] : all.find(({ index }) => index > column.index && index < next),
+      );
+    }
+    return this.#companions.get(key);
+  }
+
+  #nameOf(text: string): ColumnHeading {
+    const known = this.#names.get(text);
+    if (known) return known;
+    const heading = parseHeading(text.replace(/^HK(?:Quantity|Category)TypeIdentifier/, ''));
+    if (this.#names.size < KEPT_MAX) this.#names.set(text, heading);
+    return heading;
+  }
+
+  /** A value whose row says what it is. */
+  *#named(cell: ValueCell): Generator<ParsedItem> {
+    const { row, column } = cell;
+    const { at, context, format, isLaboratory } = this.#layout;
+    const name = this.#nameOf(row.take(at.name));
+    const { role } = name;
+    const unitColumn = this.#companion(column, 'unit');
+    const unit = name.writtenUnit ?? (row.peek(unitColumn) || column.writtenUnit) ?? '';
+    const isVital =
+      isVitalRole(role) && contextQualifier(role, name.words, column.index, context) === undefined;
+    if (isVital && (role !== GLUCOSE || !isLaboratory || this.#isMeterGlucose(cell))) {
+      const assumedUnit = role === 'pressure' ? undefined : givenUnit(name, role, this.#options, format);
+      const named = {
+        ...cell,
+        column: { ...column, text: name.text, role, unit: name.unit ?? column.unit, assumedUnit },
+      };
+      return yield* role === SYSTOLIC || role === DIASTOLIC
+        ? this.#awaitOtherHalf(yield* this.#half(named))
+        : this.#vital(named);
+    }
+    const isPlanned = name.words.split(' ').some(isPlannedWord);
+    const isResult = isLaboratory
+      ? name.qualified === undefined ||
+        name.qualified.role === GLUCOSE ||
+        isConcentration(unit) ||
+        unit === '%'
+      : isUsualResult(name.name, unit);
+    if (name.text !== '' && isResult && !isPlanned) return yield this.#laboratory(cell, name);
+    row.take(column);
+    row.take(unitColumn);
+    this.#warnings.add('measure-unknown', row.line, { column: name.text || column.text });
+  }
+
+  /**
+   * Glucose in a laboratory table is stored as a meter's reading wherever earlier releases did so, since a second import must
+   * give the same bytes: under "Parameter" or "Type", or under a heading with its unit.
+   */
+  #isMeterGlucose({ row, column }: ValueCell): boolean {
+    const quantity = parseQuantityCell(row.peek(column), GLUCOSE, this.#layout.mark);
+    return (
+      (this.#layout.at.name?.role === 'kind' || fitsSign(column.unit ?? '', GLUCOSE)) &&
+      column.date === undefined &&
+      quantity !== undefined &&
+      quantity.comparator === undefined &&
+      fitsSign(quantity.unit ?? GLUCOSE.ucum, GLUCOSE) &&
+      isBloodSpecimen(row.peek(this.#companion(column, 'specimen')))
+    );
+  }
+
+  #laboratory(cell: ValueCell, heading: ColumnHeading): ParsedItem {
+    const { row, column } = cell;
+    const said = (role: ColumnRole): string => {
+      const text = row.take(this.#companion(column, role));
+      return isBlankCell(text) ? '' : text;
+    };
+    const details = Object.fromEntries(LABORATORY_ROLES.map((role) => [role, said(role)]));
+    const hasUnitCell = column.role === 'value' || heading.writtenUnit === undefined;
+    const rowUnit = hasUnitCell ? said('unit') : '';
+    // What looks like a unit in the name of a row that has one is part of the name: "Neutrophils (%)".
+    const name = rowUnit === '' && analyteByName(heading.text) === undefined ? heading.name : heading.text;
+    const unit = rowUnit || (heading.writtenUnit ?? column.writtenUnit ?? '');
+    const result = laboratoryResult({ ...details, name, value: row.take(column), unit }, this.#layout.mark);
+    return this.#result(cell, result);
+  }
+
+  #result({ row, column, effective }: ValueCell, result: LaboratoryResult): ParsedItem {
+    const key = `laboratory|${effective}|${JSON.stringify(result)}`;
+    return observationItem(
+      row.line,
+      key,
+      (id) => recordLaboratoryResult(result, this.#context(id, effective)),
+      {
+        column: column.text,
+      },
+    );
+  }
+
+  #context(id: string, effective: string) {
+    const { subject } = this.#options;
+    return { id, subject, effective, performer: subject };
+  }
+
+  *#vital(cell: ValueCell): Generator<ParsedItem> {
+    const { row, column, effective } = cell;
+    const { role: sign } = column;
+    if (typeof sign !== 'object') return yield* this.#bothPressures(cell);
+    const place = sign === TEMPERATURE ? this.#placeIn(row) : undefined;
+    if (place !== undefined) {
+      row.take(column);
+      return this.#warnings.add('column-qualified', row.line, { column: column.text, qualifier: place });
+    }
+    const quantity = yield* this.#quantity(cell, sign);
+    if (quantity === undefined) return;
+    if (sign === STEPS && this.#options.stepDays?.isCountedBy(this.#options.name ?? '', effective) === false)
+      return this.#warnings.add('not-a-reading', row.line, { column: column.text });
+    const key = `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.comparator ?? ''}${quantity.value}`;
+    yield observationItem(row.line, key, (id) => measure(sign, quantity, this.#context(id, effective)), {
+      column: column.text,
+      ...(quantity.unit === undefined ? {} : { unit: quantity.unit }),
+    });
+  }
+
+  /** "Skin" or "room" in a column that says where a temperature was taken. */
+  #placeIn(row: TableRow): string | undefined {
+    const isSite = ({ role, words }: ImportColumn): boolean =>
+      role === 'kind' || /\b(?:site|location|place|position|sensor|ort|messort)\b/.test(words);
+    return this.#layout.columns
+      .filter(isSite)
+      .map((column) => row.peek(column))
+      .find((text) => normalizeHeading(text).split(' ').some(isPlaceWord));
+  }
+
+  /** Returns the number of a cell with its unit. Otherwise it yields or counts what the cell says instead. */
+  *#quantity(cell: ValueCell, sign: VitalSign): Generator<ParsedItem, CellQuantity | undefined> {
+    const { row, column } = cell;
+    const { format, mark } = this.#layout;
+    const text = row.take(column);
+    const written = withRest(parseQuantityCell(text, sign, mark), column, row);
+    const unit = written?.unit ?? this.#unitOf(cell, sign);
+    const choices = commonUnits(sign);
+    const code = written ? format?.codeOf?.(written.value, unit ?? '', column.words) : deviceWord(text);
+    if (code === 'error') yield reject(cell, 'device-error');
+    else if (unit === null) yield reject(cell, 'ambiguous');
+    else if (code !== undefined) {
+      const range = sign === GLUCOSE ? lookupOwn(format?.range ?? {}, unit ?? '') : undefined;
+      if (range && unit)
+        return code === 'below-range'
+          ? { value: range[0], unit, comparator: '<' }
+          : { value: range[1], unit, comparator: '>' };
+      yield sign === GLUCOSE
+        ? this.#result(cell, outOfRange(code, written ? undefined : text))
+        : reject(cell, 'not-a-number');
+    } else if (written === undefined) yield reject(cell, 'bad-value');
+    else if (unit !== undefined) return { ...written, unit };
+    else if (choices.length === 1) return written;
+    else this.#warnings.add('unit-missing', this.#headerLine, { column: column.text, choices });
+    return undefined;
+  }
+
+  /** The unit of the row or of the heading, else the assumed one. Null if row and heading contradict each other. */
+  #unitOf({ row, column }: ValueCell, sign: VitalSign): string | undefined | null {
+    const unitColumn = this.#companion(column, 'unit');
+    const written = row.peek(unitColumn);
+    // Beside several measures, the unit of a row is that of the measure which it fits. HealthKit calls a ratio a count.
+    const isOwn = this.#layout.columns[column.index]?.role === 'value';
+    const applies =
+      fitsSign(written, sign) || (isOwn && !isBlankCell(written) && knownUnit(written) !== STEPS.ucum);
+    if (!applies) return column.unit ?? column.assumedUnit;
+    const unit = ucumOf(written);
+    if (column.unit !== undefined && column.unit !== unit && fitsSign(column.unit, sign)) {
+      if (isOwn || this.#layout.values.length === 1) return null;
+      return column.unit;
+    }
+    row.take(unitColumn);
+    return unit;
+  }
+
+  *#half(cell: ValueCell): Generator<ParsedItem, HalfPressure> {
+    return {
+      ...cell,
+      quantity: yield* this.#quantity(cell, cell.column.role === SYSTOLIC ? SYSTOLIC : DIASTOLIC),
+    };
+  }
+
+  /** Joins systolic and diastolic values that stand in rows of their own. */
+  *#awaitOtherHalf(half: HalfPressure): Generator<ParsedItem> {
+    const key = `${half.effective}|${half.person}`;
+    const other = this.#halves.get(key);
+    this.#halves.delete(key);
+    if (other !== undefined && other.column.role !== half.column.role)
+      return yield* half.column.role === SYSTOLIC ? this.#joined(half, other) : this.#joined(other, half);
+    yield* this.#joined(other, undefined);
+    if (this.#halves.size >= KEPT_MAX) yield* this.end();
+    this.#halves.set(key, half);
+  }
+
+  *#joined(upper: HalfPressure | undefined, lower: HalfPressure | undefined): Generator<ParsedItem> {
+    if (upper?.quantity && lower?.quantity)
+      yield this.#pressure(
+        upper,
+        upper.quantity,
+        lower.quantity,
+        `${upper.column.text} + ${lower.column.text}`,
+      );
+    else for (const half of [upper, lower]) if (half?.quantity) yield reject(half, 'half-pressure');
+  }
+
+  *#bothPressures(cell: ValueCell): Generator<ParsedItem> {
+    const text = cell.row.take(cell.column);
+    const [, upper, lower, own] = BOTH_PRESSURES.exec(text) ?? [];
+    const unit = own || this.#unitOf(cell, SYSTOLIC);
+    if (unit === null) return yield reject(cell, 'ambiguous');
+    if (upper === undefined)
+      return yield reject(cell, deviceWord(text) === 'error' ? 'device-error' : 'bad-value');
+    const inUnit = (digits = ''): CellQuantity => ({
+      value: Number(digits),
+      ...(unit === undefined ? {} : { unit }),
+    });
+    yield this.#pressure(cell, inUnit(upper), inUnit(lower), cell.column.text);
+  }
+
+  #pressure(
+    { row, effective }: ValueCell,
+    upper: CellQuantity,
+    lower: CellQuantity,
+    column: string,
+  ): ParsedItem {
+    return observationItem(
+      row.line,
+      `pressure|${effective}|${upper.comparator ?? ''}${upper.value}|${lower.comparator ?? ''}${lower.value}`,
+      (id) => measureBloodPressure(upper, lower, this.#context(id, effective)),
+      { column, ...(upper.unit === undefined ? {} : { unit: upper.unit }) },
+    );
+  }
+}
+
+function deviceWord(text: string): DeviceCode | undefined {
+  const words = normalizeHeading(text);
+  if (BELOW_RANGE.test(words)) return 'below-range';
+  if (ABOVE_RANGE.test(words)) return 'above-range';
+  return DEVICE_ERROR.test(words) ? 'error' : undefined;
+}
+
+/** A glucose beyond the range of a device whose limits we do not know: no number is made up for it. */
+function outOfRange(code: DeviceCode, word: string | undefined): LaboratoryResult {
+  const isLow = code === 'below-range';
+  return {
+    code: { coding: [{ system: LOINC, code: GLUCOSE.code, display: GLUCOSE.display }] },
+    valueString: word ?? `${isLow ? 'Below' : 'Above'} the measuring range`,
+    interpretation: isLow ? interpretation('Low', 'L') : interpretation('High', 'H'),
+  };
+}
+
+/** With what stands in the column beside it, in the part of its unit. */
+function withRest(
+  quantity: CellQuantity | undefined,
+  column: ValueColumn,
+  row: TableRow,
+): CellQuantity | undefined {
+  const [part, count] = minorUnit(column.unit ?? column.assumedUnit ?? '') ?? [];
+  if (column.rest === undefined || part === undefined || count === undefined || quantity === undefined)
+    return quantity;
+  const rest = row.take(column.rest);
+  return { value: quantity.value * count + (isBlankCell(rest) ? 0 : Number(rest)), unit: part };
+}
