@@ -42,11 +42,11 @@ export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> 
   ],
   'no-time-column': [
     'No column of the table says when something was measured.',
-    'Name it: --column "its heading=time".',
+    'Name the column with --column "its heading=time", or add a column with the date.',
   ],
   'no-measure-column': [
     'No column of the table holds a measure that is known here.',
-    'Name it: --column "its heading=heart rate". "phr import --help" lists the measures.',
+    'Name the column with --column "its heading=heart rate", or "its heading=test name" if it names the test of each row. "phr import --help" lists the measures.',
   ],
   'nothing-found': [
     'Nothing in the file could be taken, so nothing was stored.',

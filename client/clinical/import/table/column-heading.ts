@@ -95,6 +95,8 @@ export function parseHeading(heading: string): ColumnHeading {
   if (plain !== undefined && remarks.length === 0) return { ...parsed, role: plain };
   if (plain !== undefined && plain !== 'value' && !isVitalRole(plain)) return { ...parsed, role: plain };
   const vital = vitalSignIn(name);
+  if (vital && columnRoleFor(normalizeHeading(vital.qualifier)) === 'unit')
+    return { ...parsed, role: 'unit' };
   if (vital)
     return vital.qualifier === '' ? { ...parsed, role: vital.role } : { ...parsed, qualified: vital };
   if (plain === undefined && outside.includes('/') && isUnit(outside))

@@ -14,7 +14,7 @@ import type { SourceRow } from './table-row.ts';
 
 /** How deep lists and values are looked for. What lies deeper in a row is reported as one cell. */
 const DEPTH_MAX = 4;
-const LISTS_MAX = 100;
+const LISTS_MAX = 10_000;
 
 /** The cells of a row by their paths, so that `goals.steps` never replaces `steps`. */
 function* cellsOf(
@@ -97,6 +97,6 @@ export async function* parseJsonTable(
   if (value !== undefined) jsonValueSpan(withoutBom(bytes), 0);
   const lists = isFhir(value) ? [] : [...listsIn(value)];
   if (lists.length === 0) return yield* parseFhirJson([bytes], { bytesRead: 0 });
-  if (lists.length > LISTS_MAX) throw new RecordsError('too-large', { tablesMax: LISTS_MAX });
+  if (lists.length > LISTS_MAX) throw new RecordsError('too-large', { entriesMax: LISTS_MAX });
   yield* readParts(lists, { ...options, source: 'json' });
 }

@@ -1,6 +1,8 @@
+import { GLUCOSE } from '../../vitals/vital-sign-codes.ts';
 import { WarningCounter, type ParsedItem, type RejectCode, type RejectDetails } from '../import-item.ts';
-import { normalizeHeading } from './column-heading.ts';
+import { normalizeHeading, parseHeading } from './column-heading.ts';
 import type { ImportColumn } from './header-row.ts';
+import { isUsualResult } from './laboratory-result.ts';
 import { inferTableLayout, type TableLayout, type ValueColumn } from './layout.ts';
 import type { TimeCell } from './parse-time.ts';
 import { isBlankCell } from './parse-value.ts';
@@ -70,6 +72,7 @@ export class RowReader {
   readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
   /** What one answer mends, and what is true of a whole column: told once, at the end. */
   readonly #warnings = new WarningCounter();
+  #lastKind: { readonly text: string; readonly isOther: boolean } | undefined;
 
   constructor(
     { line, columns, day }: TableHeader,
@@ -189,13 +192,22 @@ export class RowReader {
     if (format?.events && !format.events.readings.includes(event.toLowerCase())) return at.event;
     if (!isBlankCell(control) && !NO.test(control)) return at.control;
     return columns.find((column) => {
-      if (column === at.name || (column.role !== 'kind' && column.role !== 'status')) return false;
-      const text = row.peek(column);
-      return (
-        NOT_MEASURED.test(text) ||
-        (column.role === 'kind' && normalizeHeading(text).split(' ').some(isPlannedWord))
-      );
+      if (column.role === 'status') return NOT_MEASURED.test(row.peek(column));
+      return column.role === 'kind' && column !== at.name && this.#isOtherKind(row.peek(column));
     });
+  }
+
+  /** Whether the type of a row overrules the headings of its values: "Goal", or "Ketone" from a glucose meter. */
+  #isOtherKind(text: string): boolean {
+    if (text !== this.#lastKind?.text) {
+      const isTest = isUsualResult(text, 'mmol/L') && parseHeading(text).role === undefined;
+      const isOther =
+        (isTest && this.#layout.values.every(({ role }) => role === GLUCOSE)) ||
+        NOT_MEASURED.test(text) ||
+        normalizeHeading(text).split(' ').some(isPlannedWord);
+      this.#lastKind = { text, isOther };
+    }
+    return this.#lastKind.isOther;
   }
 
   /** Reports and takes the cells of these columns that nothing took. @returns whether there were any */

@@ -3,7 +3,7 @@ import { RecordsError } from '../../records-error.ts';
 import { codingsOf, at, textOf } from '../../resource.ts';
 import { WarningCounter, type ParsedItem } from '../import-item.ts';
 import { normalizeHeading, parseHeading } from './column-heading.ts';
-import { columnRoleFor, isFillerWord } from './column-names.ts';
+import { isFillerWord } from './column-names.ts';
 import { isMonthName } from './parse-time.ts';
 import { isNeutralWord, isPlannedWord } from './qualifiers.ts';
 import { TableReader, type TableImportOptions } from './table-reader.ts';
@@ -96,79 +96,70 @@ function isPlanned(name: string): boolean {
   return words.some(isPlannedWord) && words.every((word) => isPlannedWord(word) || isNeutralWord(word));
 }
 
-const PLAIN_NAME =
-  /^(?:(?:sheet|tabelle|feuil|feuille|hoja|foglio|blad|planilha|arkusz|table|week|woche|kw|q|log|diary|entries)?\d*)$/;
-/** Months that are first names as well. They count as months only beside other months. */
-const isPlainName = (name: string, months: number): boolean =>
-  parseHeading(name).role !== undefined ||
-  normalizeHeading(name)
-    .split(' ')
-    .every(
-      (word) =>
-        PLAIN_NAME.test(word) ||
-        isNeutralWord(word) ||
-        isFillerWord(word) ||
-        (months > 1 && isMonthName(word)),
-    );
+const GENERIC_WORD =
+  /^(?:sheet|tabelle|feuil|feuille|hoja|foglio|blad|planilha|arkusz|table|week|woche|kw|q|log|diary|entries)?\d*$/;
 
 /**
- * The names of parts that may be about different people: they hold the same measure, and either their names do not say how they
- * differ ("Maria", "Jonas"), or their names say nothing ("Sheet1", "Sheet2") and they give different values for one time.
+ * What the name of a part says: how it differs from the others ("Evening", "CGM"), nothing that tells people apart ("Sheet1",
+ * "2026"), or something that we do not understand ("Maria").
+ * @param hasMonths whether several parts are called after months; "April" alone may be a person
+ */
+function kindOfName(name: string, hasMonths: boolean): 'telling' | 'generic' | 'unknown' {
+  const words = normalizeHeading(name).split(' ');
+  const specific = words.filter(
+    (word) => !GENERIC_WORD.test(word) && !isFillerWord(word) && !(hasMonths && isMonthName(word)),
+  );
+  if (specific.length === 0) return 'generic';
+  const isUnderstood =
+    specific.every((word) => isNeutralWord(word)) || parseHeading(specific.join(' ')).role !== undefined;
+  return isUnderstood ? 'telling' : 'unknown';
+}
+
+/**
+ * The names of parts that may be about different people: they share a measure with a part whose name we do not understand, or
+ * they have generic names and give different values for one measure and time.
  */
 async function peopleAmong(parts: readonly TablePart[], options: TableImportOptions): Promise<string[]> {
-  const months = parts.filter(({ name }) => normalizeHeading(name).split(' ').some(isMonthName)).length;
-  const surveyed = [];
+  const hasMonths =
+    parts.filter(({ name }) => normalizeHeading(name).split(' ').some(isMonthName)).length > 1;
+  const namesByMeasure = new Map<string, Set<string>>();
+  const firstValues = new Map<string, { readonly name: string; readonly value: string }>();
+  const people = new Set<string>();
   for (const part of parts) {
-    const words = normalizeHeading(part.name);
-    const isTelling =
-      columnRoleFor(words) !== undefined ||
-      words.split(' ').some((word) => /\D/.test(word) && isNeutralWord(word));
-    surveyed.push({
-      name: part.name,
-      isPlain: isPlainName(part.name, months),
-      isTelling,
-      ...(await survey(part, options)),
-    });
+    const { name } = part;
+    const isGeneric = kindOfName(name, hasMonths) === 'generic';
+    for await (const { measure, time, value } of survey(part, options)) {
+      namesByMeasure.set(measure, (namesByMeasure.get(measure) ?? new Set<string>()).add(name));
+      if (!isGeneric) continue;
+      const first = firstValues.get(`${measure} ${time}`) ?? { name, value };
+      firstValues.set(`${measure} ${time}`, first);
+      if (first.name !== name && first.value !== value) people.add(first.name).add(name);
+    }
   }
-  type Surveyed = (typeof surveyed)[number];
-  const mayDiffer = (a: Surveyed, b: Surveyed): boolean => {
-    if (!a.isPlain || !b.isPlain) return [...a.measures].some((measure) => b.measures.has(measure));
-    if (a.isTelling || b.isTelling) return false;
-    return [...a.values].some(([when, value]) => (b.values.get(when) ?? value) !== value);
-  };
-  const all = surveyed;
-  return all.filter((a) => all.some((b) => a !== b && mayDiffer(a, b))).map(({ name }) => name);
+  for (const names of namesByMeasure.values())
+    if (names.size > 1 && [...names].some((name) => kindOfName(name, hasMonths) === 'unknown'))
+      for (const name of names) people.add(name);
+  return [...people];
 }
 
 /** What the first rows of a part measure. Open questions get any answer, since nothing of this is stored. */
-async function survey(part: TablePart, options: TableImportOptions) {
-  const units = [...(options.units ?? []), ...['kg', 'cm', 'mg/dL', 'mmol/L'].map((unit) => ({ unit }))];
+async function* survey(part: TablePart, options: TableImportOptions) {
   const { stepDays: _, people: __, ...answers } = options;
-  const measures = new Set<string>();
-  const values = new Map<string, string>();
+  const units = [...(answers.units ?? []), ...['kg', 'cm', 'mg/dL'].map((unit) => ({ unit }))];
+  const isOpen = (item: ParsedItem): boolean => item.kind === 'reject' && item.code === 'date-order-missing';
   try {
-    for await (const item of readPart(part, { zone: 'UTC', ...answers, units }, SURVEY_ROWS)) {
-      if (item.kind !== 'record') {
-        // Rows that wait for an answer show their measure by the column alone.
-        if (
-          item.code !== 'column-unknown' &&
-          /missing|implausible/.test(item.code) &&
-          item.code !== 'person-missing'
-        )
-          measures.add(`${item.code} ${item.about?.column}`);
-        continue;
-      }
-      if (item.person !== undefined) continue;
-      const { resource } = item;
-      const measure = codingsOf(resource['code'])[0]?.code ?? textOf(at(resource, 'code', 'text')) ?? '';
-      measures.add(measure);
-      values.set(
-        `${measure} ${textOf(resource['effectiveDateTime'])}`,
-        JSON.stringify(resource['valueQuantity'] ?? resource['component']),
+    let items = await Array.fromAsync(readPart(part, { zone: 'UTC', ...answers, units }, SURVEY_ROWS));
+    if (items.some(isOpen))
+      items = await Array.fromAsync(
+        readPart(part, { zone: 'UTC', ...answers, units, dateOrder: 'dmy' }, SURVEY_ROWS),
       );
+    for (const item of items) {
+      if (item.kind !== 'record' || item.person !== undefined) continue;
+      const { code, effectiveDateTime, valueQuantity, component } = item.resource;
+      const measure = codingsOf(code)[0]?.code ?? textOf(at(code, 'text')) ?? '';
+      yield { measure, time: textOf(effectiveDateTime), value: JSON.stringify(valueQuantity ?? component) };
     }
   } catch (error) {
     if (!isUnreadable(error)) throw error;
   }
-  return { measures, values };
 }
