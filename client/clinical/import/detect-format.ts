@@ -138,5 +138,9 @@ export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): 
   if (!isText(head)) throw new RecordsError('format-unknown', { is: 'no text file' });
   if (text.startsWith('<')) return kindOfXml(text);
   if (/^[[{]/.test(text)) return kindOfJson(text, isWhole, name);
+  if (/^(?:```|\/[/*]).*\n\s*[[{]/.test(text))
+    throw new RecordsError('format-unknown', {
+      is: 'JSON below a comment or a code fence: remove those lines',
+    });
   return isAppleEcg(text) ? 'ecg' : 'csv';
 }

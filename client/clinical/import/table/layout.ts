@@ -150,7 +150,7 @@ function isLaboratoryTable(name: ImportColumn, columns: readonly ImportColumn[],
   const names = [...new Set(sampleCells(rows, name.index))].map(parseHeading);
   const hasAnalyte = names.some((one) => !isVitalRole(one.role) && analyteByName(one.name) !== undefined);
   // "Type" also heads the events of a pump or an app, of which few are tests.
-  if (name.role !== 'test') return hasAnalyte && /^param/.test(name.words);
+  if (name.role !== 'test') return hasAnalyte && name.words.startsWith('param');
   const units = columns.flatMap(({ role, index, writtenUnit }) =>
     role === 'unit' ? sampleCells(rows, index) : (writtenUnit ?? []),
   );

@@ -61,6 +61,7 @@ const NAMES: readonly ImportTestCase[] = [
   json('goals beside the values', [{ date: '2026-03-13', steps: 4210, weight_kg: 91.2, goals: { steps: 10_000, weight_kg: 75 } }], ['Steps 4210', 'weight 91.2'], ['goals.steps column-qualified', 'goals.weight_kg column-qualified']),
   json('goals in a list of their own', { goals: [{ date: '2026-03-13', steps: 10_000 }], days: [{ date: '2026-03-13', steps: 4210 }] }, ['Steps 4210'], ['goals not-a-reading']),
   json('values and units in objects', [{ date: '2026-03-13', weight: { value: 150, unit: 'lb' }, bloodPressure: { systolic: 121, diastolic: 79 }, tags: ['a'] }], ['121/79', 'weight 68.04'], ['tags column-unknown']),
+  file('JSON below a comment', 'app.json', '// exported\n[{"date":"2026-03-13","steps":1}]', [], ['format-unknown']),
   json('readings behind a version', { version: 2, readings: [{ time: '2026-03-13T07:10:00Z', pulse: 66 }] }, ['Heart rate 66 2026-03-13T07:10:00Z']),
   json('readings behind another list', { devices: [{ id: 1, model: 'A' }], data: { readings: [{ time: '2026-03-13T07:10:00Z', pulse: 66 }] } }, ['Heart rate 66'], ['devices file-unknown']),
 ];

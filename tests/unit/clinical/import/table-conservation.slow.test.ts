@@ -1,10 +1,10 @@
 /** Every cell of a table is stored, gives the time, unit or name of something stored, or is reported. */
-import fc from 'fast-check';
 import Papa from 'papaparse';
 import { expect, it } from 'vitest';
 import { Options } from '#cli';
 import { importCsv, RecordsError, type ImportAnswers, type ImportItem } from '#client/clinical';
 import { parseImportOptions } from '../../../../cli/commands/import/options.ts';
+import { fc } from '../../../seeded.ts';
 import { IMPORT_INPUTS } from './import-inputs.ts';
 
 async function read(text: string, answers: ImportAnswers & { name?: string } = {}) {
