@@ -146,19 +146,17 @@ async function peopleAmong(parts: readonly TablePart[], options: TableImportOpti
 async function* survey(part: TablePart, options: TableImportOptions) {
   const { stepDays: _, people: __, ...answers } = options;
   const units = [...(answers.units ?? []), ...['kg', 'cm', 'mg/dL'].map((unit) => ({ unit }))];
-  const isOpen = (item: ParsedItem): boolean => item.kind === 'reject' && item.code === 'date-order-missing';
+  const attempts: TableImportOptions[] = [{ zone: 'UTC', ...answers, units }];
   try {
-    let items = await Array.fromAsync(readPart(part, { zone: 'UTC', ...answers, units }, SURVEY_ROWS));
-    if (items.some(isOpen))
-      items = await Array.fromAsync(
-        readPart(part, { zone: 'UTC', ...answers, units, dateOrder: 'dmy' }, SURVEY_ROWS),
-      );
-    for (const item of items) {
-      if (item.kind !== 'record' || item.person !== undefined) continue;
-      const { code, effectiveDateTime, valueQuantity, component } = item.resource;
-      const measure = codingsOf(code)[0]?.code ?? textOf(at(code, 'text')) ?? '';
-      yield { measure, time: textOf(effectiveDateTime), value: JSON.stringify(valueQuantity ?? component) };
-    }
+    for (const attempt of attempts)
+      for await (const item of readPart(part, attempt, SURVEY_ROWS)) {
+        if (item.kind === 'reject' && item.code === 'date-order-missing' && attempts.length === 1)
+          attempts.push({ ...attempt, dateOrder: 'dmy' });
+        if (item.kind !== 'record' || item.person !== undefined) continue;
+        const { code, effectiveDateTime, valueQuantity, component } = item.resource;
+        const measure = codingsOf(code)[0]?.code ?? textOf(at(code, 'text')) ?? '';
+        yield { measure, time: textOf(effectiveDateTime), value: JSON.stringify(valueQuantity ?? component) };
+      }
   } catch (error) {
     if (!isUnreadable(error)) throw error;
   }

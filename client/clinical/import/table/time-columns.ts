@@ -23,7 +23,7 @@ export interface TimeGroup {
 export const sampleCells = (rows: SampleRows, index: number): string[] =>
   rows.map((row) => row[index] ?? '').filter((cell) => !isBlankCell(cell));
 
-export const isMidnight = ({ clock }: TimeCell): boolean =>
+const isMidnight = ({ clock }: TimeCell): boolean =>
   clock !== undefined && clock.hour + clock.minute + clock.second === 0;
 
 /** Spreadsheets and databases put the first day of their calendar before a time of day. */
