@@ -3,6 +3,7 @@ import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { clockText, dateText } from '../../i18n/format.ts';
 import { bidiIsolate } from '../../i18n/translate.ts';
+import { minMax } from './min-max.ts';
 import { aggregateIntoBands } from './plot-bands.ts';
 import { drawMarks } from './plot-marks.ts';
 import { measuredText, withGaps, type PlotLine, type PlotSeries, type Span } from './plot-series.ts';
@@ -71,7 +72,8 @@ function uplotOptions(element: HTMLElement, props: PlotCanvasProps, drawn: PlotS
     bands: line.lows === undefined ? [] : [{ series: [2, 1], fill: () => color('--plot-spread') }],
     scales: {
       x: { range: () => [spanMs[0] / 1000, spanMs[1] / 1000] },
-      y: { range: (_, low, high) => valueRange(low, high, line.reference) },
+      // From every single value: today's band may lie past the end of the axis, and its marks must still fit.
+      y: { range: () => valueRange(series.lines[0] ?? line) },
     },
     axes: [
       {
@@ -146,11 +148,8 @@ function isolatedPoints(values: ArrayLike<number | null | undefined> | undefined
   return found;
 }
 
-function valueRange(
-  low: number | null,
-  high: number | null,
-  reference: PlotLine['reference'],
-): [number, number] {
+function valueRange({ values, reference }: PlotLine): [number, number] {
+  const { low, high } = minMax(values) ?? {};
   const edges = reference === undefined ? [] : [reference.low, reference.high].filter(Number.isFinite);
   const from = Math.min(low ?? Infinity, ...edges);
   const to = Math.max(high ?? -Infinity, ...edges);
