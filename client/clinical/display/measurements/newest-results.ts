@@ -59,9 +59,11 @@ export function newestResults(
     results,
     ({ resource }) => resource.resourceType + testIdentity(resource, resource, context).key,
   );
-  const current = [...tests.values()].flatMap((test) => currentResults(test, context));
+  const current = new Set([...tests.values()].flatMap((test) => currentResults(test, context)));
+  // Results of the same time keep the order of the record.
+  const kept = results.filter((result) => current.has(result));
   // The same result may have come from two sources.
-  const distinct = new Map(current.map((result) => [JSON.stringify(result.display), result]));
+  const distinct = new Map(kept.map((result) => [JSON.stringify(result.display), result]));
   return [...distinct.values()]
     .toSorted((a, b) => b.fromMs - a.fromMs || 0)
     .map(({ resource, display }) => ({ resource, display }));
