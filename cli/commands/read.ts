@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import {
   bannerLines,
   buildPatientBanner,
@@ -8,11 +7,13 @@ import {
   latestValueLines,
   otherSubjects,
   patientSummaryLines,
+  REJECT_TEXTS,
   renderPhrase,
   resourceListLines,
   trendLines,
   type DisplayMessages,
   type RecordContext,
+  type RejectCode,
 } from '#client/clinical';
 import {
   EXIT,
@@ -24,7 +25,8 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
-import { FhirFileError, formatFhirFileError, readFhirFile, type FhirFile } from '../files/fhir-file.ts';
+import { IMPORT_OPTIONS, parseImportOptions } from './import/options.ts';
+import { joinRecords, readRecords, type ReadRecords } from './import/read-records.ts';
 
 type Print = (context: RecordContext, words: DisplayMessages) => string[];
 
@@ -44,16 +46,19 @@ const NAMES = Object.keys(VIEWS);
 
 export const readCommand: Command = {
   name: 'read',
-  summary: 'preview how a FHIR file will be displayed',
+  summary: 'preview how a file will be displayed',
   description: `
-Prints FHIR R4 resources as patients and doctors will see them, so that you can check a file before importing it. Works
-offline and needs no keys.
+Prints the records of a file as patients and doctors will see them, so that you can check it before importing it. It reads
+every format that "phr import" reads, works offline and needs no keys. Each file or folder is shown as a record of its own,
+unless you give --together.
 
 Exit codes: 0 everything was read, 1 something could not be read, 2 wrong usage.`,
-  arguments: { '<files...>': 'a Bundle or one resource as JSON or XML, or NDJSON; may be gzipped' },
+  arguments: { '<files...>': 'files or folders to read' },
   options: {
     '--as <views>': `views to print, separated by commas: ${NAMES.join(', ')} (default: all)`,
     '--now <time>': 'the time used for ages and expiry, such as 2026-12-18T12:00:00Z (default: now)',
+    '--together': 'read all files as one record, as after importing them in this order',
+    ...IMPORT_OPTIONS,
     ...JSON_OPTION,
   },
   run: readFiles,
@@ -63,30 +68,34 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
   const views = viewsOf(options.text('as'));
   const nowMs = timeOf(options.text('now'));
   const isJson = options.flag('json');
+  const answers = parseImportOptions(options);
+  const records = options.flag('together') ? [positionals] : positionals.map((name) => [name]);
   let isWhole = true;
-  for (const [i, name] of positionals.entries()) {
-    try {
-      const file = await readFhirFile(resolve(io.cwd, name));
-      const context = createRecordContext(file.resources, { nowMs, urls: file.urls, isOneSource: true });
+  for (const [i, names] of records.entries()) {
+    const files: (ReadRecords & { name: string })[] = [];
+    for (const name of names) files.push({ name, ...(await readRecords(name, answers, io)) });
+    const name = names.join(', ');
+    const resources = joinRecords(files);
+    if (files.some((file) => !isEmpty(file))) {
+      const context = createRecordContext(resources, { nowMs, isOneSource: true });
       const lines = views.map(
         (view) => [view, VIEWS[view]?.print(context, ENGLISH_DISPLAY_MESSAGES) ?? []] as const,
       );
       io.out(
         isJson
           ? jsonLine({ file: name, ...Object.fromEntries(lines) })
-          : textOf(name, lines, i, positionals.length),
+          : textOf(name, lines, i, records.length),
       );
       warnAboutOtherPatients(name, context, io);
-      isWhole = warnAboutHiddenContent(name, file, io) && isWhole;
-    } catch (error) {
-      if (!(error instanceof FhirFileError)) throw error;
-      isWhole = false;
-      if (isJson) io.out(jsonLine({ file: name, error: error.message }));
-      io.err(`${formatFhirFileError(name, error)}\n`);
-    }
+    } else if (isJson) io.out(jsonLine({ file: name, error: files[0]?.faults[0] ?? NOTHING_FOUND }));
+    for (const file of files) isWhole = warnAboutHiddenContent(file.name, file, io) && isWhole;
   }
   return isWhole ? EXIT.ok : EXIT.error;
 }
+
+const NOTHING_FOUND = 'no FHIR resource or reading is in it';
+const isEmpty = ({ resources, leftOut }: ReadRecords): boolean =>
+  resources.length === 0 && !leftOut.has('deleted');
 
 function viewsOf(asked: string | undefined): string[] {
   const views = asked === undefined || asked === 'all' ? NAMES : asked.split(',').map((view) => view.trim());
@@ -131,22 +140,35 @@ function warnAboutOtherPatients(name: string, context: RecordContext, io: CliIo)
   );
 }
 
-/** Says what of a file is not shown; false when something is not. */
-function warnAboutHiddenContent(
-  name: string,
-  { badLines, brokenLine, deleted }: FhirFile,
-  io: CliIo,
-): boolean {
-  if (deleted > 0)
-    io.err(
-      `${name}: not shown, because they were deleted: ${deleted} ${deleted === 1 ? 'entry' : 'entries'}\n`,
-    );
-  if (brokenLine !== undefined)
-    io.err(`${name}: the file breaks off in line ${brokenLine}; only what comes before is shown\n`);
-  if (badLines.length === 0) return brokenLine === undefined;
-  const shown = badLines.slice(0, 10).join(', ');
-  io.err(
-    `${name}: no FHIR resource in line ${shown}${badLines.length > 10 ? ` and ${badLines.length - 10} more` : ''}\n`,
-  );
-  return false;
+/** Reasons to leave something out that are no fault of the file. */
+const HARMLESS: ReadonlySet<RejectCode> = new Set([
+  'server-remark',
+  'older-version',
+  'deleted',
+  'more-pages',
+  'document-alone',
+  'other-person',
+  'ledger-entry',
+  'column-unknown',
+  'column-summary',
+] as const);
+const LINES_NAMED_MAX = 10;
+
+const linesText = (lines: readonly number[]): string =>
+  `line ${lines.slice(0, LINES_NAMED_MAX).join(', ')}${lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : ''}`;
+
+function leftOutText(code: RejectCode, lines: readonly number[]): string {
+  if (code === 'deleted')
+    return `not shown, because they were deleted: ${lines.length} ${lines.length === 1 ? 'entry' : 'entries'}`;
+  if (code === 'not-a-resource') return `no FHIR resource in ${linesText(lines)}`;
+  return `${linesText(lines)}: ${REJECT_TEXTS[code].replaceAll(/[:,]? ?[^:,]*\{\w+\}[^:,]*$/g, '') || code}`;
+}
+
+/** Says what of a file is not shown; false when something could not be read. */
+function warnAboutHiddenContent(name: string, file: ReadRecords, io: CliIo): boolean {
+  const faults = file.faults.length === 0 && isEmpty(file) ? [NOTHING_FOUND] : file.faults;
+  const isRefused = file.faults.length > 0 && isEmpty(file);
+  const leftOut = [...(isRefused ? [] : file.leftOut)].map(([code, lines]) => leftOutText(code, lines));
+  for (const text of [...leftOut, ...faults]) io.err(`${name}: ${text}\n`);
+  return faults.length === 0 && [...file.leftOut.keys()].every((code) => HARMLESS.has(code));
 }

@@ -61,6 +61,7 @@ export {
   type ExportEntry,
   type ExportFile,
 } from './export/bundle.ts';
+export { EntryLinker } from './export/link-entries.ts';
 export { importAppleHealth } from './import/apple-health/export-parser.ts';
 export { importCsv } from './import/table/csv-parser.ts';
 export { importBundle, importNdjson } from './import/fhir/json-parser.ts';
@@ -104,11 +105,16 @@ export {
   FilePeople,
   filePersonIds,
   selectPeople,
+  settleSubjects,
   subjectPatientId,
   type FilePerson,
 } from './import/file-people.ts';
+export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
+export { readEntryOrigin } from './identity/entry-origin.ts';
+export { isGloballyUnique, referencesIn } from './identity/reference.ts';
+export { compactJson } from './json-bytes.ts';
 export { previewResource } from './import/record-preview.ts';
-export { enteredInErrorCopy, isRetractedBy, retractionIn } from './import/retraction.ts';
+export { enteredInErrorCopy, isRetractedBy, retractedAmong, retractionIn } from './import/retraction.ts';
 export { REJECT_TEXTS, rejectText, unitName } from './import/reject-messages.ts';
 export { flagsOf } from './vitals/legacy-flags.ts';
 export { KEYWORDS_MAX, keywordsOf, type KeywordContext } from './search/keywords.ts';

@@ -87,7 +87,8 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-function reportText({ records, consents, auditEvents, attached, research }: ExportReport): string {
+function reportText(report: ExportReport): string {
+  const { records, consents, auditEvents, attached, research, filesLeftOut, unresolved } = report;
   const rows = [`records      ${records}`];
   if (consents + auditEvents > 0) rows.push(`consents     ${consents}`, `accesses     ${auditEvents}`);
   if (attached) {
@@ -96,6 +97,10 @@ function reportText({ records, consents, auditEvents, attached, research }: Expo
     if (filesMissing > 0)
       rows.push(`not there    ${filesMissing} files that a record names: erased, or never finished`);
   }
+  if (filesLeftOut !== undefined)
+    rows.push(`files        ${filesLeftOut} listed by name only; --format archive includes their contents`);
+  if (unresolved !== undefined)
+    rows.push(`unresolved   ${unresolved} resources that records refer to are not among the exported ones`);
   if (research) {
     const leftOut = Object.entries(research.leftOut).map(([type, count]) => `${type} ${count}`);
     rows.push(

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { concatBytes, equalBytes, toHex, utf8 } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { CallOptions, Hit, OpenedRecord, SearchResult, StoredFile } from '#client/sdk';
-import { CATEGORIES } from '#client/clinical';
+import { CATEGORIES, parseOrigin, type JsonObject } from '#client/clinical';
 import { UsageError } from '../../command.ts';
 import type { ExportRun } from './run.ts';
 
@@ -10,7 +10,7 @@ import type { ExportRun } from './run.ts';
 const OPEN_BATCH_SIZE = REPORT_RECORDS_MAX;
 
 /** As much of a record as an export writes. */
-export type ExportedRecord = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource'>;
+export type ExportedRecord = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin'>;
 
 /** What is to be exported now: looked for in every run, so that what was erased or amended during a break is left out. */
 export async function findRecordsToExport(run: ExportRun): Promise<Pick<SearchResult, 'hits' | 'gap'>> {
@@ -64,7 +64,9 @@ export function spooledRecord({ spool }: ExportRun, hit: Hit): ExportedRecord | 
   const bytes = spool.get(spoolKey(hit));
   if (bytes === undefined) return undefined;
   const end = 2 + (((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0));
-  return { hit, mediaType: new TextDecoder().decode(bytes.subarray(2, end)), resource: bytes.subarray(end) };
+  const [mediaType = '', origin] = new TextDecoder().decode(bytes.subarray(2, end)).split('\n');
+  const record = { hit, mediaType, resource: bytes.subarray(end) };
+  return origin === undefined ? record : { ...record, origin: parseOrigin(JSON.parse(origin) as JsonObject) };
 }
 
 /** The bytes of an attached file: those that an earlier run has, then the rest. */
@@ -101,8 +103,10 @@ async function open(run: ExportRun, hits: readonly Hit[], options: CallOptions):
 
 const spoolKey = ({ header }: Hit): string => `record/${toHex(header.bytes)}`;
 
-/** u16 length and media type, then the resource. */
-function encodeSpooledRecord({ mediaType, resource }: ExportedRecord): Uint8Array {
-  const type = utf8(mediaType);
+/** u16 length and a head, then the resource. The head is the media type, with the origin on a second line. */
+function encodeSpooledRecord({ mediaType, resource, origin }: ExportedRecord): Uint8Array {
+  const type = utf8(
+    mediaType.replaceAll('\n', ' ') + (origin === undefined ? '' : `\n${JSON.stringify(origin)}`),
+  );
   return concatBytes(Uint8Array.of(type.length >> 8, type.length & 0xff), type, resource);
 }

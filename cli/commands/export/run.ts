@@ -5,11 +5,13 @@ import {
   bundleOf,
   encodeResource,
   encodeSummary,
+  EntryLinker,
   exportEntriesOf,
   exportForResearch,
   ndjsonOf,
   parseResource,
   SummaryCollector,
+  withOrigin,
   type ExportEntry,
   type ResearchReport,
   type Resource,
@@ -42,6 +44,9 @@ export const EXPORT_FORMATS = [
 ] as const;
 export type ExportFormat = (typeof EXPORT_FORMATS)[number];
 
+/** Between these the export looks whether it was interrupted. */
+const SPOOL_READS_AT_ONCE = 256;
+
 export interface ExportRun {
   readonly client: PhrClient;
   readonly format: ExportFormat;
@@ -66,6 +71,10 @@ export interface ExportReport {
   /** Of what the records name: in the formats that hold contents. */
   readonly attached?: AttachmentCounts;
   readonly research?: ResearchReport;
+  /** Files that the records name, in a format that holds no contents. */
+  readonly filesLeftOut?: number;
+  /** Resources that the records refer to and that were never in the record. */
+  readonly unresolved?: number;
   /** Why records may be missing. */
   readonly gap?: SearchGap;
 }
@@ -82,46 +91,76 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
 
 async function writeExport(run: ExportRun, hits: readonly Hit[]): Promise<ExportReport> {
   const counts = { records: 0, consents: 0, auditEvents: 0 };
-  const hasFiles = run.format === 'everything' || run.format === 'archive';
-  const naming: ExportedRecord[] = [];
   async function* records(): AsyncGenerator<ExportedRecord> {
     for await (const record of openRecordsToExport(run, hits)) {
       counts.records += 1;
-      if (hasFiles && listAttachedFiles([record]).length > 0) naming.push(record);
       yield record;
     }
   }
-  const entries = entriesIn(records());
-  switch (run.format) {
-    case 'ndjson':
-      for await (const part of ndjsonOf(entries)) run.write(part);
-      return counts;
-    case 'bulk':
-      if (run.folder === undefined) throw new UsageError('bulk data go into a folder');
-      await writeBulkFolder(run.folder, run.timeMs, entries);
-      return counts;
-    case 'bundle':
-      for await (const part of bundleOf(entries, { timeMs: run.timeMs })) run.write(part);
-      return counts;
-    case 'everything':
-    case 'archive': {
-      const write = run.format === 'archive' ? writeTarArchive : writeBundleWithAttachments;
-      const attached = await write(run, withLedgerEntries(run, entries, counts), () => naming);
-      return { ...counts, attached };
-    }
-    case 'ips':
-      run.write(await exportPatientSummary(run, records()));
-      return counts;
-    case 'research': {
-      const { timeMs, client } = run;
-      const research = await exportForResearch(resourcesIn(entries), {
-        timeMs,
-        random: (length) => client.backend.random(length),
-        write: (line) => run.write(line),
-      });
-      return { ...counts, research };
+  if (run.format === 'ips') {
+    run.write(await exportPatientSummary(run, records()));
+    return counts;
+  }
+  if (run.format === 'research') {
+    const { timeMs, client } = run;
+    const research = await exportForResearch(resourcesIn(entriesIn(records())), {
+      timeMs,
+      random: (length) => client.backend.random(length),
+      write: (line) => run.write(line),
+    });
+    return { ...counts, research };
+  }
+  const linker = new EntryLinker();
+  const naming: ExportedRecord[] = [];
+  for await (const record of records()) {
+    if (listAttachedFiles([record]).length > 0) naming.push(record);
+    for (const entry of exportEntriesOf(record)) linker.note(entry);
+  }
+  const files = await writeWholeRecord(run, { hits, linker, naming, counts });
+  return { ...counts, ...files, ...(linker.unresolved > 0 && { unresolved: linker.unresolved }) };
+}
+
+interface OpenedExport {
+  /** Their records are in the spool, and the linker has noted them. */
+  readonly hits: readonly Hit[];
+  readonly linker: EntryLinker;
+  /** The records that name files. */
+  readonly naming: readonly ExportedRecord[];
+  readonly counts: { consents: number; auditEvents: number };
+}
+
+async function writeWholeRecord(
+  run: ExportRun,
+  { hits, linker, naming, counts }: OpenedExport,
+): Promise<Pick<ExportReport, 'attached' | 'filesLeftOut'>> {
+  async function* entries(): AsyncGenerator<ExportEntry> {
+    for (const [i, hit] of hits.entries()) {
+      if (i % SPOOL_READS_AT_ONCE === 0) await setImmediate();
+      run.options.signal?.throwIfAborted();
+      const record = spooledRecord(run, hit);
+      if (record !== undefined) yield* exportEntriesOf(record);
     }
   }
+  async function* linked(all: AsyncIterable<ExportEntry>): AsyncGenerator<ExportEntry> {
+    for await (const entry of all) yield linker.link(entry);
+    yield* linker.placeholders();
+  }
+  async function* lines(): AsyncGenerator<ExportEntry> {
+    for await (const entry of entries()) yield linker.line(entry);
+  }
+  if (run.format === 'everything' || run.format === 'archive') {
+    const write = run.format === 'archive' ? writeTarArchive : writeBundleWithAttachments;
+    return { attached: await write(run, linked(withLedgerEntries(run, entries(), counts)), () => naming) };
+  }
+  if (run.format === 'bulk') {
+    if (run.folder === undefined) throw new UsageError('bulk data go into a folder');
+    await writeBulkFolder(run.folder, run.timeMs, lines());
+  } else {
+    const parts =
+      run.format === 'ndjson' ? ndjsonOf(lines()) : bundleOf(linked(entries()), { timeMs: run.timeMs });
+    for await (const part of parts) run.write(part);
+  }
+  return naming.length === 0 ? {} : { filesLeftOut: naming.length };
 }
 
 async function* entriesIn(records: AsyncIterable<ExportedRecord>): AsyncGenerator<ExportEntry> {
@@ -137,13 +176,13 @@ async function* withLedgerEntries(
   yield* entries;
   const consents = await consentsOf(run);
   counts.consents = consents.length;
-  yield* consents;
+  yield* consents.map((entry) => ({ ...entry, role: 'ledger' as const }));
   const { client, patient, options } = run;
   const context = { patient: toHex(patient), chainId: toHex(client.chainId) };
   for await (const line of client.audit.eachLine(patient, options)) {
     for (const event of auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, context)) {
       counts.auditEvents += 1;
-      yield { bytes: encodeResource(event) };
+      yield { bytes: encodeResource(event), role: 'ledger' };
     }
   }
 }
@@ -190,4 +229,8 @@ async function exportPatientSummary(
 }
 
 const resourcesOf = (record: ExportedRecord | undefined): Resource[] =>
-  record === undefined ? [] : exportEntriesOf(record).map(({ bytes }) => parseResource(bytes));
+  record === undefined
+    ? []
+    : exportEntriesOf(record).map(({ bytes, origin }) =>
+        withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
+      );

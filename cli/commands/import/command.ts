@@ -9,6 +9,7 @@ import {
   RecordsError,
   REJECT_TEXTS,
   selectPeople,
+  settleSubjects,
   type Checkpoint,
   type FilePerson,
   type ImportAnswers,
@@ -214,7 +215,10 @@ async function resolveFileOptions(
   // A program that gives a file about one person means it, as it did before anybody compared names: the report has hers.
   const isMeant = !isAsked && answered.people === undefined && people.length === 1;
   const taken = isMeant ? people : own;
-  const init = people.length === 0 ? answered : { ...answered, people: filePersonIds(taken) };
+  const init =
+    people.length === 0
+      ? answered
+      : { ...answered, people: filePersonIds(taken), subjects: settleSubjects(taken) };
   return { checkpointFile, checkpoint, taken, init };
 }
 

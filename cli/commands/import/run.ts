@@ -18,7 +18,7 @@ import {
 import {
   ClientError,
   importDocuments,
-  resourceRecord,
+  importedRecord,
   withdrawImported,
   type PhrClient,
   type Progress,
@@ -204,9 +204,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
     newest = item.checkpoint;
     if (retractionIn(item) !== undefined) withdrawing.push(item);
     if (item.kind === 'record') {
-      batch.push(
-        resourceRecord(item.resource, { bytes: item.bytes, author: authorId, labels: run.labels ?? [] }),
-      );
+      batch.push(importedRecord(item, { author: authorId, labels: run.labels ?? [] }));
       batchBytes += item.bytes.length;
       return;
     }

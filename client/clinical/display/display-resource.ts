@@ -7,6 +7,7 @@ import {
 } from './datatypes/codeable-concept.ts';
 import { referenceText, resourceTypeText } from './datatypes/element.ts';
 import type { DisplayMessageKey } from './english.ts';
+import { identityWarnings } from './identity-warnings.ts';
 import { narrativeText } from './datatypes/narrative.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from './phrase.ts';
 import type { ResourceDisplay } from './types.ts';
@@ -97,6 +98,7 @@ export function displayResource(
   const isVoid = isEnteredInError(json) || context.isSuperseded(json);
   const draft = displayRuleFor(json)(json, context);
   const about = otherSubject(json, context);
+  const warnings = isVoid || about !== null ? [] : identityWarnings(json, context);
   const safe = hasOnlyKnownModifiers(json);
   // A flag is a word about the patient: there is none on what is void, doubtful or somebody else's.
   const isUsed =
@@ -130,7 +132,7 @@ export function displayResource(
     about,
     labels: isVoid ? [keyedPhrase(isEnteredInError(json) ? 'entered-in-error' : 'older-version')] : labels,
     statement: isAlone ? [word, ' (', statement, ')'] : statement,
-    qualifiers: [isVoid ? '' : statusRuleOf(json).aside, ...(draft.qualifiers ?? [])].filter(
+    qualifiers: [isVoid ? '' : statusRuleOf(json).aside, ...(draft.qualifiers ?? []), ...warnings].filter(
       (one): one is Phrase => !isEmptyPhrase(one),
     ),
     value: unsaid(

@@ -3,10 +3,13 @@ import { parseResource } from '../parse-bundle.ts';
 import { bundleSchema } from '../fhir/schemas/documents.ts';
 import { attach, toBase64 } from '../fhir/attachment.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
-import { composeSummary, summaryPatient, type SummaryInit } from '../fhir/ips-composition.ts';
+import { composeSummary, type SummaryEntry, type SummaryInit } from '../fhir/ips-composition.ts';
 import { compactJson } from '../json-bytes.ts';
 import { RecordsError } from '../records-error.ts';
-import { textOf } from '../resource.ts';
+import { textOf, type JsonObject } from '../resource.ts';
+import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
+import { originOf, type Origin } from '../identity/origin.ts';
+import { EXPORT_HOST } from '../identity/reference.ts';
 import { readFixedBlocks } from '../import/streams/text-decoding.ts';
 
 /** A resource as it was kept. */
@@ -14,6 +17,13 @@ export interface ExportEntry {
   readonly bytes: Uint8Array;
   /** `urn:uuid:...` or an absolute URL; made from the resource's id, from its bytes when it has none. */
   readonly fullUrl?: string;
+  readonly origin?: Origin;
+  /** Hex id of the record that it is from. */
+  readonly record?: string;
+  /** It is no record, but tells of a grant or an access. */
+  readonly role?: 'ledger';
+  /** `Bundle.entry.extension`; `EntryLinker` makes it of the three members above. */
+  readonly extension?: readonly JsonObject[];
 }
 
 /** A record as it was kept: FHIR, or a document of another kind. */
@@ -21,11 +31,18 @@ export interface ExportableRecord {
   readonly hit: { readonly recordId: Uint8Array; readonly patient: Uint8Array; readonly timeMs: number };
   readonly mediaType: string;
   readonly resource: Uint8Array;
+  readonly origin?: Origin;
 }
 
 /** FHIR as it was kept; a document of another kind as DocumentReference and Binary, so that FHIR tools open it. */
-export function exportEntriesOf({ hit, mediaType, resource: bytes }: ExportableRecord): ExportEntry[] {
-  if (mediaType === FHIR_JSON) return [{ bytes }];
+export function exportEntriesOf({
+  hit,
+  mediaType,
+  resource: bytes,
+  origin,
+}: ExportableRecord): ExportEntry[] {
+  const record = toHex(hit.recordId);
+  if (mediaType === FHIR_JSON) return [{ bytes, record, ...(origin && { origin }) }];
   const date = new Date(hit.timeMs).toISOString();
   const { reference, binary } = attach({
     id: toHex(hit.recordId).slice(0, 32),
@@ -35,7 +52,7 @@ export function exportEntriesOf({ hit, mediaType, resource: bytes }: ExportableR
     bytes,
     date,
   });
-  return [reference, binary].map((one) => ({ bytes: encodeResource(one) }));
+  return [reference, binary].map((one) => ({ bytes: encodeResource(one), record }));
 }
 
 /** A file that goes into a bundle as Binary, in pieces. */
@@ -59,14 +76,15 @@ const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
  * A server that cannot be (RFC 6761): under one base `Patient/12` leads to the entry that has this type and id
  * (http://hl7.org/fhir/R4/bundle.html#references).
  */
-const BASE = 'https://record.invalid/fhir';
+export const EXPORT_BASE = `${EXPORT_HOST}/fhir`;
+export const FHIR_ID = /^[A-Za-z0-9.-]{1,64}$/;
 
 function urlOf({ bytes, fullUrl }: ExportEntry): string | undefined {
   if (fullUrl !== undefined) return fullUrl;
   const { resourceType, id } = parseResource(bytes);
   const own = textOf(id);
-  if (own === undefined || !/^[A-Za-z0-9.-]{1,64}$/.test(own)) return undefined;
-  return UUID.test(own) ? `urn:uuid:${own}` : `${BASE}/${resourceType}/${own}`;
+  if (own === undefined || !FHIR_ID.test(own)) return undefined;
+  return UUID.test(own) ? `urn:uuid:${own}` : `${EXPORT_BASE}/${resourceType}/${own}`;
 }
 
 /** A UUID of version 8 (RFC 9562) out of the content and its place: the same export has the same bytes. */
@@ -104,7 +122,8 @@ export async function* bundleOf(
     const fullUrl = url === undefined || seen.has(url) || older.has(url) ? placeUrl(entry, count) : url;
     seen.add(fullUrl);
     if (init.repeats === 'adjacent' && seen.size === ADJACENT_ENTRIES) [seen, older] = [new Set(), seen];
-    yield utf8(`${count === 0 ? ',"entry":[' : ','}\n{"fullUrl":${JSON.stringify(fullUrl)},"resource":`);
+    const envelope = JSON.stringify({ extension: 'pieces' in entry ? undefined : entry.extension, fullUrl });
+    yield utf8(`${count === 0 ? ',"entry":[' : ','}\n${envelope.slice(0, -1)},"resource":`);
     if ('pieces' in entry) yield* binaryOf(entry);
     else yield entry.bytes;
     yield utf8('}');
@@ -146,11 +165,20 @@ export function encodeSummary(init: SummaryInit): Uint8Array {
     timestamp: new Date(init.timeMs).toISOString(),
     entry: [
       { fullUrl: init.compositionId, resource: composition },
-      { fullUrl: init.patient.fullUrl, resource: summaryPatient(init.patient.resource) },
-      ...entries.filter(({ fullUrl }) => fullUrl !== init.patient.fullUrl),
-    ].map(({ fullUrl, resource }) => ({ fullUrl, resource })),
+      ...entries.map(({ fullUrl, resource }) => ({ fullUrl, resource })),
+    ],
   };
   const checked = bundleSchema.safeParse(document);
   if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });
-  return new TextEncoder().encode(JSON.stringify(document));
+  const entry = document.entry.map((one, i) => ({ ...envelopeOf(entries[i - 1]), ...one }));
+  return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
+}
+
+/** The origin of a summary's entry, without its full URL: references in the document use the entry's own. */
+function envelopeOf(entry: SummaryEntry | undefined): JsonObject {
+  if (entry === undefined) return {};
+  const { fullUrl: _, record, ...origin } = originOf(entry.resource);
+  const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(entry.resource))) };
+  const values = { ...origin, ...copy };
+  return Object.keys(values).length === 0 ? {} : { extension: originExtension(values) };
 }

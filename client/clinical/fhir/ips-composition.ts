@@ -9,7 +9,7 @@ import type { FindingCounts } from '../display/summary/patient-summary.ts';
 import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
 import type { Authored } from './encode-resource.ts';
-import { DATA_ABSENT_UNKNOWN } from './ips-entries.ts';
+import { DATA_ABSENT_UNKNOWN, selfContained } from './ips-entries.ts';
 
 /** A resource with the full URL under which others refer to it. */
 export interface SummaryEntry {
@@ -77,7 +77,7 @@ function othersOf(entries: readonly SummaryEntry[]) {
 }
 
 /** The patient with a name and a date of birth, or with the word that they are unknown, as Patient-uv-ips demands. */
-export function summaryPatient(patient: Resource): Resource {
+function summaryPatient(patient: Resource): Resource {
   const isNamed = objectsOf(patient['name']).some((name) =>
     ['text', 'family', 'given', '_text'].some((part) => name[part] !== undefined),
   );
@@ -128,7 +128,7 @@ export interface SummaryInit {
 }
 
 /**
- * The Composition of an International Patient Summary, and the entries that it names, in order. Its text is what
+ * The Composition of an International Patient Summary, and its entries in order, the patient first. Its text is what
  * `patientSummarySections` reads: what was refuted or has ended is only counted, and "none" only where somebody said so.
  */
 export function composeSummary(init: SummaryInit): {
@@ -171,13 +171,7 @@ export function composeSummary(init: SummaryInit): {
       ),
     ],
   };
-  const entries = sections.flatMap((section) => section.entries);
-  // A drug or device that is named by reference has its name there.
-  const named = entries.flatMap(({ resource }) =>
-    ['medicationReference', 'device'].flatMap((member) => {
-      const found = context.resolve(resource[member], resource);
-      return (found && entryOf.get(found)) ?? [];
-    }),
-  );
-  return { composition, entries: [...new Set([...entries, ...named])] };
+  const named = sections.flatMap((section) => section.entries);
+  const patient = { ...init.patient, resource: summaryPatient(init.patient.resource) };
+  return { composition, entries: selfContained(patient, named, { context, entryOf }) };
 }

@@ -1,4 +1,9 @@
-import { createRecordContext, resourceSubject } from '../display/record-context.ts';
+import { createRecordContext, resourceSubject, type RecordContext } from '../display/record-context.ts';
+import { resourceName } from '../display/datatypes/element.ts';
+import { ENGLISH_DISPLAY_MESSAGES } from '../display/english.ts';
+import { renderPhrase } from '../display/phrase.ts';
+import { originOf, withOrigin } from '../identity/origin.ts';
+import { referencesIn } from '../identity/reference.ts';
 import { at, isObject, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { SummaryEntry } from './ips-composition.ts';
 
@@ -22,14 +27,68 @@ function timed(resource: Resource): Resource {
   return { ...resource, [`_${time}DateTime`]: DATA_ABSENT_UNKNOWN };
 }
 
-/** The same value with other references; those that `urlOf` does not know stay. */
-function linked(value: unknown, urlOf: (reference: string) => string | undefined): unknown {
-  if (Array.isArray(value)) return value.map((one) => linked(one, urlOf));
-  if (!isObject(value)) return value;
-  const reference = textOf(value['reference']);
-  const url = reference === undefined ? undefined : urlOf(reference);
-  const members = Object.entries(value).map(([name, inner]) => [name, linked(inner, urlOf)] as const);
-  return { ...Object.fromEntries(members), ...(url === undefined ? {} : { reference: url }) };
+/** A copy of a resource in which each literal reference, except those to what it contains, is what `replace` makes of it. */
+function mapReferences(
+  resource: Resource,
+  replace: (reference: JsonObject, text: string) => JsonObject,
+): Resource {
+  const map = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(map);
+    if (!isObject(value)) return value;
+    const copy = Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, map(inner)]));
+    const text = textOf(value['reference']);
+    return text === undefined || text.startsWith('#') ? copy : replace(copy, text);
+  };
+  return withOrigin(map(resource) as Resource, originOf(resource));
+}
+
+/** The text of the reference to a resource's subject, if that is the patient beyond doubt. */
+function patientReferenceIn(resource: Resource, context: RecordContext): string | undefined {
+  const subject = resourceSubject(resource);
+  const isHers = !context.isSomebodyElse(subject, resource) && !context.doubtsAbout(resource).isSubjectUnsure;
+  return isHers ? textOf(at(subject, 'reference')) : undefined;
+}
+
+/** Types that say what an entry is: a drug or device that is named by reference has its name there. */
+const TAKEN_ALONG = /^(?:Medication|Substance|Device|Specimen|Patient)$/;
+
+/**
+ * The entries of a document in which every reference resolves: the patient, the named entries and the drugs and devices that
+ * they refer to. A reference to anything else, such as a visit, gives way to the name of its target.
+ */
+export function selfContained(
+  patient: SummaryEntry,
+  named: readonly SummaryEntry[],
+  { context, entryOf }: { context: RecordContext; entryOf: ReadonlyMap<Resource, SummaryEntry> },
+): SummaryEntry[] {
+  const included = new Set(named.filter(({ fullUrl }) => fullUrl !== patient.fullUrl));
+  const isPatient = (one: Resource | undefined): boolean =>
+    one !== undefined && entryOf.get(one)?.fullUrl === patient.fullUrl;
+  for (const { resource } of included) {
+    const hers = patientReferenceIn(resource, context);
+    for (const reference of referencesIn(resource).filter((text) => text !== hers)) {
+      const target = context.resolve(reference, resource);
+      const entry =
+        target && TAKEN_ALONG.test(target.resourceType) && !isPatient(target) && entryOf.get(target);
+      if (entry) included.add(entry);
+    }
+  }
+  const nameOf = (target: Resource): string =>
+    renderPhrase(resourceName(target, context), ENGLISH_DISPLAY_MESSAGES);
+  return [patient, ...included].map(({ fullUrl, resource }) => {
+    const hers = patientReferenceIn(resource, context);
+    const closed = mapReferences(resource, (reference, text) => {
+      const target = context.resolve(text, resource);
+      if (text === hers || isPatient(target)) return { ...reference, reference: patient.fullUrl };
+      const entry = target && entryOf.get(target);
+      if (entry && included.has(entry)) return { ...reference, reference: entry.fullUrl };
+      const { reference: _, ...rest } = reference;
+      const names = context.candidatesFor(text, resource).map(nameOf).filter(Boolean);
+      const display = names.length > 1 ? `unclear: ${names.join(' or ')}` : names[0];
+      return { display: display ?? 'not included in this summary', ...rest };
+    });
+    return { fullUrl, resource: closed };
+  });
 }
 
 /**
@@ -50,19 +109,19 @@ export function linkSummaryEntries(
   const urlOfResource = new Map(entries.map(({ fullUrl, resource: one }) => [one, fullUrl]));
   return {
     patient,
-    entries: entries.map((entry) => {
-      const { fullUrl, resource: own } = entry;
-      if (entry === patient) return entry;
-      const subject = resourceSubject(own);
-      const isHers = isObject(subject) && !context.isSomebodyElse(subject, own);
-      const hers = isHers ? textOf(at(subject, 'reference')) : undefined;
-      const urlOf = (reference: string): string | undefined => {
-        if (reference.startsWith('#')) return undefined;
-        if (reference === hers) return patient.fullUrl;
-        const found = context.resolve(reference);
-        return found && urlOfResource.get(found);
-      };
-      return { fullUrl, resource: timed(linked(own, urlOf) as Resource & JsonObject) };
-    }),
+    // Linking changes what tells a version from a namesake, so older versions go first.
+    entries: entries
+      .filter((entry) => entry === patient || !context.isSuperseded(entry.resource))
+      .map((entry) => {
+        const { fullUrl, resource: own } = entry;
+        if (entry === patient) return entry;
+        const hers = patientReferenceIn(own, context);
+        const linked = mapReferences(own, (reference, text) => {
+          const found = context.resolve(text, own);
+          const url = text === hers ? patient.fullUrl : found && urlOfResource.get(found);
+          return url === undefined ? reference : { ...reference, reference: url };
+        });
+        return { fullUrl, resource: timed(linked) };
+      }),
   };
 }

@@ -21,7 +21,10 @@ export async function* deduplicate(
   for await (const one of parsed) {
     signal?.throwIfAborted();
     const digest = digest64(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
-    const isNew = one.kind !== 'record' || seen.add(...digest);
+    // Two servers may send the same bytes for two things.
+    const server = one.kind === 'record' ? one.origin?.server : undefined;
+    const identity = server === undefined ? digest : digest64(`${server} ${digestHex(digest)}`);
+    const isNew = one.kind !== 'record' || seen.add(...identity);
     items += 1;
     [high, low] = [Math.imul(high ^ digest[0], 2_654_435_761), Math.imul(low ^ digest[1], 1_597_334_677) + 1];
     const fingerprint = digestHex([high, low]);

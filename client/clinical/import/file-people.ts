@@ -1,7 +1,13 @@
 /** Finds the patients whom a file is about, so that the user can choose whose records to import. */
+import {
+  isAccountReference,
+  parseReference,
+  referenceTextOf,
+  resourceSubject,
+} from '../identity/reference.ts';
 import { at, objectsOf, SUBJECT_MEMBERS, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
-import { matchPatients } from './patient-match.ts';
+import { matchPatient, matchPatients } from './patient-match.ts';
 
 type ImportRecord = Extract<ImportItem, { kind: 'record' }>;
 
@@ -16,6 +22,8 @@ export interface FilePerson {
   readonly records: number;
   /** She is not the patient whose record this is; left out where nothing tells. */
   readonly isOther?: boolean;
+  /** With `isOther`: only her name differs, so she may be the patient after all. */
+  readonly isUnsure?: true;
   /** Her records are taken without a word of the person who imports. */
   readonly isTaken: boolean;
 }
@@ -29,8 +37,11 @@ interface Named {
 const namedBy = (patient: JsonObject, id: string | undefined): Named | undefined => {
   const known = id ?? nameOf(patient);
   if (known === undefined) return undefined;
-  const { name, birthDate, identifier } = patient;
-  return { id: known, patient: { name, birthDate, identifier } };
+  const { name, birthDate, identifier, gender, multipleBirthInteger } = patient;
+  return {
+    id: known,
+    patient: { resourceType: 'Patient', name, birthDate, identifier, gender, multipleBirthInteger },
+  };
 };
 
 /** The Patient whom a resource is about, by its id in the file; one inside the resource, or without an id, by the name. */
@@ -63,6 +74,35 @@ function placeOf(reference: string): { type: string; id?: string } {
 
 export const subjectPatientId = (resource: Resource): string | undefined => subjectOf(resource)?.id;
 
+/** The id of an item's subject, after its full URL if a server is known: two servers may give one id to two people. */
+export function subjectIdsOf({ resource, origin }: Pick<ImportRecord, 'resource' | 'origin'>): string[] {
+  const id = subjectPatientId(resource);
+  if (id === undefined) return [];
+  const { server = origin?.server } = parseReference(referenceTextOf(resourceSubject(resource)) ?? '');
+  return server === undefined ? [id] : [`${server}/Patient/${id}`, id];
+}
+
+/** What a file says about one id of one server. */
+interface Entry extends Named {
+  /** The file has her Patient, and not only references to it. */
+  readonly isOwn: boolean;
+  readonly records: number;
+  readonly otherIds?: readonly string[];
+}
+
+/** Several entries as one person, who goes by the id of `main`. */
+const joined = (main: Entry, all: readonly Entry[]): Entry => ({
+  ...main,
+  records: all.reduce((sum, { records }) => sum + records, 0),
+  otherIds: [...new Set(all.flatMap(({ id, otherIds = [] }) => [id, ...otherIds]))].filter(
+    (id) => id !== main.id,
+  ),
+});
+
+/** The entry that says most about who she is. */
+const fullest = (all: readonly Entry[]): Entry | undefined =>
+  all.find(({ isOwn }) => isOwn) ?? all.find(({ patient }) => nameOf(patient) !== undefined) ?? all[0];
+
 function nameOf(patient: JsonObject): string | undefined {
   const [name] = objectsOf(patient['name']);
   if (name === undefined) return undefined;
@@ -73,43 +113,50 @@ function nameOf(patient: JsonObject): string | undefined {
 
 /** Who the records of a file, or of several, are about, with what their Patients say of them. */
 export class FilePeople {
-  readonly #people = new Map<string, { patient: JsonObject; isOwn: boolean; records: number }>();
+  /** By the first of `subjectIdsOf`. */
+  readonly #people = new Map<string, Entry>();
   /** Of tables: "Papa" and "User 1" tell nobody apart, so they are named and not judged. */
   readonly #called = new Map<string, number>();
   /** The id of a Patient by the one in the address that a Bundle gives it. */
   readonly #ids = new Map<string, string>();
+  /** The file is an export of one account, whose sources name its patient in as many ways. */
+  #isExport = false;
 
   /** A record of a file, with what its place there says of whom it is about. */
-  add({ resource, url, person: called }: Pick<ImportRecord, 'resource' | 'url' | 'person'>): void {
+  add(item: Pick<ImportRecord, 'resource' | 'url' | 'person' | 'origin' | 'copyOf'>): void {
+    const { resource, url, person: called } = item;
     if (called !== undefined) {
       this.#called.set(called, (this.#called.get(called) ?? 0) + 1);
       return;
     }
     const person = subjectOf(resource);
-    if (person === undefined) return;
-    const { id, patient } = person;
+    const [key] = subjectIdsOf(item);
+    if (person === undefined || key === undefined) return;
     const isOwn = resource.resourceType === 'Patient';
     const inUrl = isOwn && url !== undefined ? placeOf(url).id : undefined;
-    if (inUrl !== undefined && inUrl !== id) this.#ids.set(inUrl, id);
-    const known = this.#people.get(id) ?? { patient, isOwn, records: 0 };
-    this.#people.set(id, known);
-    known.records += 1;
-    // Her own Patient knows her better than a reference.
-    if (isOwn || (!known.isOwn && nameOf(known.patient) === undefined))
-      Object.assign(known, { patient, isOwn });
+    if (inUrl !== undefined && inUrl !== person.id) this.#ids.set(inUrl, person.id);
+    this.#isExport ||=
+      item.copyOf !== undefined || (item.origin !== undefined && isAccountReference(`Patient/${person.id}`));
+    const before = this.#people.get(key);
+    const entry = { ...person, isOwn, records: 1 };
+    const best = isOwn || before === undefined ? entry : (fullest([before, entry]) ?? entry);
+    this.#people.set(key, { ...best, records: (before?.records ?? 0) + 1 });
   }
 
   /** Takes over what the Patients of other files say: bulk data has them in a file of their own. */
   learnFrom(others: FilePeople): void {
-    for (const [id, person] of this.#people) {
-      const { patient, isOwn = false } = others.#people.get(id) ?? {};
-      if (isOwn && !person.isOwn) Object.assign(person, { patient, isOwn });
+    this.#isExport ||= others.#isExport;
+    for (const [key, person] of this.#people) {
+      const other = others.#people.get(key);
+      if (other?.isOwn === true && !person.isOwn)
+        this.#people.set(key, { ...other, records: person.records });
     }
   }
 
   /** `Anna Muster (born 1971-03-14)`, or the id where the file has no name. */
   label(id: string): string {
-    const { patient = {} } = this.#people.get(this.#ids.get(id) ?? id) ?? {};
+    const named = this.#ids.get(id) ?? id;
+    const { patient = {} } = fullest([...this.#people.values()].filter((one) => one.id === named)) ?? {};
     const born = textOf(patient['birthDate']);
     return `${nameOf(patient) ?? `Patient/${id}`}${born === undefined ? '' : ` (born ${born})`}`;
   }
@@ -119,28 +166,71 @@ export class FilePeople {
    * @param own id of who imports, by which the import itself names her
    */
   list(known: readonly JsonObject[] = [], own?: string): FilePerson[] {
-    const all = [...this.#people].filter(([id]) => id !== own && !this.#ids.has(id));
-    const standings = matchPatients(
-      all.map(([, { patient }]) => patient),
+    const distinct = this.#distinct().filter(({ id }) => id !== own);
+    const all = this.#isExport ? joinExported(distinct, known) : distinct;
+    const matches = matchPatients(
+      all.map(({ patient }) => patient),
       known,
     );
     const called = [...this.#called].map(([id, records]) => ({ id, name: id, records, isTaken: true }));
-    const named = all.map(([id, { patient, records }], i) => {
-      const { isPatient, isTaken = false } = standings[i] ?? {};
-      const otherIds = [...this.#ids].flatMap(([other, same]) => (same === id ? [other] : []));
+    const named = all.map(({ id, patient, records, otherIds = [] }, i): FilePerson => {
+      const { match = 'unknown', isTaken = false } = matches[i] ?? {};
       const [name, born] = [nameOf(patient), textOf(patient['birthDate'])];
       return {
         id,
         ...(otherIds.length === 0 ? {} : { otherIds }),
         ...(name === undefined ? {} : { name }),
         ...(born === undefined ? {} : { born }),
-        records: otherIds.reduce((sum, other) => sum + (this.#people.get(other)?.records ?? 0), records),
-        ...(isPatient === undefined ? {} : { isOther: !isPatient }),
+        records,
+        ...(match === 'unknown' ? {} : { isOther: match !== 'same' }),
+        ...(match === 'unsure' && { isUnsure: true }),
         isTaken,
       };
     });
     return [...named, ...called];
   }
+
+  /** One entry for each id, unless servers give it to different people: these go by their full URLs. */
+  #distinct(): Entry[] {
+    const byId = Map.groupBy(this.#people, ([, { id }]) => this.#ids.get(id) ?? id);
+    return [...byId.values()].flatMap((group) => {
+      const entries = group.map(([, entry]) => entry);
+      const main = fullest(entries);
+      if (main === undefined) return [];
+      const isOne = entries.every(
+        ({ isOwn, patient }) => !isOwn || ['same', 'unknown'].includes(matchPatient(patient, [main.patient])),
+      );
+      return isOne ? [joined(main, entries)] : group.map(([id, entry]) => ({ ...entry, id }));
+    });
+  }
+}
+
+/** An export is one patient's record: everybody in it is that patient, unless a birth date says otherwise. */
+function joinExported(people: readonly Entry[], known: readonly JsonObject[]): readonly Entry[] {
+  const byRecords = people.toSorted((a, b) => b.records - a.records);
+  const main =
+    byRecords.find(({ patient }) => matchPatient(patient, known) === 'same') ??
+    byRecords.find(({ id, isOwn }) => isOwn && isAccountReference(`Patient/${id}`)) ??
+    fullest(byRecords);
+  if (main === undefined) return people;
+  const others = people.filter(({ patient }) => matchPatient(patient, [main.patient]) === 'different');
+  const hers = people.filter((one) => !others.includes(one));
+  return [joined(main, hers), ...others];
+}
+
+/**
+ * Whose the records of these people are, for `openRecords` to store with each. Somebody who differs from the patient by
+ * name alone stays unsettled: her records are shown with a warning.
+ */
+export function settleSubjects(taken: readonly FilePerson[]): Map<string, 'patient' | 'other'> {
+  return new Map(
+    taken.flatMap((person) => {
+      const { isOther, isUnsure, name, born } = person;
+      const isSettled = isOther === undefined ? name === undefined && born === undefined : isUnsure !== true;
+      const about = isOther === true ? 'other' : 'patient';
+      return isSettled ? filePersonIds([person]).map((id) => [id, about] as const) : [];
+    }),
+  );
 }
 
 /** Whose records are taken: of those whom somebody named, by id or name; else of those who need no word. */

@@ -1,3 +1,4 @@
+import type { Origin } from '../identity/origin.ts';
 import type { Resource } from '../resource.ts';
 import type { ImportLimit } from './limits.ts';
 import type { SpreadsheetEpoch } from './table/serial-date.ts';
@@ -55,6 +56,8 @@ export const REJECT_CODES = [
   'document-alone',
   /** About a patient whose records were not asked for. */
   'other-person',
+  /** In an export: a grant or an access, which belongs to the account that it was exported from. */
+  'ledger-entry',
   /** In an archive. */
   'file-unknown',
   'file-damaged',
@@ -106,6 +109,10 @@ interface RecordItem extends ItemPlace {
   readonly resource: Resource;
   /** The address that a Bundle gives a Patient: others may name her by it. */
   readonly url?: string;
+  /** Where a FHIR resource came from; to be stored beside it. */
+  readonly origin?: Origin;
+  /** Hex id of the record that one of our exports made this item from. */
+  readonly copyOf?: string;
   /** Whom the row of a table names: an own name, or what somebody is called on a device. */
   readonly person?: string;
 }

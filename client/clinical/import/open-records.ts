@@ -9,7 +9,9 @@ import type { ByteSource, ImportFormat, ImportItem, ParsedItem } from './import-
 import { peek } from './streams/peek.ts';
 import { readChunks, seekable, type SeekableFile } from './streams/seekable-file.ts';
 import { at, objectsOf } from '../resource.ts';
-import { subjectPatientId } from './file-people.ts';
+import { parseOrigin, type Origin } from '../identity/origin.ts';
+import { digest64, digestHex } from './digest-set.ts';
+import { subjectIdsOf } from './file-people.ts';
 import { deduplicate } from './deduplicate.ts';
 import type { ByteCounter } from './streams/byte-reader.ts';
 
@@ -61,14 +63,35 @@ export async function openRecords(
           counter,
         )
       : { items: parseFile(format, file, named, counter), documents: [] };
-  return { format, documents, items: deduplicate(format, filterByPeople(items, options), counter, options) };
+  const placed = addOrigins(items, { file: options.name, fileId: digestHex(digest64(file.head)) }, options);
+  return { format, documents, items: deduplicate(format, filterByPeople(placed, options), counter, options) };
 }
 
 /** Opens the files of a folder as one import, like an archive of them. */
 export async function openFolder(folder: SortedFolder, options: OpenRecordsOptions): Promise<OpenedFile> {
   const [format, counter] = ['folder' as const, { bytesRead: 0 }];
   const { items, documents } = await openSortedFolder(folder, options, counter);
-  return { format, documents, items: deduplicate(format, filterByPeople(items, options), counter, options) };
+  const placed = addOrigins(items, {}, options);
+  return { format, documents, items: deduplicate(format, filterByPeople(placed, options), counter, options) };
+}
+
+/** Completes the origins of FHIR resources with their file, and with whose they are. */
+async function* addOrigins(
+  items: AsyncIterable<ParsedItem>,
+  { file, fileId }: Pick<Origin, 'file' | 'fileId'>,
+  { subjects }: OpenRecordsOptions,
+): AsyncGenerator<ParsedItem> {
+  for await (const one of items) {
+    if (one.kind !== 'record' || one.origin === undefined) {
+      yield one;
+      continue;
+    }
+    const settled = subjectIdsOf(one).flatMap((id) => subjects?.get(id) ?? []);
+    // An export says where its resources first came from, and which of them were somebody else's.
+    const about = one.origin.about === 'other' ? 'other' : (settled[0] ?? one.origin.about);
+    const place = { file: [file, one.part].filter(Boolean).join('/'), fileId };
+    yield { ...one, origin: parseOrigin({ ...place, ...one.origin, about }) };
+  }
 }
 
 interface Input {
@@ -124,12 +147,12 @@ async function* filterByPeople(
   /** Files that belong to a document of somebody else. */
   const files = new Set<unknown>();
   for await (const one of items) {
-    const about = people && one.kind === 'record' ? subjectPatientId(one.resource) : undefined;
+    const ids = people && one.kind === 'record' ? subjectIdsOf(one) : [];
     // What an import writes itself is about whoever imports: its reader has sorted out whose it is.
-    const isOwn = about === undefined || about === subject.replace(/^.*\//, '');
+    const isOwn = ids.length === 0 || ids.includes(subject.replace(/^.*\//, ''));
     const isFile =
       one.kind === 'record' && files.has(`${one.resource.resourceType}/${String(one.resource['id'])}`);
-    if (people === undefined || ((isOwn || people.includes(about)) && !isFile)) {
+    if (people === undefined || ((isOwn || ids.some((id) => people.includes(id))) && !isFile)) {
       yield one;
       continue;
     }

@@ -18,6 +18,8 @@ export interface OpenRecordsOptions extends TableImportOptions {
   readonly format?: Exclude<ImportFormat, 'folder'>;
   /** The caller stores `OpenedFile.documents`. Otherwise they are reported as left out. */
   readonly keepsDocuments?: boolean;
+  /** Whose the records of each person in the file are; see `settleSubjects`. */
+  readonly subjects?: ReadonlyMap<string, 'patient' | 'other'>;
 }
 
 /** JSON in UTF-16, which some programs on Windows write, as the UTF-8 that it has to be. */

@@ -1,23 +1,32 @@
-import { isSamePerson } from '../display/record-context.ts';
-import { objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { comparePeople, isSamePerson, lacksNameOf, type PersonMatch } from '../identity/people.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 
 /** Whether both say something by which two people can be told apart. */
 const isComparable = (a: JsonObject, b: JsonObject): boolean =>
   ['birthDate', 'name'].some((member) => [a, b].every((one) => hasValue(one[member])));
 const hasValue = (value: unknown): boolean => textOf(value) !== undefined || objectsOf(value).length > 0;
 
+/** Of somebody whom only the free text of a reference names, such as "Mrs Engel", any part of the name may stand there. */
+function compare(person: JsonObject, other: JsonObject): PersonMatch {
+  const [called, full] = person['resourceType'] === undefined ? [person, other] : [other, person];
+  const text = called['resourceType'] === undefined ? textOf(at(called, 'name', 'text')) : undefined;
+  if (text !== undefined && called['birthDate'] === undefined && full['resourceType'] !== undefined)
+    return lacksNameOf(text, full) ? 'unsure' : 'same';
+  return isSamePerson(person, other) ? 'same' : comparePeople(person, other);
+}
+
 /**
- * Whether somebody in a file is the patient whose record it goes into; undefined where nothing tells.
+ * How somebody in a file compares with the patient whose record it goes into.
  * @param known Patients that say who she is: by her account, or in her record
  */
-function isPatient(person: JsonObject, known: readonly JsonObject[]): boolean | undefined {
-  const telling = known.filter((patient) => isComparable(person, patient));
-  return telling.length === 0 ? undefined : telling.some((patient) => isSamePerson(person, patient));
+export function matchPatient(person: JsonObject, known: readonly JsonObject[]): PersonMatch {
+  const matches = known.filter((one) => isComparable(person, one)).map((one) => compare(person, one));
+  return (['same', 'unsure', 'different'] as const).find((match) => matches.includes(match)) ?? 'unknown';
 }
 
 /** Of one person in a file: whether she is the patient, and whether her records are taken without being asked for. */
 export interface PatientMatch {
-  readonly isPatient: boolean | undefined;
+  readonly match: PersonMatch;
   readonly isTaken: boolean;
 }
 
@@ -27,13 +36,11 @@ export interface PatientMatch {
  * `--about`, on the page a tick.
  */
 export function matchPatients(people: readonly JsonObject[], known: readonly JsonObject[]): PatientMatch[] {
-  const found = people.map((person) => isPatient(person, known));
+  const found = people.map((person) => matchPatient(person, known));
   const [first] = people;
   const isOne =
     first !== undefined &&
-    people.every(
-      (person) => person === first || (isComparable(person, first) && isSamePerson(person, first)),
-    );
-  const isOpen = isOne && !found.includes(true) && !found.includes(false);
-  return found.map((is) => ({ isPatient: is, isTaken: is === true || isOpen }));
+    people.every((person) => person === first || matchPatient(person, [first]) === 'same');
+  const isOpen = isOne && found.every((match) => match === 'unknown');
+  return found.map((match) => ({ match, isTaken: match === 'same' || isOpen }));
 }

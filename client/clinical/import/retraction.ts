@@ -1,15 +1,8 @@
 /** Handles entries of a file that delete an earlier record or mark it as entered in error. */
-import { isEnteredInError } from '../display/record-context.ts';
-import {
-  at,
-  isObject,
-  lookupOwn,
-  objectsOf,
-  SUBJECT_MEMBERS,
-  textOf,
-  type JsonObject,
-  type Resource,
-} from '../resource.ts';
+import { withOrigin } from '../identity/origin.ts';
+import { readEntryOrigin } from '../identity/entry-origin.ts';
+import { areDistinct, isEnteredInError, isSameServer, topicOf } from '../identity/versions.ts';
+import { at, isObject, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { bundleEntryKey } from './fhir/bundle-entries.ts';
 import type { ImportItem } from './import-item.ts';
 
@@ -21,23 +14,35 @@ export function deletedResource(entry: JsonObject): RetractedResource | undefine
   const [resourceType, id] = bundleEntryKey(entry)?.split('/') ?? [];
   if (resourceType === undefined || id === undefined) return undefined;
   const lastUpdated = textOf(at(entry, 'response', 'lastModified'));
-  return { resourceType, id, meta: lastUpdated === undefined ? {} : { lastUpdated } };
+  const { origin } = readEntryOrigin(entry);
+  const deleted = { resourceType, id, meta: lastUpdated === undefined ? {} : { lastUpdated } };
+  return withOrigin(deleted, origin.server === undefined ? undefined : origin);
 }
 
-const subjectOf = (resource: Resource): string | undefined =>
-  SUBJECT_MEMBERS.map((member) => textOf(at(resource, member, 'reference'))).find((one) => one !== undefined);
 const updatedOf = (resource: Resource): number =>
   Date.parse(textOf(at(resource, 'meta', 'lastUpdated')) ?? '');
 
 /**
- * Whether a stored resource is one that was taken back: by type and id, and by subject where both name one, since two
- * hospitals may both have an Observation/1. What was written after the withdrawal stays.
+ * Whether a stored resource can be the one that was taken back. Two hospitals may both have an Observation/1, so it is
+ * from the same server, or nothing shows it to be another thing. What was written after the withdrawal stays.
  */
 export function isRetractedBy(stored: Resource, withdrawn: RetractedResource): boolean {
   if (stored.resourceType !== withdrawn.resourceType || stored['id'] !== withdrawn['id']) return false;
-  const [subject, other] = [subjectOf(stored), subjectOf(withdrawn)];
-  const isSame = subject === undefined || other === undefined || subject === other;
+  const isSameTopic = [undefined, topicOf(stored)].includes(topicOf(withdrawn));
+  const isSame = isSameServer(stored, withdrawn) || (isSameTopic && !areDistinct(stored, withdrawn));
   return isSame && !isEnteredInError(stored) && !(updatedOf(stored) > updatedOf(withdrawn));
+}
+
+/** The stored resources that a withdrawal takes back. None if it could mean any of several different things. */
+export function retractedAmong(stored: readonly Resource[], withdrawn: RetractedResource): Resource[] {
+  const candidates = stored.filter((one) => isRetractedBy(one, withdrawn));
+  if (stored.some((one) => one['id'] === withdrawn['id'] && isSameServer(one, withdrawn)))
+    return candidates.filter((one) => isSameServer(one, withdrawn));
+  const [first] = candidates;
+  const isOneThing = candidates.every(
+    (one) => first && topicOf(one) === topicOf(first) && !areDistinct(one, first),
+  );
+  return isOneThing ? candidates : [];
 }
 
 /** Types that say otherwise than by `status` that they were entered in error. */
@@ -70,6 +75,6 @@ export function retractionIn(item: ImportItem): RetractedResource | undefined {
   return item.kind === 'record' &&
     textOf(item.resource['id']) !== undefined &&
     isEnteredInError(item.resource)
-    ? item.resource
+    ? withOrigin(item.resource, item.origin)
     : undefined;
 }

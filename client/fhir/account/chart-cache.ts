@@ -1,5 +1,5 @@
 import { fromHex, toHex } from '#crypto';
-import { CATEGORIES, exportEntriesOf, isObject, textOf, type Resource } from '#client/clinical';
+import { CATEGORIES, exportEntriesOf, isObject, textOf, withOrigin, type Resource } from '#client/clinical';
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import { parseExactJson } from '../format/exact-json.ts';
 import { buildResourceViews, type ResourceView, type StoredResource } from './resource-view.ts';
@@ -151,7 +151,10 @@ const ownKeysOf = ({ kept }: ResourceView): string[] =>
   kept.versions.map(({ resource: { resourceType, id } }) => `${resourceType}/${textOf(id) ?? ''}`);
 
 function resourcesOf(record: OpenedRecord): Resource[] {
-  return exportEntriesOf(record).flatMap(({ bytes }) => tryParseStoredResource(bytes) ?? []);
+  return exportEntriesOf(record).flatMap(({ bytes }) => {
+    const resource = tryParseStoredResource(bytes);
+    return resource === undefined ? [] : [withOrigin(resource, record.origin)];
+  });
 }
 
 /** Undefined for what calls itself FHIR and is none: it must not close a whole record. */

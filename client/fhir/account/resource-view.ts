@@ -44,7 +44,7 @@ export interface ResourceView {
   readonly kept: StoredResource;
 }
 
-type Refer = (reference: string) => string;
+type Refer = (reference: string, from: Resource) => string;
 
 /**
  * A record as one server would have it. Its resources came from many systems with ids of their own: here each has one id,
@@ -109,22 +109,20 @@ function referencesIn(
   context: RecordContext,
 ): Refer {
   const names = new Map<string, string>();
+  const keyOf = new Map<Resource | undefined, string>();
   for (const [kept, resource] of standing) {
     const key = keys.get(kept) ?? '';
     const { resourceType: type } = resource;
     names.set(`${type}/${kept.id}`, key);
     for (const { system, value } of objectsOf(resource['identifier']))
       names.set(`${type}?identifier=${textOf(system) ?? ''}|${textOf(value) ?? ''}`, key);
-    const own = textOf(resource['id']);
-    if (own === undefined) continue;
-    names.set(`${type}/${own}`, key);
-    names.set(`urn:uuid:${own}`, key);
+    keyOf.set(resource, key);
   }
-  return (reference) => {
+  return (reference, from) => {
     const plain = reference.replace(/\/_history\/[^/]+$/, '');
-    const known = names.get(plain);
+    const known = keyOf.get(context.resolve(plain, from)) ?? names.get(plain);
     if (known !== undefined) return known;
-    return plain.startsWith('Patient/') && !context.isSomebodyElse(plain) ? self : reference;
+    return plain.startsWith('Patient/') && !context.isSomebodyElse(plain, from) ? self : reference;
   };
 }
 
@@ -164,7 +162,7 @@ function withServerMetadata(
     resourceType,
     id: key.slice(resourceType.length + 1),
     meta: { ...(isObject(meta) ? meta : {}), versionId: String(version), lastUpdated },
-    ...(mapReferences(rest, refer) as JsonObject),
+    ...(mapReferences(rest, (reference) => refer(reference, resource)) as JsonObject),
   };
 }
 

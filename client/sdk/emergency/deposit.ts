@@ -108,6 +108,7 @@ export async function moveToNewestGeneration(
   const moved = opened.map((record) => ({
     resource: record.resource,
     mediaType: record.mediaType,
+    ...(record.origin && { origin: record.origin }),
     category,
     month: period,
     keywords: record.keywords.map(({ keyword }) => keyword),

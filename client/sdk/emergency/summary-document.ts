@@ -8,6 +8,7 @@ import {
   objectsOf,
   summaryQuotes,
   textOf,
+  withOrigin,
   type JsonObject,
   type Resource,
   type SummaryEntry,
@@ -121,7 +122,7 @@ function entryOf(record: OpenedRecord): SummaryEntry | undefined {
   if (textOf(resource?.['resourceType']) === undefined) return undefined;
   const id = textOf(resource?.['id']);
   const fullUrl = id !== undefined && UUID.test(id) ? `urn:uuid:${id}` : urlOf(record.hit.recordId);
-  return { fullUrl, resource: resource as Resource };
+  return { fullUrl, resource: withOrigin(resource as Resource, record.origin) };
 }
 
 function jsonOf(bytes: Uint8Array): JsonObject | undefined {

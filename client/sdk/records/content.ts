@@ -8,8 +8,10 @@ import {
   expectMap,
   expectText,
 } from '#crypto';
+import type { Origin } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { encodeCborHead } from '../audit/cbor-stream.ts';
+import { appendOrigin, splitOrigin } from './stored-origin.ts';
 
 /** What a record's body holds once it is open. */
 export interface RecordContent {
@@ -19,6 +21,8 @@ export interface RecordContent {
   readonly resource: Uint8Array;
   /** Keywords and their place in the writer's lane: a gap in a lane can be noticed by who reads (SCHEME 6). */
   readonly keywords: readonly { readonly keyword: string; readonly n: number }[];
+  /** Where an imported resource came from. Records of earlier releases have none. */
+  readonly origin?: Origin;
 }
 
 /** A larger file is kept in parts, see `Files`; a record is held in memory whole by who opens it. */
@@ -35,12 +39,13 @@ const BYTE_STRING = 2;
  * Canonical bytes of a record's content in three pieces, with the resource in the middle as it is: nothing of it is
  * copied. @throws ClientError `input-invalid` above CONTENT_BYTES_MAX.
  */
-export function encodeContentPieces({ mediaType, resource, keywords }: RecordContent): Uint8Array[] {
+export function encodeContentPieces({ mediaType, resource, keywords, origin }: RecordContent): Uint8Array[] {
+  const entries = origin === undefined ? keywords : appendOrigin(keywords, origin, KEYWORDS_MAX);
   const hollow = encode({
     version: 1,
     mediaType,
     resource: new Uint8Array(0),
-    keywords: keywords.map(({ keyword, n }) => [keyword, n]),
+    keywords: entries.map(({ keyword, n }) => [keyword, n]),
   });
   // Keys are ordered by length and then by bytes: what follows the resource is the media type alone.
   const behind = hollow.length - encode('mediaType').length - encode(mediaType).length;
@@ -71,13 +76,15 @@ export function decodeContent(bytes: Uint8Array): RecordContent {
     return {
       mediaType: expectText(map.mediaType, 128, 'mediaType'),
       resource: end - start < VIEW_BYTES_MIN ? bytes.slice(start, end) : bytes.subarray(start, end),
-      keywords: expectList(map.keywords, 0, KEYWORDS_MAX, 'keywords').map((value) => {
-        const [keyword, n] = expectList(value, 2, 2, 'keyword');
-        return {
-          keyword: expectText(keyword, 256, 'keyword'),
-          n: expectInteger(n, 0, Number.MAX_SAFE_INTEGER, 'n'),
-        };
-      }),
+      ...splitOrigin(
+        expectList(map.keywords, 0, KEYWORDS_MAX, 'keywords').map((value) => {
+          const [keyword, n] = expectList(value, 2, 2, 'keyword');
+          return {
+            keyword: expectText(keyword, 256, 'keyword'),
+            n: expectInteger(n, 0, Number.MAX_SAFE_INTEGER, 'n'),
+          };
+        }),
+      ),
     };
   } catch (cause) {
     throw new ClientError('record-invalid', { what: 'content' }, { cause });

@@ -1,8 +1,10 @@
-import { equalBytes, recordIdOf, toHex, type Compartment } from '#crypto';
+import { concatBytes, equalBytes, recordIdOf, toHex, utf8, type Compartment } from '#crypto';
+import { compactJson, isGloballyUnique } from '#client/clinical';
 import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
+import type { RecordContent } from './content.ts';
 import { contentNonceOf } from './content-nonce.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -14,7 +16,6 @@ import type { UploadRecord } from './seal-and-upload.ts';
 /** What is to be anchored yet, and what had to be opened to say so. */
 export interface UnanchoredRecords {
   readonly fresh: UploadRecord[];
-  readonly anchored: number;
   readonly opened: readonly Hit[];
 }
 
@@ -29,26 +30,44 @@ export interface UnanchoredInit {
 }
 
 /**
+ * The bytes whose nonce a record may have, the one for a new record first. An imported resource goes by its compact
+ * form, which an NDJSON export keeps; earlier releases went by its exact bytes.
+ */
+function namesOf({ resource, origin }: UploadRecord, isByServer: boolean): Uint8Array[] {
+  const compact = origin === undefined ? resource : compactJson(resource);
+  if (isByServer) return [concatBytes(utf8(`${origin?.server}\0`), compact)];
+  return compact.length === resource.length ? [resource] : [compact, resource];
+}
+
+/** The server of a resource that another server could have with the very same bytes, as a different thing. */
+function serverOf({ origin }: Pick<UploadRecord, 'origin'>): string | undefined {
+  return isGloballyUnique(origin?.fullUrl?.split('/').at(-1) ?? '') ? undefined : origin?.server;
+}
+
+const isFromAnotherServer = (a: Pick<UploadRecord, 'origin'>, b: Pick<UploadRecord, 'origin'>): boolean =>
+  serverOf(a) !== undefined && serverOf(b) !== undefined && serverOf(a) !== serverOf(b);
+
+/**
  * See `Records.withoutAnchored`. What this writer anchored counts. A nonce is no proof of another's content: what
- * another writer of the patient anchored with the same one is opened and compared.
+ * another writer of the patient anchored with the same one is opened and compared. So is a resource with an id that two
+ * servers may both have: the same bytes from a second server are a record of their own, whose nonce includes the server.
  */
 export async function findUnanchored(
   connection: Connection,
   keyrings: Keyrings,
-  { patient, records, isRestoring = false }: UnanchoredInit,
+  init: UnanchoredInit,
   options: CallOptions,
-  attempt = 0,
+  { attempt = 0, isByServer = false } = {},
 ): Promise<UnanchoredRecords> {
+  const { patient, records, isRestoring = false } = init;
+  if (records.length === 0) return { fresh: [], opened: [] };
   const named = records.map((record) => {
     const compartments = keyrings.compartments(patient, [record.category], [record.month]);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
-    return {
-      record,
-      slots: compartments.map((one) => ({
-        compartment: one,
-        nonce: contentNonceOf(one, record.resource, attempt),
-      })),
-    };
+    const slots = namesOf(record, isByServer).flatMap((name) =>
+      compartments.map((compartment) => ({ compartment, nonce: contentNonceOf(compartment, name, attempt) })),
+    );
+    return { record, slots };
   });
   const { id: own } = connection.keys;
   const listed = readWriters(
@@ -61,37 +80,48 @@ export async function findUnanchored(
   const keys = named.flatMap(({ slots }) => slots.flatMap(idsOf).map(stateKeys.record));
   const { get } = await connection.state.read(keys, options);
   const opened: Hit[] = [];
-  const erased: UploadRecord[] = [];
+  const [erased, twins]: [UploadRecord[], UploadRecord[]] = [[], []];
   const left = await mapConcurrently(named, async ({ record, slots }) => {
     const [first] = slots;
-    const others = findForeignAnchors(slots, idsOf, get, own);
-    if (others === 'erased') erased.push(record);
-    if (first === undefined || others === 'anchored' || others === 'erased') return undefined;
-    for (const hit of others) {
-      const resource = await resourceOf(connection, hit, options);
-      if (resource !== undefined) opened.push(hit);
-      if (resource !== undefined && equalBytes(resource, record.resource)) return undefined;
+    const anchors = findAnchors(slots, idsOf, get, own);
+    if (anchors === 'erased') erased.push(record);
+    if (first === undefined || anchors === 'erased') return undefined;
+    const isOwn = anchors.some(({ writer }) => equalBytes(writer, own));
+    if (isOwn && (isByServer || serverOf(record) === undefined)) return undefined;
+    let isTwin = false;
+    for (const hit of anchors) {
+      const stored = await contentOf(connection, hit, options);
+      if (stored === undefined) continue;
+      opened.push(hit);
+      if (!isSameContent(stored, record)) continue;
+      if (!isFromAnotherServer(stored, record)) return undefined;
+      isTwin = true;
     }
-    return { name: toHex(first.nonce), record: { ...record, nonce: first.nonce } };
+    if (isTwin) twins.push(record);
+    return isTwin || isOwn ? undefined : { record, nonce: first.nonce };
   });
-  // The same bytes twice in one import are one record.
-  const fresh = new Map(left.flatMap((one) => (one ? [[one.name, one.record]] : [])));
-  const again =
-    isRestoring && erased.length > 0 && attempt < ATTEMPTS_MAX
-      ? await findUnanchored(
-          connection,
-          keyrings,
-          { patient, records: erased, isRestoring },
-          options,
-          attempt + 1,
-        )
-      : { fresh: [], opened: [] };
+  // The same bytes twice in one import are one record, unless two servers sent them.
+  const fresh = new Map<string, UploadRecord>();
+  for (const { record, nonce } of left.filter((one) => one !== undefined)) {
+    const before = fresh.get(toHex(nonce));
+    if (before === undefined) fresh.set(toHex(nonce), { ...record, nonce });
+    else if (isFromAnotherServer(before, record)) twins.push(record);
+  }
+  const next = (some: UploadRecord[], how: { attempt: number; isByServer: boolean }) =>
+    findUnanchored(connection, keyrings, { ...init, records: some }, options, how);
+  const more = [
+    await next(isByServer ? [] : twins, { attempt: 0, isByServer: true }),
+    await next(isRestoring && attempt < ATTEMPTS_MAX ? erased : [], { attempt: attempt + 1, isByServer }),
+  ];
   return {
-    fresh: [...fresh.values(), ...again.fresh],
-    anchored: records.length - fresh.size - again.fresh.length,
-    opened: [...opened, ...again.opened],
+    fresh: [...fresh.values(), ...more.flatMap((one) => one.fresh)],
+    opened: [...opened, ...more.flatMap((one) => one.opened)],
   };
 }
+
+const isSameContent = (stored: RecordContent, { resource, origin }: UploadRecord): boolean =>
+  equalBytes(stored.resource, resource) ||
+  (origin !== undefined && equalBytes(compactJson(stored.resource), compactJson(resource)));
 
 interface NonceSlot {
   readonly compartment: Compartment;
@@ -100,19 +130,19 @@ interface NonceSlot {
 
 type KeyedHit = Hit & { readonly key: Compartment };
 
-/** What other writers anchored with these nonces, or that this writer did, or the patient has erased it. */
-function findForeignAnchors(
+/** What the patient's writers anchored with these nonces, or that the patient has erased it. */
+function findAnchors(
   slots: readonly NonceSlot[],
   idsOf: (slot: NonceSlot) => readonly Uint8Array[],
   get: Get,
-  writer: Uint8Array,
-): 'anchored' | 'erased' | readonly KeyedHit[] {
+  own: Uint8Array,
+): 'erased' | readonly KeyedHit[] {
   const found: KeyedHit[] = [];
   for (const slot of slots) {
     for (const entry of idsOf(slot).map((id) => readRecord(get, id))) {
       if (entry === undefined) continue;
-      if (entry.erasedHeight !== null) return 'erased';
-      if (equalBytes(entry.writer, writer)) return 'anchored';
+      if (entry.erasedHeight !== null)
+        return found.some(({ writer }) => equalBytes(writer, own)) ? found : 'erased';
       found.push({ ...toSearchHit(entry, slot.compartment.name), key: slot.compartment });
     }
   }
@@ -120,16 +150,15 @@ function findForeignAnchors(
 }
 
 /** Undefined for what does not open as a record of this compartment. */
-async function resourceOf(
+async function contentOf(
   connection: Connection,
   { key, ...hit }: KeyedHit,
   options: CallOptions,
-): Promise<Uint8Array | undefined> {
+): Promise<RecordContent | undefined> {
   try {
     const [anchored] = await fetchVerifiedHeaders(connection, [hit], options);
     if (anchored === undefined) return undefined;
-    const opening = { kind: 'owner', compartment: key } as const;
-    return (await openContent(connection, anchored.header, opening, options)).resource;
+    return await openContent(connection, anchored.header, { kind: 'owner', compartment: key }, options);
   } catch (error) {
     if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
     throw error;

@@ -15,6 +15,7 @@ import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { keyringKeys } from '../keyring/loader.ts';
 import { AccessReports, buildAccessReports, type ReportedRecord } from '../audit/access-reports.ts';
+import { namesAccount, withoutEqualContent, withoutNamedCopies } from './imported-record.ts';
 import { findNamedRecord, type NamedRecord, type RecordName } from './named-record.ts';
 import {
   fetchVerifiedHeaders,
@@ -120,9 +121,14 @@ export class Records {
     await this.#keyrings.load(patient, options);
     if (equalBytes(patient, this.#connection.keys.id))
       this.#keyrings.ensureSeeds(patient, [...new Set(records.map(({ category }) => category))]);
-    const { opened, ...left } = await findUnanchored(this.#connection, this.#keyrings, init, options);
+    const unnamed = { ...init, records: await withoutNamedCopies(this, init, options) };
+    const { opened, fresh: left } = await findUnanchored(this.#connection, this.#keyrings, unnamed, options);
     await this.#reports.opened(opened, options);
-    return left;
+    const fresh =
+      left.length > 0 && namesAccount(records, patient)
+        ? await withoutEqualContent(this, { patient, records: left }, options)
+        : left;
+    return { fresh, anchored: records.length - fresh.length };
   }
 
   /**
@@ -229,9 +235,10 @@ export class Records {
     for (const group of Map.groupBy(opened, ({ hit }) => toHex(hit.patient)).values()) {
       const [first] = group;
       if (!first) continue;
-      const records = group.map(({ hit, resource, mediaType, keywords }) => ({
+      const records = group.map(({ hit, resource, mediaType, keywords, origin }) => ({
         resource,
         mediaType,
+        ...(origin && { origin }),
         category: hit.compartment.category,
         month: hit.compartment.period,
         keywords: keywords.map(({ keyword }) => keyword),

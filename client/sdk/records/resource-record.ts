@@ -6,6 +6,8 @@ import {
   keywordsOf,
   parseResource,
   withDocumentWords,
+  withOrigin,
+  type Origin,
   type Resource,
 } from '#client/clinical';
 import type { UploadRecord } from './seal-and-upload.ts';
@@ -45,9 +47,15 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
 }
 
 /** Undefined for what is not a FHIR resource: one writer's malformed record must not keep the others from being read. */
-export function tryParseResource({ resource }: { readonly resource: Uint8Array }): Resource | undefined {
+export function tryParseResource({
+  resource,
+  origin,
+}: {
+  readonly resource: Uint8Array;
+  readonly origin?: Origin;
+}): Resource | undefined {
   try {
-    return parseResource(resource);
+    return withOrigin(parseResource(resource), origin);
   } catch {
     return undefined;
   }

@@ -108,7 +108,7 @@ export async function searchResources(
       : (await client.sharing.openShared({ grant, hits }, options)).records;
   const fhir = opened.filter(({ mediaType }) => mediaType === 'application/fhir+json');
   const parsed = fhir.flatMap((record) => {
-    const resource = tryParseResource(record);
+    const resource = tryParseResource({ resource: record.resource });
     return resource === undefined ? [] : [{ hit: record.hit, resource }];
   });
   const matches = parsed.filter(({ resource }) => isInRangesOf(text, resource));

@@ -22,6 +22,7 @@ import {
   type AnchoredRecord,
   type Receipt,
 } from '#consensus/ledger';
+import type { Origin } from '#client/clinical';
 import type { StoredBlock } from '../transport/block-client.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -55,6 +56,10 @@ export interface UploadRecord {
   readonly resource: Uint8Array;
   /** Default `application/fhir+json`. */
   readonly mediaType?: string;
+  /** Where an imported resource came from; sealed beside it. */
+  readonly origin?: Origin;
+  /** The id of the record that this was exported from. `uploadOnce` leaves it out if the patient has that record. */
+  readonly copyOf?: Uint8Array;
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;
@@ -274,6 +279,7 @@ export class Uploader {
       mediaType: record.mediaType ?? 'application/fhir+json',
       resource: resource instanceof Uint8Array ? resource : await resource.read(),
       keywords: taken.slice(0, keywords.length).map(({ keyword, n }) => ({ keyword, n })),
+      ...(record.origin && { origin: record.origin }),
     });
     const { sequence } = positions;
     positions.sequence += 1;

@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import {
   CATEGORIES,
   enteredInErrorCopy,
-  isRetractedBy,
+  retractedAmong,
   retractionIn,
   type ImportItem,
   type Resource,
@@ -35,10 +35,19 @@ export async function withdrawImported(
     const init = { patient, categories: CATEGORIES, keywords: [`type:${type}`] };
     const { hits } = await client.records.search(init, options);
     const current = hits.filter(({ amendedBy }) => amendedBy === null);
+    const ids = new Set(group.map(({ id }) => id));
+    const namesakes = new Map<Resource, OpenedRecord>();
     for await (const opened of client.records.openEach(current, options)) {
       const stored = tryParseResource(opened);
-      const by = stored && group.find((one) => isRetractedBy(stored, one));
-      if (stored && by) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
+      if (stored && ids.has(stored['id'])) namesakes.set(stored, opened);
+    }
+    const all = [...namesakes.keys()];
+    const retracted = new Map(
+      group.flatMap((by) => retractedAmong(all, by).map((one) => [one, by] as const)),
+    );
+    for (const [stored, opened] of namesakes) {
+      const by = retracted.get(stored);
+      if (by) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
     }
   }
   if (records.length === 0) return [];
@@ -73,20 +82,24 @@ export async function restoreWithdrawn(
     const stored = tryParseResource(opened);
     const by = struck.find(({ previous }) => previous !== null && equalBytes(previous, opened.hit.recordId));
     if (stored && by)
-      records.push({ ...buildNextVersion({ hit: by }, stored, author), resource: opened.resource });
+      records.push({
+        ...buildNextVersion({ ...opened, hit: by }, stored, author),
+        resource: opened.resource,
+      });
   }
   return records.length === 0 ? [] : await client.records.upload({ patient, records }, options);
 }
 
 /** A version in the place of this one. */
 export function buildNextVersion(
-  { hit }: Pick<OpenedRecord, 'hit'>,
+  { hit, origin }: Pick<OpenedRecord, 'hit' | 'origin'>,
   resource: Resource,
   author: string,
 ): UploadRecord {
   const { category, period: month } = hit.compartment;
   return {
     ...resourceRecord(resource, { category, month, author }),
+    ...(origin && { origin }),
     amends: { recordId: hit.recordId, header: hit.header },
   };
 }

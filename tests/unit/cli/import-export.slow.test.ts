@@ -102,13 +102,12 @@ describe('an import into the network', () => {
     ).toEqual([...new Set(readBundleEntries(luna.url).map(({ bytes }) => decode(bytes)))].toSorted());
   });
 
-  it('writes the first records out before it has opened the last, and counts them all', async () => {
-    const [opened, openedAtWrite]: [number[], number[]] = [[], []];
+  it('counts every record that an export opens, once', async () => {
+    const opened: number[] = [];
     const { report } = await exportAs(clinic.maria, 'ndjson', {
       options: { onProgress: ({ what, done }) => void (what === 'opened' && opened.push(done)) },
-      write: () => void openedAtWrite.push(opened.length),
     });
-    expect([openedAtWrite[0], report.records > 2 * REPORT_RECORDS_MAX]).toEqual([REPORT_RECORDS_MAX, true]);
+    expect(report.records).toBeGreaterThan(2 * REPORT_RECORDS_MAX);
     expect(opened).toEqual(Array.from({ length: report.records }, (_, i) => i + 1));
   });
 

@@ -95,10 +95,10 @@ describe('phr read', () => {
   it.each([
     ['empty', '', 'it is empty'],
     ['cut off at once', '{"resourceType":"Patient","id', 'breaks off in line 1'],
-    ['a letter', 'Dear colleague,\nshe is well.', 'neither JSON nor'],
+    ['a letter', 'Dear colleague,\nshe is well.', 'no table with headings'],
     ['a cut XML', '<Patient xmlns="http://hl7.org/fhir">\n<id', 'breaks off in line 2'],
-    ['a web page', '<!DOCTYPE html><html></html>', 'not FHIR'],
-    ['an archive', 'PK\u0003\u0004', 'ZIP archive'],
+    ['a web page', '<!DOCTYPE html><html></html>', 'a web page'],
+    ['an archive', 'PK\u0003\u0004', 'an archive'],
     ['other JSON', '{"a":1}', 'no FHIR resource'],
   ])('says of a file that is %s what is wrong, and goes on', async (name, content, fault) => {
     const good = saved('good.json', text);
@@ -116,6 +116,37 @@ describe('phr read', () => {
     const { code, out, err } = await phr(['read', '--as', 'list', file]);
     expect({ code, out }).toEqual({ code: 1, out: 'Gout\n' });
     expect(err).toMatch(/breaks off in line \d\d; only what comes before is shown\n$/);
+  });
+
+  it('reads a table, as an import does', async () => {
+    const file = saved('pulse.csv', 'time,pulse\n2026-12-10T07:00:00Z,62\n');
+    const { code, out } = await phr(['read', '--as', 'values', ...NOW, file]);
+    expect([code, out]).toEqual([0, expect.stringMatching(/^Heart rate: 62/)]);
+  });
+
+  it('reads several files as one record, each reference within its own file', async () => {
+    const hospital = (drug: string, dose: string): string =>
+      saved(
+        `${drug}.json`,
+        JSON.stringify([
+          samplePatient(),
+          { resourceType: 'Medication', id: '1', code: { text: drug } },
+          {
+            resourceType: 'MedicationRequest',
+            status: 'active',
+            intent: 'order',
+            subject: { reference: 'Patient/p1' },
+            medicationReference: { reference: 'Medication/1' },
+            dosageInstruction: [{ text: dose }],
+          },
+        ]),
+      );
+    const files = [hospital('Warfarin', '3 mg'), hospital('Metformin', '1000 mg')];
+    const { code, out } = await phr(['read', '--together', '--as', 'emergency', ...NOW, ...files]);
+    expect(code).toBe(0);
+    expect(out).toMatch(/Warfarin.*3 mg/);
+    expect(out).toMatch(/Metformin.*1000 mg/);
+    expect(out).not.toContain('==');
   });
 
   it('says that a part of a file is about somebody else', async () => {

@@ -1,5 +1,13 @@
 /** Finds the elements at a path in a resource and turns them into phrases. */
-import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
+import {
+  at,
+  isObject,
+  objectsOf,
+  resourceTypeOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '../../resource.ts';
 import { conceptCodes, conceptName, nonEmptyText } from './codeable-concept.ts';
 import { currentNameOf } from './person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
@@ -23,7 +31,11 @@ export function referenceText(reference: unknown, from: JsonObject, context: Rec
   const display = isObject(reference) ? nonEmptyText(reference['display']) : undefined;
   if (display !== undefined) return display;
   const found = context.resolve(reference, from);
-  if (found === undefined) return '';
+  return found === undefined ? '' : resourceName(found, context);
+}
+
+/** What a resource is called where another one refers to it. */
+export function resourceName(found: Resource, context: RecordContext): Phrase {
   if (found['name'] !== undefined)
     return currentNameOf(found, context.nowMs) || (nonEmptyText(found['name']) ?? '');
   // Some write "no medication" as a finding about an assertion.

@@ -162,7 +162,8 @@ const listRule: DisplayRule = (list, context) => {
 const patientRule: DisplayRule = (patient, context) => {
   const name = currentNameOf(patient, context.nowMs);
   const isOther =
-    context.patient !== null && context.isSomebodyElse({ reference: `Patient/${String(patient['id'])}` });
+    context.patient !== null &&
+    context.isSomebodyElse({ reference: `Patient/${String(patient['id'])}` }, patient);
   return {
     kind: 'person',
     standing: 'current',

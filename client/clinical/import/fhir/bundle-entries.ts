@@ -1,3 +1,4 @@
+import { readEntryOrigin } from '../../identity/entry-origin.ts';
 import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import type { RejectCode } from '../import-item.ts';
 
@@ -12,6 +13,12 @@ export function bundleEntryKey(entry: JsonObject): string | undefined {
   if (type !== undefined && id !== undefined) return `${type}/${id}`;
   const url = textOf(entry['fullUrl']) ?? textOf(at(entry, 'request', 'url')) ?? '';
   return /[A-Z][A-Za-z]+\/[A-Za-z0-9.-]{1,64}(?=$|\/_history)/.exec(url)?.[0];
+}
+
+/** The same with its server, since a history may be put together from several. */
+function identityOf(entry: JsonObject, defaultServer: string | undefined): string | undefined {
+  const key = bundleEntryKey(entry);
+  return key && `${readEntryOrigin(entry).origin.server ?? defaultServer} ${key}`;
 }
 
 const updatedOf = (entry: JsonObject): number =>
@@ -40,10 +47,10 @@ function isNewer(entry: JsonObject, before: JsonObject): boolean {
 }
 
 /** Of each record the newest entry; those of a history come newest first (http://hl7.org/fhir/R4/http.html#history). */
-function newestOf(entries: readonly JsonObject[]): Map<string, JsonObject> {
+function newestOf(entries: readonly JsonObject[], server: string | undefined): Map<string, JsonObject> {
   const newest = new Map<string, JsonObject>();
   for (const entry of entries) {
-    const identity = bundleEntryKey(entry);
+    const identity = identityOf(entry, server);
     if (identity === undefined) continue;
     const before = newest.get(identity);
     if (before === undefined || isNewer(entry, before)) newest.set(identity, entry);
@@ -62,12 +69,17 @@ export function bundleEntryRejections(bundle: JsonObject): (RejectCode | undefin
   const hasVersions =
     bundle['type'] === 'history' ||
     entries.some((entry) => textOf(at(entry, 'request', 'method')) === 'DELETE');
-  const newest = hasVersions ? newestOf(entries) : undefined;
+  // A deletion often has no full URL.
+  const servers = new Set(
+    hasVersions ? entries.flatMap((entry) => readEntryOrigin(entry).origin.server ?? []) : [],
+  );
+  const [server] = servers.size === 1 ? servers : [];
+  const newest = hasVersions ? newestOf(entries, server) : undefined;
   return list.map((entry: unknown) => {
     if (!isObject(entry)) return undefined;
     if (textOf(at(entry, 'search', 'mode')) === 'outcome') return 'server-remark';
     if (newest === undefined) return undefined;
-    const last = newest.get(bundleEntryKey(entry) ?? '');
+    const last = newest.get(identityOf(entry, server) ?? '');
     if (last === undefined) return undefined;
     if (isDeletion(last)) return 'deleted';
     return last === entry ? undefined : 'older-version';

@@ -13,8 +13,9 @@ import {
   withoutBom,
   type JsonSpan,
 } from '../../json-bytes.ts';
+import { exportDigestOf, readEntryOrigin } from '../../identity/entry-origin.ts';
 import { RecordsError } from '../../records-error.ts';
-import { isObject, type Resource } from '../../resource.ts';
+import { isObject, type JsonObject, type Resource } from '../../resource.ts';
 import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
 import { readByteLines } from '../streams/byte-lines.ts';
 import type { ByteSource, ImportItem, ImportOptions, ParsedItem, RejectCode } from '../import-item.ts';
@@ -74,12 +75,25 @@ function* parseResourceSpan(
   const { resourceType } = resource;
   if (!TYPE.test(resourceType)) yield { kind: 'reject', line, code: 'not-a-resource' };
   else if (resourceType === 'OperationOutcome') yield { kind: 'reject', line, code: 'server-remark' };
-  else if (resourceType !== 'Bundle') yield { kind: 'record', line, bytes, resource };
+  else if (depth < DEPTH_MAX && holdsResources(resource)) yield* parseParameters(bytes, lineAt, depth);
+  else if (resourceType !== 'Bundle') yield { kind: 'record', line, bytes, resource, origin: {} };
   else if (depth >= DEPTH_MAX) yield tooLarge(line, { kind: 'depth', max: DEPTH_MAX });
   else {
     const overview = outlineJson(bytes);
     if (overview) yield* parseBundleEntries(bytes, overview, lineAt, depth);
   }
+}
+
+/** The answer of a FHIR operation may wrap its resources in Parameters. */
+const holdsResources = ({ resourceType, parameter }: Resource): boolean =>
+  resourceType === 'Parameters' &&
+  Array.isArray(parameter) &&
+  parameter.some((one) => isObject(one) && isObject(one['resource']));
+
+function* parseParameters(bytes: Uint8Array, lineAt: LineAt, depth: number): Generator<ParsedItem> {
+  const list = findJsonMember(bytes, jsonValueSpan(bytes, 0), 'parameter');
+  for (const element of list ? jsonElements(bytes, list) : [])
+    yield* parseBundleEntry(bytes, element, { lineAt, depth });
 }
 
 /** The same for a value inside a larger text. */
@@ -139,23 +153,36 @@ function* parseBundleEntry(
   if (standing === 'deleted')
     return yield { kind: 'reject', line, code: standing, ...deletionIn(bytes, element) };
   if (standing !== undefined) return yield { kind: 'reject', line, code: standing };
-  let span;
+  let span, envelope;
   try {
     span = findJsonMember(bytes, element, 'resource');
+    envelope = envelopeOf(bytes, element);
   } catch {
     return yield { kind: 'reject', line, code: 'ambiguous' };
   }
   if (!span) return;
-  for (const one of parseResourceAt(bytes, span, lineAt, depth + 1))
-    yield one.kind === 'record' && one.resource.resourceType === 'Patient' && one.url === undefined
-      ? { ...one, ...urlOf(bytes, element) }
-      : one;
+  const { origin, note = {} } = readEntryOrigin(envelope);
+  if (note.role === 'placeholder') return;
+  if (note.role === 'ledger') return yield { kind: 'reject', line, code: 'ledger-entry' };
+  for (const one of parseResourceAt(bytes, span, lineAt, depth + 1)) {
+    // The entries of a Bundle inside this entry have origins of their own.
+    if (one.kind !== 'record' || one.bytes.length !== span.end - span.start) {
+      yield one;
+      continue;
+    }
+    const url = one.resource.resourceType === 'Patient' ? origin.fullUrl : undefined;
+    const isCopy = /^[0-9a-f]{64}$/.test(note.record ?? '') && note.digest === exportDigestOf(one.bytes);
+    yield { ...one, origin, ...(url && { url }), ...(isCopy && note.record && { copyOf: note.record }) };
+  }
 }
 
-function urlOf(bytes: Uint8Array, element: JsonSpan): { url?: string } {
-  const span = findJsonMember(bytes, element, 'fullUrl');
-  const url: unknown = span && JSON.parse(new TextDecoder().decode(bytes.subarray(span.start, span.end)));
-  return typeof url === 'string' ? { url } : {};
+/** What an entry says about its resource. @throws RecordsError `ambiguous` */
+function envelopeOf(bytes: Uint8Array, element: JsonSpan): JsonObject {
+  const member = (name: string): unknown => {
+    const span = findJsonMember(bytes, element, name);
+    return span && tryParseJson(bytes.subarray(span.start, span.end));
+  };
+  return { fullUrl: member('fullUrl'), extension: member('extension') };
 }
 
 function deletionIn(bytes: Uint8Array, { start, end }: JsonSpan): { withdraws?: Resource } {
@@ -176,8 +203,9 @@ function* parseNdjsonLine(line: number, bytes: Uint8Array): Generator<ParsedItem
   const first = bytes.find((byte) => byte !== 0x20 && byte !== 0x09);
   if (first === undefined) return;
   if (first !== OPEN_ARRAY) return yield* parseResourceSpan(line, bytes, () => line, 0);
-  if (isJson(bytes)) yield* parseResourceList(bytes, () => line);
-  else yield { kind: 'reject', line, code: 'not-json' };
+  if (!isJson(bytes)) return yield { kind: 'reject', line, code: 'not-json' };
+  const items = [...parseResourceList(bytes, () => line)];
+  yield* items.length > 0 ? items : [{ kind: 'reject', line, code: 'not-a-resource' } as const];
 }
 
 /** FHIR Bulk Data: a resource a line, of any type, each kept byte for byte; of a Bundle what is in it. */

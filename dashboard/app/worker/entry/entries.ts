@@ -94,7 +94,7 @@ export async function replaceRecord(
 ): Promise<WriteResult> {
   const { client, patient, options } = chart;
   const hit = { ...before.hit, compartment: { ...before.hit.compartment, period } };
-  const version = buildNextVersion({ hit }, resource, toHex(client.keys.id));
+  const version = buildNextVersion({ ...before, hit }, resource, toHex(client.keys.id));
   const [written] = await client.records.upload({ patient, records: [version] }, options);
   const opened = openedRecordCache(chart);
   if (written !== undefined)

@@ -1,5 +1,5 @@
 import { openAttached, type AttachedFiles } from '#client/sdk';
-import { bundleOf, exportEntriesOf, INLINE_BYTES_MAX, type ExportFile } from '#client/clinical';
+import { bundleOf, EntryLinker, exportEntriesOf, INLINE_BYTES_MAX, type ExportFile } from '#client/clinical';
 import { findAndOpenRecords } from '../record/find-and-open.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
@@ -27,7 +27,10 @@ export async function downloadAll(context: WorkerContext): Promise<RecordDownloa
   const attached = await openAttached(client.files, { patient, records: all }, options);
   const files = inlineOf(attached.found);
   const parts: BlobPart[] = [];
-  const entries = [...all.flatMap(exportEntriesOf), ...files];
+  const stored = all.flatMap(exportEntriesOf);
+  const linker = new EntryLinker();
+  for (const entry of stored) linker.note(entry);
+  const entries = [...stored.map((entry) => linker.link(entry)), ...linker.placeholders(), ...files];
   for await (const piece of bundleOf(entries, { timeMs: Date.now() })) parts.push(piece as BlobPart);
   const mediaType = 'application/fhir+json';
   const day = new Date().toISOString().slice(0, 10);

@@ -15,6 +15,7 @@ import {
 } from '#client/clinical';
 import {
   blobSource,
+  importedRecord,
   knownPatients,
   restoreWithdrawn,
   withdrawImported,
@@ -28,7 +29,6 @@ import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { openedRecordCache } from '../record/find-and-open.ts';
 import { tryRefreshSummary } from '../record/refresh-summary.ts';
 import { ownChartAccess, patientReference } from '../record/chart-access.ts';
-import { toUploadRecord } from '../record/write-records.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
 export interface BrowserImportReport {
@@ -176,11 +176,22 @@ function rememberImport(context: WorkerContext, name: string, report: Undoable):
     saveCachedView(context.signedIn().client, LAST, { name, atMs: Date.now(), ids, withdrawn, parts });
 }
 
+/** Whose the records of each chosen person are. Only a file that names people is read a second time for this. */
+async function settledSubjects(context: WorkerContext, { file, answers = {} }: ImportInput) {
+  const { people: chosen, ...others } = answers;
+  if (chosen === undefined) return undefined;
+  const { selectPeople, settleSubjects } = await import('./importers.ts');
+  const quiet = { ...context, progress: () => undefined };
+  const { people } = await previewImport(quiet, { file, answers: others });
+  return settleSubjects(selectPeople(people, chosen));
+}
+
 async function storeFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
   const chart = ownChartAccess(context);
   const { client, patient } = chart;
   const { signal } = context;
-  const { format, items, documents } = await opened(input, patientReference(chart), signal);
+  const subjects = await settledSubjects(context, input);
+  const { format, items, documents } = await opened(input, patientReference(chart), signal, subjects);
   let report: BrowserImportReport =
     input.resume ?? emptyReport(currentInstitutions(client).length, { size: input.file.size, format });
   let batch: UploadRecord[] = [];
@@ -202,7 +213,7 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
   };
   try {
     for await (const item of items) {
-      if (item.kind === 'record') batch.push(toUploadRecord(chart, item));
+      if (item.kind === 'record') batch.push(importedRecord(item, { author: toHex(client.keys.id) }));
       else others.push(item);
       if (retractionIn(item) !== undefined) withdrawing.push(item);
       pending = item;
@@ -341,11 +352,12 @@ async function opened(
   { file, answers, resume }: ImportInput,
   subject: string,
   signal: AbortSignal,
+  subjects?: ReadonlyMap<string, 'patient' | 'other'>,
 ): Promise<OpenedFile> {
   const { openFolder, openRecords, seekableFolderFile, sortFolder } = await import('./importers.ts');
   const checkpoint = resume?.checkpoint ?? null;
   const going = checkpoint === null ? {} : { checkpoint };
-  const options = { ...answers, name: file.name, subject, signal, keepsDocuments: true, ...going };
+  const options = { ...answers, name: file.name, subject, signal, keepsDocuments: true, ...going, ...(subjects && { subjects }) };
   if (!('files' in file)) return await openRecords(blobSource(file), options);
   if (file.files.length > FILES_MAX) throw new RecordsError('too-large', { filesMax: FILES_MAX });
   const files = file.files

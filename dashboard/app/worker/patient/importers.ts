@@ -9,6 +9,8 @@ export {
   previewDocument,
   readPdf,
   seekableFolderFile,
+  selectPeople,
+  settleSubjects,
   sortFolder,
 } from '#client/clinical';
 export { importDocuments } from '#client/sdk';

@@ -1,5 +1,14 @@
 import type { OpenedRecord } from '#client/sdk';
-import { at, createRecordContext, isObject, objectsOf, textOf, type Resource } from '#client/clinical';
+import {
+  at,
+  createRecordContext,
+  isObject,
+  objectsOf,
+  readEntryOrigin,
+  textOf,
+  withOrigin,
+  type Resource,
+} from '#client/clinical';
 import { buildKeyInformationView, type KeyInformationView } from './key-information.ts';
 import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
 
@@ -17,11 +26,12 @@ const FRAME = ['Composition', 'Patient', 'Medication', 'Organization', 'Practiti
 export function patientSummaryView(record: OpenedRecord): SummaryView | undefined {
   const document = parseRecordResource(record);
   if (document?.resourceType !== 'Bundle') return undefined;
-  const entries = objectsOf(document['entry']).flatMap(({ fullUrl, resource }) =>
-    isObject(resource) && typeof resource['resourceType'] === 'string'
-      ? [{ url: textOf(fullUrl) ?? '', resource: resource as Resource }]
-      : [],
-  );
+  const entries = objectsOf(document['entry']).flatMap((entry) => {
+    const { fullUrl, resource } = entry;
+    if (!isObject(resource) || typeof resource['resourceType'] !== 'string') return [];
+    const { origin } = readEntryOrigin(entry);
+    return [{ url: textOf(fullUrl) ?? '', resource: withOrigin(resource as Resource, origin) }];
+  });
   const composition = entries.find(({ resource }) => resource.resourceType === 'Composition')?.resource;
   if (composition === undefined) return undefined;
   const urls = new Map(entries.map(({ url, resource }) => [url, resource]));

@@ -8,6 +8,7 @@ import {
   performerOf,
   timePhrase,
   valuePhrase,
+  withOrigin,
   type DisplayPart,
   type JsonObject,
   type Phrase,
@@ -57,10 +58,11 @@ export interface RecordFacts {
 const parsed = new WeakMap<Uint8Array, Resource | null>();
 
 /** The FHIR resource in a record, with its numbers as they were written; undefined when it is none. */
-export function parseRecordResource({ mediaType, resource }: OpenedRecord): Resource | undefined {
+export function parseRecordResource({ mediaType, resource, origin }: OpenedRecord): Resource | undefined {
   const known = parsed.get(resource);
   if (known !== undefined) return known ?? undefined;
-  const found = mediaType.includes('json') ? parse(resource) : undefined;
+  const json = mediaType.includes('json') ? parse(resource) : undefined;
+  const found = json && withOrigin(json, origin);
   parsed.set(resource, found ?? null);
   return found;
 }

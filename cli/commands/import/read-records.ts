@@ -1,0 +1,96 @@
+/** Reads files as an import does, and keeps their records in memory instead of storing them. */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import {
+  isObject,
+  parseJsonKeepingDecimals,
+  RecordsError,
+  retractedAmong,
+  retractionIn,
+  StepSourceByDay,
+  withOrigin,
+  type ImportAnswers,
+  type ImportItem,
+  type RejectCode,
+  type Resource,
+} from '#client/clinical';
+import { UsageError, type CliIo } from '../../command.ts';
+import { listImportInputs, type ImportInputFile } from './input-files.ts';
+import { fileErrorAsSkipped, openImportFile, type ImportFileOptions } from './preview.ts';
+
+/** Tables and devices name nobody, so an import gives their readings the account as subject. */
+const NO_ACCOUNT = `Patient/${'0'.repeat(64)}`;
+const RECORDS_MAX = 500_000;
+
+/** What one file or folder holds. */
+export interface ReadRecords {
+  readonly resources: Resource[];
+  /** What its source has deleted, and another file may still have. */
+  readonly deleted: Resource[];
+  /** The lines that an import would leave out, by reason. */
+  readonly leftOut: Map<RejectCode, number[]>;
+  /** Why a file, or the rest of it, could not be read. */
+  readonly faults: string[];
+}
+
+export async function readRecords(name: string, answers: ImportAnswers, io: CliIo): Promise<ReadRecords> {
+  const read: ReadRecords = { resources: [], deleted: [], leftOut: new Map(), faults: [] };
+  const stat = statSync(resolve(io.cwd, name), { throwIfNoEntry: false });
+  if (stat === undefined) return { ...read, faults: ['there is no such file'] };
+  if (stat.isFile() && stat.size === 0) return { ...read, faults: ['it is empty'] };
+  const options = { ...answers, subject: NO_ACCOUNT, signal: io.signal, stepDays: new StepSourceByDay() };
+  try {
+    for (const file of await listImportInputs(io.cwd, [name])) {
+      const fault = await readFile(file, options, read);
+      if (fault !== undefined) read.faults.push(stat.isFile() ? fault : `${file.name}: ${fault}`);
+    }
+  } catch (error) {
+    if (error instanceof UsageError) read.faults.push(error.message);
+    else if (error instanceof Error && 'syscall' in error) read.faults.push('it cannot be read');
+    else throw error;
+  }
+  return read;
+}
+
+/** @returns what is wrong with the file */
+async function readFile(
+  file: ImportInputFile,
+  options: ImportFileOptions,
+  read: ReadRecords,
+): Promise<string | undefined> {
+  const before = read.resources.length;
+  try {
+    for await (const item of (await openImportFile(file, options)).items) take(item, read);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    if (error.code === 'not-a-bundle') return 'no FHIR resource is in it';
+    if (error.code !== 'breaks-off' || error.facts['line'] === undefined)
+      return fileErrorAsSkipped(error).text;
+    const rest = read.resources.length > before ? '; only what comes before is shown' : '';
+    return `the file breaks off in line ${error.facts['line']}${rest}`;
+  }
+}
+
+function take(item: ImportItem, { resources, deleted, leftOut }: ReadRecords): void {
+  if (resources.length === RECORDS_MAX)
+    throw new UsageError(`it has more than ${RECORDS_MAX} records, and only these are shown`);
+  if (item.kind === 'record') {
+    const json = parseJsonKeepingDecimals(new TextDecoder().decode(item.bytes));
+    if (isObject(json)) resources.push(withOrigin(json as Resource, item.origin));
+  } else if (item.kind === 'reject') {
+    const code = item.code === 'not-json' ? 'not-a-resource' : item.code;
+    const lines = leftOut.get(code) ?? [];
+    lines.push(item.line);
+    leftOut.set(code, lines);
+    const withdrawn = retractionIn(item);
+    if (withdrawn !== undefined) deleted.push(withdrawn);
+  }
+}
+
+/** The resources of these files, as after importing them in this order. */
+export const joinRecords = (files: readonly ReadRecords[]): Resource[] =>
+  files.reduce<Resource[]>((before, { resources, deleted }) => {
+    const gone = new Set(deleted.flatMap((one) => retractedAmong(before, one)));
+    return [...before.filter((one) => !gone.has(one)), ...resources];
+  }, []);

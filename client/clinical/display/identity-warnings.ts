@@ -1,0 +1,31 @@
+import type { JsonObject, Resource } from '../resource.ts';
+import { referenceText, resourceName } from './datatypes/element.ts';
+import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from './phrase.ts';
+import { resourceSubject, type RecordContext } from './record-context.ts';
+
+/** A doubt about who wrote a resource, or at which visit, does not change what it says. */
+const BACKGROUND = /^(?:Patient|Practitioner|PractitionerRole|Organization|Location|Encounter)$/;
+const CANDIDATES_SHOWN_MAX = 4;
+
+/** Puts the doubts about a resource's subject, id and references into words. */
+export function identityWarnings(resource: JsonObject, context: RecordContext): Phrase[] {
+  const { isSubjectUnsure, hasIdClash, unsureTargets } = context.doubtsAbout(resource);
+  const name = isSubjectUnsure ? referenceText(resourceSubject(resource), resource, context) : '';
+  const subject = isEmptyPhrase(name) ? keyedPhrase('subject-unsure') : keyedPhrase('recorded-for', { name });
+  return [
+    ...(isSubjectUnsure ? [subject] : []),
+    ...unsureTargets
+      .filter((targets) => !targets.every(isBackground))
+      .map((targets) => targetWarning(targets, context)),
+    ...(hasIdClash && !isBackground(resource) ? [keyedPhrase('id-clash')] : []),
+  ];
+}
+
+const isBackground = (resource: JsonObject): boolean => BACKGROUND.test(String(resource['resourceType']));
+
+function targetWarning(targets: readonly Resource[], context: RecordContext): Phrase {
+  const names = uniquePhrases(targets.map((one) => resourceName(one, context)));
+  const shown = names.slice(0, CANDIDATES_SHOWN_MAX).map((one) => (isEmptyPhrase(one) ? '?' : one));
+  const more = names.length > shown.length ? '…' : '';
+  return keyedPhrase('link-unsure', { names: joinPhrases([...shown, more], ' / ') });
+}

@@ -1,0 +1,156 @@
+/**
+ * Gives the entries of an export full URLs under which their references resolve, without changing a byte of a resource
+ * (http://hl7.org/fhir/R4/bundle.html#references). A record may fit no memory, so it is gone through twice: `note` sees
+ * every entry, and then `link` or `line` is asked for each.
+ */
+import { concatBytes, utf8 } from '#crypto';
+import { PERSON_SYSTEM } from '../fhir/consent.ts';
+import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
+import { folderOf, type Origin } from '../identity/origin.ts';
+import { EXPORT_HOST, isGloballyUnique, parseReference, referencesIn } from '../identity/reference.ts';
+import { digest64, digestHex } from '../import/digest-set.ts';
+import { parseResource } from '../parse-bundle.ts';
+import { textOf, type Resource } from '../resource.ts';
+import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
+
+/** How what is written here names a person or a device of the network. */
+const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
+
+/** Within a source an id means one thing. */
+const sourceOf = (origin: Origin): string =>
+  origin.server ?? folderOf(origin) ?? (origin.file === undefined ? '' : `${origin.fileId} ${origin.file}`);
+
+function keyOf({ resourceType, id }: Resource): string | undefined {
+  return FHIR_ID.test(textOf(id) ?? '') ? `${resourceType}/${String(id)}` : undefined;
+}
+
+export class EntryLinker {
+  /** For each `Type/id` that is not globally unique, the source of each entry that has it. */
+  readonly #sources = new Map<string, string[]>();
+  /** What references lead to, without base and version. */
+  readonly #referenced = new Set<string>();
+  /** Those of them that an entry has been linked for. */
+  readonly #present = new Set<string>();
+  /** Full URLs of the accounts that linked entries refer to, and whether one of these entries is that account. */
+  readonly #accounts = new Map<string, boolean>();
+  #clashingSources: ReadonlySet<string> | undefined;
+
+  note({ bytes, origin = {} }: ExportEntry): void {
+    const resource = parseResource(bytes);
+    const key = keyOf(resource);
+    if (key !== undefined && !isGloballyUnique(key)) {
+      const sources = this.#sources.get(key) ?? [];
+      sources.push(sourceOf(origin));
+      this.#sources.set(key, sources);
+    }
+    for (const reference of referencesIn(resource)) this.#referenced.add(parseReference(reference).key);
+  }
+
+  /** The entry for a Bundle. */
+  link(entry: ExportEntry): ExportEntry {
+    const { bytes, origin = {}, record, role } = entry;
+    const resource = parseResource(bytes);
+    const references = referencesIn(resource);
+    const key = keyOf(resource);
+    const fullUrl = entry.fullUrl ?? this.#urlOf(entry, resource, references);
+    for (const name of [key, parseReference(fullUrl ?? '').key])
+      if (name !== undefined && this.#referenced.has(name)) this.#present.add(name);
+    const base = /^(https?:.*)\/[A-Z][A-Za-z]+\/[^/]+$/.exec(fullUrl ?? '')?.[1] ?? EXPORT_BASE;
+    for (const url of references.filter((one) => ACCOUNT.test(one)).map((one) => `${base}/${one}`))
+      this.#accounts.set(url, this.#accounts.get(url) ?? false);
+    if (fullUrl !== undefined && ACCOUNT.test(key ?? '')) this.#accounts.set(fullUrl, true);
+    const note = { ...(record && { record, digest: exportDigestOf(bytes) }), ...(role && { role }) };
+    return { bytes, ...(fullUrl && { fullUrl }), extension: originExtension({ ...origin, ...note }) };
+  }
+
+  /** After the last `link`: an entry for each account that is referred to and has no resource in the record. */
+  placeholders(): ExportEntry[] {
+    return [...this.#accounts].flatMap(([fullUrl, isPresent]) => {
+      const [, resourceType, id] = ACCOUNT.exec(parseReference(fullUrl).key) ?? [];
+      if (isPresent) return [];
+      const bytes = utf8(
+        JSON.stringify({ resourceType, id, identifier: [{ system: PERSON_SYSTEM, value: id }] }),
+      );
+      return [{ bytes, fullUrl, extension: originExtension({ role: 'placeholder' }) }];
+    });
+  }
+
+  /** After the last `link` or `line`: how many resources are referred to that the record does not have. */
+  get unresolved(): number {
+    return [...this.#referenced].filter((key) => !this.#present.has(key) && !ACCOUNT.test(key)).length;
+  }
+
+  /**
+   * The entry for NDJSON, which has no place for a full URL. A resource that would be misread without its origin goes
+   * into a Bundle of its own: one that shares its id, refers to a shared id, or is about somebody else.
+   */
+  line(entry: ExportEntry): ExportEntry {
+    const { bytes, fullUrl, extension } = this.link(entry);
+    const resource = parseResource(bytes);
+    const targets = referencesIn(resource).map((reference) => parseReference(reference).key);
+    const names = [keyOf(resource) ?? '', ...targets.filter((key) => !key.startsWith('Patient/'))];
+    const isByUrl =
+      entry.origin?.fullUrl !== undefined && this.#isKnownByUrlOnly(entry.origin.fullUrl, resource);
+    if (entry.origin?.about !== 'other' && !isByUrl && !names.some((key) => this.#clashes(key)))
+      return { bytes };
+    const head = JSON.stringify({
+      resourceType: 'Bundle',
+      type: 'collection',
+      entry: [{ extension, fullUrl }],
+    });
+    return { bytes: concatBytes(utf8(`${head.slice(0, -3)},"resource":`), bytes, utf8('}]}')) };
+  }
+
+  #isKnownByUrlOnly(fullUrl: string, resource: Resource): boolean {
+    const { key } = parseReference(fullUrl);
+    return (
+      this.#referenced.has(key) && ![keyOf(resource), `urn:uuid:${textOf(resource['id'])}`].includes(key)
+    );
+  }
+
+  /** Versions from one source are no clash; without a source nothing says that they are versions. */
+  #clashes(key: string): boolean {
+    const [first, ...others] = this.#sources.get(key) ?? [];
+    return others.some((source) => source !== first || !source.startsWith('http'));
+  }
+
+  #urlOf(
+    { bytes, origin = {} }: ExportEntry,
+    resource: Resource,
+    references: readonly string[],
+  ): string | undefined {
+    const key = keyOf(resource);
+    const urn = `urn:uuid:${textOf(resource['id'])}`;
+    const given = [origin.fullUrl, urn].filter((url): url is string => /^[a-z][a-z0-9+.-]*:/.test(url ?? ''));
+    if (origin.server !== undefined && origin.fullUrl !== undefined) return origin.fullUrl;
+    const wanted = given.find((url) => url.startsWith('urn:') && this.#referenced.has(url));
+    if (wanted !== undefined) return wanted;
+    // A relative reference resolves only from and to entries with a base.
+    const needsBase =
+      this.#referenced.has(key ?? '') || references.some((one) => /^[A-Z][A-Za-z]+\//.test(one));
+    if (!needsBase)
+      return (
+        given.find((url) => url === origin.fullUrl && url.startsWith('urn:uuid:')) ??
+        this.#plainUrl(key, origin)
+      );
+    return `${this.#baseOf(origin)}/${key ?? `${resource.resourceType}/${digestHex(digest64(bytes))}`}`;
+  }
+
+  /** Undefined where `bundleOf` makes a URN of the id or the bytes. */
+  #plainUrl(key: string | undefined, origin: Origin): string | undefined {
+    return key === undefined || isGloballyUnique(key) ? undefined : `${this.#baseOf(origin)}/${key}`;
+  }
+
+  /** Sources without a server share one base, so that their files resolve against each other, unless their ids clash. */
+  #baseOf(origin: Origin): string {
+    this.#clashingSources ??= new Set(
+      [...this.#sources.values()]
+        .map((sources) => [...new Set(sources)].filter((source) => !source.startsWith('http')))
+        .filter(({ length }) => length > 1)
+        .flat(),
+    );
+    const source = sourceOf(origin);
+    const isApart = source !== '' && this.#clashingSources.has(source);
+    return isApart ? `${EXPORT_HOST}/${digestHex(digest64(source))}/fhir` : EXPORT_BASE;
+  }
+}

@@ -1,0 +1,47 @@
+/** The origin of a Bundle entry: its full URL, and the extension in which our exports keep the rest. */
+import { digest64, digestHex } from '../import/digest-set.ts';
+import { compactJson } from '../json-bytes.ts';
+import { objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { parseOrigin, type Origin } from './origin.ts';
+import { parseReference } from './reference.ts';
+
+const EXTENSION_URL = 'urn:phr-mesh:origin';
+
+/** What an export says about an entry beside its origin. */
+export interface ExportNote {
+  /** Hex id of the record that the entry is a copy of. */
+  readonly record?: string;
+  /** Of the exported resource, so that one that was edited since is not taken for a copy. */
+  readonly digest?: string;
+  /** The entry is no record: `placeholder` stands for an account, and `ledger` tells of a grant or an access. */
+  readonly role?: string;
+}
+
+export const exportDigestOf = (resource: Uint8Array): string => digestHex(digest64(compactJson(resource)));
+
+/** The value of `Bundle.entry.extension`. */
+export function originExtension(values: Origin & ExportNote): JsonObject[] {
+  const members = Object.entries(values).map(([url, valueString]) => ({ url, valueString }));
+  return [
+    { url: EXTENSION_URL, ...(members.length === 0 ? { valueString: 'unknown' } : { extension: members }) },
+  ];
+}
+
+/** `note` is there if the entry is from one of our exports. */
+export function readEntryOrigin(entry: JsonObject): { origin: Origin; note?: ExportNote } {
+  const fullUrl = textOf(entry['fullUrl']);
+  const extension = objectsOf(entry['extension']).find(({ url }) => url === EXTENSION_URL);
+  if (extension === undefined)
+    return { origin: parseOrigin({ fullUrl, server: parseReference(fullUrl ?? '').server }) };
+  const values: Readonly<Record<string, string>> = Object.fromEntries(
+    objectsOf(extension['extension']).map(({ url, valueString }) => [
+      textOf(url) ?? '',
+      textOf(valueString) ?? '',
+    ]),
+  );
+  const { record, digest, role } = values;
+  return {
+    origin: parseOrigin({ fullUrl, ...values }),
+    note: { ...(record && { record }), ...(digest && { digest }), ...(role && { role }) },
+  };
+}

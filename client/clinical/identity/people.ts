@@ -1,0 +1,74 @@
+/** Compares two Patient resources. Only structured facts make them different people; names can only raise a doubt. */
+import { codingsOf, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { identifiersOf } from './versions.ts';
+
+/** `unsure`: the names do not agree, and nothing else decides. `unknown`: there is nothing to compare. */
+export type PersonMatch = 'same' | 'different' | 'unsure' | 'unknown';
+
+/** Subscriber and member numbers (HL7 table 0203), which a family may share. */
+const FAMILY_NUMBERS: ReadonlySet<string> = new Set(['SN', 'MB']);
+
+/** Without accents, which one of two systems may leave out. */
+const wordsOf = (text: string): string[] =>
+  text
+    .normalize('NFKD')
+    .replaceAll(/\p{M}/gu, '')
+    .toLowerCase()
+    .match(/\p{L}{2,}/gu) ?? [];
+
+const nameWords = (person: JsonObject, ...parts: readonly string[]): string[] =>
+  objectsOf(person['name']).flatMap((name) =>
+    parts.flatMap((part) => name[part]).flatMap((text) => wordsOf(textOf(text) ?? '')),
+  );
+
+const isLatin = (words: readonly string[]): boolean => words.some((word) => /\p{Script=Latin}/u.test(word));
+
+/** Undefined if a name is missing or the two are in different scripts. */
+const shareWord = (a: readonly string[], b: readonly string[]): boolean | undefined =>
+  a.length === 0 || b.length === 0 || isLatin(a) !== isLatin(b)
+    ? undefined
+    : a.some((word) => b.includes(word));
+
+/** Whether free text, such as `Reference.display`, has no part of this person's name. */
+export const lacksNameOf = (text: string, person: JsonObject): boolean =>
+  shareWord(wordsOf(text), nameWords(person, 'text', 'given', 'family')) === false;
+
+/** Undefined if a date is missing. One system may know the year alone. */
+export function shareBirthDate(a: JsonObject, b: JsonObject): boolean | undefined {
+  const [first, second] = [textOf(a['birthDate']), textOf(b['birthDate'])];
+  return first === undefined || second === undefined
+    ? undefined
+    : first.startsWith(second) || second.startsWith(first);
+}
+
+export const differInSex = (a: JsonObject, b: JsonObject): boolean =>
+  [a['gender'], b['gender']].includes('male') && [a['gender'], b['gender']].includes('female');
+
+const personalNumbers = (person: JsonObject): string[] =>
+  identifiersOf(
+    objectsOf(person['identifier']).filter(
+      ({ type }) => !codingsOf(type).some(({ code }) => FAMILY_NUMBERS.has(code)),
+    ),
+  );
+
+export function comparePeople(a: JsonObject, b: JsonObject): PersonMatch {
+  if (a === b) return 'same';
+  const isBornAlike = shareBirthDate(a, b);
+  const birthOrders = new Set([a, b].flatMap((one) => one['multipleBirthInteger'] ?? []));
+  if (isBornAlike === false || birthOrders.size > 1) return 'different';
+  const numbers = personalNumbers(b);
+  if (personalNumbers(a).some((number) => numbers.includes(number)) && !differInSex(a, b)) return 'same';
+  const given = shareWord(nameWords(a, 'text', 'given'), nameWords(b, 'text', 'given'));
+  if (given === false) return 'unsure';
+  // A family name may change, so it counts only where no birth date backs the given name.
+  if (isBornAlike === true) return 'same';
+  const family = shareWord(nameWords(a, 'text', 'family'), nameWords(b, 'text', 'family'));
+  if (family === false) return 'unsure';
+  const [wordsA, wordsB] = [a, b].map((one) => new Set(nameWords(one, 'text', 'given', 'family')));
+  const shared = [...(wordsA ?? [])].filter((word) => wordsB?.has(word));
+  return given === true && shared.length > 1 ? 'same' : 'unknown';
+}
+
+/** Whether nothing speaks against two Patients being one person. */
+export const isSamePerson = (a: JsonObject, b: JsonObject): boolean =>
+  ['same', 'unknown'].includes(comparePeople(a, b));

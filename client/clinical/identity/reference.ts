@@ -1,0 +1,75 @@
+/** The syntax of literal references and full URLs: http://hl7.org/fhir/R4/references.html#literal. */
+import { at, isObject, resourceTypeOf, SUBJECT_MEMBERS, textOf, type JsonObject } from '../resource.ts';
+import { originOf } from './origin.ts';
+
+/** The base that exports give to resources without a server. No server can have this name (RFC 6761). */
+export const EXPORT_HOST = 'https://record.invalid';
+
+export interface ParsedReference {
+  /** `Type/id`; the whole text of any other reference, such as `urn:uuid:`. */
+  readonly key: string;
+  readonly type?: string;
+  /** Base URL of an absolute reference. */
+  readonly server?: string;
+  readonly version?: string;
+}
+
+/** The text of a Reference, or the text itself. */
+export const referenceTextOf = (reference: unknown): string | undefined =>
+  textOf(reference) ?? textOf(at(reference, 'reference'));
+
+export function parseReference(text: string): ParsedReference {
+  const parts = text.split('/');
+  const version = parts.at(-2) === '_history' ? parts.splice(-2)[1] : undefined;
+  const [type = '', id = ''] = parts.splice(-2);
+  if (!/^[A-Z][A-Za-z]+$/.test(type) || id === '') return { key: text };
+  const server = parts.join('/');
+  const isServer = /^https?:\/\/./.test(server) && !server.startsWith(EXPORT_HOST);
+  return {
+    key: `${type}/${id}`,
+    type,
+    ...(isServer && { server }),
+    ...(version !== undefined && { version }),
+  };
+}
+
+export function referenceKeyOf(reference: unknown): string | undefined {
+  const text = referenceTextOf(reference);
+  return text === undefined ? undefined : parseReference(text).key;
+}
+
+/** `Type/id` of a resource; one without an id may have it in its full URL. */
+export function resourceKeyOf(resource: JsonObject): string | undefined {
+  const id = textOf(resource['id']);
+  if (id !== undefined) return `${resourceTypeOf(resource)}/${id}`;
+  const { server, fullUrl } = originOf(resource);
+  const { key, type } = parseReference(fullUrl ?? '');
+  return server === undefined || type === undefined ? undefined : key;
+}
+
+/** Whether an id is a UUID or a digest, which two servers do not both assign. */
+export const isGloballyUnique = (id: string): boolean =>
+  /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|(?=\d{0,15}[a-f])[0-9a-f]{16}/i.test(id);
+
+/** Whether a reference names a patient by an account of this network, as everything written here does. */
+export const isAccountReference = (reference: unknown): boolean =>
+  /^Patient\/[0-9a-f]{64}$/.test(referenceKeyOf(reference) ?? '');
+
+/** Whom a resource names as its subject. */
+export const resourceSubject = (resource: JsonObject): unknown =>
+  SUBJECT_MEMBERS.map((member) => resource[member]).find(
+    (one) => referenceTextOf(one) !== undefined || textOf(at(one, 'display')) !== undefined,
+  );
+
+/** Every literal reference in a resource, except those to what it contains. */
+export function referencesIn(resource: JsonObject): string[] {
+  const found: string[] = [];
+  const pending: unknown[] = [resource];
+  for (const value of pending) {
+    if (!isObject(value) && !Array.isArray(value)) continue;
+    const text = isObject(value) ? textOf(value['reference']) : undefined;
+    if (text !== undefined && !text.startsWith('#')) found.push(text);
+    for (const inner of Object.values(value)) if (typeof inner === 'object') pending.push(inner);
+  }
+  return found;
+}

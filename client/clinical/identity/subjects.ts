@@ -1,0 +1,151 @@
+/** Whose record it is, and which of its resources are about somebody else. */
+import { at, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { originOf } from './origin.ts';
+import { comparePeople, differInSex, isSamePerson, lacksNameOf, shareBirthDate } from './people.ts';
+import {
+  isAccountReference,
+  parseReference,
+  referenceKeyOf,
+  referenceTextOf,
+  resourceKeyOf,
+  resourceSubject,
+} from './reference.ts';
+import type { ReferenceResolver } from './resolver.ts';
+import { writtenMs } from './versions.ts';
+
+/** What is `unsure` counts as the patient's, with a warning. */
+type Subject = 'patient' | 'other' | 'unsure';
+
+export interface SubjectsInit {
+  /** All of it is one file, so a reference to another Patient is to another person. */
+  readonly isOneSource?: boolean;
+  /** Who the patient is by her account, as a Patient: then no file of somebody else makes the record hers. */
+  readonly known?: Resource | undefined;
+}
+
+const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
+const isTwin = (person: Resource): boolean =>
+  person['multipleBirthBoolean'] === true || person['multipleBirthInteger'] !== undefined;
+
+export class Subjects {
+  readonly patient: Resource | null;
+  readonly #resolver: ReferenceResolver;
+  readonly #known: Resource | undefined;
+  readonly #isOneSource: boolean;
+  /** Sources that have a Patient of their own for her. */
+  readonly #knowing = new Set<string | undefined>();
+  /** Exports of this product: they join many sources, and name one person in as many ways. */
+  readonly #merged = new Set<string | undefined>();
+  /** In one file without a Patient, the subject of most resources. */
+  readonly #commonSubject: { key: string; source: string | undefined } | undefined;
+
+  constructor(all: readonly Resource[], resolver: ReferenceResolver, init: SubjectsInit) {
+    const { known, isOneSource = false } = init;
+    this.#resolver = resolver;
+    this.#known = known;
+    this.#isOneSource = isOneSource;
+    const people = all.filter(isPatient).toSorted((a, b) => writtenMs(b) - writtenMs(a));
+    const named = known ?? mostNamed(all, people, resolver);
+    // The same person from several systems: the newest says who she is.
+    const hers = named === undefined ? [] : people.filter((one) => isSamePerson(one, named));
+    this.patient =
+      hers.find((one) => named && comparePeople(one, named) === 'same') ?? hers[0] ?? named ?? null;
+    for (const one of hers) if (resourceKeyOf(one) !== undefined) this.#knowing.add(this.#sourceOf(one));
+    for (const one of all)
+      if (isAccountReference(isPatient(one) ? resourceKeyOf(one) : resourceSubject(one)))
+        this.#merged.add(this.#sourceOf(one));
+    this.#commonSubject = this.patient === null && isOneSource ? this.#findCommonSubject(all) : undefined;
+  }
+
+  /** Whom a reference in a resource means. */
+  of(reference: unknown, from: JsonObject | undefined): Subject {
+    const { targets } = this.#resolver.resolve(reference, from);
+    const { type = 'Patient' } = parseReference(referenceTextOf(reference) ?? '');
+    if (targets.length > 0 ? !targets.some(isPatient) : type !== 'Patient') return 'other';
+    const found = new Set(targets.map((person) => this.#ofPerson(person)));
+    const [only] = found;
+    const read = only === undefined ? this.#ofUnresolved(reference, from) : found.size > 1 ? 'unsure' : only;
+    const isSubject =
+      from !== undefined && referenceKeyOf(reference) === referenceKeyOf(resourceSubject(from));
+    const settled = isSubject ? originOf(from).about : undefined;
+    if (settled === 'patient') return read === 'unsure' && targets.length === 1 ? read : settled;
+    // The account's birth date may have been corrected since the import.
+    const isHersNow = targets.some((one) => this.#known && comparePeople(one, this.#known) === 'same');
+    return settled === 'other' && !isHersNow ? settled : read;
+  }
+
+  #ofPerson(person: Resource): Subject {
+    if (this.patient === null) return 'patient';
+    const match = comparePeople(person, this.patient);
+    if (match === 'same') return 'patient';
+    const { about } = originOf(person);
+    if (match === 'different') return about === 'patient' ? 'unsure' : 'other';
+    if (match === 'unknown') return 'patient';
+    // A source that has a Patient for her means somebody else by a second one, unless that could be a duplicate.
+    const couldBeDuplicate =
+      shareBirthDate(person, this.patient) === true &&
+      !differInSex(person, this.patient) &&
+      ![person, this.patient].some(isTwin);
+    return about !== 'patient' && !couldBeDuplicate && this.#knowsHer(person) ? 'other' : 'unsure';
+  }
+
+  #ofUnresolved(reference: unknown, from: JsonObject | undefined): Subject {
+    if (isAccountReference(reference)) return 'patient';
+    const key = referenceKeyOf(reference);
+    const isLiteral = key !== undefined && !key.startsWith('#') && !key.includes('?');
+    if (this.patient === null) {
+      const common = this.#commonSubject;
+      const source = this.#sourceOf(from);
+      const isComparable = common !== undefined && common.source === source && !this.#merged.has(source);
+      return isLiteral && isComparable && key !== common.key ? 'other' : 'patient';
+    }
+    const display = textOf(at(reference, 'display'));
+    const isOtherName = display !== undefined && lacksNameOf(display, this.patient);
+    const { server } = parseReference(referenceTextOf(reference) ?? '');
+    const isElsewhere = server !== undefined && server !== originOf(from).server;
+    if (isLiteral && !isElsewhere && this.#knowsHer(from))
+      return key.startsWith('Patient/') && (display === undefined || isOtherName) ? 'other' : 'unsure';
+    if (!isOtherName) return 'patient';
+    // Trends and the blood group would merge a value into hers, so it is listed under the name that it has.
+    return from?.['resourceType'] === 'Observation' ? 'other' : 'unsure';
+  }
+
+  #knowsHer(resource: unknown): boolean {
+    const source = this.#sourceOf(resource);
+    return source !== undefined && this.#knowing.has(source) && !this.#merged.has(source);
+  }
+
+  #sourceOf(resource: unknown): string | undefined {
+    const { server, file, fileId } = originOf(resource);
+    if (server !== undefined) return server;
+    if (file !== undefined) return `${fileId} ${file}`;
+    return this.#isOneSource ? '' : undefined;
+  }
+
+  #findCommonSubject(all: readonly Resource[]): { key: string; source: string | undefined } | undefined {
+    const [key, group] =
+      [...Map.groupBy(all, (one) => referenceKeyOf(resourceSubject(one)))]
+        .filter(([subject]) => subject !== undefined)
+        .toSorted(([, a], [, b]) => b.length - a.length)[0] ?? [];
+    return key === undefined ? undefined : { key, source: this.#sourceOf(group?.[0]) };
+  }
+}
+
+/** The Patient of most resources; a document says itself whom it is about. */
+function mostNamed(
+  all: readonly Resource[],
+  newestFirst: readonly Resource[],
+  resolver: ReferenceResolver,
+): Resource | undefined {
+  const composition = all.find(({ resourceType }) => resourceType === 'Composition');
+  const counts = new Map(newestFirst.map((person) => [person, 0]));
+  for (const resource of all) {
+    const [found] = resolver.resolve(resourceSubject(resource), resource).targets;
+    // Somebody inside one resource is the patient only where no other is named.
+    if (found === undefined || !isPatient(found) || (newestFirst.length > 0 && !counts.has(found))) continue;
+    counts.set(found, (counts.get(found) ?? 0) + (resource === composition ? all.length : 1));
+  }
+  const rank = (person: Resource): number =>
+    originOf(person).about === 'other' ? 2 : Number((person['name'] ?? person['birthDate']) === undefined);
+  return [...counts].toSorted(([a, countA], [b, countB]) => rank(a) - rank(b) || countB - countA)[0]?.[0];
+}

@@ -1,0 +1,112 @@
+/**
+ * Which resources with one type and id are versions of each other. On one server they all are, and across servers none
+ * is. Where a server is unknown, a resource is replaced only on evidence; otherwise both stay, as a clash.
+ */
+import { conceptCodes } from '../display/datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../display/datatypes/date.ts';
+import { decimalOf } from '../display/datatypes/decimal.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { declaredHostOf, isSameFile, originOf } from './origin.ts';
+import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
+
+/** Later resources of the same id that each one is compared with, so that a file of one id takes linear time. */
+const COMPARED_MAX = 64;
+/** Members that say what a resource is about, and when. An update rarely changes them. */
+const TOPIC = /^(?:code|vaccineCode|medicationCodeableConcept|substance|type|title|birthDate)$/;
+const TIME = /^(?:effective|onset|performed|occurrence|authoredOn|recordedDate|date$)/;
+
+export interface Versions {
+  /** A newer version of each of these is in the record. */
+  readonly superseded: ReadonlySet<unknown>;
+  /** These share their id with another resource that may or may not be a version of them. */
+  readonly clashing: ReadonlySet<unknown>;
+}
+
+export function findVersions(all: readonly Resource[]): Versions {
+  const [superseded, clashing] = [new Set<Resource>(), new Set<Resource>()];
+  for (const [key, namesakes] of Map.groupBy(all, resourceKeyOf)) {
+    if (key === undefined || namesakes.length === 1) continue;
+    const sorted = [...new Set(namesakes)].toSorted(byVersion);
+    for (const [older, newer] of pairsOf(sorted)) if (replaces(newer, older)) superseded.add(older);
+    const standing = sorted.filter((one) => !superseded.has(one));
+    for (const withdrawal of standing.filter(isBareWithdrawal)) {
+      const [only, ...more] = standing.filter((one) => one !== withdrawal && !areDistinct(one, withdrawal));
+      if (only !== undefined && more.length === 0 && byVersion(only, withdrawal) < 0) superseded.add(only);
+    }
+    for (const pair of pairsOf(standing.filter((one) => !superseded.has(one))))
+      if (!areDistinct(...pair)) for (const one of pair) clashing.add(one);
+  }
+  return { superseded, clashing };
+}
+
+function* pairsOf(all: readonly Resource[]): Generator<[Resource, Resource]> {
+  for (const [i, first] of all.entries())
+    for (const second of all.slice(i + 1, i + 1 + COMPARED_MAX)) yield [first, second];
+}
+
+const differ = (a: unknown, b: unknown): boolean => a !== undefined && b !== undefined && a !== b;
+const subjectOf = (resource: Resource): string | undefined => referenceKeyOf(resourceSubject(resource));
+
+export const isSameServer = (a: Resource, b: Resource): boolean =>
+  originOf(a).server !== undefined && originOf(a).server === originOf(b).server;
+
+/** Whether two resources of one id are known to be different things. */
+export const areDistinct = (a: Resource, b: Resource): boolean =>
+  !isSameServer(a, b) &&
+  (differ(subjectOf(a), subjectOf(b)) ||
+    (!isGloballyUnique(textOf(a['id']) ?? '') &&
+      (differ(originOf(a).server, originOf(b).server) || differ(declaredHostOf(a), declaredHostOf(b)))));
+
+function membersOf(resource: Resource, names: RegExp): string | undefined {
+  const members = Object.keys(resource).filter((name) => names.test(name));
+  return members.length === 0 ? undefined : JSON.stringify(members.toSorted().map((name) => resource[name]));
+}
+
+/** What a resource is about, as text to compare; undefined if it does not say. */
+export const topicOf = (resource: Resource): string | undefined => membersOf(resource, TOPIC);
+
+/** A source may withdraw a resource by sending little more than its id. */
+const isBareWithdrawal = (resource: Resource): boolean =>
+  isEnteredInError(resource) && topicOf(resource) === undefined;
+
+/** Business identifiers as `system|value`. */
+export const identifiersOf = (identifiers: unknown): string[] =>
+  objectsOf(identifiers).flatMap(({ system, value }) =>
+    typeof system === 'string' && typeof value === 'string' ? [`${system}|${value}`] : [],
+  );
+
+function replaces(newer: Resource, older: Resource): boolean {
+  if (isSameServer(newer, older)) return true;
+  if (areDistinct(newer, older)) return false;
+  if (isGloballyUnique(textOf(newer['id']) ?? '')) return true;
+  const identifiers = identifiersOf(older['identifier']);
+  if (identifiersOf(newer['identifier']).some((one) => identifiers.includes(one))) return true;
+  if (JSON.stringify(newer) === JSON.stringify(older)) return true;
+  const topic = topicOf(newer);
+  if (topic !== topicOf(older)) return false;
+  const isCorrection = ['corrected', 'amended'].includes(textOf(newer['status']) ?? '');
+  if (versionOf(newer) > versionOf(older) && versionOf(older) > 0) return true;
+  if (topic === undefined) return false;
+  if (isCorrection || isEnteredInError(newer)) return true;
+  const time = membersOf(newer, TIME);
+  const isSameEvent = time !== undefined && time === membersOf(older, TIME);
+  return writtenMs(newer) > writtenMs(older) && (isSameEvent || isSameFile(originOf(newer), originOf(older)));
+}
+
+export const writtenMs = (resource: JsonObject): number =>
+  fhirDateStartMs(textOf(at(resource, 'meta', 'lastUpdated'))) ?? 0;
+const versionOf = (resource: JsonObject): number => decimalOf(at(resource, 'meta', 'versionId')) ?? 0;
+
+/** Oldest first. Where nothing tells them apart, what was withdrawn counts, then what stands later. */
+const byVersion = (a: Resource, b: Resource): number =>
+  writtenMs(a) - writtenMs(b) ||
+  versionOf(a) - versionOf(b) ||
+  Number(isEnteredInError(a)) - Number(isEnteredInError(b));
+
+/** Entered in error, wherever the type says so. */
+export function isEnteredInError(resource: JsonObject): boolean {
+  const members = ['status', 'verificationStatus', 'docStatus', 'lifecycleStatus'];
+  return members.some((member) =>
+    conceptCodes(resource[member]).some((code) => /^entered[- ]in[- ]error$/i.test(code)),
+  );
+}

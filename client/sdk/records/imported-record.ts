@@ -1,0 +1,70 @@
+/** Records that an import stores, and those that it need not store because they are copies from the patient's own export. */
+import { equalBytes, fromHex, sha256, toHex } from '#crypto';
+import { compactJson, referencesIn, type ImportItem } from '#client/clinical';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Records } from './records.ts';
+import { resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
+import type { UploadRecord } from './seal-and-upload.ts';
+
+/** Prepares an item of `openRecords` for `records.uploadOnce`, with its original bytes and its origin. */
+export function importedRecord(
+  { resource, bytes, origin, copyOf }: Extract<ImportItem, { kind: 'record' }>,
+  init: Pick<ResourceRecordInit, 'author' | 'labels'> = {},
+): UploadRecord {
+  return {
+    ...resourceRecord(resource, { ...init, bytes }),
+    ...(origin && { origin }),
+    ...(copyOf !== undefined && { copyOf: fromHex(copyOf) }),
+  };
+}
+
+type RecordReader = Pick<Records, 'anchored' | 'search' | 'openEach'>;
+
+/** Leaves out the records whose export names a record that this patient still has. */
+export async function withoutNamedCopies(
+  reader: RecordReader,
+  { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
+  options: CallOptions,
+): Promise<readonly UploadRecord[]> {
+  const named = records.filter(({ copyOf }) => copyOf !== undefined);
+  if (named.length === 0) return records;
+  const ids = named.flatMap(({ copyOf }) => copyOf ?? []);
+  const entries = await reader.anchored(ids, options);
+  const copies = new Set(
+    named.filter((_, i) => entries[i]?.erasedHeight === null && equalBytes(entries[i].patient, patient)),
+  );
+  return records.filter((record) => !copies.has(record));
+}
+
+/** Whether an imported FHIR file names this very account, which marks it as an export of the record it goes into. */
+export function namesAccount(records: readonly UploadRecord[], patient: Uint8Array): boolean {
+  const id = toHex(patient);
+  return records.some((record) => {
+    const resource = record.origin && tryParseResource(record);
+    return (
+      resource !== undefined && (resource['id'] === id || referencesIn(resource).includes(`Patient/${id}`))
+    );
+  });
+}
+
+/**
+ * Leaves out the records that the patient has with the same content. An NDJSON export has no place to name its records,
+ * and those that were written by hand have random nonces, so the stored ones of their category and month are opened.
+ */
+export async function withoutEqualContent(
+  reader: RecordReader,
+  { patient, records }: { readonly patient: Uint8Array; readonly records: readonly UploadRecord[] },
+  options: CallOptions,
+): Promise<UploadRecord[]> {
+  const digestOf = ({ resource }: Pick<UploadRecord, 'resource'>): string =>
+    toHex(sha256(compactJson(resource)));
+  const compared = records.filter(({ origin }) => origin !== undefined && origin.server === undefined);
+  const stored = new Set<string>();
+  for (const [category, group] of Map.groupBy(compared, (record) => record.category)) {
+    const months = [...new Set(group.map(({ month }) => month))];
+    const { hits } = await reader.search({ patient, categories: [category], months, keywords: '*' }, options);
+    for await (const record of reader.openEach(hits, options)) stored.add(digestOf(record));
+  }
+  const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));
+  return records.filter((record) => !copies.has(record));
+}

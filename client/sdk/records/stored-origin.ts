@@ -1,0 +1,42 @@
+/**
+ * Keeps a record's origin in its sealed content. Clients of earlier releases refuse a content with a new member, so the
+ * origin travels as the last entries of the keyword list, which they accept. These entries have no search tags.
+ */
+import { isObject, parseOrigin, type Origin } from '#client/clinical';
+
+interface KeywordEntry {
+  readonly keyword: string;
+  readonly n: number;
+}
+
+/** No keyword begins with this: `normaliseKeyword` folds capitals. */
+const PREFIX = 'ORIGIN ';
+/** ASCII characters in one entry; with the prefix they fit a keyword's 256 bytes. */
+const PIECE_LENGTH = 240;
+
+/** The keyword list of a content with an origin. The list only repeats the tags, so its end gives way if need be. */
+export function appendOrigin(keywords: readonly KeywordEntry[], origin: Origin, max: number): KeywordEntry[] {
+  const text = JSON.stringify(parseOrigin(origin)).replaceAll(
+    /[^ -~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+  const pieces = Array.from({ length: Math.ceil(text.length / PIECE_LENGTH) }, (_, n) => ({
+    keyword: PREFIX + text.slice(n * PIECE_LENGTH, (n + 1) * PIECE_LENGTH),
+    n,
+  }));
+  return [...keywords.slice(0, max - pieces.length), ...pieces];
+}
+
+/** A malformed origin is dropped, and the record reads like one without. */
+export function splitOrigin(entries: readonly KeywordEntry[]): { keywords: KeywordEntry[]; origin?: Origin } {
+  const isPiece = ({ keyword }: KeywordEntry): boolean => keyword.startsWith(PREFIX);
+  const keywords = entries.filter((entry) => !isPiece(entry));
+  if (keywords.length === entries.length) return { keywords };
+  const pieces = entries.filter(isPiece).map(({ keyword }) => keyword.slice(PREFIX.length));
+  try {
+    const value: unknown = JSON.parse(pieces.join(''));
+    return isObject(value) ? { keywords, origin: parseOrigin(value) } : { keywords };
+  } catch {
+    return { keywords };
+  }
+}
