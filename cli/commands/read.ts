@@ -149,6 +149,8 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
   'document-alone',
   'other-person',
   'ledger-entry',
+  'system-file',
+  'package-file',
   'column-unknown',
   'column-summary',
 ] as const);

@@ -101,6 +101,7 @@ export { emptyProfile, type Profile } from './people/profile.ts';
 export { provisionalFrom } from './records/lane-counters.ts';
 export type { OpenedRecord } from './records/open-record.ts';
 export { findDocumentOriginals } from './records/document-originals.ts';
+export { restoreFile } from './files/restore-file.ts';
 export { importedRecord } from './records/imported-record.ts';
 export { resourceRecord } from './records/resource-record.ts';
 export { isLabel, type UploadedRecord, type UploadRecord } from './records/seal-and-upload.ts';

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
+  documentReference,
   isObject,
   parseJsonKeepingDecimals,
   RecordsError,
@@ -10,6 +11,7 @@ import {
   StepSourceByDay,
   withOrigin,
   type ImportAnswers,
+  type ImportDocument,
   type ImportItem,
   type RejectCode,
   type Resource,
@@ -60,7 +62,9 @@ async function readFile(
 ): Promise<string | undefined> {
   const before = read.resources.length;
   try {
-    for await (const item of (await openImportFile(file, options)).items) take(item, read);
+    const { items, documents } = await openImportFile(file, options);
+    for await (const item of items) take(item, read);
+    for (const document of documents) read.resources.push(await listingOf(document));
     return undefined;
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
@@ -70,6 +74,14 @@ async function readFile(
     const rest = read.resources.length > before ? '; only what comes before is shown' : '';
     return `the file breaks off in line ${error.facts['line']}${rest}`;
   }
+}
+
+/** The record by which an import lists a PDF or a picture. */
+async function listingOf(document: ImportDocument): Promise<Resource> {
+  const { day, title, contentType } = await document.describe();
+  const [date, period] = [`${day}T12:00:00Z`, { start: day, end: day }];
+  const place = { id: crypto.randomUUID(), url: document.name, size: document.size };
+  return documentReference({ ...place, subject: NO_ACCOUNT, title, contentType, date, period });
 }
 
 function take(item: ImportItem, { resources, deleted, leftOut }: ReadRecords): void {

@@ -19,6 +19,7 @@ import {
   ClientError,
   importDocuments,
   importedRecord,
+  restoreFile,
   withdrawImported,
   type PhrClient,
   type Progress,
@@ -199,12 +200,16 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
     safeBytes = report.bytes;
     run.onProgress?.(report, { safeBytes, step: null });
   };
-  const take = (item: ImportItem): void => {
+  const take = async (item: ImportItem): Promise<void> => {
     report.bytes = item.bytesRead;
     newest = item.checkpoint;
     if (retractionIn(item) !== undefined) withdrawing.push(item);
     if (item.kind === 'record') {
-      batch.push(importedRecord(item, { author: authorId, labels: run.labels ?? [] }));
+      const record = importedRecord(item, { author: authorId, labels: run.labels ?? [] });
+      const file = { patient: run.patient, item, record, onPart: (id: Uint8Array) => run.onPart?.(id) };
+      if (!(await restoreFile(run.client, file, { signal: run.signal, summary: 'later' })))
+        countSkipped(report, { ...item, kind: 'reject', code: 'file-missing' });
+      batch.push(record);
       batchBytes += item.bytes.length;
       return;
     }
@@ -220,7 +225,7 @@ export async function runImport(run: ImportRun, report: ImportReport): Promise<v
   try {
     for await (const item of run.items) {
       run.signal.throwIfAborted();
-      take(item);
+      await take(item);
       if (batch.length >= BATCH_RECORDS || batchBytes >= BATCH_BYTES) await flush();
       else run.onProgress?.(report, { safeBytes, step: null });
     }

@@ -3,7 +3,7 @@ import { parseResource } from '../parse-bundle.ts';
 import { bundleSchema } from '../fhir/schemas/documents.ts';
 import { attach, toBase64 } from '../fhir/attachment.ts';
 import { encodeResource } from '../fhir/encode-resource.ts';
-import { composeSummary, type SummaryEntry, type SummaryInit } from '../fhir/ips-composition.ts';
+import { composeSummary, type SummaryInit } from '../fhir/ips-composition.ts';
 import { compactJson } from '../json-bytes.ts';
 import { RecordsError } from '../records-error.ts';
 import { textOf, type JsonObject } from '../resource.ts';
@@ -170,15 +170,16 @@ export function encodeSummary(init: SummaryInit): Uint8Array {
   };
   const checked = bundleSchema.safeParse(document);
   if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });
-  const entry = document.entry.map((one, i) => ({ ...envelopeOf(entries[i - 1]), ...one }));
+  // What was made for the summary counts as a copy of one of its records, so the patient's own import skips it too.
+  const anyRecord = entries.map(({ resource }) => originOf(resource).record).find(Boolean);
+  const entry = document.entry.map((one) => ({ ...envelopeOf(one.resource, anyRecord), ...one }));
   return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
 }
 
 /** The origin of a summary's entry, without its full URL: references in the document use the entry's own. */
-function envelopeOf(entry: SummaryEntry | undefined): JsonObject {
-  if (entry === undefined) return {};
-  const { fullUrl: _, record, ...origin } = originOf(entry.resource);
-  const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(entry.resource))) };
+function envelopeOf(resource: object, anyRecord: string | undefined): JsonObject {
+  const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
+  const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
   const values = { ...origin, ...copy };
   return Object.keys(values).length === 0 ? {} : { extension: originExtension(values) };
 }

@@ -1,6 +1,7 @@
 import type { Origin } from '../identity/origin.ts';
 import type { Resource } from '../resource.ts';
 import type { ImportLimit } from './limits.ts';
+import type { SeekableFile } from './streams/seekable-file.ts';
 import type { SpreadsheetEpoch } from './table/serial-date.ts';
 import type { DateOrder } from './table/parse-time.ts';
 
@@ -58,6 +59,8 @@ export const REJECT_CODES = [
   'other-person',
   /** In an export: a grant or an access, which belongs to the account that it was exported from. */
   'ledger-entry',
+  /** A record names an attached file that neither the export nor the patient has. */
+  'file-missing',
   /** In an archive. */
   'file-unknown',
   'file-damaged',
@@ -113,6 +116,8 @@ interface RecordItem extends ItemPlace {
   readonly origin?: Origin;
   /** Hex id of the record that one of our exports made this item from. */
   readonly copyOf?: string;
+  /** The attached file that the resource names, if the export holds it; see `restoreFile`. */
+  readonly contents?: SeekableFile;
   /** Whom the row of a table names: an own name, or what somebody is called on a device. */
   readonly person?: string;
 }

@@ -4,6 +4,7 @@ import { openArchive, openSortedFolder } from './archive/open-archive.ts';
 import type { SortedFolder } from './archive/sort-folder.ts';
 import type { ImportDocument } from './documents/import-document.ts';
 import { detectFormat } from './detect-format.ts';
+import { attachExportedFiles, isExportArchive, openExportArchive } from './fhir/exported-files.ts';
 import { parseFile, type OpenRecordsOptions } from './parse-file.ts';
 import type { ByteSource, ImportFormat, ImportItem, ParsedItem } from './import-item.ts';
 import { peek } from './streams/peek.ts';
@@ -43,6 +44,14 @@ export async function openRecords(
   let { reopen, whole } = input;
   let file = await peek(input.first);
   let { name } = options;
+  let attached: ReadonlyMap<string, SeekableFile> | undefined;
+  if (isExportArchive(file.head)) {
+    const archive = await openExportArchive(
+      whole ?? (await seekable(await rereadable(file.source, reopen, options.signal))),
+    );
+    attached = archive.files;
+    file = await peek(readChunks(archive.bundle));
+  }
   let kind = detectFormat(file.head, file.isWhole, name);
   if (kind === 'gzip') {
     const open = await rereadable(file.source, reopen, options.signal);
@@ -63,7 +72,11 @@ export async function openRecords(
           counter,
         )
       : { items: parseFile(format, file, named, counter), documents: [] };
-  const placed = addOrigins(items, { file: options.name, fileId: digestHex(digest64(file.head)) }, options);
+  const placed = addOrigins(
+    attachExportedFiles(items, attached),
+    { file: options.name, fileId: digestHex(digest64(file.head)) },
+    options,
+  );
   return { format, documents, items: deduplicate(format, filterByPeople(placed, options), counter, options) };
 }
 
@@ -71,7 +84,7 @@ export async function openRecords(
 export async function openFolder(folder: SortedFolder, options: OpenRecordsOptions): Promise<OpenedFile> {
   const [format, counter] = ['folder' as const, { bytesRead: 0 }];
   const { items, documents } = await openSortedFolder(folder, options, counter);
-  const placed = addOrigins(items, {}, options);
+  const placed = addOrigins(attachExportedFiles(items), {}, options);
   return { format, documents, items: deduplicate(format, filterByPeople(placed, options), counter, options) };
 }
 

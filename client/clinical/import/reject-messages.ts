@@ -47,6 +47,8 @@ export const REJECT_TEXTS = {
   'not-a-number': 'says only that it was too high or too low to measure',
   'server-remark': 'is a remark of the server, no record',
   'ledger-entry': 'describes a share of the exported account or an access to it, and is not a health record',
+  'file-missing':
+    'lists an attached file whose contents are missing or damaged; import an export in the archive format to add them',
   'older-version': 'is an older version of a record in this file',
   deleted: 'was deleted where the file comes from',
   'more-pages': 'is one page of several: get the others as well, the records on them are not in this file',

@@ -58,6 +58,8 @@ export interface FileUpload {
    * same compartment, so that whoever may read the one reads the other. `url` is how it names the file.
    */
   readonly describe: (file: { readonly url: string; readonly size: number }) => UploadRecord;
+  /** Stores the contents without the record from `describe`, which the caller stores herself. */
+  readonly isContentsOnly?: boolean;
   /** Hex: the upload that is to go on. @throws `file-changed` when the source is another file */
   readonly resumes?: string;
   /** Waited for before every block: who pauses resolves it later. */
@@ -168,7 +170,8 @@ export class FileUploadTask {
       { ...shown, nonce: record.nonce },
     ];
     // Both in one anchor: a file is shown when it is whole, and never before.
-    const missing = last.filter((_, i) => [manifest, record][i]?.height === undefined);
+    const wanted = this.#init.isContentsOnly === true ? last.slice(0, 1) : last;
+    const missing = wanted.filter((_, i) => [manifest, record][i]?.height === undefined);
     const sent = await this.#send(missing, ({ recordId }) => {
       if (equalBytes(recordId, manifest.recordId)) this.#init.onPart?.(recordId);
     });

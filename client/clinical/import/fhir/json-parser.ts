@@ -17,6 +17,7 @@ import { exportDigestOf, readEntryOrigin } from '../../identity/entry-origin.ts'
 import { RecordsError } from '../../records-error.ts';
 import { isObject, type JsonObject, type Resource } from '../../resource.ts';
 import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
+import { attachExportedFiles, binaryContents, FILE_URL_PREFIX } from './exported-files.ts';
 import { readByteLines } from '../streams/byte-lines.ts';
 import type { ByteSource, ImportItem, ImportOptions, ParsedItem, RejectCode } from '../import-item.ts';
 import { deduplicate } from '../deduplicate.ts';
@@ -163,6 +164,13 @@ function* parseBundleEntry(
   if (!span) return;
   const { origin, note = {} } = readEntryOrigin(envelope);
   if (note.role === 'placeholder') return;
+  if (origin.fullUrl?.startsWith(FILE_URL_PREFIX)) {
+    const binary = bytes.subarray(span.start, span.end);
+    const contents = binaryContents(tryParseJson(binary));
+    if (contents === undefined) return yield { kind: 'reject', line, code: 'file-damaged' };
+    const resource = { resourceType: 'Binary' };
+    return yield { kind: 'record', line, bytes: binary, resource, url: origin.fullUrl, contents };
+  }
   if (note.role === 'ledger') return yield { kind: 'reject', line, code: 'ledger-entry' };
   for (const one of parseResourceAt(bytes, span, lineAt, depth + 1)) {
     // The entries of a Bundle inside this entry have origins of their own.
@@ -296,5 +304,5 @@ function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt)
  */
 export function importBundle(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
   const counter: ByteCounter = { bytesRead: 0 };
-  return deduplicate('bundle', parseFhirJson(source, counter), counter, options);
+  return deduplicate('bundle', attachExportedFiles(parseFhirJson(source, counter)), counter, options);
 }

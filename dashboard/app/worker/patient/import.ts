@@ -16,6 +16,7 @@ import {
 import {
   blobSource,
   importedRecord,
+  restoreFile,
   knownPatients,
   restoreWithdrawn,
   withdrawImported,
@@ -213,8 +214,15 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
   };
   try {
     for await (const item of items) {
-      if (item.kind === 'record') batch.push(importedRecord(item, { author: toHex(client.keys.id) }));
-      else others.push(item);
+      if (item.kind === 'record') {
+        const record = importedRecord(item, { author: toHex(client.keys.id) });
+        const onPart = (id: Uint8Array): void => {
+          report = { ...report, parts: [...(report.parts ?? []), toHex(id)] };
+        };
+        if (!(await restoreFile(client, { patient, item, record, onPart }, { signal, summary: 'later' })))
+          others.push({ ...item, kind: 'reject', code: 'file-missing' });
+        batch.push(record);
+      } else others.push(item);
       if (retractionIn(item) !== undefined) withdrawing.push(item);
       pending = item;
       if (batch.length >= BATCH_RECORDS || batch.length === 0) await flush();
@@ -357,7 +365,15 @@ async function opened(
   const { openFolder, openRecords, seekableFolderFile, sortFolder } = await import('./importers.ts');
   const checkpoint = resume?.checkpoint ?? null;
   const going = checkpoint === null ? {} : { checkpoint };
-  const options = { ...answers, name: file.name, subject, signal, keepsDocuments: true, ...going, ...(subjects && { subjects }) };
+  const options = {
+    ...answers,
+    name: file.name,
+    subject,
+    signal,
+    keepsDocuments: true,
+    ...going,
+    ...(subjects && { subjects }),
+  };
   if (!('files' in file)) return await openRecords(blobSource(file), options);
   if (file.files.length > FILES_MAX) throw new RecordsError('too-large', { filesMax: FILES_MAX });
   const files = file.files

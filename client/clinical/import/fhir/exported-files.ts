@@ -1,0 +1,83 @@
+/** The attached files in our own exports: Binary entries of a bundle, or the members of a tar archive after it. */
+import { RecordsError } from '../../records-error.ts';
+import { at, textOf } from '../../resource.ts';
+import type { ParsedItem } from '../import-item.ts';
+import { bytesFile, type SeekableFile } from '../streams/seekable-file.ts';
+
+/** How a record names an attached file. */
+export const FILE_URL_PREFIX = 'urn:phr-mesh:file:';
+const BLOCK_BYTES = 512;
+const BUNDLE_NAME = 'bundle.json';
+const MEMBERS_MAX = 100_000;
+
+const fieldOf = (header: Uint8Array, start: number, length: number): string =>
+  new TextDecoder().decode(header.subarray(start, start + length)).split('\0')[0] ?? '';
+
+/** Whether a file begins like what `phr export --format archive` writes. */
+export const isExportArchive = (head: Uint8Array): boolean =>
+  fieldOf(head, 257, 5) === 'ustar' && fieldOf(head, 0, 100) === BUNDLE_NAME;
+
+/**
+ * The bundle of such an archive, and its files by their URLs. A file that is cut off is left out, and so reported as
+ * missing; a damaged one fails the check against its id when it is stored.
+ * @throws RecordsError `file-damaged`
+ */
+export async function openExportArchive(
+  archive: SeekableFile,
+): Promise<{ bundle: SeekableFile; files: Map<string, SeekableFile> }> {
+  const files = new Map<string, SeekableFile>();
+  let bundle: SeekableFile | undefined;
+  for (let at = 0, count = 0; at + BLOCK_BYTES <= archive.size && count < MEMBERS_MAX; count += 1) {
+    const header = await archive.read(at, at + BLOCK_BYTES);
+    const [name, digits, start] = [fieldOf(header, 0, 100), fieldOf(header, 124, 12), at + BLOCK_BYTES];
+    const size = Number.parseInt(digits, 8);
+    if (!/^[0-7]+$/.test(digits) || start + size > archive.size) break;
+    const member: SeekableFile = { size, read: (from, to) => archive.read(start + from, start + to) };
+    const file = /^files\/([0-9a-f]{64})/.exec(name)?.[1];
+    if (file !== undefined) files.set(FILE_URL_PREFIX + file, member);
+    else if (name === BUNDLE_NAME) bundle ??= member;
+    at = start + Math.ceil(size / BLOCK_BYTES) * BLOCK_BYTES;
+  }
+  if (bundle === undefined) throw new RecordsError('file-damaged');
+  return { bundle, files };
+}
+
+/** The bytes of a Binary; undefined if its data is not base64. */
+export function binaryContents(binary: unknown): SeekableFile | undefined {
+  let text: string;
+  try {
+    text = atob(textOf(at(binary, 'data')) ?? '');
+  } catch {
+    return undefined;
+  }
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i += 1) bytes[i] = text.charCodeAt(i);
+  return bytesFile(bytes);
+}
+
+/** Gives each record that names a file that file's contents. These records come last, since the files follow them. */
+export async function* attachExportedFiles(
+  items: AsyncIterable<ParsedItem>,
+  known: ReadonlyMap<string, SeekableFile> = new Map(),
+): AsyncGenerator<ParsedItem> {
+  const files = new Map(known);
+  const naming: [Extract<ParsedItem, { kind: 'record' }>, string][] = [];
+  let failure: RecordsError | undefined;
+  try {
+    for await (const one of items) {
+      const url =
+        one.kind === 'record' ? textOf(at(one.resource, 'content', 'attachment', 'url')) : undefined;
+      if (one.kind === 'record' && one.contents && one.url) files.set(one.url, one.contents);
+      else if (one.kind === 'record' && url?.startsWith(FILE_URL_PREFIX)) naming.push([one, url]);
+      else yield one;
+    }
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    failure = error;
+  }
+  for (const [one, url] of naming) {
+    const contents = files.get(url);
+    yield contents === undefined ? one : { ...one, contents };
+  }
+  if (failure) throw failure;
+}

@@ -1,0 +1,59 @@
+/** Brings back the attached file of a record that comes from an export. */
+import { at, textOf, type ImportItem } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import type { UploadRecord } from '../records/seal-and-upload.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { fileInUrl } from './manifest.ts';
+import type { FileUpload } from './upload.ts';
+
+export interface FileRestore extends Pick<FileUpload, 'patient' | 'onPart'> {
+  readonly item: Extract<ImportItem, { kind: 'record' }>;
+  /** What `importedRecord` made of the item. The caller stores it afterwards, like any other. */
+  readonly record: UploadRecord;
+}
+
+const hasCode = (error: unknown, code: string): boolean =>
+  error instanceof ClientError && error.code === code;
+
+/**
+ * Stores the contents of the file that an imported record names, unless the patient has them.
+ * @returns false if the record names a file that is missing: the export lacks it, or has it damaged
+ * @throws ClientError
+ */
+export async function restoreFile(
+  { files }: Pick<PhrClient, 'files'>,
+  { item, record, ...init }: FileRestore,
+  options: CallOptions = {},
+): Promise<boolean> {
+  const attachment = at(item.resource, 'content', 'attachment');
+  const file = fileInUrl(textOf(at(attachment, 'url')) ?? '');
+  if (file === undefined) return true;
+  try {
+    await files.open(
+      { patient: init.patient, file, category: record.category, month: record.month },
+      options,
+    );
+    return true;
+  } catch (error) {
+    if (!hasCode(error, 'not-found')) throw error;
+  }
+  const { contents: source } = item;
+  if (source === undefined || source.size === 0) return false;
+  const mediaType = textOf(at(attachment, 'contentType'))?.slice(0, 128) ?? 'application/octet-stream';
+  try {
+    const upload = {
+      ...init,
+      source,
+      mediaType,
+      resumes: file,
+      describe: () => record,
+      isContentsOnly: true,
+    };
+    await files.upload(upload, options);
+    return true;
+  } catch (error) {
+    if (hasCode(error, 'file-changed')) return false;
+    throw error;
+  }
+}
