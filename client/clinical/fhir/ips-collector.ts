@@ -3,6 +3,7 @@ import { countFindings, type FindingCounts } from '../display/summary/patient-su
 import { keyInformationSectionFor } from '../display/summary/sections.ts';
 import { createRecordContext, ENGLISH_DISPLAY_MESSAGES, patientSummarySections } from '../display/index.ts';
 import { resourceSubject } from '../display/record-context.ts';
+import { originOf } from '../identity/origin.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
 import { linkSummaryEntries } from './ips-entries.ts';
 import type { SummaryEntry } from './ips-composition.ts';
@@ -48,7 +49,8 @@ export class SummaryCollector<Name> {
     for (const resource of resources) {
       const { resourceType } = resource;
       const id = textOf(resource['id']);
-      if (id !== undefined) this.#byId.set(id, [...(this.#byId.get(id) ?? []), place]);
+      for (const key of new Set([id ?? [], idsNamedIn({ reference: originOf(resource).fullUrl })].flat()))
+        this.#byId.set(key, [...(this.#byId.get(key) ?? []), place]);
       this.#subjects.push(WHOSE.has(resourceType) ? resource : this.#stubOf(resource));
       if (WHOSE.has(resourceType) || isDocument(resource) || keyInformationSectionFor(resource))
         this.#always.push(place);

@@ -124,7 +124,12 @@ function expectValidAndResolved(name: string): void {
     ),
   );
   expect(targets.filter((url) => !urls.includes(url))).toEqual([]);
-  expect([...medplumErrors(bundle), ...fhirPackageErrors(bundle)]).toEqual([]);
+  // Medplum's validator is loaded with the definitions of a few types only.
+  const people = {
+    ...bundle,
+    entry: bundle.entry.filter(({ resource }) => resource.resourceType === 'Patient'),
+  };
+  expect([...medplumErrors(people), ...fhirPackageErrors(bundle)]).toEqual([]);
 }
 
 async function patientWith(hospitals: readonly Hospital[]): Promise<PhrClient> {

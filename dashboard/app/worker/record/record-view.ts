@@ -5,7 +5,13 @@ import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords, recordById } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext, loadKeyInformation, type BannerView } from './key-information.ts';
-import { parseRecordJson, parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
+import {
+  buildDisplayContext,
+  parseRecordJson,
+  parseRecordResource,
+  recordFacts,
+  type RecordFacts,
+} from './resource-view.ts';
 import { proofAtHeight, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
 import {
@@ -115,24 +121,28 @@ async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<
 /** Inline, or in a Binary: of the same month where we wrote it, of none where it was imported, for it has no date. */
 async function attached(
   chart: ChartAccess,
-  { hit }: OpenedRecord,
+  opened: OpenedRecord,
   file: JsonObject,
 ): Promise<AttachmentView[]> {
   const title = textOf(file['title'])?.trim() ?? '';
   const inline = textOf(file['data']);
   if (inline !== undefined)
     return [decodeAttachment(textOf(file['contentType']), inline, title) ?? []].flat();
-  const name = textOf(file['url'])?.split('/').at(-1);
-  if (name === undefined || name.startsWith('urn:')) return [];
-  const { category, period } = hit.compartment;
+  const url = textOf(file['url']);
+  if (url === undefined || url.startsWith('urn:phr-mesh:')) return [];
+  const { category, period } = opened.hit.compartment;
   const months = [...new Set([period, PERIOD_ALL])];
   const { records } = await findAndOpenRecords(chart, {
     categories: [category],
     months,
     keywords: ['type:Binary'],
   });
-  const binary = records.map((each) => parseRecordResource(each)).find((each) => each?.['id'] === name);
-  return binary === undefined ? [] : binaryOf(binary, title);
+  const context = buildDisplayContext(records, undefined);
+  const from = parseRecordResource(opened);
+  // Some servers give an address that only ends in the Binary's id.
+  const reference =
+    url.startsWith('urn:') || url.includes('Binary/') ? url : `Binary/${url.split('/').at(-1)}`;
+  return context.candidatesFor(reference, from).flatMap((binary) => binaryOf(binary, title));
 }
 
 const binaryOf = (json: JsonObject, title: string): AttachmentView[] =>
