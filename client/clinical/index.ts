@@ -109,7 +109,7 @@ export {
   subjectPatientId,
   type FilePerson,
 } from './import/file-people.ts';
-export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
+export { parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
 export { readEntryOrigin } from './identity/entry-origin.ts';
 export { isGloballyUnique, referencesIn } from './identity/reference.ts';
 export { compactJson } from './json-bytes.ts';

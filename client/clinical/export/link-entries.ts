@@ -16,6 +16,9 @@ import { EXPORT_BASE, FHIR_ID, type ExportEntry } from './bundle.ts';
 /** How what is written here names a person or a device of the network. */
 const ACCOUNT = /^(Patient|Practitioner|Organization|Device)\/([0-9a-f]{64})$/;
 
+/** These get a placeholder if the record has no resource for them under the base that refers to them. */
+const isPerson = (key: string): boolean => ACCOUNT.test(key) || /^Patient\/[A-Za-z0-9.-]{1,64}$/.test(key);
+
 /** Within a source an id means one thing. */
 const sourceOf = (origin: Origin): string =>
   origin.server ?? folderOf(origin) ?? (origin.file === undefined ? '' : `${origin.fileId} ${origin.file}`);
@@ -31,8 +34,8 @@ export class EntryLinker {
   readonly #referenced = new Set<string>();
   /** Those of them that an entry has been linked for. */
   readonly #present = new Set<string>();
-  /** Full URLs of the accounts that linked entries refer to, and whether one of these entries is that account. */
-  readonly #accounts = new Map<string, boolean>();
+  /** Full URLs of the people whom linked entries refer to, and whether one of these entries is that person. */
+  readonly #people = new Map<string, boolean>();
   #clashingSources: ReadonlySet<string> | undefined;
 
   note({ bytes, origin = {} }: ExportEntry): void {
@@ -56,21 +59,21 @@ export class EntryLinker {
     for (const name of [key, parseReference(fullUrl ?? '').key])
       if (name !== undefined && this.#referenced.has(name)) this.#present.add(name);
     const base = /^(https?:.*)\/[A-Z][A-Za-z]+\/[^/]+$/.exec(fullUrl ?? '')?.[1] ?? EXPORT_BASE;
-    for (const url of references.filter((one) => ACCOUNT.test(one)).map((one) => `${base}/${one}`))
-      this.#accounts.set(url, this.#accounts.get(url) ?? false);
-    if (fullUrl !== undefined && ACCOUNT.test(key ?? '')) this.#accounts.set(fullUrl, true);
+    for (const url of references.filter(isPerson).map((one) => `${base}/${one}`))
+      this.#people.set(url, this.#people.get(url) ?? false);
+    if (fullUrl !== undefined && isPerson(key ?? '')) this.#people.set(fullUrl, true);
     const note = { ...(record && { record, digest: exportDigestOf(bytes) }), ...(role && { role }) };
     return { bytes, ...(fullUrl && { fullUrl }), extension: originExtension({ ...origin, ...note }) };
   }
 
-  /** After the last `link`: an entry for each account that is referred to and has no resource in the record. */
+  /** After the last `link`: an entry for each patient or account that is referred to and has no resource in the record. */
   placeholders(): ExportEntry[] {
-    return [...this.#accounts].flatMap(([fullUrl, isPresent]) => {
-      const [, resourceType, id] = ACCOUNT.exec(parseReference(fullUrl).key) ?? [];
+    return [...this.#people].flatMap(([fullUrl, isPresent]) => {
       if (isPresent) return [];
-      const bytes = utf8(
-        JSON.stringify({ resourceType, id, identifier: [{ system: PERSON_SYSTEM, value: id }] }),
-      );
+      const { key } = parseReference(fullUrl);
+      const [resourceType, id] = key.split('/');
+      const identifier = ACCOUNT.test(key) ? [{ system: PERSON_SYSTEM, value: id }] : undefined;
+      const bytes = utf8(JSON.stringify({ resourceType, id, identifier }));
       return [{ bytes, fullUrl, extension: originExtension({ role: 'placeholder' }) }];
     });
   }

@@ -20,7 +20,7 @@ export interface Origin {
 }
 
 /** A longer member of an origin is dropped. */
-export const ORIGIN_TEXT_MAX = 512;
+const ORIGIN_TEXT_MAX = 512;
 
 /** The origin in a value from outside, without the members that are malformed. */
 export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown>>>): Origin {

@@ -127,7 +127,7 @@ function expectValidAndResolved(name: string): void {
   // Medplum's validator is loaded with the definitions of a few types only.
   const people = {
     ...bundle,
-    entry: bundle.entry.filter(({ resource }) => resource.resourceType === 'Patient'),
+    entry: bundle.entry.filter(({ resource }) => /^(?:Patient|Composition)$/.test(resource.resourceType)),
   };
   expect([...medplumErrors(people), ...fhirPackageErrors(bundle)]).toEqual([]);
 }
