@@ -1,7 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Options } from '#cli';
 import {
@@ -22,6 +21,7 @@ import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
 import type { ImportReport } from '../../../cli/commands/import/run.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
+import { fc } from '../../seeded.ts';
 import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 import { runExportIn } from './run-export.ts';
@@ -187,7 +187,6 @@ describe('export, then import', () => {
       }
     });
     await fc.assert(property, {
-      seed: 37,
       numRuns: 3,
       examples: [[twoServers], [twoLists]],
       endOnFailure: true,
