@@ -153,6 +153,8 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
   'package-file',
   'column-unknown',
   'column-summary',
+  'column-qualified',
+  'sheet-hidden',
 ] as const);
 const LINES_NAMED_MAX = 10;
 

@@ -8,7 +8,6 @@ import {
   RecordsError,
   retractedAmong,
   retractionIn,
-  StepSourceByDay,
   withOrigin,
   type ImportAnswers,
   type ImportDocument,
@@ -18,7 +17,7 @@ import {
 } from '#client/clinical';
 import { UsageError, type CliIo } from '../../command.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
-import { fileErrorAsSkipped, openImportFile, type ImportFileOptions } from './preview.ts';
+import { fileErrorAsSkipped, openImportFile, surveySteps, type ImportFileOptions } from './preview.ts';
 
 /** Tables and devices name nobody, so an import gives their readings the account as subject. */
 const NO_ACCOUNT = `Patient/${'0'.repeat(64)}`;
@@ -40,9 +39,11 @@ export async function readRecords(name: string, answers: ImportAnswers, io: CliI
   const stat = statSync(resolve(io.cwd, name), { throwIfNoEntry: false });
   if (stat === undefined) return { ...read, faults: ['there is no such file'] };
   if (stat.isFile() && stat.size === 0) return { ...read, faults: ['it is empty'] };
-  const options = { ...answers, subject: NO_ACCOUNT, signal: io.signal, stepDays: new StepSourceByDay() };
   try {
-    for (const file of await listImportInputs(io.cwd, [name])) {
+    const files = await listImportInputs(io.cwd, [name]);
+    const stepDays = await surveySteps(files, answers, io.signal);
+    const options = { ...answers, subject: NO_ACCOUNT, signal: io.signal, stepDays };
+    for (const file of files) {
       const fault = await readFile(file, options, read);
       if (fault !== undefined) read.faults.push(stat.isFile() ? fault : `${file.name}: ${fault}`);
     }
