@@ -1,12 +1,21 @@
 import { fromHex, passkeySalt } from '#crypto';
-import { parseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
+import { ClientError, parseAnswer, statusSchema, type NodeStatus } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 let known: NodeStatus | undefined;
 
-/** An answer of the node that serves this page, in the shape that it has not been checked for. */
+/**
+ * An answer of the node that serves this page, in the shape that it has not been checked for.
+ * @throws ClientError `unreachable` when the node does not answer, or is too busy to
+ */
 export async function fetchFromNode(path: string, signal: AbortSignal): Promise<unknown> {
-  const response = await fetch(`${globalThis.location.origin}/api/v1${path}`, { signal, cache: 'no-store' });
+  const response = await fetch(`${globalThis.location.origin}/api/v1${path}`, {
+    signal,
+    cache: 'no-store',
+  }).catch(() => undefined);
+  signal.throwIfAborted();
+  if (response === undefined || response.status === 429 || response.status >= 500)
+    throw new ClientError('unreachable');
   return response.json();
 }
 
