@@ -1,4 +1,5 @@
 import { codingsOf, isObject, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
+import { toR4 } from './fhir-versions/to-r4.ts';
 import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
 
 /**
@@ -104,6 +105,11 @@ function categoryByCode(resource: unknown): Category | undefined {
  * that is a vital sign; everything else by its type. What is not known is `other`, never a guess.
  */
 export function categoryOf(resource: unknown): Category {
+  return categoryAsWritten(toR4(resource));
+}
+
+/** The category without converting other versions of FHIR, which is where earlier releases filed the resource. */
+export function categoryAsWritten(resource: unknown): Category {
   const type = resourceTypeOf(resource);
   if (type === 'Observation') {
     const byCode = categoryByCode(resource);

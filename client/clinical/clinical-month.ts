@@ -1,3 +1,4 @@
+import { toR4 } from './fhir-versions/to-r4.ts';
 import { at, lookupOwn, resourceTypeOf, textOf } from './resource.ts';
 
 type Path = readonly string[];
@@ -83,12 +84,19 @@ const MONTH = /^(\d{4})-(0[1-9]|1[0-2])(?:$|-)/;
  * wherever it is read, so that two clients never sort one record into two compartments.
  */
 export function clinicalMonthOf(resource: unknown): string {
-  const match = MONTH.exec(clinicalDateOf(resource));
+  return clinicalMonthAsWritten(toR4(resource));
+}
+
+/** The month without converting other versions of FHIR, which is where earlier releases filed the resource. */
+export function clinicalMonthAsWritten(resource: unknown): string {
+  const match = MONTH.exec(dateAsWritten(resource));
   return match ? `${match[1]}-${match[2]}` : PERIOD_ALL;
 }
 
 /** When it happened, as it was written; '' when it does not say. A year alone counts: a later field is about something else. */
-export function clinicalDateOf(resource: unknown): string {
+export const clinicalDateOf = (resource: unknown): string => dateAsWritten(toR4(resource));
+
+function dateAsWritten(resource: unknown): string {
   const paths = lookupOwn(DATES, resourceTypeOf(resource)) ?? OTHERWISE;
   for (const path of paths) {
     const text = textOf(at(resource, ...path));

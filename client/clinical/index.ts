@@ -6,8 +6,10 @@ export {
   RESOURCE_BYTES_MAX,
   type BundleEntry,
 } from './parse-bundle.ts';
-export { CATEGORIES, categoryOf, type Category } from './category.ts';
-export { clinicalMonthOf, monthsBetween, PERIOD_ALL } from './clinical-month.ts';
+export { CATEGORIES, categoryAsWritten, categoryOf, type Category } from './category.ts';
+export { Readability } from './import/readability.ts';
+export { toR4 } from './fhir-versions/to-r4.ts';
+export { clinicalMonthAsWritten, clinicalMonthOf, monthsBetween, PERIOD_ALL } from './clinical-month.ts';
 export { unitText } from './display/datatypes/value.ts';
 export { completeQueryYear } from './search/query-dates.ts';
 export {

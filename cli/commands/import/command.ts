@@ -6,6 +6,7 @@ import {
   buildImportOverview,
   FilePeople,
   filePersonIds,
+  Readability,
   RecordsError,
   REJECT_TEXTS,
   selectPeople,
@@ -38,6 +39,7 @@ import {
   openImportFile,
   placeOf,
   printPreviewJson,
+  readabilityLines,
   type ImportFileOptions,
   surveySteps,
 } from './preview.ts';
@@ -244,6 +246,7 @@ async function importOne(
   const begun = performance.now();
   const journal = new ImportJournal(file, patientId);
   const called = new FilePeople();
+  const readability = new Readability();
   let isDone = false;
   try {
     if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
@@ -257,7 +260,7 @@ async function importOne(
         patient: fromHex(patientId),
         patientId,
         labels,
-        items: trackPeople(items, called),
+        items: trackRecords(items, called, readability),
         documents,
         checkpointFile,
         answers: pickImportOptions(init),
@@ -303,6 +306,7 @@ async function importOne(
         : `${file.rest ? `${file.name}: documents and other files\n` : ''}` +
             reportText(report, { checkpoint, people: about, columns: io.columns }),
     );
+    for (const line of readabilityLines(readability)) io.err(`${file.name}: ${line}\n`);
     if (!isDone && !isJson && taken.length === people.length)
       io.out(`Not finished. What is uploaded stays; the same command goes on behind it.\n`);
   }
@@ -310,13 +314,15 @@ async function importOne(
     throw new RecordsError('nothing-found');
 }
 
-/** The same items; whom tables name is known when they are read. */
-async function* trackPeople(
+/** The same items, noting whom tables name and which records are not plain R4. */
+async function* trackRecords(
   items: AsyncIterable<ImportItem>,
   called: FilePeople,
+  readability: Readability,
 ): AsyncGenerator<ImportItem> {
   for await (const item of items) {
     if (item.kind === 'record' && item.person !== undefined) called.add(item);
+    if (item.kind === 'record') readability.add(item.resource);
     yield item;
   }
 }

@@ -181,6 +181,20 @@ function skippedLines(leftOut: readonly SkippedImportItem[]): string[] {
   ];
 }
 
+/** What people should know about records that are not plain FHIR R4. */
+export function readabilityLines(
+  { converted, unsafe }: ImportOverview['readability'] = { converted: 0, unsafe: 0 },
+): string[] {
+  return [
+    ...(converted === 0
+      ? []
+      : [`${plural(converted, 'record')} in another version of FHIR: stored unchanged and read as R4`]),
+    ...(unsafe === 0
+      ? []
+      : [`${plural(unsafe, 'record')} cannot be read safely: stored unchanged and shown with a warning`]),
+  ];
+}
+
 /** What was understood, for a person at a terminal that is so wide. */
 export function formatImportPreview(
   name: string,
@@ -204,6 +218,7 @@ export function formatImportPreview(
     ...overview.documents.map((document) => fold(formatDocument(document))),
     ...(unlisted > 0 ? [`  and ${unlisted} more`] : []),
     ...people.map((person) => fold(`  ${formatFilePerson(person)}: ${person.records}`)),
+    ...readabilityLines(overview.readability).map((line) => fold(`  ${line}`)),
     ...(duplicates === 0 ? [] : [`  ${duplicates} there twice, taken once`]),
     ...(failure === undefined ? [] : [fold(`  ${failureText(failure)}`)]),
     ...(leftOutCount === 0 ? [] : [`left out: ${leftOutCount}`]),

@@ -1,4 +1,5 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   conceptName,
   extensionOriginalText,
@@ -94,7 +95,7 @@ export function displayResource(
   resource: unknown,
   context: RecordContext = createRecordContext([resource], { nowMs: Date.now() }),
 ): ResourceDisplay {
-  const json: JsonObject = isObject(resource) ? resource : {};
+  const json: JsonObject = isObject(resource) ? toR4(resource) : {};
   const isVoid = isEnteredInError(json) || context.isSuperseded(json);
   const draft = displayRuleFor(json)(json, context);
   const about = otherSubject(json, context);

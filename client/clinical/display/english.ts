@@ -82,6 +82,8 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   consent: 'Consent',
   refuses: 'refuses {what}',
   allows: 'allows {what}',
+  'consent-refused': 'refused',
+  'opted-out': 'opted out',
   'no-resuscitation': 'Do not resuscitate',
   'advance-directive': 'Advance directive',
   medication: 'Medication',

@@ -1,3 +1,4 @@
+import { toR4 } from '../fhir-versions/to-r4.ts';
 import { sourceNameOf } from '../identity/origin.ts';
 import { referenceKeyOf, referencesIn, resourceSubject } from '../identity/reference.ts';
 import { ReferenceResolver } from '../identity/resolver.ts';
@@ -56,10 +57,10 @@ export const isSameReference = (a: unknown, b: unknown): boolean =>
 
 /** Reads a whole record once: who it is about, what replaces what. Imported resources come `withOrigin`. */
 export function createRecordContext(resources: readonly unknown[], init: RecordContextInit): RecordContext {
-  const all = resources.filter((one): one is Resource => resourceTypeOf(one) !== '');
+  const all = resources.map(toR4).filter((one): one is Resource => resourceTypeOf(one) !== '');
   const { superseded, clashing } = findVersions(all);
   const resolver = new ReferenceResolver(all, superseded);
-  for (const [url, resource] of init.urls ?? []) resolver.add(url, resource);
+  for (const [url, resource] of init.urls ?? []) resolver.add(url, toR4(resource));
   const subjects = new Subjects(all, resolver, init);
   const unsureTargetsOf = (resource: JsonObject): (readonly Resource[])[] =>
     [...new Set(referencesIn(resource))]
@@ -77,11 +78,11 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
     },
     candidatesFor: (reference, from) => resolver.resolve(reference, from).targets,
     isSomebodyElse: (reference, from) => subjects.of(reference, from) === 'other',
-    isSuperseded: (resource) => superseded.has(resource),
+    isSuperseded: (resource) => superseded.has(toR4(resource)),
     sourceOf: sourceNameOf,
     doubtsAbout: (resource) => ({
       isSubjectUnsure: subjects.of(resourceSubject(resource), resource) === 'unsure',
-      hasIdClash: clashing.has(resource),
+      hasIdClash: clashing.has(toR4(resource)),
       unsureTargets: all.length < 2 ? [] : unsureTargetsOf(resource),
     }),
   };

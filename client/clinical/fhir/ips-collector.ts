@@ -1,3 +1,4 @@
+import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isDocument, xmlOriginalsOf } from '../display/summary/document-sections.ts';
 import { countFindings, type FindingCounts } from '../display/summary/patient-summary.ts';
 import { keyInformationSectionFor } from '../display/summary/sections.ts';
@@ -38,7 +39,7 @@ export class SummaryCollector<Name> {
 
   /** @param read gives again what was added under a name */
   constructor(read: (name: Name) => readonly Resource[], nowMs: number) {
-    this.#read = read;
+    this.#read = (name) => read(name).map(toR4);
     this.#nowMs = nowMs;
   }
 
@@ -46,7 +47,7 @@ export class SummaryCollector<Name> {
     const place = this.#names.push(name) - 1;
     const { results, vitals } = countFindings(resources);
     this.#counts = { results: this.#counts.results + results, vitals: this.#counts.vitals + vitals };
-    for (const resource of resources) {
+    for (const resource of resources.map(toR4)) {
       const { resourceType } = resource;
       const id = textOf(resource['id']);
       for (const key of new Set([id ?? [], idsNamedIn({ reference: originOf(resource).fullUrl })].flat()))

@@ -1,3 +1,4 @@
+import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
@@ -135,7 +136,7 @@ export function composeSummary(init: SummaryInit): {
   composition: Authored<'Composition'>;
   entries: SummaryEntry[];
 } {
-  const all = [init.patient, ...init.entries];
+  const all = [init.patient, ...init.entries].map((entry) => ({ ...entry, resource: toR4(entry.resource) }));
   const urls = new Map(all.map(({ fullUrl, resource }) => [fullUrl, resource]));
   const entryOf = new Map(all.map((entry) => [entry.resource, entry]));
   const context = createRecordContext([...urls.values()], {

@@ -6,6 +6,7 @@ import { exceededLimit, type ImportLimit } from './limits.ts';
 import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
+import { Readability } from './readability.ts';
 import { previewResource } from './record-preview.ts';
 
 /** Kinds of things that are listed by name; the rest is counted together. */
@@ -45,6 +46,8 @@ export interface ImportOverview {
   readonly leftOut: readonly SkippedImportItem[];
   /** Values and records, where `leftOut` lists reasons. */
   readonly leftOutCount: number;
+  /** Of `records`: how many are converted from another FHIR version, and how many cannot be read safely. */
+  readonly readability?: Pick<Readability, 'converted' | 'unsafe'>;
   /** What ended the reading before the end of the file; what is counted here came before it. */
   readonly failure?: {
     readonly code: RecordsErrorCode;
@@ -69,6 +72,7 @@ export class ImportOverviewBuilder {
   >();
   readonly #leftOut: SkippedImportItem[] = [];
   readonly #subject: string;
+  readonly #readability = new Readability();
   #records = 0;
   #duplicates = 0;
   #leftOutCount = 0;
@@ -86,6 +90,7 @@ export class ImportOverviewBuilder {
     } else {
       this.#records += 1;
       this.people.add(item);
+      this.#readability.add(item.resource);
       const { what, unit, time, type } = previewResource(item.resource);
       const name = unit === undefined ? type : what;
       const key = `${name}|${unit ?? ''}`;
@@ -99,6 +104,7 @@ export class ImportOverviewBuilder {
 
   /** @param known as `FilePeople.list` */
   view(format: ImportFormat, known: readonly JsonObject[] = []): ImportOverview {
+    const { converted, unsafe } = this.#readability;
     return {
       format,
       records: this.#records,
@@ -109,6 +115,7 @@ export class ImportOverviewBuilder {
       people: this.people.list(known, this.#subject),
       leftOut: this.#leftOut,
       leftOutCount: this.#leftOutCount,
+      ...(converted + unsafe > 0 && { readability: { converted, unsafe } }),
     };
   }
 }

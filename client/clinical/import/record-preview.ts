@@ -16,6 +16,8 @@ export interface ResourcePreview {
   readonly type: string;
   readonly category: string;
   readonly month: string;
+  /** Present if it will be shown with "Cannot be read safely". */
+  readonly isUnsafe?: true;
 }
 
 export function previewResource(resource: Resource): ResourcePreview {
@@ -30,6 +32,7 @@ export function previewResource(resource: Resource): ResourcePreview {
     type,
     category: categoryOf(resource),
     month: clinicalMonthOf(resource),
+    ...(!display.isSafe && { isUnsafe: true }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
+import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
 
@@ -136,7 +137,7 @@ const flagKeywords = ({ flags }: ResourceDisplay): string[] =>
  */
 export function keywordsOf(resource: unknown, context: KeywordContext): string[] {
   const found: Found = { codes: new Set(), texts: new Set() };
-  if (isObject(resource)) collect(resource, '', 0, found);
+  if (isObject(resource)) collect(toR4(resource), '', 0, found);
   const type = resourceTypeOf(resource);
   const people = context.patient === undefined ? [] : [context.patient];
   const display = displayResource(

@@ -4,6 +4,7 @@ import {
   isSamePerson,
   objectsOf,
   textOf,
+  toR4,
   type JsonObject,
   type RecordContext,
   type Resource,
@@ -116,7 +117,7 @@ function referencesIn(
     names.set(`${type}/${kept.id}`, key);
     for (const { system, value } of objectsOf(resource['identifier']))
       names.set(`${type}?identifier=${textOf(system) ?? ''}|${textOf(value) ?? ''}`, key);
-    keyOf.set(resource, key);
+    keyOf.set(toR4(resource), key);
   }
   return (reference, from) => {
     const plain = reference.replace(/\/_history\/[^/]+$/, '');

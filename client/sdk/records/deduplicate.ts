@@ -6,6 +6,7 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { RecordContent } from './content.ts';
 import { contentNonceOf } from './content-nonce.ts';
+import { earlierCompartments } from './earlier-filing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
@@ -62,8 +63,9 @@ export async function findUnanchored(
   const { patient, records, isRestoring = false } = init;
   if (records.length === 0) return { fresh: [], opened: [] };
   const named = records.map((record) => {
-    const compartments = keyrings.compartments(patient, [record.category], [record.month]);
+    const compartments = [...keyrings.compartments(patient, [record.category], [record.month])];
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
+    compartments.push(...earlierCompartments(keyrings, patient, record));
     const slots = namesOf(record, isByServer).flatMap((name) =>
       compartments.map((compartment) => ({ compartment, nonce: contentNonceOf(compartment, name, attempt) })),
     );

@@ -82,9 +82,17 @@ const VERIFICATIONS = ['confirmed', 'unconfirmed', 'presumed', 'refuted'];
 export const allergyRule: DisplayRule = (allergy, { language }) => {
   const absence = absenceStatement(allergy);
   const recorded = asRecordedDate(displayTimeAt(allergy, ['recordedDate'], language));
-  if (absence !== undefined)
-    return { kind: 'allergy', standing: 'excluded', statement: absence.text, time: recorded };
   const { code: verification, unknown } = codedStatus(allergy['verificationStatus'], VERIFICATIONS, language);
+  const doubt =
+    verification === 'unconfirmed' || verification === 'presumed' ? keyedPhrase('unconfirmed') : unknown;
+  if (absence !== undefined)
+    return {
+      kind: 'allergy',
+      standing: 'excluded',
+      statement: absence.text,
+      qualifiers: [doubt],
+      time: recorded,
+    };
   const course = codedStatus(allergy['clinicalStatus'], ['active', ...ENDED], language);
   const state = ENDED.find((one) => one === course.code);
   const isRefuted =
@@ -104,9 +112,8 @@ export const allergyRule: DisplayRule = (allergy, { language }) => {
     statement: isEmptyPhrase(substance) ? keyedPhrase('unnamed') : substance,
     qualifiers: [
       firstConceptCode(allergy['criticality']).toLowerCase() === 'high' ? keyedPhrase('high-risk') : '',
-      verification === 'unconfirmed' || verification === 'presumed' ? keyedPhrase('unconfirmed') : '',
+      doubt,
       verification === 'refuted' ? keyedPhrase('refuted') : '',
-      unknown,
       course.unknown,
     ],
     value: reactions,

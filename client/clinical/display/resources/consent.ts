@@ -34,7 +34,9 @@ function decisionsOf(provision: JsonObject, consent: JsonObject, context: Record
   const what = joinPhrases([joinPhrases(uniquePhrases(who)), decided], ': ');
   const type = firstConceptCode(provision['type']);
   const own = isEmptyPhrase(what)
-    ? ''
+    ? type === 'deny'
+      ? keyedPhrase('consent-refused')
+      : ''
     : type === 'deny'
       ? keyedPhrase('refuses', { what })
       : type === 'permit'
@@ -62,6 +64,10 @@ export const consentRule: DisplayRule = (consent, context) => {
     standing: status.standing,
     labels: [...status.labels, keyedPhrase(isDirective ? 'directive' : 'consent')],
     statement: isEmptyPhrase(category) ? conceptName(consent['scope'], language) : category,
+    // Opting out turns a consent around.
+    qualifiers: conceptCodes(consent['policyRule']).some((code) => code.startsWith('OPTOUT'))
+      ? [keyedPhrase('opted-out')]
+      : [],
     value: joinPhrases([decided, isEmptyPhrase(decided) ? narrativeText(consent['text']) : '']),
     time: given === null ? period : { ...given, end: period?.end ?? null },
   };

@@ -28,7 +28,8 @@ import { plainText } from '../datatypes/narrative.ts';
 import { isSaidIn, notSaidIn } from '../datatypes/repetition.ts';
 import { quantityText, quantityUnitText, ratioText } from '../datatypes/value.ts';
 
-const INGREDIENT_DEPTH_MAX = 2;
+/** Bounds the work for products that contain each other. */
+const INNER_PRODUCTS_MAX = 16;
 
 /** Each ingredient with its strength, unless the name of the product says both. One may be a Medication itself. */
 function ingredientPhrases(
@@ -36,7 +37,7 @@ function ingredientPhrases(
   name: Phrase,
   from: JsonObject,
   context: RecordContext,
-  depth = 0,
+  opened = new Set([medication]),
 ): Phrase[] {
   return objectsOf(medication['ingredient']).flatMap((one) => {
     const item = joinPhrases([
@@ -53,8 +54,9 @@ function ingredientPhrases(
       !/^([mµudk]?[lg]|h|d)$|lit(er|re)|gram|hour/i.test(quantityUnitText(ratio['denominator']));
     const isSaid =
       isSaidIn(name, item) && (isSaidIn(name, strength) || (isPerPiece && isSaidIn(name, amount)));
-    const found = depth < INGREDIENT_DEPTH_MAX ? context.resolve(one['itemReference'], from) : undefined;
-    const inner = found === undefined ? [] : ingredientPhrases(found, item, from, context, depth + 1);
+    const found = context.resolve(one['itemReference'], from);
+    const isNew = found !== undefined && !opened.has(found) && opened.size <= INNER_PRODUCTS_MAX;
+    const inner = isNew ? ingredientPhrases(found, item, from, context, opened.add(found)) : [];
     const own = joinPhrases(
       [
         item,
@@ -109,9 +111,7 @@ function productOf(
 
 /** The drug of a request, statement, dispense or administration: its own code, or the Medication that it refers to. */
 function drugOf(resource: JsonObject, context: RecordContext): Product {
-  const reference =
-    resource['medicationReference'] ?? at(resource, 'medication', 'reference') ?? resource['medication'];
-  const code = resource['medicationCodeableConcept'] ?? at(resource, 'medication', 'concept');
+  const { medicationReference: reference, medicationCodeableConcept: code } = resource;
   const found = context.resolve(reference, resource);
   const medication: JsonObject = found?.resourceType === 'Medication' ? found : {};
   const from =
@@ -138,7 +138,8 @@ const isOver = (end: string | null | undefined, nowMs: number): boolean =>
   (fhirDateEndMs(end ?? '') ?? Infinity) < nowMs;
 
 export const isDoNotPerform = (resource: JsonObject): boolean =>
-  String(resource['doNotPerform']) === 'true' ||
+  resource['doNotPerform'] === true ||
+  resource['doNotPerform'] === 'true' ||
   objectsOf(resource['modifierExtension']).some(
     ({ url, valueBoolean }) =>
       textOf(url)?.endsWith('/request-doNotPerform') === true && valueBoolean === true,
@@ -245,7 +246,7 @@ export const medicationStatementRule: DisplayRule = (statement, context) => {
 
 /** Given once: that the period is over says nothing. */
 export const administrationRule: DisplayRule = (administration, context) => {
-  const time = displayTimeAt(administration, ['effective', 'occurence'], context.language);
+  const time = displayTimeAt(administration, ['effective'], context.language);
   const draft = drugDraft(administration, context, administration['dosage'], null);
   const isGiven = firstConceptCode(administration['status']) === 'completed';
   // Wards write a dose that was left out as a dose of nothing.

@@ -87,9 +87,11 @@ export const orderRule: DisplayRule = (order, context) => {
     ],
     statement: isEmptyPhrase(what) ? narrativeText(order['text']) : what,
     qualifiers: [
-      priority === '' || priority === 'routine'
-        ? ''
-        : keyedPhrase(`priority.${priority}` as DisplayMessageKey),
+      /^(urgent|asap|stat)$/.test(priority)
+        ? keyedPhrase(`priority.${priority}` as DisplayMessageKey)
+        : priority === 'routine'
+          ? ''
+          : conceptName(order['priority'], language),
       bodySitePhrase(order['bodySite'], language),
       ...reasonPhrases(order, language),
       statusReasonPhrase(order, language),
@@ -224,6 +226,6 @@ export const procedureRule: DisplayRule = (procedure, context) => {
       ...reasonPhrases(procedure, language),
     ],
     value: joinPhrases(conceptNames(procedure['followUp'], language)),
-    time: displayTimeAt(procedure, ['performed', 'occurrence'], language),
+    time: displayTimeAt(procedure, ['performed'], language),
   };
 };

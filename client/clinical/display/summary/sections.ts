@@ -45,6 +45,8 @@ const typesOf = (types: string): string[] => types.split(' ').map((type) => `typ
 export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...typesOf('Patient AllergyIntolerance Condition List Composition DocumentReference'),
   ...typesOf('MedicationStatement MedicationRequest MedicationOrder Medication'),
+  // What other versions of FHIR call a ServiceRequest and a DeviceUseStatement.
+  ...typesOf('ProcedureRequest DeviceUsage'),
   ...typesOf(
     'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
   ),

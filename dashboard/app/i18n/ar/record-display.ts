@@ -75,6 +75,8 @@ export const recordDisplayAr: DisplayMessages = {
   directive: 'موافقة أو توجيه',
   consent: 'موافقة',
   refuses: 'يرفض {what}',
+  'consent-refused': 'مرفوض',
+  'opted-out': 'اختيار عدم المشاركة',
   allows: 'يسمح بـ {what}',
   'no-resuscitation': 'ممنوع الإنعاش',
   'advance-directive': 'توجيه طبي مسبق',

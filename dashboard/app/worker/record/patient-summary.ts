@@ -6,6 +6,7 @@ import {
   objectsOf,
   readEntryOrigin,
   textOf,
+  toR4,
   withOrigin,
   type Resource,
 } from '#client/clinical';
@@ -30,7 +31,7 @@ export function patientSummaryView(record: OpenedRecord): SummaryView | undefine
     const { fullUrl, resource } = entry;
     if (!isObject(resource) || typeof resource['resourceType'] !== 'string') return [];
     const { origin } = readEntryOrigin(entry);
-    return [{ url: textOf(fullUrl) ?? '', resource: withOrigin(resource as Resource, origin) }];
+    return [{ url: textOf(fullUrl) ?? '', resource: withOrigin(toR4(resource as Resource), origin) }];
   });
   const composition = entries.find(({ resource }) => resource.resourceType === 'Composition')?.resource;
   if (composition === undefined) return undefined;

@@ -7,6 +7,7 @@ import {
   parseJsonKeepingDecimals,
   performerOf,
   timePhrase,
+  toR4,
   valuePhrase,
   withOrigin,
   type DisplayPart,
@@ -70,7 +71,7 @@ export function parseRecordResource({ mediaType, resource, origin }: OpenedRecor
 function parse(bytes: Uint8Array): Resource | undefined {
   try {
     const value = parseJsonKeepingDecimals(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-    return isObject(value) && typeof value['resourceType'] === 'string' ? (value as Resource) : undefined;
+    return isObject(value) && typeof value['resourceType'] === 'string' ? toR4(value as Resource) : undefined;
   } catch {
     return undefined;
   }

@@ -26,6 +26,7 @@ const TYPE_WORDS = new Map<string, TranslationKey>([
   ['Immunization', 'patient.import.kind.vaccinations'],
   ['Medication', 'patient.import.kind.medicines'],
   ['MedicationAdministration', 'patient.import.kind.given'],
+  ['MedicationOrder', 'patient.import.kind.prescriptions'],
   ['MedicationRequest', 'patient.import.kind.prescriptions'],
   ['MedicationStatement', 'patient.import.kind.taken'],
   ['Observation', 'patient.import.kind.findings'],
@@ -57,6 +58,7 @@ function failureText({ code, line, limit }: NonNullable<ImportOverview['failure'
 /** What was understood of a file, before anything of it is stored. */
 export function FileOverview({ overview, isAsking }: { overview: ImportOverview; isAsking: boolean }) {
   const { records, people, failure } = overview;
+  const unsafe = overview.readability?.unsafe ?? 0;
   const others = people.filter(({ isOther }) => isOther === true);
   const namesOf = (some: People): string => listText(some.map((one) => importedPersonName(people, one)));
   const title =
@@ -76,6 +78,7 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
           {t('patient.import.others')} <Literal>{namesOf(others)}</Literal>
         </p>
       )}
+      {unsafe === 0 ? null : <p>{t('patient.import.unsafe', { count: unsafe })}</p>}
       {failure === undefined ? null : <p>{failureText(failure)}</p>}
     </Notice>
   );

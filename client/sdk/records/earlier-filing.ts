@@ -1,0 +1,21 @@
+import { categoryAsWritten, clinicalMonthAsWritten, toR4 } from '#client/clinical';
+import type { Compartment } from '#crypto';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { tryParseResource } from './resource-record.ts';
+import type { UploadRecord } from './seal-and-upload.ts';
+
+/**
+ * Where earlier releases filed a resource of another FHIR version, if not where it is filed now. They did not convert it,
+ * so a DSTU2 prescription went under `other` without a month. An import must find it there and not store it twice.
+ */
+export function earlierCompartments(
+  keyrings: Keyrings,
+  patient: Uint8Array,
+  record: UploadRecord,
+): Compartment[] {
+  const resource = tryParseResource(record);
+  if (toR4(resource) === resource) return [];
+  const [category, month] = [categoryAsWritten(resource), clinicalMonthAsWritten(resource)];
+  const isSame = category === record.category && month === record.month;
+  return isSame ? [] : [...keyrings.compartments(patient, [category], [month])];
+}
