@@ -128,9 +128,9 @@ function invitationWorkflow(): void {
     await page.keyboard.press('Control+a');
     expect(
       await ask([card('pia-keller'), '7'.repeat(64), id('pia-keller'), card('johnnie-hermiston')].join('\n')),
-    ).toEqual(['sent', `not sent ${uiText('researcher.ask.nobody')}`, 'sent']);
+    ).toEqual(['Sent', `Not sent ${uiText('researcher.ask.nobody')}`, 'Sent']);
     await begin();
-    expect(await ask(card('pia-keller'))).toEqual([`not sent ${uiText('refusal.request-open')}`]);
+    expect(await ask(card('pia-keller'))).toEqual([`Not sent ${uiText('refusal.request-open')}`]);
   });
 }
 
@@ -194,7 +194,7 @@ function researcherWorkflow(): void {
       await menu(uiText('researcher.studies.title'));
       await follow(STUDIES.heart.title);
       await press(uiText('researcher.export.start', { count: 3 }));
-      await hear('k = 1: somebody is alone in this export');
+      await hear('k = 1: someone in this export is unique');
       const [download] = await Promise.all([
         page.waitForEvent('download'),
         press(uiText('researcher.export.download')),

@@ -39,7 +39,7 @@ async function ask(page: Page): Promise<void> {
   await tickCheckbox(page.getByLabel(uiText('public.register.sex.female')));
   await press(page, uiText('design.continue'));
   await press(page, uiText('design.continue'));
-  await page.getByText('Only you and the administrators of').waitFor();
+  await page.getByText('Only you and the administrators at').waitFor();
   await press(page, uiText('ties.moving.submit'));
   await page.getByText(AGREED).waitFor();
   await page.getByRole('heading', { name: /You ask .*south.* to receive you/ }).waitFor();
@@ -54,8 +54,8 @@ describe('a patient who moves', () => {
     await page.locator('.summary').getByText('north').waitFor();
     await ask(page);
     expect(await axeViolations(page)).toEqual([]);
-    await press(page, uiText('patient.emergency.take'));
-    await press(page.getByRole('dialog'), 'Sign and stay');
+    await press(page, uiText('ties.moving.stay'));
+    await press(page.getByRole('dialog'), uiText('ties.moving.stay.action'));
     await page.getByRole('button', { name: uiText('ties.moving.begin') }).waitFor();
     await page.getByText(AGREED).waitFor();
     await ask(page);

@@ -85,7 +85,7 @@ describe('an emergency at night, with one node dead', () => {
     await vouching.getByText(REASON, { exact: true }).waitFor();
     await vouching.getByRole('heading', { name: /Bob Whitfield.*Maria Keller/ }).waitFor();
     await press(vouching, uiText('administrator.emergency.countersign'));
-    await press(vouching.getByRole('dialog'), 'Vouch for it');
+    await press(vouching.getByRole('dialog'), uiText('administrator.emergency.countersign'));
     await of(bob).getByText(uiText('doctor.emergency.running')).waitFor();
     await of(bob)
       .getByText(uiText('doctor.emergency.left.hours', { count: 4 }))

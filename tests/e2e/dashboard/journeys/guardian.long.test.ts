@@ -68,9 +68,9 @@ describe('a guardian', () => {
 
     const second = await officeOf(1);
     await press(second, 'Confirm: KELLER, Pia');
-    await press(second.getByRole('dialog'), 'Sign');
+    await press(second.getByRole('dialog'), uiText('ties.guardian.office.sign'));
     await second.getByText(AGREED).waitFor();
-    await second.getByRole('cell', { name: /^waiting until/ }).waitFor();
+    await second.getByRole('cell', { name: /^Waiting until/ }).waitFor();
     await second.context().close();
   });
 
@@ -117,8 +117,8 @@ describe('a guardian', () => {
     await page.context().close();
 
     await navigateAndWait(hers, '/patient/guardians');
-    await press(hers, 'Act no more: KELLER, Pia');
-    await press(hers.getByRole('dialog'), 'Sign the end');
+    await press(hers, 'Stop being guardian: KELLER, Pia');
+    await press(hers.getByRole('dialog'), uiText('ties.guardian.lay-down.action'));
     await hers.getByText(AGREED).waitFor();
     await navigateAndWait(hers, `/patient/wards/${ward}`);
     await hers.getByText(uiText('ties.guardian.ward.not')).waitFor();
