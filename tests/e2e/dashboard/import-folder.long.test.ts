@@ -46,11 +46,14 @@ it('imports a folder under the content policy, and finds the text of its PDFs', 
   expect((await page.locator('.summary dd').allInnerTexts()).slice(0, 2)).toEqual(['0', '5']);
 
   await navigateInApp(page, '/patient/records');
-  await page.getByRole('link', { name: /IMG_.*date estimated/ }).waitFor();
+  await page.getByRole('tab', { name: uiText('record.timeline') }).click();
   await page.getByLabel(uiText('record.search.words')).fill('gout');
   await page.keyboard.press('Enter');
   await page.getByText(uiText('record.search.files')).waitFor();
   await page.getByRole('link', { name: /Rheumatology letter/ }).waitFor();
   expect(await page.getByRole('link', { name: /Discharge summary/ }).count()).toBe(0);
+  await page.getByLabel(uiText('record.search.words')).fill('jpg');
+  await page.keyboard.press('Enter');
+  await page.getByText(/date estimated/).waitFor();
   expect([...origins]).toEqual([new URL(page.url()).origin]);
 });

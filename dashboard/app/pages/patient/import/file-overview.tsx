@@ -61,8 +61,8 @@ export function FileOverview({ overview, isAsking }: { overview: ImportOverview;
   const unsafe = overview.readability?.unsafe ?? 0;
   const others = people.filter(({ isOther }) => isOther === true);
   const namesOf = (some: People): string => listText(some.map((one) => importedPersonName(people, one)));
-  const title =
-    records > 0 ? 'patient.import.found' : isAsking ? 'patient.import.open' : 'patient.import.nothing';
+  const found = overview.format === 'folder' ? 'patient.import.found.folder' : 'patient.import.found';
+  const title = records > 0 ? found : isAsking ? 'patient.import.open' : 'patient.import.nothing';
   return (
     <Notice
       tone={others.length > 0 || (records === 0 && !isAsking) ? 'halt' : 'plain'}
