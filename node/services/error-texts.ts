@@ -79,7 +79,7 @@ const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
   'no-quorum': {
     status: 503,
     message: 'Too few institutions are in reach to agree on anything new.',
-    safe: 'Nothing is lost. What was agreed stays agreed, and it can still be read.',
+    safe: 'What this node already has can still be read.',
     action:
       'Wait until one more institution is back, then repeat the request. The page of the node shows who is missing.',
   },

@@ -116,7 +116,7 @@ describe('the live view', () => {
     emitBlocks(served.services, 110, 128);
     const asked = outside.requests.length;
     const { page, requests, complaints, violations } = await open(urlOf(served));
-    await eventually(() => textOf(page, '#headline')).toBe('4 of 4 institutions agree: working');
+    await eventually(() => textOf(page, '#headline')).toBe('4 of 4 institutions voting: working');
     await eventually(() => page.locator('#rows tr').count()).toBe(8);
     expect(await textOf(page, '#name')).toBe('North Hospital');
     expect(await page.locator('#institutions li').allInnerTexts()).toHaveLength(4);
@@ -161,21 +161,21 @@ describe('the live view', () => {
     await eventually(() => leftTheMachine()).toContain('http://example.invalid/');
   });
 
-  it('says that the network stopped, that nothing is lost, and that it works again', async () => {
+  it('says that the network stopped, what it is waiting for, and that it works again', async () => {
     const served = await serve();
     const { page } = await open(urlOf(served));
     // What is said before the page listens, it does not hear.
     await eventually(() => textOf(page, '#headline')).toContain('working');
     served.services.emit({ kind: 'status', status: served.services.statusWith(2) });
-    await eventually(() => textOf(page, '#headline')).toBe('2 of 4: stopped');
+    await eventually(() => textOf(page, '#headline')).toBe('2 of 4 institutions voting: stopped');
     await eventually(() => textOf(page, '#detail')).toBe(
-      'Nothing is lost; work continues when one more is back.',
+      'Changes can’t be saved until one more institution is connected and voting.',
     );
-    await eventually(() => textOf(page, '#institutions li:nth-child(3)')).toContain('not in reach');
-    await eventually(() => page.title()).toContain('2 of 4: stopped');
+    await eventually(() => textOf(page, '#institutions li:nth-child(3)')).toContain('offline or not voting');
+    await eventually(() => page.title()).toContain('2 of 4 institutions voting: stopped');
     served.services.emit({ kind: 'status', status: served.services.statusWith(3) });
-    await eventually(() => textOf(page, '#headline')).toBe('3 of 4 institutions agree: working');
-    await eventually(() => textOf(page, '#detail')).toContain('Just enough to agree');
+    await eventually(() => textOf(page, '#headline')).toBe('3 of 4 institutions voting: working');
+    await eventually(() => textOf(page, '#detail')).toContain('the network will stop');
     served.services.emit({ kind: 'status', status: served.services.statusWith(4, { condition: 'syncing' }) });
     await eventually(() => textOf(page, '#headline')).toBe('This node is catching up');
   });
@@ -188,7 +188,7 @@ describe('the live view', () => {
     await eventually(() => textOf(page, '#connection')).toMatch(
       /We can’t reach your institution\. Reconnecting/,
     );
-    expect(await textOf(page, '#headline')).toBe('No word from this node');
+    expect(await textOf(page, '#headline')).toBe('This node isn’t responding');
     const again = createDashboard({
       services: served.services,
       backend,
@@ -208,7 +208,7 @@ describe('the live view', () => {
     services.current = services.statusWith(4, { height: 0, mempool: 0, timeMs: 0 });
     const { page } = await open(urlOf(await serve(services)));
     await eventually(() => textOf(page, '#ago')).toBe('none yet');
-    expect(await textOf(page, '#blocks-empty')).toContain('No block has been agreed on');
+    expect(await textOf(page, '#blocks-empty')).toContain('No blocks have been confirmed');
     expect(await page.locator('#blocks').isVisible()).toBe(false);
     services.emit({ kind: 'block', block: services.blockEvent(1) });
     await eventually(() => page.locator('#blocks').isVisible()).toBe(true);
@@ -315,7 +315,7 @@ describe('every eye and hand', () => {
       await live.evaluateAll((regions) =>
         regions.map((region) => (region.firstElementChild ?? region).textContent.trim()),
       ),
-    ).toEqual(['', '4 of 4 institutions agree: working']);
+    ).toEqual(['', '4 of 4 institutions voting: working']);
     expect(await page.locator('[aria-live] #ago, [aria-live] #rows').count()).toBe(0);
   });
 });

@@ -128,7 +128,7 @@ describe('explain', () => {
         8,
       );
     }
-    expect((await phr(['explain', 'no-quorum'])).out).toMatch(/safe.*Nothing is lost/);
+    expect((await phr(['explain', 'no-quorum'])).out).toMatch(/safe.*can still be read/);
     expect(JSON.parse((await phr(['explain', 'grant-revoked', '--json'])).out)).toMatchObject({
       code: 'grant-revoked',
     });

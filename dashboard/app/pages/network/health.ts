@@ -16,7 +16,9 @@ const PHASES = ['idle', 'proposing', 'preparing', 'committing', 'deciding'] as c
 /** The state of the network as a person says it. */
 export function networkHealth(status: NodeStatus): NetworkHealth {
   const total = status.validators.length;
-  const { reachable, quorum, height } = status;
+  const { quorum, height } = status;
+  // Nodes of earlier releases only report how many members are connected.
+  const voting = status.voting ?? status.reachable;
   if (status.fork !== undefined)
     return {
       tone: 'stopped',
@@ -34,15 +36,19 @@ export function networkHealth(status: NodeStatus): NetworkHealth {
     case 'working':
       return {
         tone: 'working',
-        headline: t('network.working', { reachable, total }),
-        detail: [marginOf(reachable - quorum), copiesOf(status)].join(' ').trim(),
+        headline: t('network.working', { reachable: voting, total }),
+        detail: [marginOf(voting - quorum), copiesOf(status)].join(' ').trim(),
       };
     case 'stopped': {
-      const count = Math.max(1, quorum - reachable);
+      const count = quorum - voting;
       return {
         tone: 'stopped',
-        headline: t('network.stopped', { reachable, total }),
-        detail: t('network.stopped.detail', { count, number: numberWord(count) }),
+        headline: t('network.stopped', { reachable: voting, total }),
+        // Blocks can stop arriving although a quorum votes; no member is missing then.
+        detail:
+          count > 0
+            ? t('network.stopped.detail', { count, number: numberWord(count) })
+            : t('shell.network.stopped'),
       };
     }
     case 'syncing': {
@@ -94,6 +100,11 @@ function copiesOf({ copies }: NodeStatus): string {
 function numberWord(count: number): string {
   const known = NUMBERS.find((each) => Number(each) === count);
   return known === undefined ? String(count) : t(`network.number.${known}`);
+}
+
+/** Whether a member is connected and votes, as far as this node can tell. */
+export function isVoting({ self, connected, silence }: NodeStatus['validators'][number]): boolean {
+  return (self || connected) && silence === undefined;
 }
 
 /** Where an institution stands, as this node sees it. */

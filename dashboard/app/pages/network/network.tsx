@@ -9,6 +9,7 @@ import { BlocksTable } from './blocks-table.tsx';
 import {
   healthWhenDisconnected,
   institutionStatus,
+  isVoting,
   networkHealth,
   phaseText,
   type NetworkHealth,
@@ -48,9 +49,7 @@ export function Page() {
 }
 
 function HealthPanel({ health, status: now }: { health: NetworkHealth; status: NodeStatus | undefined }) {
-  const inReach = (now?.validators ?? [])
-    .map(({ self, connected }) => self || connected)
-    .toSorted((a, b) => Number(b) - Number(a));
+  const votes = (now?.validators ?? []).map(isVoting).toSorted((a, b) => Number(b) - Number(a));
   return (
     <section class="condition" id="condition" data-tone={health.tone} aria-labelledby="condition-title">
       <h2 id="condition-title" class="hidden">
@@ -66,7 +65,7 @@ function HealthPanel({ health, status: now }: { health: NetworkHealth; status: N
       </div>
       <div class="quorum" aria-hidden="true">
         <ol id="segments" class="segments">
-          {inReach.map((isIn, i) => (
+          {votes.map((isIn, i) => (
             <li key={i} class={`${isIn ? 'is-in' : 'is-out'}${i + 1 === now?.quorum ? ' is-quorum' : ''}`} />
           ))}
         </ol>
@@ -202,7 +201,7 @@ function InstitutionList({ status }: { status: NodeStatus | undefined }) {
       <h2 id="institutions-title">{t('network.institutions')}</h2>
       <ul id="institutions" class="institutions">
         {validators.map((each) => {
-          const isIn = each.self || each.connected;
+          const isIn = isVoting(each);
           return (
             <li key={each.id} class={isIn ? 'is-in' : 'is-out'}>
               <span class="dot" aria-hidden="true" />

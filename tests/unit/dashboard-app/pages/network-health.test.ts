@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   healthWhenDisconnected,
   institutionStatus,
+  isVoting,
   networkHealth,
   phaseText,
   shortHash,
@@ -13,16 +14,46 @@ const services = new FakeServices();
 
 describe('the condition in words', () => {
   it.each([
-    [4, '4 of 4 institutions agree: working', 'Work goes on even if one more is out of reach.'],
+    [
+      4,
+      '4 of 4 institutions voting: working',
+      'The network will keep working if one institution stops voting.',
+    ],
     [
       3,
-      '3 of 4 institutions agree: working',
-      'Just enough to agree. If one more is out of reach, work stops until it is back.',
+      '3 of 4 institutions voting: working',
+      'If one more institution stops voting, the network will stop until it’s back.',
     ],
-    [2, '2 of 4: stopped', 'Nothing is lost; work continues when one more is back.'],
-    [1, '1 of 4: stopped', 'Nothing is lost; work continues when two more are back.'],
+    [
+      2,
+      '2 of 4 institutions voting: stopped',
+      'Changes can’t be saved until one more institution is connected and voting.',
+    ],
+    [
+      1,
+      '1 of 4 institutions voting: stopped',
+      'Changes can’t be saved until two more institutions are connected and voting.',
+    ],
   ])('with %i of 4', (reachable, headline, detail) => {
     expect(networkHealth(services.statusWith(reachable))).toMatchObject({ headline, detail });
+  });
+
+  it('counts the members that vote, not those that are only connected', () => {
+    expect(networkHealth(services.statusWith(4, { voting: 1, condition: 'stopped' }))).toMatchObject({
+      headline: '1 of 4 institutions voting: stopped',
+      detail: expect.stringContaining('two more institutions'),
+    });
+    expect(networkHealth(services.statusWith(4, { voting: 3 })).detail).toContain('the network will stop');
+    const member = { id: '', name: '', self: false, connected: true, height: 10 };
+    expect(isVoting(member)).toBe(true);
+    expect(isVoting({ ...member, silence: 'lost-votes' })).toBe(false);
+    expect(isVoting({ ...member, connected: false })).toBe(false);
+  });
+
+  it('does not ask for another member when a quorum votes but no blocks arrive', () => {
+    const { detail } = networkHealth(services.statusWith(4, { voting: 4, condition: 'stopped' }));
+    expect(detail).toContain('The network has stopped');
+    expect(detail).not.toMatch(/more institution|lost/);
   });
 
   it('of a node that catches up names its height', () => {
@@ -30,7 +61,7 @@ describe('the condition in words', () => {
     expect(syncing).toMatchObject({ tone: 'syncing', headline: 'This node is catching up' });
     expect(syncing.detail).toContain('block 12');
     expect(networkHealth(services.statusWith(4, { condition: 'syncing', height: 0 })).detail).toContain(
-      'no block yet',
+      'no blocks yet',
     );
   });
 
@@ -38,8 +69,8 @@ describe('the condition in words', () => {
     const detailOf = (part: 'state' | 'blocks'): string =>
       networkHealth(services.statusWith(4, { condition: 'syncing', joining: { part, done: 3, all: 8 } }))
         .detail;
-    expect(detailOf('state')).toContain('37 % is here');
-    expect(detailOf('blocks')).toContain('decides with the others already');
+    expect(detailOf('state')).toContain('37% complete');
+    expect(detailOf('blocks')).toContain('already voting');
   });
 
   it('of a fork is an alarm, however many institutions are in reach', () => {
@@ -47,19 +78,19 @@ describe('the condition in words', () => {
     const alarm = networkHealth(services.statusWith(4, { fork }));
     expect(alarm).toMatchObject({
       tone: 'stopped',
-      headline: 'Alarm: two different blocks 77 are certified',
+      headline: 'Alert: two different versions of block 77 were certified',
     });
-    expect(alarm.detail).toContain('Do not rely on this network');
-    expect(networkHealth(services.statusWith(4)).headline).not.toContain('Alarm');
+    expect(alarm.detail).toContain('Don’t rely on this network');
+    expect(networkHealth(services.statusWith(4)).headline).not.toContain('Alert');
   });
 
   it('of a silent node does not claim what it can not know', () => {
     expect(healthWhenDisconnected(services.statusWith(4))).toMatchObject({
       tone: 'waiting',
-      headline: 'No word from this node',
+      headline: 'This node isn’t responding',
     });
     expect(healthWhenDisconnected(services.statusWith(4)).detail).toContain(
-      '4 of 4 institutions agree: working',
+      '4 of 4 institutions voting: working',
     );
     expect(healthWhenDisconnected(undefined).detail).not.toContain('working');
   });
@@ -70,9 +101,9 @@ describe('the condition in words', () => {
     expect(institutionStatus(one, 10)).toBe('at block 10');
     expect(institutionStatus(one, 12)).toBe('at block 10, 2 behind');
     expect(institutionStatus({ ...one, height: 13 }, 12)).toBe('at block 13');
-    expect(institutionStatus({ ...one, connected: false }, 12)).toBe('last heard at block 10');
-    expect(institutionStatus({ ...one, connected: false, height: null }, 12)).toBe('not heard yet');
-    expect(institutionStatus({ ...one, height: null }, 12)).toBe('connected, no statement heard yet');
+    expect(institutionStatus({ ...one, connected: false }, 12)).toBe('last seen at block 10');
+    expect(institutionStatus({ ...one, connected: false, height: null }, 12)).toBe('not seen yet');
+    expect(institutionStatus({ ...one, height: null }, 12)).toBe('connected, no status received yet');
   });
 });
 
@@ -99,7 +130,7 @@ describe('times and numbers', () => {
   });
 
   it('of phases are words, and a phase without words is named', () => {
-    expect(phaseText('preparing')).toBe('the institutions check the proposal');
+    expect(phaseText('preparing')).toBe('institutions are checking the proposal');
     expect(phaseText('another')).toBe('another');
     expect(shortHash('0123456789abcdef')).toBe('0123 4567 89ab');
   });
