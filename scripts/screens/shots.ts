@@ -84,7 +84,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
   ...screenshotsAs('ada-nilsen', 'auditor', {
     events: '/auditor',
     activity: '/auditor/activity',
-    chain: { path: '/auditor/chain', press: { button: 'Verify everything', until: 'The chain holds' } },
+    chain: { path: '/auditor/chain', press: { button: 'Verify everything', until: 'The chain is valid' } },
     emergencies: '/auditor/emergencies',
     refusals: '/auditor/refusals',
     export: '/auditor/export',

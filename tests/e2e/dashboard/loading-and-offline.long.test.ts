@@ -306,7 +306,7 @@ describe('without the node', () => {
     await page.getByText(uiText('error.unreachable.message')).waitFor();
     const again = await startTestDashboard({ services: served.services, options: { port: served.port } });
     await page.getByRole('heading', { level: 1, name: uiText('shell.footer.verify') }).waitFor();
-    await page.getByText('is out of reach').waitFor({ state: 'detached' });
+    await page.getByText(uiText('shell.away.title')).waitFor({ state: 'detached' });
     await again.dashboard.stop();
     await context.close();
   });

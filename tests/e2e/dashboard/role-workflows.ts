@@ -87,7 +87,7 @@ function assignmentWorkflow(): void {
     await choose('Elena Petrova');
     await press(uiText('administrator.assign.submit'));
     await hear(uiText('administrator.assign.done'));
-    await press('End: Elena Petrova');
+    await press('End assignment: Elena Petrova');
     await hear(uiText('administrator.care.end.title', { name: 'Elena Petrova' }));
     await press(uiText('administrator.care.end'));
     await page.getByRole('cell', { name: uiText('administrator.state.ended') }).waitFor();

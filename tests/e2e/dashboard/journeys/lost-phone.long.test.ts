@@ -178,7 +178,7 @@ describe('a lost phone', () => {
     // The right to sign is hers again. What was sealed to the lost keys is not, and the page says whom to ask.
     const failure = page.locator('main .failure').first();
     await failure.getByText(uiText('error.record-invalid.keyring-shut.message')).waitFor();
-    expect(await failure.innerText()).toContain('ask your doctor in charge');
+    expect(await failure.innerText()).toContain('ask your doctor to restore');
     owner = page;
     await activate(page.getByRole('link', { name: uiText('patient.sealed.link') }));
     await page.getByText(uiText('sealed.what')).waitFor();

@@ -92,7 +92,7 @@ describe('a network that stops while a form is filled', () => {
     await press(alice, uiText('doctor.note.action'));
     const failure = alice.locator('main .failure');
     await failure.waitFor();
-    expect(await failure.innerText()).toMatch(/Too few institutions are in reach.*Nothing is lost/s);
+    expect(await failure.innerText()).toMatch(/Too few institutions are available.*You can still read/s);
     expect(await alice.getByLabel(uiText('doctor.note.name')).inputValue()).toBe(TITLE);
     expect(await alice.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(TEXT);
   });

@@ -69,11 +69,8 @@ describe('the words', () => {
       .filter(([, message]) => machinery.test(JSON.stringify(message)))
       .map(([key]) => key);
     expect(found).toContain('design.proof.details');
-    // These two answer administrators who vote on members.
-    expect(found.filter((key) => !proofs.test(key))).toEqual([
-      'refusal.height-wrong',
-      'refusal.change-scheduled',
-    ]);
+    // This one answers administrators who vote on members.
+    expect(found.filter((key) => !proofs.test(key))).toEqual(['refusal.height-wrong']);
   });
 
   it('say of every kind of transaction what it did', () => {
