@@ -218,17 +218,15 @@ describe('a doctor in charge', () => {
   it('delegates a part; the delegate opens it with a receipt that anybody can verify; then it is taken back', async () => {
     const alice = await doctorAt('alice', 'north');
     await navigateInApp(alice, `/doctor/delegations/new?patient=${patient}`);
-    await next(alice);
+    await alice.getByRole('heading', { name: 'KELLER, Maria' }).waitFor();
     await alice
       .getByLabel(uiText('sharing.new.who.label'))
       .selectOption({ label: 'Bob Okoye (Cardiology, east)' });
-    await next(alice);
-    await alice.getByLabel(uiText('clinical.category.laboratory')).check();
-    await next(alice);
+    await alice.getByText(uiText('sharing.new.details')).click();
+    for (const category of ['allergy', 'medication', 'condition', 'vital-signs', 'imaging', 'document'])
+      await alice.locator(`[name=categories][value=${category}]`).uncheck();
     await alice.getByLabel(uiText('sharing.new.message')).fill('Please watch the potassium.');
-    await next(alice);
-    expect(await alice.locator('dl.summary').innerText()).toContain('KELLER, Maria');
-    await alice.getByRole('button', { name: uiText('sharing.new.sign') }).click();
+    await alice.getByRole('button', { name: uiText('sharing.new.submit') }).click();
     await alice.getByText(uiText('doctor.delegate.done')).waitFor();
 
     const bob = await doctorAt('bob', 'east');

@@ -36,21 +36,6 @@ async function open(path: string, title: string | RegExp): Promise<void> {
   await heading(title).waitFor();
 }
 
-/** Notes whether each question and each list of problems of a wizard has the focus at the moment in which it shows. */
-async function watchFocus(): Promise<void> {
-  await page.locator('form.steps').evaluate((form) => {
-    const heading = form.querySelector('h2')!;
-    new MutationObserver((changes) => {
-      for (const { target, addedNodes } of changes) {
-        const added = [...addedNodes].find((node) => node instanceof HTMLElement && node.role === 'alert');
-        const shown = heading.contains(target) ? heading : added;
-        if (shown === undefined) continue;
-        form.ariaDescription = `${form.ariaDescription ?? ''}${shown === document.activeElement ? 'focused' : 'missed'} `;
-      }
-    }).observe(form, { subtree: true, childList: true, characterData: true });
-  });
-}
-
 describe('the patient’s home', () => {
   it('says what waits, whose record it is, and that the answer is whole', async () => {
     await open('/patient', 'Your health record');
@@ -206,29 +191,31 @@ describe('sharing', () => {
     await page.getByRole('link', { name: 'Bob Whitfield' }).click();
     await page.getByText('For your visit on Monday').waitFor();
     await keyboardUser(page).follow(uiText('sharing.request.approve'));
-    await page.getByRole('heading', { name: uiText('sharing.new.who') }).waitFor();
-    await watchFocus();
-    // Who asked is chosen already; nothing else is.
-    await press(page, uiText('design.continue'));
-    await page.getByRole('heading', { name: uiText('sharing.new.what') }).waitFor();
-    await press(page, uiText('design.continue'));
-    await page.locator('.error-summary').getByText(uiText('sharing.new.what.wrong')).waitFor();
-    await keyboardUser(page).choose(uiText('clinical.category.vital-signs'));
-    await press(page, uiText('design.continue'));
-    await page.getByRole('heading', { name: uiText('sharing.new.why') }).waitFor();
-    await press(page, uiText('design.continue'));
-    await page.getByRole('heading', { name: uiText('design.check-answers') }).waitFor();
-    const answers = await page.locator('.summary').innerText();
-    expect(answers).toMatch(/Bob Whitfield.*north/s);
-    expect(answers).toContain('Vital signs');
-    expect(answers).not.toContain('Laboratory');
-    const [asked, before] = await page.locator('.notice').allInnerTexts();
-    expect(asked).toContain('For your visit on Monday');
-    expect(before).toContain('What was read before you take it back stays read.');
-    // A key that is pressed as soon as something shows finds it: three questions, and what was missing of one.
-    const noted = await page.locator('form.steps').evaluate((form) => form.ariaDescription);
-    expect(noted).toBe('focused '.repeat(4));
-    await press(page, uiText('sharing.new.sign'));
+    await page.locator('.share-summary').waitFor();
+    await page.getByText('For your visit on Monday').waitFor();
+    // The person who asked is the recipient.
+    expect(await page.getByLabel(uiText('sharing.new.who.label')).count()).toBe(0);
+    expect(await page.locator('.share-form').innerText()).toMatch(/Bob Whitfield.*north/);
+    await page.getByText(uiText('sharing.new.details')).press('Enter');
+    for (const category of [
+      'allergy',
+      'medication',
+      'condition',
+      'vital-signs',
+      'laboratory',
+      'imaging',
+      'document',
+    ])
+      await page.locator(`[name=categories][value=${category}]`).uncheck();
+    await press(page, uiText('sharing.new.submit'));
+    await page.locator('.error-summary:focus').getByText(uiText('sharing.new.what.wrong')).waitFor();
+    await page.locator('[name=categories][value=vital-signs]').press('Space');
+    const summary = await page.locator('.share-summary').innerText();
+    const [shared, withheld] = summary.split(uiText('sharing.new.withheld'));
+    expect(shared).toContain(uiText('clinical.category.vital-signs'));
+    expect(shared).not.toContain(uiText('clinical.category.allergy'));
+    expect(withheld).toContain(uiText('clinical.category.allergy'));
+    await press(page, uiText('sharing.new.submit'));
     await page.getByText(uiText('patient.share.done'), { exact: true }).waitFor();
   });
 
@@ -250,7 +237,7 @@ describe('sharing', () => {
   it('takes it back, and says what that can not undo', async () => {
     await open('/patient/sharing', 'What I share');
     await page.getByText(uiText('clinical.category.vital-signs')).first().waitFor();
-    await button('Take back: Bob Whitfield').click();
+    await button('Stop sharing: Bob Whitfield').click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText(uiText('sharing.revoke.not')).waitFor();
     // The key that opened it, held a moment too long, presses nothing.
@@ -260,7 +247,7 @@ describe('sharing', () => {
     await page.getByText(uiText('design.commit.agreed')).waitFor();
     expect(await page.getByRole('region', { name: uiText('patient.sharing.running') }).count()).toBe(0);
     await page
-      .getByText(/^Taken back$/)
+      .getByText(/^Stopped$/)
       .first()
       .waitFor();
     const [grant] = await all.bob.sharing.received();
@@ -283,7 +270,7 @@ describe('sharing', () => {
     await page.getByLabel(uiText('sharing.request.reason')).fill('We do not know each other');
     await button(uiText('sharing.request.refuse')).click();
     await page.getByText(uiText('sharing.request.status.refused'), { exact: true }).waitFor();
-    await page.getByText(/^Refused$/).waitFor();
+    await page.getByText(uiText('patient.request.refused')).waitFor();
     const [refused] = (await all.bob.sharing.sent()).filter(({ status }) => status === 'refused');
     expect(await all.bob.sharing.refusal(refused!)).toBe('We do not know each other');
   });

@@ -31,8 +31,6 @@ export interface WizardStep<V> {
 export function FormWizard<V>(props: {
   steps: readonly WizardStep<V>[];
   initial: V;
-  /** What was settled before the first question: it stands first among the answers to check. */
-  given?: readonly SummaryRow[];
   /** The question to begin with: 0 unless answers were kept. */
   startAt?: number;
   onChange?: (values: V) => void;
@@ -145,7 +143,6 @@ function Others(props: { at: number; isBusy?: boolean; onBack: () => void; onCan
 function CheckAnswers<V>(props: {
   steps: readonly WizardStep<V>[];
   values: V;
-  given?: readonly SummaryRow[];
   onChange: (at: number) => void;
   beforeSubmit?: (values: V) => ComponentChildren;
   outcome?: ComponentChildren;
@@ -168,7 +165,7 @@ function CheckAnswers<V>(props: {
   );
   return (
     <>
-      <SummaryList rows={[...(props.given ?? []), ...rows]} />
+      <SummaryList rows={rows} />
       {props.beforeSubmit?.(values)}
       {props.outcome}
     </>

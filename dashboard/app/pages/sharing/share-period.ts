@@ -3,7 +3,7 @@ import { partialDateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
-/** Of these a share for care has all that still holds, whatever its date: see `heldBefore` where it is signed. */
+/** Of these a share for care has all that still holds, whatever its date: see `currentCompartments` where it is signed. */
 const WHOLE: ReadonlySet<string> = new Set(['allergy', 'condition', 'medication', 'immunization']);
 
 /** `Nov-2026 to Dec-2026`, of months as the ledger has them; empty when there is none. */
@@ -24,15 +24,18 @@ export function exactMonthsText(months: readonly string[]): string {
 }
 
 /** From when a share is, with what goes along from before. */
-export function sharePeriodText(share: {
-  months: readonly string[];
-  categories: readonly string[];
-  purpose: string;
-}): string {
+export function sharePeriodText(
+  share: {
+    months: readonly string[];
+    categories: readonly string[];
+    purpose: string;
+  },
+  range = monthRangeText(share.months),
+): string {
   const { months, categories, purpose } = share;
   const whole = purpose === 'HRESCH' ? [] : categories.filter((category) => WHOLE.has(category));
   const parts = [
-    monthRangeText(months),
+    range,
     ...(months.includes('all') ? [t('clinical.period.all')] : []),
     ...(whole.length === 0 ? [] : [t('sharing.new.whole', { names: categoryNames(whole) })]),
   ];

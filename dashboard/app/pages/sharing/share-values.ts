@@ -1,78 +1,133 @@
-/** What a person answers in the share wizard. */
+/** The values of the share form, its presets, and the call that they become. */
+import type { ShareInput } from '../../worker/sharing/grant-share.ts';
+
 export interface ShareValues {
-  /** Hex id; empty while nobody was chosen. */
+  /** Hex id of the recipient; empty until one is chosen. */
   delegate: string;
   categories: string[];
-  /** `2026-10`, both included. */
+  /** First and last month, such as `2026-10`. `from` may be `FIRST_RECORD`. */
   from: string;
   to: string;
-  /** Also what has no month. */
   withUndated: boolean;
   purpose: string;
-  /** `2026-12-22`. */
+  /** The last day of access, such as `2026-12-22`. */
   until: string;
-  /** Also what is written from now until then. It counts only where `includesCurrentMonth`. */
+  /** Whether records written until then are included. It counts only where `includesCurrentMonth`. */
   includeNew: boolean;
-  /** To the person who gets it. */
   message: string;
 }
 
-const DAY_MS = 86_400_000;
-const DEFAULT_DAYS = 30;
+type ShareScope = Omit<ShareValues, 'delegate' | 'message'>;
 
-/**
- * The narrowest useful answers: nothing chosen, this month and the one before, thirty days. What has no date goes with it:
- * who ticks allergies and shares none would do harm.
- */
-export function defaultShare(nowMs: number): ShareValues {
-  const [to = '', from = ''] = recentMonthOptions(nowMs, 2);
-  const until = new Date(nowMs + DEFAULT_DAYS * DAY_MS).toISOString().slice(0, 10);
+/** The value of `from` that reaches back to the start of the record. */
+export const FIRST_RECORD = '';
+
+/** The categories that the form offers. Every preset is a prefix of this list, so all include the first three. */
+export const SHAREABLE_CATEGORIES: readonly string[] = [
+  'allergy',
+  'medication',
+  'condition',
+  'vital-signs',
+  'laboratory',
+  'imaging',
+  'document',
+  'procedure',
+  'encounter',
+  'care-plan',
+  'immunization',
+  'demographics',
+  'device',
+  'survey',
+  'social-history',
+];
+
+const categoriesThrough = (last: string): string[] =>
+  SHAREABLE_CATEGORIES.slice(0, SHAREABLE_CATEGORIES.indexOf(last) + 1);
+
+export const PRESET_NAMES = ['opinion', 'cover', 'everything'] as const;
+export type PresetName = (typeof PRESET_NAMES)[number];
+
+/** `months` counts back from the current one; without it, the share reaches back to the first record. */
+const PRESETS: Record<PresetName | 'research', { categories: string[]; months?: number; days: number }> = {
+  opinion: { categories: categoriesThrough('document'), months: 6, days: 30 },
+  cover: { categories: categoriesThrough('device'), months: 6, days: 14 },
+  everything: { categories: [...SHAREABLE_CATEGORIES], days: 30 },
+  // Nothing is preselected for a study.
+  research: { categories: [], months: 2, days: 30 },
+};
+
+const DAY_MS = 86_400_000;
+
+export const dayAfter = (nowMs: number, days: number): string =>
+  new Date(nowMs + days * DAY_MS).toISOString().slice(0, 10);
+
+const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+
+export function presetScope(name: PresetName | 'research', nowMs: number): ShareScope {
+  const { categories, months, days } = PRESETS[name];
   return {
-    delegate: '',
-    categories: [],
-    from,
-    to,
+    categories,
+    from: months === undefined ? FIRST_RECORD : (recentMonthOptions(nowMs, months).at(-1) ?? monthOf(nowMs)),
+    to: monthOf(nowMs),
     withUndated: true,
-    purpose: 'TREAT',
-    until,
-    includeNew: true,
-    message: '',
+    until: dayAfter(nowMs, days),
+    ...withPurpose(name === 'research' ? 'HRESCH' : 'TREAT'),
   };
 }
 
-/** A share with this person, and what it is most likely for: a researcher treats nobody. */
-export const withRecipient = (
-  recipients: readonly { id: string; role: string }[],
-  delegate: string,
-): Pick<ShareValues, 'delegate' | 'purpose' | 'includeNew'> => ({
-  delegate,
-  ...withPurpose(recipients.find(({ id }) => id === delegate)?.role === 'researcher' ? 'HRESCH' : 'TREAT'),
+/** The preset that shares exactly these records, if there is one. The end date is free. */
+export function matchingPreset(values: ShareValues, nowMs: number): PresetName | undefined {
+  const keyOf = ({ categories, from, to, withUndated, purpose, includeNew }: ShareScope): string =>
+    JSON.stringify([categories, from, to, withUndated, purpose, includeNew]);
+  return PRESET_NAMES.find((name) => keyOf(presetScope(name, nowMs)) === keyOf(values));
+}
+
+export const defaultShare = (nowMs: number): ShareValues => ({
+  delegate: '',
+  message: '',
+  ...presetScope('opinion', nowMs),
 });
 
-/** Treatment includes new records unless the person says otherwise; other purposes only if she asks for it. */
+/** Sets the recipient. A change between a doctor and a researcher resets the scope, so a study never inherits a preset. */
+export function withRecipient(
+  values: ShareValues,
+  recipients: readonly { id: string; role: string }[],
+  delegate: string,
+  nowMs: number,
+): ShareValues {
+  const presetFor = (person: string): PresetName | 'research' =>
+    recipients.find(({ id }) => id === person)?.role === 'researcher' ? 'research' : 'opinion';
+  const preset = presetFor(delegate);
+  return {
+    ...values,
+    delegate,
+    ...(preset === presetFor(values.delegate) ? {} : presetScope(preset, nowMs)),
+  };
+}
+
+/** Treatment includes new records by default; other purposes do not. */
 export const withPurpose = (purpose: string): Pick<ShareValues, 'purpose' | 'includeNew'> => ({
   purpose,
   includeNew: purpose === 'TREAT',
 });
 
 /** Whether the months go up to the present one. A share of an earlier period has no new records to include. */
-export const includesCurrentMonth = ({ to }: ShareValues, nowMs: number): boolean =>
-  to >= new Date(nowMs).toISOString().slice(0, 7);
+export const includesCurrentMonth = ({ to }: ShareValues, nowMs: number): boolean => to >= monthOf(nowMs);
 
 /** The last months, newest first. */
 export function recentMonthOptions(nowMs: number, count: number): string[] {
   const now = new Date(nowMs);
   return Array.from({ length: count }, (_, back) =>
-    new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - back, 1)).toISOString().slice(0, 7),
+    monthOf(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - back, 1)),
   );
 }
 
-/** Months of the range, oldest first, with `all` for what has none. */
+/** Months of the range, oldest first, with `all` for undated records. For `FIRST_RECORD` the worker adds the earlier ones. */
 export function shareMonths({ from, to, withUndated }: ShareValues): string[] {
   const months: string[] = [];
-  const [year = 0, month = 1] = from.split('-').map(Number);
+  const [year = 0, month = 1] = (from === FIRST_RECORD ? to : from).split('-').map(Number);
   for (let i = 0; i < 600; i += 1) {
-    const text = new Date(Date.UTC(year, month - 1 + i, 1)).toISOString().slice(0, 7);
+    const text = monthOf(Date.UTC(year, month - 1 + i, 1));
     if (text > to) break;
     months.push(text);
   }
@@ -82,3 +137,18 @@ export function shareMonths({ from, to, withUndated }: ShareValues): string[] {
 /** How many compartments a share needs, each category and month being one. */
 export const countShareCompartments = (values: ShareValues): number =>
   values.categories.length * shareMonths(values).length;
+
+/** The input of the call. Access ends with the last minute of the day in the browser's time zone. */
+export function toShareInput(values: ShareValues, request: string | undefined, nowMs: number): ShareInput {
+  return {
+    delegate: values.delegate,
+    categories: values.categories,
+    months: shareMonths(values),
+    includeEarlier: values.from === FIRST_RECORD,
+    purpose: values.purpose,
+    includeNew: values.includeNew && includesCurrentMonth(values, nowMs),
+    message: values.message,
+    expiresAtMs: new Date(`${values.until}T23:59:00`).getTime(),
+    ...(request === undefined ? {} : { request }),
+  };
+}

@@ -1,8 +1,9 @@
-import { toHex } from '#crypto';
+import { toHex, type CompartmentName } from '#crypto';
 import { monthsUntil, type CoveringLetter } from '#client/sdk';
 import { consentRecord, studyPurpose } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
+import { findHits } from '../record/find-and-open.ts';
 import { requestedStudy } from './study-request.ts';
 import {
   buildKeyInformationView,
@@ -18,6 +19,8 @@ export interface ShareInput {
   delegate: string;
   categories: string[];
   months: string[];
+  /** Also every earlier month that has records of these categories. */
+  includeEarlier?: boolean;
   purpose: string;
   expiresAtMs: number;
   /** Also what is written until it ends. */
@@ -40,7 +43,9 @@ export async function grantAndRecordShare(
   const { categories, purpose, expiresAtMs, request, includeNew = false } = input;
   const months = [...new Set([...input.months, ...(includeNew ? monthsUntil(Date.now(), expiresAtMs) : [])])];
   const letter = await letterFor(chart, input);
-  const further = purpose === 'HRESCH' ? [] : await heldBefore(chart, { ...input, months });
+  const earlier = input.includeEarlier === true ? await earlierCompartments(chart, input) : [];
+  const current = purpose === 'HRESCH' ? [] : await currentCompartments(chart, categories);
+  const further = partsOutside(months, categories, [...earlier, ...current]);
   // The researcher's pages list and export a share under the study that its purpose names.
   const study =
     purpose === 'HRESCH' && request !== undefined ? await requestedStudy(client, request, options) : null;
@@ -68,7 +73,7 @@ export async function grantAndRecordShare(
     patient: toHex(patient),
     delegate: input.delegate,
     categories,
-    months,
+    months: [...new Set([...earlier.map(({ period }) => period), ...months])].toSorted(),
     purpose,
   };
   const record = consentRecord({ ...facts, createdMs: nowMs, expiresAtMs, isRevoked: false }, nowMs);
@@ -86,7 +91,10 @@ const KEY_CATEGORIES = new Set(['allergy', 'condition', 'medication', 'immunizat
  * Of the key information in the chosen categories whatever holds today, in the months before: an allergy of 1961 is as
  * dangerous as one of this year.
  */
-async function heldBefore(chart: ChartAccess, { categories, months }: ShareInput): Promise<SharePart[]> {
+async function currentCompartments(
+  chart: ChartAccess,
+  categories: readonly string[],
+): Promise<CompartmentName[]> {
   const chosen = categories.filter((category) => KEY_CATEGORIES.has(category));
   if (chosen.length === 0) return [];
   const { records } = await keyInformationRecords(chart);
@@ -99,7 +107,26 @@ async function heldBefore(chart: ChartAccess, { categories, months }: ShareInput
     const resource = parseRecordResource(record);
     return resource !== undefined && held.has(resource) ? [record.hit.compartment] : [];
   });
-  return chosen.flatMap((category) => {
+  return places.filter(({ category }) => chosen.includes(category));
+}
+
+/** The compartments before the share's first month that hold records. Empty months are left out to keep the grant small. */
+async function earlierCompartments(
+  chart: ChartAccess,
+  { categories, months }: ShareInput,
+): Promise<CompartmentName[]> {
+  const [first = ''] = months.toSorted();
+  const { hits } = await findHits(chart, { categories });
+  return hits.map(({ compartment }) => compartment).filter(({ period }) => period < first);
+}
+
+/** The compartments that `months` does not cover, as one part for each category. */
+function partsOutside(
+  months: readonly string[],
+  categories: readonly string[],
+  places: readonly CompartmentName[],
+): SharePart[] {
+  return categories.flatMap((category) => {
     const before = places
       .filter((place) => place.category === category && !months.includes(place.period))
       .map(({ period }) => period);

@@ -130,18 +130,11 @@ describe('from registration to the end of a delegation', () => {
     await navigateAndWait(asked, '/doctor/requests');
     await asked.getByText('Second opinion on the blood pressure.').waitFor();
     await activate(asked.getByRole('link', { name: uiText('sharing.request.approve') }));
-    // Of whom and to whom stand there already; what is shared does not.
-    await press(asked, uiText('design.continue'));
-    await press(asked, uiText('design.continue'));
-    await press(asked, uiText('design.continue'));
-    await asked.locator('.error-summary').waitFor();
-    await tickCheckbox(asked.getByLabel(uiText('clinical.category.vital-signs')));
-    await press(asked, uiText('design.continue'));
-    await press(asked, uiText('design.continue'));
-    const answers = await asked.locator('dl.summary').innerText();
-    expect(answers).toContain('KELLER, Maria');
-    expect(answers).toContain('Bob Whitfield');
-    await press(asked, uiText('sharing.new.sign'));
+    // The request names the patient and the recipient, and a second opinion is preselected.
+    const form = await asked.locator('.share-form').innerText();
+    expect(form).toContain('KELLER, Maria');
+    expect(form).toContain('Bob Whitfield');
+    await press(asked, uiText('sharing.new.submit'));
     await asked.getByText(uiText('doctor.delegate.done')).waitFor();
   });
 

@@ -3,7 +3,12 @@ import { validateMeasurement } from '../../../../dashboard/app/pages/patient/val
 import {
   countShareCompartments,
   defaultShare,
+  matchingPreset,
+  PRESET_NAMES,
+  presetScope,
   shareMonths,
+  toShareInput,
+  withRecipient,
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { DIASTOLIC, measureBloodPressure, seriesOf, SYSTOLIC, type SeriesReading } from '#client/clinical';
 import { aggregateIntoBands, zoomSeries } from '../../../../dashboard/app/design/plot/plot-bands.ts';
@@ -48,18 +53,39 @@ describe('a reading that is typed in', () => {
   });
 });
 
-describe('the share wizard', () => {
-  it('begins with the narrowest answers: nobody, nothing, two months, thirty days', () => {
-    expect(defaultShare(nowMs)).toEqual({
-      delegate: '',
+describe('the share form', () => {
+  it.each(PRESET_NAMES)(
+    'includes allergies, medicines, conditions and new records in the preset %s',
+    (name) => {
+      const values = { ...defaultShare(nowMs), ...presetScope(name, nowMs) };
+      expect(matchingPreset(values, nowMs)).toBe(name);
+      expect(toShareInput(values, undefined, nowMs)).toMatchObject({
+        categories: expect.arrayContaining(['allergy', 'medication', 'condition']),
+        months: expect.arrayContaining(['2026-11', 'all']),
+        purpose: 'TREAT',
+        includeNew: true,
+        includeEarlier: name === 'everything',
+      });
+    },
+  );
+
+  it('names no preset once the scope differs from it', () => {
+    for (const change of [{ categories: ['allergy'] }, { includeNew: false }, { to: '2026-10' }])
+      expect(matchingPreset({ ...defaultShare(nowMs), ...change }, nowMs)).toBeUndefined();
+  });
+
+  it('keeps the scope for another doctor, and preselects nothing for a researcher', () => {
+    const people = [
+      { id: 'd', role: 'doctor' },
+      { id: 'r', role: 'researcher' },
+    ];
+    const all = { ...defaultShare(nowMs), ...presetScope('everything', nowMs) };
+    expect(withRecipient(all, people, 'd', nowMs)).toEqual({ ...all, delegate: 'd' });
+    expect(withRecipient(all, people, 'r', nowMs)).toMatchObject({
       categories: [],
       from: '2026-10',
-      to: '2026-11',
-      withUndated: true,
-      purpose: 'TREAT',
-      until: '2026-12-22',
-      includeNew: true,
-      message: '',
+      purpose: 'HRESCH',
+      includeNew: false,
     });
   });
 

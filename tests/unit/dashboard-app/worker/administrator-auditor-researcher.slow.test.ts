@@ -2,7 +2,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { ClientError, type PhrClient } from '#client/sdk';
 import { safeHarborFindings, studyPurpose } from '#client/clinical';
-import { withRecipient } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { defaultShare, withRecipient } from '../../../../dashboard/app/pages/sharing/share-values.ts';
 import { parseScannedCards } from '../../../../dashboard/app/pages/researcher/patient-cards.ts';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import { auditorCalls } from '../../../../dashboard/app/worker/auditor/calls.ts';
@@ -302,7 +302,12 @@ describe('the study of a request', () => {
       message: asked.message,
     });
     const { grant } = await patientCalls['patient.share'](patient, {
-      ...withRecipient(await patientCalls['patient.recipients'](patient), toHex(rita.keys.id)),
+      ...withRecipient(
+        defaultShare(0),
+        await patientCalls['patient.recipients'](patient),
+        toHex(rita.keys.id),
+        0,
+      ),
       categories: ['vital-signs'],
       months: ['2026-11'],
       expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,

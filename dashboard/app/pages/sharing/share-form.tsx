@@ -1,0 +1,182 @@
+import './share-form.css';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import {
+  bindFields,
+  DateField,
+  fieldErrorIf,
+  Form,
+  Link,
+  Literal,
+  Panel,
+  RadiosField,
+  SelectField,
+  SubmitRow,
+  TextArea,
+  type FieldError,
+} from '../../design/index.ts';
+import { currentQuery } from '../../router/location.ts';
+import type { ShareInput } from '../../worker/sharing/grant-share.ts';
+import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
+import { currentLocale, listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { personNameText } from '../common/name-text.ts';
+import { RequestMessage } from './request-details.tsx';
+import { ShareScopeFields, ShareSummary } from './share-scope.tsx';
+import {
+  countShareCompartments,
+  dayAfter,
+  defaultShare,
+  matchingPreset,
+  PRESET_NAMES,
+  presetScope,
+  toShareInput,
+  withRecipient,
+  type ShareValues,
+} from './share-values.ts';
+
+/** Twelve grants' worth; more would take minutes. */
+const COMPARTMENTS_MAX = 12 * 64;
+/** As `LETTER_MESSAGE_LENGTH_MAX`. */
+const MESSAGE_LENGTH_MAX = 700;
+const DAYS_MAX = 366;
+
+interface ShareFormProps {
+  sharer: 'patient' | 'doctor';
+  recipients: readonly ShareRecipient[];
+  /** Names or asks for the patient, when the record is not the sharer's own. */
+  children?: ComponentChildren;
+  /** Errors in the fields among `children`. */
+  patientErrors?: readonly FieldError[];
+  onShare: (input: ShareInput) => void;
+  isBusy: boolean;
+  /** Progress or failure of the call. */
+  status: ComponentChildren;
+  cancelTo: string;
+}
+
+/** The whole share on one page. The query may name the recipient (`to`) and the request that is answered (`request`). */
+export function ShareForm(props: ShareFormProps) {
+  const { sharer, recipients } = props;
+  const query = new URLSearchParams(currentQuery.value);
+  const request = query.get('request') ?? undefined;
+  const named = recipients.find(({ id }) => id === query.get('to'));
+  const [nowMs] = useState(Date.now);
+  const [values, setValues] = useState(() =>
+    withRecipient(defaultShare(nowMs), recipients, named?.id ?? '', nowMs),
+  );
+  const [errors, setErrors] = useState<readonly FieldError[]>([]);
+  const set = (part: Partial<ShareValues>): void => setValues((before) => ({ ...before, ...part }));
+  const bind = bindFields(values, set);
+  const recipient = recipients.find(({ id }) => id === values.delegate);
+  const isStudy = recipient?.role === 'researcher';
+  const submit = (): void => {
+    const found = [...(props.patientErrors ?? []), ...validate(values, nowMs)];
+    setErrors(found);
+    if (found.length === 0 && !props.isBusy) props.onShare(toShareInput(values, request, nowMs));
+  };
+  return (
+    <Form onSubmit={submit} problems={errors}>
+      {request === undefined ? null : <RequestMessage id={request} />}
+      <div class="share-form">
+        <div class="stack">
+          {props.children}
+          {request !== undefined && named !== undefined ? null : (
+            <SelectField
+              name="delegate"
+              label={t('sharing.new.who.label')}
+              value={values.delegate}
+              onChange={(delegate) => setValues(withRecipient(values, recipients, delegate, nowMs))}
+              options={[
+                { value: '', label: t('sharing.new.who.choose') },
+                ...recipients.map((each) => ({ value: each.id, label: recipientText(each) })),
+              ]}
+            />
+          )}
+          {isStudy ? null : <Presets sharer={sharer} values={values} set={set} nowMs={nowMs} />}
+          <ShareScopeFields values={values} set={set} nowMs={nowMs} errors={errors} isOpen={isStudy} />
+          <DateField
+            {...bind('until')}
+            label={t('sharing.new.until')}
+            min={dayAfter(nowMs, 1)}
+            max={dayAfter(nowMs, DAYS_MAX)}
+          />
+          <TextArea
+            {...bind('message')}
+            label={t('sharing.new.message')}
+            hint={t('sharing.new.message.hint')}
+            rows={2}
+            lengthMax={MESSAGE_LENGTH_MAX}
+          />
+        </div>
+        <Panel title={t('sharing.new.summary')} icon="share">
+          {recipient === undefined ? null : (
+            <p>
+              <strong>
+                <Literal>{recipientText(recipient)}</Literal>
+              </strong>
+            </p>
+          )}
+          <ShareSummary values={values} nowMs={nowMs} isNamed={!isStudy && values.purpose !== 'HRESCH'} />
+          <p class="soft small">{t(`sharing.new.note.${sharer}`)}</p>
+          {props.status}
+          <SubmitRow label={t('sharing.new.submit')} isBusy={props.isBusy}>
+            <Link to={props.cancelTo} kind="quiet">
+              {t('design.cancel')}
+            </Link>
+          </SubmitRow>
+        </Panel>
+      </div>
+    </Form>
+  );
+}
+
+function Presets(props: {
+  sharer: ShareFormProps['sharer'];
+  values: ShareValues;
+  set: (part: Partial<ShareValues>) => void;
+  nowMs: number;
+}) {
+  const { sharer, values, set, nowMs } = props;
+  return (
+    <div class="share-presets">
+      <RadiosField
+        name="preset"
+        label={t('sharing.new.what')}
+        value={matchingPreset(values, nowMs)}
+        onChange={(name) => {
+          const scope = presetScope(name, nowMs);
+          // An end date that the user chose survives a change of preset.
+          const isDefault = PRESET_NAMES.some((each) => presetScope(each, nowMs).until === values.until);
+          set(isDefault ? scope : { ...scope, until: values.until });
+        }}
+        choices={PRESET_NAMES.map((value) => ({
+          value,
+          label: t(value === 'cover' ? `sharing.preset.cover.${sharer}` : `sharing.preset.${value}`),
+          hint: t(`sharing.preset.${value}.hint`),
+        }))}
+      />
+    </div>
+  );
+}
+
+function validate(values: ShareValues, nowMs: number): FieldError[] {
+  const { delegate, categories, from, to, until } = values;
+  const isUntilValid = until >= dayAfter(nowMs, 1) && until <= dayAfter(nowMs, DAYS_MAX);
+  return [
+    ...fieldErrorIf(delegate === '', 'delegate', t('sharing.new.who.wrong')),
+    ...fieldErrorIf(categories.length === 0, 'categories', t('sharing.new.what.wrong')),
+    ...fieldErrorIf(from > to, 'from', t('sharing.new.months.wrong')),
+    ...fieldErrorIf(countShareCompartments(values) > COMPARTMENTS_MAX, 'from', t('sharing.new.what.many')),
+    ...fieldErrorIf(!isUntilValid, 'until', t('sharing.new.until.wrong')),
+  ];
+}
+
+function recipientText({ name, id, speciality, home, role }: ShareRecipient): string {
+  // A researcher may have a doctor's speciality.
+  const what =
+    role === 'researcher'
+      ? t('shell.role.researcher')
+      : currentLocale().speciality(speciality) || t('shell.role.doctor');
+  return listText([personNameText(name, id), `(${listText([what, home])})`], ' ');
+}

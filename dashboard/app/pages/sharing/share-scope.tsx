@@ -1,0 +1,130 @@
+/** The scope of a share: the fields that adjust it, and the summary that states it. */
+import { Fragment } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { CheckboxesField, RadiosField, SelectField, type FieldError } from '../../design/index.ts';
+import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
+import { partialDateText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { sharePeriodText } from './share-period.ts';
+import {
+  FIRST_RECORD,
+  includesCurrentMonth,
+  recentMonthOptions,
+  SHAREABLE_CATEGORIES,
+  shareMonths,
+  withPurpose,
+  type ShareValues,
+} from './share-values.ts';
+
+const PURPOSES: readonly string[] = ['TREAT', 'HRESCH', 'PATRQT', 'FAMRQT'];
+const MONTHS_OFFERED = 120;
+/** Categories that the form never shares. */
+const WITHHELD = ['other', 'administrative'];
+
+export function ShareScopeFields(props: {
+  values: ShareValues;
+  set: (part: Partial<ShareValues>) => void;
+  nowMs: number;
+  errors: readonly FieldError[];
+  isOpen: boolean;
+}) {
+  const { values, set, nowMs, errors, isOpen } = props;
+  const details = useRef<HTMLDetailsElement>(null);
+  useLayoutEffect(() => {
+    const hasError = errors.some(({ field }) => field === 'categories' || field === 'from');
+    if (details.current !== null && (isOpen || hasError)) details.current.open = true;
+  }, [isOpen, errors]);
+  const months = recentMonthOptions(nowMs, MONTHS_OFFERED).map((value) => ({
+    value,
+    label: partialDateText(value),
+  }));
+  return (
+    <details ref={details}>
+      <summary>{t('sharing.new.details')}</summary>
+      <div class="stack">
+        <CheckboxesField
+          name="categories"
+          label={t('sharing.new.what.label')}
+          values={values.categories}
+          onChange={(categories) => set({ categories })}
+          choices={SHAREABLE_CATEGORIES.map((value) => ({ value, label: categoryName(value) }))}
+        />
+        <SelectField
+          name="from"
+          label={t('sharing.new.from')}
+          value={values.from}
+          onChange={(from) => set({ from })}
+          options={[{ value: FIRST_RECORD, label: t('sharing.new.from.first') }, ...months]}
+        />
+        <SelectField
+          name="to"
+          label={t('sharing.new.to')}
+          value={values.to}
+          onChange={(to) => set({ to })}
+          options={months}
+        />
+        <CheckboxesField
+          name="extras"
+          label={t('sharing.new.extras')}
+          values={(['withUndated', 'includeNew'] as const).filter((name) => values[name])}
+          onChange={(on) =>
+            set({ withUndated: on.includes('withUndated'), includeNew: on.includes('includeNew') })
+          }
+          choices={[
+            { value: 'withUndated', label: t('sharing.new.undated') },
+            {
+              value: 'includeNew',
+              label: t('sharing.new.later'),
+              hint: t('sharing.new.later.hint'),
+              disabled: !includesCurrentMonth(values, nowMs),
+            },
+          ]}
+        />
+        <RadiosField
+          name="purpose"
+          label={t('sharing.new.purpose')}
+          value={values.purpose}
+          onChange={(purpose) => set(withPurpose(purpose))}
+          choices={PURPOSES.map((value) => ({ value, label: purposeName(value) }))}
+        />
+      </div>
+    </details>
+  );
+}
+
+/** `isNamed`: the recipient is told the patient's name and date of birth. */
+export function ShareSummary(props: { values: ShareValues; nowMs: number; isNamed: boolean }) {
+  const { values, nowMs, isNamed } = props;
+  const { categories, includeNew, purpose, until } = values;
+  const shared = [...(isNamed ? [t('sharing.new.identity')] : []), ...categories.map(categoryName)];
+  const withheld = [...SHAREABLE_CATEGORIES, ...WITHHELD].filter((name) => !categories.includes(name));
+  const isFollowing = includeNew && includesCurrentMonth(values, nowMs);
+  const rows = [
+    [t('sharing.new.shared'), listText(shared) || t('sharing.new.nothing')],
+    [t('sharing.new.months'), periodText(values, nowMs)],
+    [t('sharing.new.later.label'), t(isFollowing ? 'sharing.later.yes' : 'sharing.later.no')],
+    [t('sharing.new.withheld'), categoryNames(withheld)],
+    [t('sharing.new.purpose'), purposeName(purpose)],
+    [t('sharing.new.until'), partialDateText(until)],
+  ];
+  return (
+    <dl class="share-summary">
+      {rows.map(([label, value]) => (
+        <Fragment key={label}>
+          <dt>{label}</dt>
+          <dd>{value}</dd>
+        </Fragment>
+      ))}
+    </dl>
+  );
+}
+
+function periodText(values: ShareValues, nowMs: number): string {
+  const months = shareMonths(values);
+  if (values.from !== FIRST_RECORD) return sharePeriodText({ ...values, months });
+  const range = t('sharing.months', { first: t('sharing.new.from.first'), last: partialDateText(values.to) });
+  // A range from the first record until now already holds every current entry.
+  const categories = includesCurrentMonth(values, nowMs) ? [] : values.categories;
+  return sharePeriodText({ ...values, months, categories }, range);
+}
