@@ -5,10 +5,10 @@ import { listText } from '../i18n/locale.ts';
 import { t } from '../i18n/translate.ts';
 import { Literal } from './literal.tsx';
 
-/** What must be seen on every page of a record: whose it is, what must not be done, and what she does not bear. */
+/** Shown on every page of a record: the patient, directives, allergies and blood group. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
-  const { omittedDirectives, omittedAllergies } = banner;
+  const { omittedDirectives, omittedAllergies, bloodGroup = [] } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -37,6 +37,12 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
           {gap === null || allergies.length === 0 ? null : <dd>({t(`clinical.gap.rest.${gap}`)})</dd>}
           {omittedAllergies === '' ? null : <dd>({formatPhrase(omittedAllergies)})</dd>}
         </div>
+        {bloodGroup.length === 0 ? null : (
+          <div>
+            <dt>{formatPhrase({ word: 'section.blood-group' })}</dt>
+            <dd>{listText(bloodGroup.map(formatPhrase), '; ')}</dd>
+          </div>
+        )}
       </dl>
     </section>
   );

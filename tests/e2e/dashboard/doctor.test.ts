@@ -324,7 +324,7 @@ describe('a doctor in charge', () => {
     await bob.getByLabel(uiText('clinical.purpose.BTG')).check();
     await bob.getByLabel(uiText('doctor.emergency.text')).fill('Found unconscious, nobody can be asked.');
     await next(bob);
-    await bob.getByText(uiText('doctor.emergency.absent')).waitFor();
+    await bob.getByText(uiText('doctor.emergency.absent')).first().waitFor();
 
     const alice = await doctorAt('alice', 'north');
     await alice.getByRole('link', { name: '1 request to see a patient’s data' }).click();

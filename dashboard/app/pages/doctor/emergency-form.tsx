@@ -16,6 +16,7 @@ import {
 } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
 import type { PatientIdentityView } from '../../worker/record/patient-identity.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -97,7 +98,6 @@ interface Asked {
 
 function Questions({ values, onChange, onChecked }: Asked) {
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
-  const [isAbsent, setAbsent] = useState(false);
   const checkAvailability = useAction('doctor.emergency-place');
   const hint = t('doctor.emergency.name.hint');
   const set = (part: Partial<Values>): void => {
@@ -107,21 +107,21 @@ function Questions({ values, onChange, onChecked }: Asked) {
   const submit = async (): Promise<void> => {
     const found = problemsOf(values);
     setProblems(found);
-    setAbsent(false);
     if (found.length > 0) return;
     // Without a deposit there is nothing that could be opened: said before anybody is asked to vouch.
     const availability = await checkAvailability.run({ patient: values.patient });
     if (availability?.isShared === true) onChecked(aboutText(availability.person, values));
-    setAbsent(availability?.isShared === false);
+    if (availability?.isShared === false)
+      setProblems([{ field: 'patient', text: t('doctor.emergency.absent') }]);
   };
   return (
     <Form onSubmit={submit} problems={problems}>
-      {isAbsent ? <Notice tone="halt" {...titleAndText('doctor.emergency.absent')} /> : null}
       <PatientPicker
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
         naming={{ value: values.name, onInput: (name) => set({ name }), hint }}
       />
+      <div role="status">{values.patient === '' ? null : <NoSummaryNotice patient={values.patient} />}</div>
       <RadiosField
         name="reason"
         label={t('doctor.emergency.reason')}
@@ -151,6 +151,13 @@ function Questions({ values, onChange, onChecked }: Asked) {
       <SubmitRow label={t('design.continue')} isBusy={checkAvailability.isRunning} />
     </Form>
   );
+}
+
+/** Checked as soon as the patient is chosen, so that nobody fills in the form in vain. */
+function NoSummaryNotice({ patient }: { patient: string }) {
+  const state = useCall('doctor.emergency-place', { patient });
+  if (state.kind !== 'ready' || state.value.isShared) return null;
+  return <Notice tone="halt" {...titleAndText('doctor.emergency.absent')} />;
 }
 
 const reasonText = (reason: (typeof REASONS)[number]): string =>

@@ -6,6 +6,7 @@ import {
   Button,
   CommitNotice,
   CommitStatus,
+  FocusOnMount,
   Literal,
   Loading,
   Notice,
@@ -43,6 +44,9 @@ export function Page() {
   useNewsOf(rows.some(isMoving), state.reload);
   const me = session.value.kind === 'signed-in' ? session.value.person.id : '';
   const mine = rows.filter(({ doctor }) => doctor === me);
+  const [lastOpened, setOpened] = useState<{ id: string; content: EmergencyOpened }>();
+  // The summary leaves the screen when its access ends.
+  const opened = mine.some((row) => isOpen(row) && row.id === lastOpened?.id) ? lastOpened : undefined;
   const asked = rows.find(({ requestedHeight }) => requestedHeight === height);
   const list = (title: string, some: readonly EmergencyRow[]) =>
     some.length === 0 ? null : (
@@ -53,6 +57,8 @@ export function Page() {
               key={row.id}
               row={row}
               isMine={row.doctor === me}
+              isShown={row.id === opened?.id}
+              onOpened={(content) => setOpened(content && { id: row.id, content })}
               onEnded={noting(setEndedHeight)}
             />
           ))}
@@ -66,7 +72,7 @@ export function Page() {
   return (
     <PageLayout
       title={t('doctor.emergency.title')}
-      lead={t('doctor.emergency.lead')}
+      lead={opened === undefined ? t('doctor.emergency.lead') : undefined}
       isWide={mine.some(isOpen)}
     >
       {height === undefined || (asked?.phase ?? 'waiting') !== 'waiting' ? null : (
@@ -76,8 +82,19 @@ export function Page() {
         </Notice>
       )}
       <CommitNotice height={endedHeight} />
+      {opened === undefined ? null : (
+        <FocusOnMount key={opened.id}>
+          <Opened opened={opened.content} />
+        </FocusOnMount>
+      )}
       {list(t('doctor.emergency.now'), mine.filter(isMoving))}
-      {height === undefined ? (
+      {opened === undefined ? null : (
+        <ReceiptsPanel
+          opened={opened.content}
+          text={t('doctor.opened.emergency', { threshold: opened.content.threshold })}
+        />
+      )}
+      {height === undefined && opened === undefined ? (
         <>
           <ol class="numbered">
             {(['one', 'two', 'three', 'four'] as const).map((step) => (
@@ -119,12 +136,19 @@ function useNewsOf(isFollowed: boolean, reload: () => void): void {
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 
-function EmergencyItem(props: { row: EmergencyRow; isMine: boolean; onEnded: (height?: number) => void }) {
-  const { row, isMine, onEnded } = props;
+interface EmergencyItemProps {
+  row: EmergencyRow;
+  isMine: boolean;
+  /** Its summary is at the top of the page. */
+  isShown: boolean;
+  onOpened: (content: EmergencyOpened | undefined) => void;
+  onEnded: (height?: number) => void;
+}
+
+function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyItemProps) {
   const end = useAction('doctor.end-emergency');
   const open = useAction('doctor.open-emergency');
-  const [opened, setOpened] = useState<EmergencyOpened>();
-  const show = async (): Promise<void> => setOpened(await open.run({ id: row.id }));
+  const show = async (): Promise<void> => onOpened(await open.run({ id: row.id }));
   const phase = PHASES.find((each) => each === row.phase);
   const stop = async (): Promise<void> => {
     const done = await end.run({ id: row.id });
@@ -168,27 +192,26 @@ function EmergencyItem(props: { row: EmergencyRow; isMine: boolean; onEnded: (he
           {open.isRunning ? <Loading what={t('doctor.emergency.opening')} /> : null}
           <div class="actions">
             <Button
-              kind={opened === undefined ? 'primary' : 'secondary'}
+              kind={isShown ? 'secondary' : 'primary'}
               isBusy={open.isRunning}
               onClick={() => void show()}
             >
               {t('doctor.emergency.open')}
             </Button>
-            {opened === undefined ? null : <PrintButton />}
+            {isShown ? <PrintButton /> : null}
             <Button kind="secondary" isBusy={end.isRunning} onClick={() => void stop()}>
               {t('sharing.emergency.end')}
             </Button>
           </div>
-          {opened === undefined ? null : <Opened opened={opened} />}
         </div>
       ) : null}
     </li>
   );
 }
 
-/** What saves a life first, the proof of how it was opened last. */
+/** The summary, and anything else that the patient keeps for an emergency. */
 function Opened({ opened }: { opened: EmergencyOpened }) {
-  const { summary, gap, records, threshold } = opened;
+  const { summary, gap, records } = opened;
   return (
     <div class="stack">
       {gap === null ? null : (
@@ -217,7 +240,6 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
           )}
         </Panel>
       ))}
-      <ReceiptsPanel opened={opened} text={t('doctor.opened.emergency', { threshold })} />
     </div>
   );
 }

@@ -1,7 +1,9 @@
-import { Link, PageLayout, PatientBanner } from '../../design/index.ts';
+import { Link } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
+import { AddMenu } from '../entry/add-menu.tsx';
+import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
 
@@ -13,29 +15,30 @@ export function Page({ parameters }: PageProps) {
   const banner = useCall('doctor.whose', { patient });
   const actions = (
     <>
-      <Link to={`${chart.base}/search`} kind="secondary">
+      <Link to={`${chart.base}/search`} kind="secondary" icon="search">
         {t('doctor.patient.search')}
       </Link>
-      <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary">
+      <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
         {t('doctor.patient.delegate')}
       </Link>
-      <Link to={`/doctor/messages/${patient}`} kind="secondary">
-        {t('doctor.patient.message')}
+      <Link to={`/doctor/messages/${patient}`} kind="secondary" icon="message">
+        {t('record.message')}
       </Link>
-      <Link to={`${chart.base}/note`} kind="primary">
-        {t('doctor.patient.note')}
-      </Link>
+      <PrintButton />
+      <AddMenu chart={chart} />
     </>
   );
   return (
-    <PageLayout
-      title={t('doctor.patient.title')}
-      isWide
-      actions={banner.kind === 'failed' ? undefined : actions}
-    >
-      <PatientChart chart={chart}>
-        {banner.kind === 'ready' ? <PatientBanner banner={banner.value} /> : null}
-      </PatientChart>
-    </PageLayout>
+    <div class="page is-wide">
+      {/* The header names the patient, so the title shows only when there is none. */}
+      <h1 tabIndex={-1} class={banner.kind === 'failed' ? undefined : 'hidden'}>
+        {t('doctor.patient.title')}
+      </h1>
+      <PatientChart
+        chart={chart}
+        actions={actions}
+        loadingBanner={banner.kind === 'ready' ? banner.value : undefined}
+      />
+    </div>
   );
 }

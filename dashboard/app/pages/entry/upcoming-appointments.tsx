@@ -34,7 +34,7 @@ export function UpcomingAppointments(props: {
   // What takes place stands before what was called off.
   const rows = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
   return (
-    <Panel title={title} actions={add}>
+    <Panel title={title} icon="appointment" actions={add}>
       <ul class="lines">
         {rows.map((one) => (
           <Appointment key={one.id} one={one} base={base} />

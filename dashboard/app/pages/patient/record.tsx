@@ -1,6 +1,8 @@
 import { Link, PageLayout } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
+import { AddMenu } from '../entry/add-menu.tsx';
+import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
 
@@ -16,7 +18,15 @@ export function Page({ parameters }: PageProps) {
   );
   return (
     <PageLayout title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
-      <PatientChart chart={chart} />
+      <PatientChart
+        chart={chart}
+        actions={
+          <>
+            <PrintButton />
+            <AddMenu chart={chart} />
+          </>
+        }
+      />
     </PageLayout>
   );
 }

@@ -1,18 +1,34 @@
 import './key-information.css';
 import { useState } from 'preact/hooks';
-import { Button, Link, Panel } from '../../design/index.ts';
+import { Button, Icon, Panel, type IconName } from '../../design/index.ts';
 import type { KeyInformationSectionView, MissingReason } from '../../worker/record/key-information.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
 const SHOWN_FIRST = 8;
-/** What can be written by hand. */
-const FORMS: Readonly<Record<string, string>> = {
-  allergies: 'allergy',
-  conditions: 'condition',
-  drugs: 'drug',
-};
+/** The sections in the order shown, with their icons. Any other follows them. */
+const SECTION_ICONS = new Map<string, IconName>([
+  ['directives', 'urgent'],
+  ['allergies', 'allergy'],
+  ['alerts', 'warning'],
+  ['drugs', 'medication'],
+  ['drugs-disputed', 'warning'],
+  ['drugs-paused', 'medication'],
+  ['conditions', 'condition'],
+  ['contacts', 'people'],
+  ['pregnancy', 'info'],
+  ['devices', 'device'],
+  ['drugs-planned', 'medication'],
+  ['drugs-ended', 'medication'],
+  ['blood-group', 'blood-group'],
+  ['procedures', 'procedure'],
+  ['immunizations', 'immunization'],
+  ['family', 'people'],
+]);
+const ORDER = [...SECTION_ICONS.keys()];
+const rankOf = ({ section }: KeyInformationSectionView): number =>
+  ORDER.includes(section) ? ORDER.indexOf(section) : ORDER.length;
 /** What may harm at the next contact. */
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
@@ -22,7 +38,6 @@ interface KeyInformationProps {
   gap?: MissingReason | null;
   /** Where the pages of the record are. */
   base?: string;
-  isReadOnly?: boolean;
 }
 
 /** The key information, whatever its date, under the name of its section. */
@@ -34,41 +49,32 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
   return (
     <div class="holds">
       {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
-      {sections.map((section) =>
-        unshared.includes(section) ? null : <Section key={section.section} view={section} {...rest} />,
-      )}
+      {sections
+        .toSorted((a, b) => rankOf(a) - rankOf(b))
+        .map((section) =>
+          unshared.includes(section) ? null : <Section key={section.section} view={section} {...rest} />,
+        )}
       {names === '' ? null : <p class="holds-gap">{t('record.unshared', { names })}</p>}
     </div>
   );
 }
 
-function Section({
-  view,
-  base,
-  isReadOnly,
-}: Pick<KeyInformationProps, 'base' | 'isReadOnly'> & { view: KeyInformationSectionView }) {
+function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: KeyInformationSectionView }) {
   const { section, lines, gap } = view;
-  const [shown, setShown] = useState(SHOWN_FIRST);
+  const isGrave = GRAVE.includes(section);
+  const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
   // Warnings and counts stay visible however long the list is; a gap replaces only the word that there is nothing.
   const remarks = lines.filter(({ isItem, kind }) => !isItem && (gap === null || kind !== 'absence'));
-  const visible = [...items.slice(0, shown), ...remarks];
-  const left = items.length - shown;
-  const title = formatPhrase({ word: `section.${section}` });
-  const form = FORMS[section];
-  const add =
-    base === undefined || form === undefined || isReadOnly === true ? null : (
-      <Link to={`${base}/entries/${form}`} label={`${t('clinical.add')}: ${title}`}>
-        {t('clinical.add')}
-      </Link>
-    );
+  const shown = isExpanded || isGrave || section === 'drugs' ? items.length : SHOWN_FIRST;
   return (
-    <Panel title={title} actions={add}>
+    <Panel title={formatPhrase({ word: `section.${section}` })} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
-      {visible.length === 0 ? null : (
-        <ul class={GRAVE.includes(section) ? 'held is-grave' : 'held'}>
-          {visible.map(({ kind, text, record, isItem }, i) => (
-            <li key={i} class={kind === 'omitted' ? 'is-word soft' : isItem ? undefined : 'is-word'}>
+      {items.length + remarks.length === 0 ? null : (
+        <ul class="held" data-section={section} data-grave={isGrave && items.length > 0 ? '' : undefined}>
+          {[...items, ...remarks].map(({ kind, text, record, isItem }, i) => (
+            <li key={i} data-kind={kind} class={isItem && i >= shown ? 'print-only' : undefined}>
+              {kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
               {record === '' || base === undefined ? (
                 formatPhrase(text)
               ) : (
@@ -78,9 +84,9 @@ function Section({
           ))}
         </ul>
       )}
-      {left <= 0 ? null : (
-        <Button kind="quiet" onClick={() => setShown(lines.length)}>
-          {t('design.table.more', { count: left })}
+      {items.length <= shown ? null : (
+        <Button kind="quiet" onClick={() => setExpanded(true)}>
+          {t('design.table.more', { count: items.length - shown })}
         </Button>
       )}
     </Panel>

@@ -1,11 +1,14 @@
+import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
-import { GapNotice, PatientBanner, ProofStatus, Tabs } from '../../design/index.ts';
+import { GapNotice, Panel, ProofStatus, Tabs } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { KeyInformationView } from '../../worker/record/key-information.ts';
+import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
+import { ChartHeader } from './chart-header.tsx';
+import { LastNote } from './last-note.tsx';
 import { KeyInformationSections } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
 import { LabResults } from './measurements/lab-results.tsx';
@@ -22,8 +25,10 @@ export function PatientChart(props: {
   categories?: readonly string[];
   /** Further tabs. */
   tabs?: Parameters<typeof Tabs>[0]['tabs'];
-  /** Stands there while the record is being read. */
-  children?: ComponentChildren;
+  /** Names the patient while the record is being read. */
+  loadingBanner?: BannerView | undefined;
+  /** Buttons in the header. */
+  actions?: ComponentChildren;
 }) {
   const { chart, categories, tabs = [] } = props;
   const state = useCall('record.holds', chart.chartRef);
@@ -39,13 +44,13 @@ export function PatientChart(props: {
           },
         ];
   const timeline = () => <RecordList chart={chart} categories={categories} />;
+  const banner = state.kind === 'ready' ? state.value.banner : props.loadingBanner;
   return (
     <>
-      {state.kind === 'loading' ? props.children : null}
+      {banner === undefined ? null : <ChartHeader banner={banner} actions={props.actions} />}
       <RecordAccessGuard state={state} chart={chart}>
         {(keyInformation) => (
           <>
-            <PatientBanner banner={keyInformation.banner} />
             <GapNotice proof={keyInformation.proof} />
             <Tabs
               label={t('record.parts')}
@@ -53,7 +58,7 @@ export function PatientChart(props: {
                 {
                   id: 'holds',
                   label: t('record.holds'),
-                  content: () => <Key {...{ chart, keyInformation }} />,
+                  content: () => <Overview {...{ chart, keyInformation }} />,
                 },
                 ...kind('laboratory'),
                 { id: 'timeline', label: t('record.timeline'), content: timeline },
@@ -71,37 +76,40 @@ export function PatientChart(props: {
   );
 }
 
-/** What holds today first; the newest values come behind it. */
-function Key({ chart, keyInformation }: { chart: ChartLocation; keyInformation: KeyInformationView }) {
+/** Key information beside the latest measurements, the last note and appointments. */
+function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformation: KeyInformationView }) {
   const { reader, chartRef, base } = chart;
+  const { sections, banner, lastNote } = keyInformation;
   const isShared = reader === 'colleague';
   const latest = useCall('record.latest', chartRef);
   return (
-    <div class="stack">
-      <KeyInformationSections
-        sections={keyInformation.sections}
-        gap={keyInformation.banner.gap}
-        base={base}
-        isReadOnly={isShared}
-      />
-      <RecordAccessGuard state={latest} chart={chart}>
-        {({ vitals, results, proof }) => (
-          <>
-            {isShared && vitals.length === 0 ? null : (
-              <Vitals vitals={vitals} base={base} isComplete={proof.gap === undefined} />
-            )}
-            <LabResults results={results} base={base} caption={t('record.results.latest')} />
-            {isShared ? null : (
-              <UpcomingAppointments
-                patient={chartRef.patient}
-                base={base}
-                isComplete={proof.gap === undefined}
-              />
-            )}
-            {keyInformation.proof === null ? null : <ProofStatus {...proof} />}
-          </>
-        )}
-      </RecordAccessGuard>
+    <div class="chart-columns">
+      <KeyInformationSections sections={sections} gap={banner.gap} base={base} />
+      <div class="stack">
+        <RecordAccessGuard state={latest} chart={chart}>
+          {({ vitals, results, proof }) => {
+            const isComplete = proof.gap === undefined;
+            return (
+              <>
+                {isShared && vitals.length === 0 ? null : (
+                  <Vitals vitals={vitals} base={base} isComplete={isComplete} />
+                )}
+                <LabResults results={results} base={base} caption={t('record.results.latest')} />
+                {isShared || results.length > 0 ? null : (
+                  <Panel title={t('record.results.latest')} icon="laboratory">
+                    <p class="soft">{t(isComplete ? 'record.results.empty' : 'record.list.unknown')}</p>
+                  </Panel>
+                )}
+                {lastNote === undefined ? null : <LastNote chart={chart} record={lastNote} />}
+                {isShared ? null : (
+                  <UpcomingAppointments patient={chartRef.patient} base={base} isComplete={isComplete} />
+                )}
+                {keyInformation.proof === null ? null : <ProofStatus {...proof} />}
+              </>
+            );
+          }}
+        </RecordAccessGuard>
+      </div>
     </div>
   );
 }

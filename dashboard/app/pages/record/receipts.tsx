@@ -72,7 +72,7 @@ export function ReceiptsPanel({ opened, text }: { opened: OpeningReceipts; text:
 }
 
 export const PrintButton = () => (
-  <Button kind="secondary" onClick={() => window.print()}>
+  <Button kind="secondary" icon="print" onClick={() => window.print()}>
     {t('design.print')}
   </Button>
 );

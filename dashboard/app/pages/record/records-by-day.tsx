@@ -1,7 +1,7 @@
 import './list.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
-import { Literal } from '../../design/index.ts';
+import { categoryIcon, List, ListRow, Literal, type IconName } from '../../design/index.ts';
 import type { RecordListRow } from '../../worker/record/record-list.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
@@ -10,7 +10,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { ResourceRow, ResourceTags } from './resource-row.tsx';
+import { ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
 
 /** Rows grouped by day; `children` follow the oldest day. */
 export function RecordsByDay(props: {
@@ -66,16 +66,18 @@ function Group(props: { title: ComponentChildren; rows: readonly RecordListRow[]
   return (
     <div>
       <h2 class="day">{title}</h2>
-      <ul class="lines">
+      <List>
         {rows
           .filter(({ series }) => series === null)
           .map((row) => (
             <RecordRow key={row.id} row={row} base={base} />
           ))}
         {codes.length === 0 ? null : (
-          <li>
-            <span class="line-title">{t('record.list.measured')}</span>
-            <span class="line-end">{t('record.samples', { count: readings })}</span>
+          <ListRow
+            icon="device"
+            title={t('record.list.measured')}
+            time={t('record.samples', { count: readings })}
+          >
             <span class="line-facts">
               {codes.map((code) => (
                 <a key={code} href={`${base}/series/${code === '85354-9' ? '8480-6' : code}`}>
@@ -83,9 +85,9 @@ function Group(props: { title: ComponentChildren; rows: readonly RecordListRow[]
                 </a>
               ))}
             </span>
-          </li>
+          </ListRow>
         )}
-      </ul>
+      </List>
     </div>
   );
 }
@@ -98,24 +100,25 @@ function sourceText({ read, isOwn, isByPatient, writerName }: RecordListRow): st
   return isByPatient ? t('record.list.by.patient') : '';
 }
 
+const TYPE_ICONS = new Map<string, IconName>([
+  ['Appointment', 'appointment'],
+  ['Communication', 'message'],
+]);
+
 function RecordRow({ row, base }: { row: RecordListRow; base: string }) {
   const { id, read, category } = row;
-  const href = `${base}/records/${id}`;
-  const source = sourceText(row);
   return (
-    <li>
-      {read === null ? (
-        <a class="line-title" href={href}>
-          {t('clinical.untitled')}
-        </a>
-      ) : (
-        <ResourceRow read={read} href={href} />
+    <ListRow
+      icon={TYPE_ICONS.get(read?.type ?? '') ?? categoryIcon(category)}
+      title={read === null ? t('clinical.untitled') : <ResourceTitle read={read} />}
+      to={`${base}/records/${id}`}
+      time={listText([categoryName(category), sourceText(row)].filter(Boolean))}
+    >
+      {read === null ? undefined : (
+        <>
+          <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
+        </>
       )}
-      <span class="line-facts">
-        <span>{categoryName(category)}</span>
-        {source === '' ? null : <span>{source}</span>}
-        {read === null ? null : <ResourceTags read={read} />}
-      </span>
-    </li>
+    </ListRow>
   );
 }

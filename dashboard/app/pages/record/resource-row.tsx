@@ -10,17 +10,25 @@ const LETTERS: ReadonlySet<string> = new Set(['Communication', 'DocumentReferenc
 
 /** A resource in a list: what it is, what was found, and whether it counts. `href`: its page. */
 export function ResourceRow({ read, href }: { read: ResourceDisplayView; href?: string }) {
-  const whole = resourceValueText(read);
-  const isLetter = href !== undefined && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
-  const found = isLetter ? `${whole.slice(0, LINE_LENGTH_MAX)}…` : whole;
+  const title = <ResourceTitle read={read} />;
   return (
     <>
-      <span class="line-title">
-        {href === undefined ? <Title read={read} /> : <a href={href}>{<Title read={read} />}</a>}
-      </span>
-      {found === '' ? null : <span class="line-end">{read.struck === null ? found : <s>{found}</s>}</span>}
+      <span class="line-title">{href === undefined ? title : <a href={href}>{title}</a>}</span>
+      {resourceValueText(read) === '' ? null : (
+        <span class="line-end">
+          <ResourceValue read={read} isExcerpt={href !== undefined} />
+        </span>
+      )}
     </>
   );
+}
+
+/** What was found; struck through when it no longer counts. `isExcerpt` shortens a letter. */
+export function ResourceValue({ read, isExcerpt }: { read: ResourceDisplayView; isExcerpt: boolean }) {
+  const whole = resourceValueText(read);
+  const isCut = isExcerpt && LETTERS.has(read.type) && whole.length > LINE_LENGTH_MAX;
+  const text = isCut ? `${whole.slice(0, LINE_LENGTH_MAX)}…` : whole;
+  return read.struck === null ? <>{text}</> : <s>{text}</s>;
 }
 
 /** What it is. `[Mass/volume]` in a name of LOINC says what the unit of the value says better. */
@@ -28,7 +36,7 @@ export const resourceTitleText = ({ head, type }: ResourceDisplayView): string =
   type === 'Observation' ? formatPhrase(head).replace(/ \[[^\]]+\](?= in )/, '') : formatPhrase(head);
 
 /** What it is; struck through when it counts for nothing. */
-function Title({ read }: { read: ResourceDisplayView }) {
+export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
   const { type, struck } = read;
   const text = resourceTitleText(read) || type || t('clinical.untitled');
   return struck === null ? <>{text}</> : <s>{text}</s>;

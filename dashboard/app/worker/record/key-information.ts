@@ -1,6 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { ClientError, findDocumentOriginals, isOwner, ownerResource, type OpenedRecord } from '#client/sdk';
 import {
+  at,
   buildKeyInformation,
   buildPatientBanner,
   KEY_INFORMATION_CATEGORIES,
@@ -26,6 +27,8 @@ export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming';
 export interface BannerView extends PatientBannerData {
   /** Why there may be more than it says. */
   gap: MissingReason | null;
+  /** The recorded blood groups and antibodies, with the warning if they disagree. */
+  bloodGroup?: Phrase[];
 }
 
 export interface KeyInformationSectionView {
@@ -42,6 +45,8 @@ export interface KeyInformationView {
   sections: KeyInformationSectionView[];
   /** Null when it could not be loaded. */
   proof: ProofView | null;
+  /** Hex id of the newest note that a doctor wrote. */
+  lastNote?: string | undefined;
 }
 
 const owners = mapPerClient<Resource>();
@@ -98,12 +103,38 @@ export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInforma
       records,
       isComplete ? gap : 'incomplete',
     );
-    return { banner: chart.share?.withPatientName(banner) ?? banner, sections, proof };
+    return {
+      banner: chart.share?.withPatientName(banner) ?? banner,
+      sections,
+      proof,
+      lastNote: lastNoteId(records),
+    };
   } catch (error) {
     if (!(error instanceof ClientError) || chart.options.signal.aborted) throw error;
     // A page is worth more without it than not at all, as long as it says so.
     return await identityOnlyView(chart, 'unread');
   }
+}
+
+/** A note is plain text that was written here; uploaded files have a period, and imported ones an origin. */
+function lastNoteId(records: readonly OpenedRecord[]): string | undefined {
+  const notes = records.filter((record) => {
+    const { hit, origin } = record;
+    const resource = parseRecordResource(record);
+    return (
+      resource?.resourceType === 'DocumentReference' &&
+      resource['status'] === 'current' &&
+      resource['context'] === undefined &&
+      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
+      origin?.fullUrl === undefined &&
+      hit.amendedBy === null &&
+      !equalBytes(hit.writer, hit.patient)
+    );
+  });
+  const timeOf = (record: OpenedRecord): number =>
+    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
+  const [newest] = notes.toSorted((a, b) => timeOf(b) - timeOf(a));
+  return newest && toHex(newest.hit.recordId);
 }
 
 /** Who she is by her account, when nothing of her record has been read. */
@@ -129,13 +160,16 @@ export function buildKeyInformationView(
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
   const banner = buildPatientBanner(displayContext);
   const keyInformation = buildKeyInformation(displayContext);
+  const bloodGroup = keyInformation
+    .filter(({ section }) => section === 'blood-group')
+    .flatMap((group) => sectionLines(group).map(({ text }) => text));
   return {
     held: new Set(
       keyInformation.flatMap(({ items }) =>
         items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
       ),
     ),
-    banner: { ...banner, gap },
+    banner: { ...banner, gap, bloodGroup },
     sections: keyInformation.map((group) => {
       const lines = sectionLines(group).map(({ kind, text, resource }) => ({
         kind,

@@ -1,27 +1,22 @@
 import '../record.css';
 import './vitals.css';
-import { EmptyState, Link, Literal, ResultFlags } from '../../../design/index.ts';
+import { Link, Literal, Panel, ResultFlags, Time } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
-import { minuteText, relativeTimeText } from '../../../i18n/format.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { t } from '../../../i18n/translate.ts';
 import { Sparkline } from './sparkline.tsx';
 
-/** A device's clock may be so far ahead without being wrong. */
-const CLOCK_SKEW_MS = 120_000;
-
 /** `base`: where the series are. */
 export function Vitals(props: { vitals: readonly VitalView[]; base: string; isComplete: boolean }) {
   const { vitals, base, isComplete } = props;
+  const all = vitals.length < 2 ? null : <Link to={`${base}/series/all`}>{t('record.latest.all')}</Link>;
   return (
-    <section aria-labelledby="vitals-title" class="stack">
-      <h2 id="vitals-title">{t('record.latest')}</h2>
+    <Panel title={t('record.latest')} icon="vital-signs" actions={all}>
       {vitals.length === 0 ? (
-        <EmptyState title={t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}>
-          <p>{t('record.latest.empty.text')}</p>
-          {base === '/patient' ? <Link to="/patient/add">{t('patient.home.add')}</Link> : null}
-        </EmptyState>
+        <p class="soft">
+          {t(isComplete ? 'record.latest.empty' : 'record.list.unknown')}. {t('record.latest.empty.text')}
+        </p>
       ) : (
         <div class="vitals">
           {vitals.map((vital) => (
@@ -29,12 +24,7 @@ export function Vitals(props: { vitals: readonly VitalView[]; base: string; isCo
           ))}
         </div>
       )}
-      {vitals.length < 2 ? null : (
-        <p class="no-print">
-          <a href={`${base}/series/all`}>{t('record.latest.all')}</a>
-        </p>
-      )}
-    </section>
+    </Panel>
   );
 }
 
@@ -53,7 +43,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         usual={hasReferenceRange(code) ? usual : undefined}
       />
       <span class="soft small">
-        {timeMs > Date.now() + CLOCK_SKEW_MS ? minuteText(timeMs) : relativeTimeText(Date.now() - timeMs)}
+        <Time atMs={timeMs} />
         {t('design.comma')}
         {t(`record.origin.${origin}`)}
       </span>

@@ -1,0 +1,28 @@
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { PatientBanner } from '../../design/index.ts';
+import type { BannerView } from '../../worker/record/key-information.ts';
+
+/** A taller header scrolls with the page, or it would hide the chart. */
+const VIEWPORT_SHARE_MAX = 0.25;
+
+/** The patient and the chart's actions, fixed to the top of the window. */
+export function ChartHeader({ banner, actions }: { banner: BannerView; actions?: ComponentChildren }) {
+  const header = useRef<HTMLDivElement>(null);
+  const [isFixed, setFixed] = useState(false);
+  useLayoutEffect(() => {
+    const element = header.current?.firstElementChild;
+    if (element == null) return undefined;
+    const observer = new ResizeObserver(() =>
+      setFixed(element.clientHeight <= innerHeight * VIEWPORT_SHARE_MAX),
+    );
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  return (
+    <div class={isFixed ? 'chart-header is-fixed' : 'chart-header'} ref={header}>
+      <PatientBanner banner={banner} />
+      {actions === undefined ? null : <div class="actions">{actions}</div>}
+    </div>
+  );
+}

@@ -1,0 +1,35 @@
+import { Link, Literal, Panel, Time } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { t } from '../../i18n/translate.ts';
+import { CallResult } from '../common/call-result.tsx';
+import type { ChartLocation } from './chart-location.ts';
+import { resourceTitleText } from './resource-row.tsx';
+
+const EXCERPT_LENGTH = 400;
+
+/** The beginning of the newest note. `record`: its id. */
+export function LastNote({ chart, record }: { chart: ChartLocation; record: string }) {
+  const state = useCall('record.open', { ...chart.chartRef, record });
+  const open = <Link to={`${chart.base}/records/${record}`}>{t('record.note.open')}</Link>;
+  return (
+    <Panel title={t('record.note.last')} icon="note" actions={open}>
+      <CallResult state={state}>
+        {({ read, attachments, writerName, anchoredMs }) => {
+          const text = new TextDecoder().decode(attachments[0]?.bytes);
+          return (
+            <div>
+              <p class="line-facts">
+                <strong>{read === null ? null : resourceTitleText(read)}</strong>
+                <Literal>{writerName}</Literal>
+                <Time atMs={anchoredMs} />
+              </p>
+              <p class="said">
+                <Literal>{text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}…` : text}</Literal>
+              </p>
+            </div>
+          );
+        }}
+      </CallResult>
+    </Panel>
+  );
+}
