@@ -144,6 +144,7 @@ export { decodeSamples, encodeSamples } from './vitals/sampled-data.ts';
 export * from './display/index.ts';
 export { csvCell } from './export/csv-cell.ts';
 export { cohortTable, type CohortRow } from './export/cohort-table.ts';
+export { RESEARCH_DATES, type ResearchDates } from './export/deidentify.ts';
 export { exportForResearch, type ResearchReport } from './export/research-export.ts';
 export { safeHarborFindings, type SafeHarborFinding } from './export/safe-harbor-check.ts';
 export { convertUnit, knownUnit, measuredSignOf, ucumOf } from './vitals/units.ts';

@@ -1,4 +1,5 @@
 import { toHex } from '#crypto';
+import { RESEARCH_DATES } from '#client/clinical';
 import {
   EXIT,
   JSON_OPTION,
@@ -28,10 +29,15 @@ Formats: "bundle" is a FHIR collection with every resource exactly as stored. "n
 "bulk" is a FHIR Bulk Data folder. "ips" is an International Patient Summary. "everything" adds grants (Consent), accesses
 (AuditEvent) and up to 64 MiB of attachments (Binary) to the bundle. "archive" is the same as a tar file, with attachments
 of any size. "research" writes de-identified lines and needs a grant with the purpose HRESCH; its field checks are not an
-expert determination.`,
+expert determination. It reduces dates to years. "--dates moved" keeps days, shifted by a random number for each person,
+and "--dates times" also keeps the time of day. Neither meets Safe Harbor, so your study needs approval to use them.`,
   options: {
     '--out <file>': required('where to write the export; never overwritten'),
     '--format <format>': { description: 'output format; bundle by default', choices: EXPORT_FORMATS },
+    '--dates <detail>': {
+      description: 'what a research export keeps of dates; years by default',
+      choices: RESEARCH_DATES,
+    },
     ...SELECTION_OPTIONS,
     ...RETRY_OPTION,
     ...JSON_OPTION,
@@ -44,6 +50,8 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const file = options.requiredPath('out');
   const format = options.choice('format', EXPORT_FORMATS) ?? 'bundle';
+  const dates = options.choice('dates', RESEARCH_DATES);
+  if (dates !== undefined && format !== 'research') throw new UsageError('--dates needs --format research');
   const timeMs = Date.now();
   const { patient: named, grant, when } = readSelection(options, timeMs);
   if (grant && (format === 'everything' || format === 'archive'))
@@ -63,7 +71,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const spool = new ExportSpool(exportSpoolPath(file), client.keys, grant);
   let report: ExportReport;
   try {
-    const run = { client, format, patient, ...when, timeMs, options: callOptions, spool, grant };
+    const run = { client, format, patient, ...when, dates, timeMs, options: callOptions, spool, grant };
     report =
       format === 'bulk'
         ? await runExport({ ...run, folder: file, write: () => undefined })
@@ -83,6 +91,8 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   spool.close({ isKept: false });
   const ms = Math.round(performance.now() - begun);
   if (report.gap !== undefined) io.err(gapWarning(report.gap));
+  if (dates !== undefined && dates !== 'years')
+    io.err('This file keeps more of each date than the year, so it does not meet Safe Harbor.\n');
   io.out(isJson ? jsonLine({ format, patient: toHex(patient), ...report, ms }) : reportText(report));
   return EXIT.ok;
 }

@@ -13,6 +13,7 @@ import {
   SummaryCollector,
   withOrigin,
   type ExportEntry,
+  type ResearchDates,
   type ResearchReport,
   type Resource,
 } from '#client/clinical';
@@ -55,6 +56,8 @@ export interface ExportRun {
   readonly grant?: Uint8Array | undefined;
   /** `YYYY-MM` and `all`; absent: a whole life. */
   readonly months?: readonly string[];
+  /** For the research format; years by default. */
+  readonly dates?: ResearchDates | undefined;
   readonly timeMs: number;
   readonly options: CallOptions;
   readonly spool: ExportSpool;
@@ -102,9 +105,10 @@ async function writeExport(run: ExportRun, hits: readonly Hit[]): Promise<Export
     return counts;
   }
   if (run.format === 'research') {
-    const { timeMs, client } = run;
+    const { timeMs, client, dates = 'years' } = run;
     const research = await exportForResearch(resourcesIn(entriesIn(records())), {
       timeMs,
+      dates,
       random: (length) => client.backend.random(length),
       write: (line) => run.write(line),
     });

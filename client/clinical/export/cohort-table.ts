@@ -2,6 +2,8 @@ import { csvCell } from './csv-cell.ts';
 import { createRecordContext } from '../display/record-context.ts';
 import { measurementOf } from '../display/measurements/series.ts';
 import { at, numberOf, objectsOf, textOf, unitOf, type JsonObject, type Resource } from '../resource.ts';
+import { analyteByCode } from '../laboratory/analytes.ts';
+import { LOINC, vitalSignOf } from '../vitals/vital-sign-codes.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 
 /** What one person has of one measure in one unit. */
@@ -13,6 +15,8 @@ export interface CohortRow {
   readonly born: string;
   readonly system: string;
   readonly code: string;
+  /** From our own tables, never from the record; empty for a code that they lack. */
+  readonly name: string;
   readonly unit: string;
   /** Of exact values: one that is only known to lie beyond a limit is in the file, and in none of these figures. */
   readonly count: number;
@@ -21,12 +25,15 @@ export interface CohortRow {
   readonly highest: number;
 }
 
-const COLUMNS = ['person', 'sex', 'born', 'system', 'code', 'unit', 'date', 'comparator', 'value'] as const;
+/** New columns go last, because scripts may read by position. */
+const HEADER = 'person,sex,born,system,code,unit,date,comparator,value,name,time\r\n';
+const DATE_TIME = /^(.+T.+?)(Z|[+-]\d{2}:\d{2})$/;
 
 /** The values that one part of an observation has. */
-interface Values extends Pick<CohortRow, 'person' | 'sex' | 'born' | 'system' | 'code' | 'unit'> {
+interface Values extends Pick<CohortRow, 'person' | 'sex' | 'born' | 'system' | 'code' | 'name' | 'unit'> {
   readonly date: string;
-  readonly values: readonly { readonly value: number; readonly bound?: string }[];
+  /** `timeMs` counts from `date`. */
+  readonly values: readonly { readonly timeMs: number; readonly value: number; readonly bound?: string }[];
 }
 
 /**
@@ -63,20 +70,35 @@ export function cohortTable(
   );
   return {
     rows: [...groups].toSorted(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, group]) => rowOf(group)),
-    csv: [`${COLUMNS.join(',')}\r\n`, ...all.map(csvRows)],
+    csv: [HEADER, ...all.map(csvRows)],
   };
 }
 
-function valuesIn(part: JsonObject): Pick<Values, 'system' | 'code' | 'unit' | 'values'>[] {
-  const [coding] = objectsOf(at(part, 'code')).flatMap((concept) => objectsOf(concept['coding']));
+function valuesIn(part: JsonObject): Pick<Values, 'system' | 'code' | 'name' | 'unit' | 'values'>[] {
+  const codings = objectsOf(at(part, 'code')).flatMap((concept) => objectsOf(concept['coding']));
+  const [coding] = codings;
   const [system, code] = [textOf(coding?.['system']), textOf(coding?.['code'])];
   if (system === undefined || code === undefined) return [];
   const quantity = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
   const unit = unitOf(quantity) ?? '';
   const value = numberOf(at(part, 'valueQuantity', 'value')) ?? numberOf(part['valueInteger']);
   const bound = textOf(at(part, 'valueQuantity', 'comparator'));
-  const one = value === undefined ? undefined : [{ value, ...(bound === undefined ? {} : { bound }) }];
-  return [{ system, code, unit, values: one ?? decodeSamples(0, part['valueSampledData']) }];
+  const one =
+    value === undefined ? undefined : [{ timeMs: 0, value, ...(bound === undefined ? {} : { bound }) }];
+  const name = codings.map(measureName).find((found) => found !== undefined) ?? '';
+  return [{ system, code, name, unit, values: one ?? decodeSamples(0, part['valueSampledData']) }];
+}
+
+function measureName(coding: JsonObject): string | undefined {
+  const code = coding['system'] === LOINC ? (textOf(coding['code']) ?? '') : '';
+  return analyteByCode(code)?.name ?? vitalSignOf(code)?.display;
+}
+
+/** The moment `laterMs` after a dateTime, on the same clock; empty if the export kept no time of day. */
+function timeAfter(start: string, laterMs: number): string {
+  const [, clock, zone] = DATE_TIME.exec(start) ?? [];
+  const moment = new Date(clock === undefined ? Number.NaN : Date.parse(`${clock}Z`) + laterMs);
+  return Number.isNaN(moment.getTime()) ? '' : moment.toISOString().replace(/(?:\.000)?Z$/, zone ?? '');
 }
 
 function rowOf(group: readonly Values[]): CohortRow[] {
@@ -97,7 +119,12 @@ function rowOf(group: readonly Values[]): CohortRow[] {
   ];
 }
 
-function csvRows({ person, sex, born, system, code, unit, date, values }: Values): string {
-  const head = [person, sex, born, system, code, unit, date].map(csvCell).join(',');
-  return values.map(({ value, bound = '' }) => `${head},${csvCell(bound)},${value}\r\n`).join('');
+function csvRows({ person, sex, born, system, code, name, unit, date, values }: Values): string {
+  const head = [person, sex, born, system, code, unit].map(csvCell).join(',');
+  const rows = values.map(({ timeMs, value, bound = '' }) => {
+    const time = timeAfter(date, timeMs);
+    const day = (time || date).slice(0, 10);
+    return `${head},${csvCell(day)},${csvCell(bound)},${value},${csvCell(name)},${time}\r\n`;
+  });
+  return rows.join('');
 }

@@ -10,6 +10,14 @@ import {
   type JsonObject,
   type Resource,
 } from '../resource.ts';
+import { OFFSETS } from '../vitals/sampled-data.ts';
+
+/**
+ * How much of a date a research export keeps. `years` is all that Safe Harbor allows. `moved` keeps days, all of one person
+ * shifted alike. `times` also keeps the time of day and its UTC offset, so every interval stays exact.
+ */
+export const RESEARCH_DATES = ['years', 'moved', 'times'] as const;
+export type ResearchDates = (typeof RESEARCH_DATES)[number];
 
 /**
  * Members that may leave for research, by type: a list of what may pass, never of what may not, so that a member
@@ -124,6 +132,8 @@ const DATES = new Set([
 /** Days of what happened to somebody, which may be moved; a birthday stays a year. */
 export const isShiftableDate = (member: string): boolean => DATES.has(member) && member !== 'birthDate';
 const DAY = /^\d{4}-\d{2}-\d{2}/;
+/** What follows the day in a FHIR dateTime. */
+export const TIME_OF_DAY = /^T\d{2}:\d{2}:\d{2}(?:\.\d{1,9})?(?:Z|[+-]\d{2}:\d{2})$/;
 const DAY_MS = 24 * 3_600_000;
 const REFERENCES = new Set(['subject', 'patient']);
 /** SampledData.data: decimals of at most five digits before the point, and E, U, L for what is none. */
@@ -164,6 +174,8 @@ export interface DeidentifyOptions {
    * Safe Harbor lets pass: whoever lets it out has somebody's word that it may.
    */
   daysEarlier?(pseudonym: string): number;
+  /** Keeps the time of day of shifted dates, and the offsets of unevenly spaced samples. */
+  readonly keepsTimes?: boolean;
 }
 
 /** For one resource. */
@@ -171,12 +183,21 @@ interface Passing extends DeidentifyOptions {
   readonly days: number | undefined;
 }
 
-function dateOf(date: string, member: string, { year, days }: Passing): string | undefined {
+function dateOf(date: string, member: string, { year, days, keepsTimes }: Passing): string | undefined {
   const cut = yearOf(date, year);
   const isOld = cut !== date.slice(0, 4);
   if (days === undefined || isOld || !isShiftableDate(member) || !DAY.test(date)) return cut;
   const movedMs = Date.parse(date.slice(0, 10)) - days * DAY_MS;
-  return Number.isNaN(movedMs) ? cut : new Date(movedMs).toISOString().slice(0, 10);
+  if (Number.isNaN(movedMs)) return cut;
+  const time = date.slice(10);
+  return new Date(movedMs).toISOString().slice(0, 10) + (keepsTimes && TIME_OF_DAY.test(time) ? time : '');
+}
+
+/** Whether an extension holds nothing but the offsets of samples, in milliseconds. */
+export function isSampleOffsets(extension: JsonObject): boolean {
+  const { url, valueCode, ...rest } = extension;
+  const offsets = typeof valueCode === 'string' ? valueCode.split(' ') : [''];
+  return url === OFFSETS && Object.keys(rest).length === 0 && offsets.every((one) => /^\d{1,11}$/.test(one));
 }
 
 function yearOf(date: string, year: number): string | undefined {
@@ -220,6 +241,12 @@ function filterValue(value: unknown, member: string, depth: number, how: Passing
   for (const [name, child] of Object.entries(value)) {
     const kept = INNER.has(name) ? filterValue(child, name, depth + 1, how) : undefined;
     if (kept !== undefined) object[name] = kept;
+  }
+  if (member === 'valueSampledData' && how.keepsTimes) {
+    const offsets = objectsOf(value['extension']).find(({ url }) => url === OFFSETS);
+    // Without their offsets, the samples would get the times of an even grid.
+    if (offsets !== undefined && !isSampleOffsets(offsets)) return undefined;
+    if (offsets !== undefined) object['extension'] = [offsets];
   }
   return Object.keys(object).length === 0 ? undefined : object;
 }

@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import { createRecordContext, displayResource, type ResourceDisplay } from '../display/index.ts';
 import { objectsOf, resourceTypeOf, textOf, type Resource } from '../resource.ts';
-import { deidentify } from './deidentify.ts';
+import { deidentify, type ResearchDates } from './deidentify.ts';
 import { safeHarborFindings, type SafeHarborFinding } from './safe-harbor-check.ts';
 
 const PSEUDONYM_BYTES = 12;
@@ -70,8 +70,8 @@ function smallestGroup(people: readonly Resource[]): number {
  * Resources for a study as NDJSON: members that Safe Harbor does not name, dates as years, pseudonyms drawn anew for
  * every export so that two exports cannot be joined. Nothing is written that the second look objects to.
  *
- * @param dates `moved`: as days instead, all of one person earlier by the same number, drawn anew as well: the time between
- * them stays. Safe Harbor does not let that pass.
+ * @param dates `moved` keeps days, all of one person earlier by the same random number; `times` also keeps the time of day.
+ * Neither meets Safe Harbor.
  * @param write takes one line, newline included
  */
 export async function exportForResearch(
@@ -79,7 +79,7 @@ export async function exportForResearch(
   init: {
     random: (length: number) => Uint8Array;
     timeMs: number;
-    dates?: 'years' | 'moved';
+    dates?: ResearchDates;
     write: (line: Uint8Array) => void | Promise<void>;
   },
 ): Promise<ResearchReport> {
@@ -97,9 +97,14 @@ export async function exportForResearch(
     moved.set(pseudonym, days);
     return days;
   };
-  const areMoved = init.dates === 'moved';
+  const { dates = 'years' } = init;
   const year = new Date(init.timeMs).getUTCFullYear();
-  const how = { pseudonymOf, year, ...(areMoved ? { daysEarlier } : {}) };
+  const how = {
+    pseudonymOf,
+    year,
+    keepsTimes: dates === 'times',
+    ...(dates === 'years' ? {} : { daysEarlier }),
+  };
   const leftOut: Record<string, number> = Object.create(null) as Record<string, number>;
   const refused: { position: number; findings: SafeHarborFinding[] }[] = [];
   const people = new Map<string, Resource>();
@@ -113,7 +118,7 @@ export async function exportForResearch(
       leftOut[type] = (leftOut[type] ?? 0) + 1;
       continue;
     }
-    const findings = safeHarborFindings(kept, [], areMoved);
+    const findings = safeHarborFindings(kept, [], dates);
     if (findings.length > 0) {
       if (refused.length < REFUSALS_MAX) refused.push({ position, findings });
       continue;

@@ -1,5 +1,12 @@
-import { objectsOf, type JsonObject } from '../resource.ts';
-import { DEIDENTIFY_DEPTH_MAX, isShiftableDate, SAFE_SAMPLES_PATTERN } from './deidentify.ts';
+import { isObject, objectsOf, type JsonObject } from '../resource.ts';
+import {
+  DEIDENTIFY_DEPTH_MAX,
+  isSampleOffsets,
+  isShiftableDate,
+  SAFE_SAMPLES_PATTERN,
+  TIME_OF_DAY,
+  type ResearchDates,
+} from './deidentify.ts';
 
 export interface SafeHarborFinding {
   /** Member names from the root, e.g. `component.code.text`. */
@@ -57,8 +64,9 @@ const COUNT_MAX = 9_999;
 
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
-function findingIn(text: string, name: string, areMoved: boolean): SafeHarborFinding['what'] | undefined {
-  if (areMoved && isShiftableDate(name) && DAY.test(text)) return undefined;
+function findingIn(text: string, name: string, dates: ResearchDates): SafeHarborFinding['what'] | undefined {
+  const isMoment = dates === 'times' && DAY.test(text.slice(0, 10)) && TIME_OF_DAY.test(text.slice(10));
+  if (dates !== 'years' && isShiftableDate(name) && (DAY.test(text) || isMoment)) return undefined;
   // Codes have hyphens and dots of their own, and stand under a published system.
   if (name === 'system') return undefined;
   if (name === 'code') return /[\s@]|:\/\//.test(text) ? 'contact or number' : undefined;
@@ -75,33 +83,41 @@ const isSamples = (name: string, child: unknown, path: readonly string[]): boole
   typeof child === 'string' &&
   SAFE_SAMPLES_PATTERN.test(child);
 
+const isOffsets = (name: string, child: unknown, path: readonly string[]): boolean =>
+  name === 'extension' &&
+  path.at(-1) === 'valueSampledData' &&
+  Array.isArray(child) &&
+  child.every((one: unknown) => isObject(one) && isSampleOffsets(one));
+
 /**
  * The second look at what is to leave, written apart from the first: everything in it that Safe Harbor names. An
- * export refuses a resource with a finding. It sees fields and patterns, not meaning. `areMoved`: days are not the true ones.
+ * export refuses a resource with a finding. It sees fields and patterns, not meaning. `kept` says which shifted
+ * dates to accept; `true` means `moved`.
  */
 export function safeHarborFindings(
   value: unknown,
   path: readonly string[] = [],
-  areMoved = false,
+  kept: boolean | ResearchDates = 'years',
 ): SafeHarborFinding[] {
+  const dates = kept === true ? 'moved' : kept || 'years';
   if (path.length > DEIDENTIFY_DEPTH_MAX * 2) return [{ path: path.join('.'), what: 'identifying member' }];
-  if (Array.isArray(value)) return value.flatMap((one: unknown) => safeHarborFindings(one, path, areMoved));
+  if (Array.isArray(value)) return value.flatMap((one: unknown) => safeHarborFindings(one, path, dates));
   const here = path.join('.');
   if (typeof value === 'string') {
     // A pseudonym of this export may begin like a telephone number.
     if (path.at(-1) === 'reference' && PSEUDONYM.test(value)) return [];
-    const what = findingIn(value, path.at(-1) ?? '', areMoved);
+    const what = findingIn(value, path.at(-1) ?? '', dates);
     return what === undefined ? [] : [{ path: here, what }];
   }
   if (typeof value === 'number' && path.at(-1) === 'valueInteger' && value > COUNT_MAX)
     return [{ path: here, what: 'contact or number' }];
   return objectsOf(value).flatMap((object: JsonObject) =>
     Object.entries(object).flatMap(([name, child]): SafeHarborFinding[] =>
-      isSamples(name, child, path)
+      isSamples(name, child, path) || (dates === 'times' && isOffsets(name, child, path))
         ? []
         : IDENTIFYING.has(name)
           ? [{ path: [...path, name].join('.'), what: 'identifying member' }]
-          : safeHarborFindings(child, [...path, name], areMoved),
+          : safeHarborFindings(child, [...path, name], dates),
     ),
   );
 }

@@ -2,7 +2,7 @@ import { isObject, numberOf, objectsOf, textOf } from '../resource.ts';
 import { UCUM, type VitalSign } from './vital-sign-codes.ts';
 
 /** FHIR R5 has `SampledData.offsets`; this is how R4 writes an element of R5. */
-const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-SampledData.offsets';
+export const OFFSETS = 'http://hl7.org/fhir/5.0/StructureDefinition/extension-SampledData.offsets';
 /** A grid with more gaps than this to a reading costs more than saying when each was taken. */
 const SLOTS_PER_READING_MAX = 8;
 const SLOTS_FREE = 64;

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { cohortTable, exportForResearch, safeHarborFindings, type Resource } from '#client/clinical';
+import { OFFSETS } from '../../../client/clinical/vitals/sampled-data.ts';
 
-const exported = async (resources: readonly Resource[], dates?: 'moved') => {
+const exported = async (resources: readonly Resource[], dates?: 'moved' | 'times') => {
   const lines: string[] = [];
   let drawn = 0;
   const report = await exportForResearch(resources, {
@@ -200,9 +201,9 @@ describe('the table of a cohort', () => {
       code: '8867-4',
       unit: '/min',
     };
-    expect(rows).toEqual([{ ...about, count: 3, lowest: 60, mean: 80, highest: 109 }]);
+    expect(rows).toEqual([{ ...about, name: 'Heart rate', count: 3, lowest: 60, mean: 80, highest: 109 }]);
     const head = `${Object.values(about).join(',')},2026,`;
-    expect(lines.slice(1)).toEqual([71, 60, 109].map((value) => `${head},${value}`));
+    expect(lines.slice(1)).toEqual([71, 60, 109].map((value) => `${head},${value},"Heart rate",`));
   });
 
   it('mixes no units, counts no limit as a value, and nothing that was struck out', async () => {
@@ -213,11 +214,63 @@ describe('the table of a cohort', () => {
       ['/min', 1, 71],
       ['/s', 1, 1.2],
     ]);
-    expect(lines.slice(1).map((line) => line.split(',').slice(-2).join(''))).toEqual(['71', '<20', '1.2']);
+    expect(lines.slice(1).map((line) => line.split(',').slice(7, 9).join(''))).toEqual(['71', '<20', '1.2']);
+  });
+
+  it('names a measure from our tables, never from the record', async () => {
+    const coded = (code: string): Resource => ({
+      ...pulse,
+      code: { text: 'Keller', coding: [{ system: 'http://loinc.org', code, display: 'Keller' }] },
+    });
+    const { rows, lines } = await tableOf(coded('2823-3'), coded('99999-9'));
+    expect(rows.map(({ name }) => name)).toEqual(['Potassium', '']);
+    expect(lines.join()).not.toContain('Keller');
+  });
+
+  it('gives every sample its own time on a shifted day, if the study asks for times', async () => {
+    const { valueQuantity, ...rest } = pulse;
+    const uneven = (valueCode: string): Resource => ({
+      ...rest,
+      effectiveDateTime: '2026-03-13T23:59:00+01:00',
+      valueSampledData: {
+        extension: [
+          { url: OFFSETS, valueCode },
+          { url: 'urn:note', valueString: 'Keller' },
+        ],
+        origin: { ...valueQuantity, value: 0 },
+        period: 1000,
+        dimensions: 1,
+        data: '60 61 62',
+      },
+    });
+    const given = [patient, pulse, uneven('0 1500 7200000'), uneven('0 Keller 2')];
+    const { resources, report, text } = await exported(given, 'times');
+    const cells = cohortTable(resources, Date.UTC(2026, 10, 22))
+      .csv.slice(1)
+      .join('')
+      .trimEnd()
+      .split('\r\n')
+      .map((line) => line.split(','));
+    const times = cells.map((row) => row[10] ?? '');
+    expect(times.map((time) => time.slice(10))).toEqual([
+      'T08:10:00+01:00',
+      'T23:59:00+01:00',
+      'T23:59:01.500+01:00',
+      'T01:59:00+01:00',
+    ]);
+    expect(cells.map((row) => row[6])).toEqual(times.map((time) => time.slice(0, 10)));
+    expect(Date.parse(times[3] ?? '') - Date.parse(times[1] ?? '')).toBe(7_200_000);
+    expect(report.refused).toEqual([]);
+    expect(text).not.toMatch(/Keller|2026-03-13|1958-/);
+    expect(safeHarborFindings(resources[2], [], 'moved').map(({ path }) => path)).toEqual([
+      'effectiveDateTime',
+      'valueSampledData.extension',
+    ]);
+    expect((await exported(given, 'moved')).text).not.toMatch(/T\d\d:|extension/);
   });
 
   it('gives a spreadsheet no formula', async () => {
     const { lines } = await tableOf(valued({ code: '=A1,"x"', value: -1 }));
-    expect(lines[1]).toMatch(/,"'=A1,""x""",2026,,-1$/);
+    expect(lines[1]).toMatch(/,"'=A1,""x""",2026,,-1,"Heart rate",$/);
   });
 });

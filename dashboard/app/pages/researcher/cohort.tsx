@@ -3,7 +3,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { numberText } from '../../i18n/format.ts';
 import { currentLocale } from '../../i18n/locale.ts';
-import { t } from '../../i18n/translate.ts';
+import { hasTranslation, t } from '../../i18n/translate.ts';
 import { shortId } from '../common/person-name.tsx';
 
 type Row = OutputOf<'researcher.export'>['rows'][number];
@@ -22,6 +22,13 @@ export function Cohort({ rows }: { rows: readonly Row[] }) {
       columns={columns()}
     />
   );
+}
+
+/** The translated name if there is one, otherwise the English name, with the code. */
+function measureText(code: string, name: string): string {
+  const isTranslated = hasTranslation(`clinical.sign.${code}`);
+  if (!isTranslated && name === '') return measurementName(code);
+  return `${isTranslated ? measurementName(code) : name}, ${code}`;
 }
 
 const columns = (): DataTableColumn<Row>[] => [
@@ -46,9 +53,9 @@ const columns = (): DataTableColumn<Row>[] => [
   {
     label: t('researcher.cohort.measure'),
     sort: ({ code }) => code,
-    cell: ({ code, unit }) => (
+    cell: ({ code, name, unit }) => (
       <>
-        <Literal>{measurementName(code)}</Literal>{' '}
+        <Literal>{measureText(code, name)}</Literal>{' '}
         {unit === '' ? null : <Literal>{`(${currentLocale().unit(unit)})`}</Literal>}
       </>
     ),

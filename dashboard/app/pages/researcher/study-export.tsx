@@ -21,7 +21,7 @@ import { Cohort } from './cohort.tsx';
 type Exported = OutputOf<'researcher.export'>;
 type Shared = OutputOf<'researcher.studies'>[number]['shared'][number];
 
-const DATES = ['years', 'moved'] as const;
+const DATES = ['years', 'moved', 'times'] as const;
 
 /** Opens what is shared through the institutions, takes away what Safe Harbor names, and counts k. */
 export function StudyExportPanel({ protocol, live }: { protocol: string; live: readonly Shared[] }) {
@@ -47,7 +47,7 @@ export function StudyExportPanel({ protocol, live }: { protocol: string; live: r
             onChange={setDates}
             choices={DATES.map((value) => ({ value, label: t(`researcher.dates.${value}`) }))}
           />
-          {dates === 'moved' ? <p>{t('researcher.dates.moved.text')}</p> : null}
+          {dates === 'years' ? null : <Notice tone="wait" text={t(`researcher.dates.${dates}.text`)} />}
           <div class="actions">
             <Button isBusy={run.isRunning} onClick={start}>
               {t('researcher.export.start', { count: live.length })}

@@ -5,6 +5,7 @@ import {
   exportForResearch,
   parseResource,
   type CohortRow,
+  type ResearchDates,
   type Resource,
 } from '#client/clinical';
 import { allInstitutions } from '../institutions.ts';
@@ -16,7 +17,7 @@ const FHIR = 'application/fhir+json';
 export interface StudyExportInput {
   protocol: string;
   /** See `exportForResearch`. */
-  dates?: 'years' | 'moved';
+  dates?: ResearchDates;
 }
 
 /** What left for research, and what did not. */
