@@ -32,7 +32,7 @@ export const recoverCommand: Command = {
   description: `
 A node that has lost its data does not vote until the others have moved on. If too many lose theirs at once, the network
 stops. A restart lets it go on from the newest block that any member still has. Records, accounts and shares up to that
-block stay; whatever was saved after it is lost, and its authors are told.
+block stay; whatever was saved after it is lost, and people must be told to repeat it.
 
 First restore and start every node. Then run this command with only --node: it shows the restart point. Compare that
 with the other institutions by telephone. One administrator from each of more than two thirds of the members then runs

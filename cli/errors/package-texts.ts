@@ -174,6 +174,10 @@ export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = 
     'The node shows an older state than was seen before.',
     'Wait until it has caught up, or ask another node.',
   ],
+  'network-restarted': [
+    'The members restarted the network after a data loss, so what this client remembers may no longer be on the ledger.',
+    'Start the program again, or create a new client. Check that your latest records, revocations and erasures are still there, and repeat those that are not.',
+  ],
   'ledger-forked': [
     'The network agreed on two different blocks of one height.',
     'Trust nothing it says until people have looked; give the evidence file to the auditor.',

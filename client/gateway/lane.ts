@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { recordIdOf, toHex, type Backend } from '#crypto';
-import type { PhrClient } from '#client/sdk';
+import { isNewerPosition, type PhrClient } from '#client/sdk';
 import { DiskCipher } from './queue/disk-encryption.ts';
 import type { GatewayClock } from './gateway-clock.ts';
 import { EnrolmentFingerprint, readWithdrawalMode, type WithdrawalMode } from './enrolment/folders.ts';
@@ -66,7 +66,9 @@ export class GatewayLane {
       seal: new DiskCipher(enrolment.keys.root),
       recordIdOf: (nonce) => recordIdOf(enrolment.patient, enrolment.keys.id, nonce),
     });
-    enrolment.vault.newestHeight = Math.max(enrolment.vault.newestHeight, this.queue.number('height') ?? 0);
+    const [term = 0, height = 0] = [this.queue.number('term'), this.queue.number('height')];
+    if (isNewerPosition({ term, newestHeight: height }, enrolment.vault))
+      Object.assign(enrolment.vault, { newestHeight: height }, term > 0 && { term });
     this.#file = file;
     this.#client = createGatewayClient(enrolment, backend, fetch);
     // The sealed vault is written only once, at enrolment, so the verified members are kept in the queue file.
@@ -143,6 +145,7 @@ export class GatewayLane {
   remember(): void {
     const { chainId, vault } = this.#client;
     this.queue.setNumber('height', vault.newestHeight);
+    if (vault.term !== undefined) this.queue.setNumber('term', vault.term);
     if (vault.trust !== null) this.#file.keepMemberTrust(chainId, vault.trust);
   }
 

@@ -97,7 +97,7 @@ export class Connection {
     const { members } = init;
     const { api, backend, clock, evidence, genesis, signatures, vault } = this;
     const history = new MemberHistory({ api, signatures, genesis, vault, clock, members });
-    this.state = new ProvenState({ api, backend, genesis, evidence, history }, vault.newestHeight);
+    this.state = new ProvenState({ api, backend, genesis, evidence, history, vault });
     this.blocks = new BlockClient(this.api, init.backend);
     this.submission = new TransactionSubmitter(this);
   }

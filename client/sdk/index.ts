@@ -31,7 +31,7 @@ export {
 } from '#node/api';
 export type { Resealed } from './account/recovery.ts';
 export { unlockAccount, type AccountNode, type Unlock } from './account/unlock.ts';
-export { emptyVault, openVault, sealVault, type Vault } from './account/vault.ts';
+export { emptyVault, isNewerPosition, openVault, sealVault, type Vault } from './account/vault.ts';
 export {
   AUDIT_FILE_BYTES_MAX,
   verifyAudit,

@@ -17,6 +17,7 @@ export const CLIENT_ERROR_CODES = [
   'rules-unknown',
   /** The node shows an older state than this client has already seen. */
   'stale-head',
+  'network-restarted',
   /** A quorum certified two blocks of one height; the evidence is in `client.evidence`. Nothing goes on. */
   'ledger-forked',
   /** The members changed while this client was away for over 30 days, and `members` is absent or is not `facts.fingerprint`. */

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { recoveryCodeOf, utf8 } from '#crypto';
-import { createClient, type PhrClient } from '#client/sdk';
+import { createClient, type PhrClient, type Vault } from '#client/sdk';
 import { loadConfig } from '#node/config';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -38,11 +38,10 @@ function approve(name: string, point: string, node = name) {
   return run('recover', '--approve', point, ...signIn);
 }
 
-/** A new program of the patient, which remembers nothing. */
-let patient: () => PhrClient;
+/** A new program of the patient, which remembers nothing unless it is given a vault. */
+let patient: (vault?: Vault) => PhrClient;
 
-async function write(text: string): Promise<void> {
-  const client = patient();
+async function write(text: string, client = patient()): Promise<void> {
   const record = { resource: utf8(text), category: 'vital-signs', month: '2026-11', keywords: ['note'] };
   await client.records.upload({ patient: client.keys.id, records: [record] }, { patienceMs: WAIT_MS });
 }
@@ -76,7 +75,7 @@ async function loseDisks(names: readonly string[]): Promise<string> {
 
 async function restart(point: string, approvers: readonly string[]): Promise<void> {
   for (const name of approvers)
-    await expect.poll(() => approve(name, point), WAIT).toMatchObject({ code: 0 });
+    await expect.poll(() => approve(name, point), WAIT).toMatchObject({ code: 0, err: '' });
   for (const name of NAMES) await expect.poll(async () => (await look(name)).condition, WAIT).toBe('working');
 }
 
@@ -87,8 +86,8 @@ beforeAll(async () => {
   });
   const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
   const { keys, connection } = (await admitPatients(plan, genesis, 1))[0]!;
-  patient = () =>
-    createClient({ baseUrl: urlOf('north'), genesis, nodeId: connection.nodeId, backend, keys });
+  patient = (vault) =>
+    createClient({ baseUrl: urlOf('north'), genesis, nodeId: connection.nodeId, backend, keys, vault });
 });
 afterAll(async () => {
   await stopNodes(dataDir);
@@ -123,10 +122,15 @@ describe('disaster recovery', { timeout: 4 * WAIT_MS }, () => {
       expect(await backup(name, 'create')).toMatchObject({ code: 0 });
       await patient().submit('access.report', { patient: patient().keys.id, records: [], action: 'search' });
     }
-    await write('lost');
+    const running = patient();
+    for (let i = 0; i < 5; i++) await write(`lost ${i}`, running);
+    const stored = structuredClone(running.vault);
     const point = await loseDisks(NAMES);
     await restart(point, ['west', 'north', 'south']);
-    await write('d');
+    await expect(write('refused', running)).rejects.toMatchObject({ code: 'network-restarted' });
+    // A device that was switched off has seen a greater height than the network now has.
+    expect((await patient().head()).height).toBeLessThan(stored.newestHeight);
+    await write('d', patient(stored));
     expect(await readAll()).toEqual(['a', 'b', 'c', 'd']);
     expect(await patient().consortium.restarts()).toHaveLength(2);
   });

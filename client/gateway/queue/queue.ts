@@ -68,11 +68,11 @@ export class EnrolmentQueue {
     return this.#file.transaction(work);
   }
 
-  number(name: 'height' | 'anchored'): number | undefined {
+  number(name: 'height' | 'term' | 'anchored'): number | undefined {
     return this.#file.number(`${this.lane}:${name}`);
   }
 
-  setNumber(name: 'height' | 'anchored', value: number): void {
+  setNumber(name: 'height' | 'term' | 'anchored', value: number): void {
     this.#file.setNumber(`${this.lane}:${name}`, value);
   }
 

@@ -23,6 +23,7 @@ import {
   type PassphraseKdf,
   type PersonKeys,
 } from '#crypto';
+import { TERM_MAX } from '#consensus';
 import { KEYRING_PLACES } from '#consensus/ledger';
 import { base64Url, boundedBase64Url, ClientError, hex32 } from '#node/api';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
@@ -47,11 +48,13 @@ export interface VaultGrant {
 
 /**
  * The state that a device keeps between sessions. It is unencrypted, so store it only through `sealVault`. Everything
- * except `newestHeight`, `trust` and `grants` can be fetched again with the person's keys.
+ * except `newestHeight`, `term`, `trust` and `grants` can be fetched again with the person's keys.
  */
 export interface Vault {
   version: 1;
   newestHeight: number;
+  /** The term of that height; absent until the network's first restart by agreement. */
+  term?: number;
   /** The newest members that were verified; null before the first head. */
   trust: MemberTrust | null;
   keyrings: VaultKeyring[];
@@ -66,6 +69,14 @@ export const emptyVault = (): Vault => ({
   keyrings: [],
   grants: [],
 });
+
+type Position = Pick<Vault, 'newestHeight' | 'term'>;
+
+/** Whether one verified position on the ledger is past another. A later term wins even at a lower height. */
+export function isNewerPosition(one: Position, other: Position): boolean {
+  const termsAhead = (one.term ?? 0) - (other.term ?? 0);
+  return termsAhead === 0 ? one.newestHeight > other.newestHeight : termsAhead > 0;
+}
 
 /** A vault at rest, plain JSON: the root under a passphrase, everything else sealed to the root's own keys. */
 export const sealedVaultSchema = z.strictObject({
@@ -99,18 +110,15 @@ const expectTextList = (value: unknown, field: string): string[] =>
 
 function decodeVault(bytes: Uint8Array): Vault {
   const value = decode(bytes, VAULT_BYTES_MAX);
-  // Vaults from before institutions could join have no field for it.
-  const hasTrust = typeof value === 'object' && value !== null && 'trust' in value;
-  const map = expectMap(
-    value,
-    ['version', 'newestHeight', ...(hasTrust ? (['trust'] as const) : []), 'keyrings', 'grants'],
-    'vault',
-  );
+  // Vaults from before institutions could join have no `trust`.
+  const optional = (['trust', 'term'] as const).filter((name) => Object.hasOwn(value ?? {}, name));
+  const map = expectMap(value, ['version', 'newestHeight', ...optional, 'keyrings', 'grants'], 'vault');
   expectInteger(map.version, 1, 1, 'version');
   return {
     version: 1,
     newestHeight: expectInteger(map.newestHeight, 0, Number.MAX_SAFE_INTEGER, 'newestHeight'),
-    trust: hasTrust ? parseMemberTrust(map['trust']) : null,
+    ...(optional.includes('term') && { term: expectInteger(map.term, 1, TERM_MAX, 'term') }),
+    trust: optional.includes('trust') ? parseMemberTrust(map.trust) : null,
     keyrings: expectList(map.keyrings, 0, LIST_MAX, 'keyrings').map((value) => {
       const { boxes, published, contents } = expectMap(value, ['boxes', 'published', 'contents'], 'keyring');
       if (!(contents instanceof Uint8Array)) throw new CryptoError('encoding', 'keyring');

@@ -22,7 +22,7 @@ import {
   type RulesProposal,
   type RulesProposeBody,
 } from '#consensus/ledger';
-import { backupsSchema, type NodeBackup } from '#node/api';
+import { backupsSchema, ClientError, type NodeBackup } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { assessDeparture, type DepartureImpact } from './departure-impact.ts';
@@ -105,11 +105,15 @@ export class Consortium {
   }
 
   /**
-   * Approves a restart of a stopped network for the sender's institution. It resolves once enough institutions have approved
-   * and the network has restarted. The approval keeps waiting at the node when the call is aborted or times out.
+   * Approves a restart of a stopped network for the sender's institution. It resolves once the approval is in a block; after
+   * a restart, this client must be replaced like any other. The approval keeps waiting at the node if the call times out.
    */
-  async approveRestart(body: NetworkRestartBody, options: CallOptions = {}): Promise<Submitted> {
-    return await this.#connection.submission.submit('network.restart', body, options);
+  async approveRestart(body: NetworkRestartBody, options: CallOptions = {}): Promise<void> {
+    try {
+      await this.#connection.submission.submit('network.restart', body, options);
+    } catch (error) {
+      if (!(error instanceof ClientError && error.code === 'network-restarted')) throw error;
+    }
   }
 
   /** Proposes that an institution joins; the sender's voice is the first. The proposal's id is the transaction's hash. */

@@ -1,5 +1,12 @@
 import { equalBytes, fromBase64Url, fromHex, toHex, type Backend } from '#crypto';
-import { decodeHeader, hashHeader, type Header, type ValidatorSet } from '#consensus';
+import {
+  decodeCertificate,
+  decodeHeader,
+  hashHeader,
+  termOf,
+  type Header,
+  type ValidatorSet,
+} from '#consensus';
 import {
   genesisState,
   LedgerError,
@@ -26,6 +33,7 @@ import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
+import type { Vault } from '../account/vault.ts';
 import { chunks } from '../collections.ts';
 
 /** Heights whose certified head is remembered, to notice two certificates for one height. */
@@ -55,6 +63,7 @@ interface ProvenStateParts {
   readonly genesis: Genesis;
   readonly evidence: ClientEvidenceStore;
   readonly history: MemberHistory;
+  readonly vault: Vault;
 }
 
 const getter =
@@ -77,10 +86,12 @@ export class ProvenState {
   readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
   #newestHeight: number;
   #forkedAt: number | undefined;
+  /** Set when the network restarted while this client was in use. */
+  #isOutlived = false;
 
-  constructor(parts: ProvenStateParts, newestHeight: number) {
+  constructor(parts: ProvenStateParts) {
     this.#parts = parts;
-    this.#newestHeight = newestHeight;
+    this.#newestHeight = parts.vault.newestHeight;
   }
 
   /** The highest certified height seen; an older answer is refused. */
@@ -101,7 +112,7 @@ export class ProvenState {
   /**
    * Verifies the head of an answer about the present, and remembers it. Answers may overtake each other: the head must
    * be as new as what was seen when the question was asked.
-   * @throws ClientError `proof-invalid`, `stale-head`, `ledger-forked`, `members-unconfirmed`.
+   * @throws ClientError `proof-invalid`, `stale-head`, `ledger-forked`, `network-restarted`, `members-unconfirmed`.
    */
   async acceptHead(
     headerBytes: Uint8Array,
@@ -110,7 +121,9 @@ export class ProvenState {
     askedAtHeight = this.#newestHeight,
   ): Promise<Header> {
     const header = await this.verifiedHead(headerBytes, certificate, options);
-    if (header.height < askedAtHeight) {
+    const isOfEarlierTerm = termOf(decodeCertificate(certificate).round) < (this.#parts.vault.term ?? 0);
+    // A restart may have lowered the newest height since the question was asked.
+    if (isOfEarlierTerm || header.height < Math.min(askedAtHeight, this.#newestHeight)) {
       throw new ClientError('stale-head', { height: header.height, newestHeight: askedAtHeight });
     }
     this.#newestHeight = Math.max(this.#newestHeight, header.height);
@@ -143,6 +156,7 @@ export class ProvenState {
     options: CallOptions,
   ): Promise<Header> {
     if (this.#forkedAt !== undefined) throw new ClientError('ledger-forked', { height: this.#forkedAt });
+    if (this.#isOutlived) throw new ClientError('network-restarted');
     // Many answers rest on one head, also such as come together: the same bytes need no second look.
     const last = this.#last;
     if (last && equalBytes(last.header, headerBytes) && equalBytes(last.certificate, certificate)) {
@@ -164,13 +178,36 @@ export class ProvenState {
 
   async #verify(headerBytes: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
     const header = await this.#knownHead(headerBytes, certificate, options);
+    const term = termOf(decodeCertificate(certificate).round);
+    if (term > (this.#parts.vault.term ?? 0)) this.#enterTerm(term, header.height);
     const head = { header: headerBytes, certificate, hash: hashHeader(header) };
     const known = this.#heads.get(header.height);
-    if (known && !equalBytes(known.hash, head.hash)) return await this.#forked(known, head, options);
+    if (known && !equalBytes(known.hash, head.hash)) {
+      const isAbandoned = term < termOf(decodeCertificate(known.certificate).round);
+      if (isAbandoned)
+        throw new ClientError('stale-head', { height: header.height, newestHeight: this.#newestHeight });
+      return await this.#forked(known, head, options);
+    }
     if (!known) this.#heads.set(header.height, head);
     const oldest = this.#heads.keys().next().value;
     if (this.#heads.size > HEADS_REMEMBERED && oldest !== undefined) this.#heads.delete(oldest);
     return header;
+  }
+
+  /**
+   * A certificate of a later term proves that the members restarted the network, which may have abandoned blocks that this
+   * device has seen. The vault forgets what came from the ledger. A client that is already in use has more caches, so it stops.
+   * @throws ClientError `network-restarted`
+   */
+  #enterTerm(term: number, height: number): void {
+    const { vault } = this.#parts;
+    // In place, because a caller that is waiting for this very head may hold the keyring.
+    for (const keyring of vault.keyrings)
+      if (keyring.isPublished) Object.assign(keyring, { boxes: [], seeds: [], kits: [], devices: [] });
+    vault.term = term;
+    vault.newestHeight = this.#newestHeight = height;
+    this.#isOutlived = this.#heads.size > 0;
+    if (this.#isOutlived) throw new ClientError('network-restarted');
   }
 
   /** The certificate of a head that was verified here lately. */

@@ -77,7 +77,7 @@ export class AccountState {
     const client = this.#signedIn?.client;
     if (client === undefined) return;
     const { newestHeight } = client.vault;
-    if (newestHeight <= this.#keptHeight) return;
+    if (newestHeight === this.#keptHeight) return;
     this.#keptHeight = newestHeight;
     await saveVerifiedHeight(toHex(client.chainId), client.vault);
   }

@@ -15,6 +15,8 @@ export interface StoredHeightRow {
   chain: string;
   /** The newest height whose certificate was verified here. */
   height: number;
+  /** The term of that height, once the network has been restarted. */
+  term?: number;
   /** The newest members that were verified here. Absent in entries that earlier releases wrote. */
   trust?: MemberTrust | null;
 }

@@ -1,14 +1,15 @@
-import { emptyVault, type MemberTrust, type Vault } from '#client/sdk';
+import { emptyVault, isNewerPosition, type MemberTrust, type Vault } from '#client/sdk';
 import { storeRequest, type StoredHeightRow } from './database.ts';
 
 /** A vault with the newest height and members of a network that this browser has verified; empty if it has stored none. */
 export async function loadVault(chain: string): Promise<Vault> {
   try {
     const stored = await storeRequest<unknown>('heights', 'readonly', (heights) => heights.get(chain));
-    const { height, trust } = (stored ?? {}) as Partial<StoredHeightRow>;
+    const { height, term, trust } = (stored ?? {}) as Partial<StoredHeightRow>;
     return {
       ...emptyVault(),
       newestHeight: isHeight(height) ? height : 0,
+      ...(isHeight(term) && { term }),
       trust: isTrust(trust) ? trust : null,
     };
   } catch {
@@ -16,15 +17,13 @@ export async function loadVault(chain: string): Promise<Vault> {
   }
 }
 
-/** Stores a vault's height and members. Never lowers the height, because several windows may write at once. */
-export async function saveVerifiedHeight(
-  chain: string,
-  { newestHeight: height, trust }: Vault,
-): Promise<void> {
+/** Stores a vault's position and members. Never goes back, because several windows may write at once. */
+export async function saveVerifiedHeight(chain: string, vault: Vault): Promise<void> {
+  const { newestHeight: height, term = 0, trust } = vault;
   try {
-    if (height <= (await loadVault(chain)).newestHeight) return;
+    if (!isNewerPosition(vault, await loadVault(chain))) return;
     await storeRequest('heights', 'readwrite', (heights) =>
-      heights.put({ chain, height, trust } satisfies StoredHeightRow),
+      heights.put({ chain, height, term, trust } satisfies StoredHeightRow),
     );
   } catch {
     // A browser that keeps nothing still verifies everything within this visit.
