@@ -236,7 +236,7 @@ describe('a doctor in charge', () => {
     await bob.getByText('Please watch the potassium.').waitFor();
     // One press has opened it.
     await bob.getByRole('tabpanel').getByText('6.1 mmol/L').waitFor();
-    await bob.getByText('1 record was opened').waitFor();
+    await bob.getByText('1 record opened').waitFor();
     expect(await axeViolations(bob)).toEqual([]);
     await bob.getByRole('tab', { name: uiText('doctor.granted.reply') }).click();
     await typeInto(bob.getByLabel(uiText('contact.advice.text', ALICE)), 'Stop the spironolactone.');
@@ -272,7 +272,7 @@ describe('a doctor in charge', () => {
 
     // His answer has come from his institution to hers, is counted, and goes into the record.
     await navigateInApp(alice, '/doctor');
-    await alice.getByRole('link', { name: '1 answer from a colleague' }).click();
+    await alice.getByRole('link', { name: '1 reply from a colleague' }).click();
     await alice.locator('summary', { hasText: uiText('contact.advice.answers', BOB) }).press('Enter');
     await alice.getByRole('log').getByText('Stop the spironolactone.').waitFor();
     await alice.waitForFunction(() => !document.title.startsWith('('));

@@ -153,7 +153,7 @@ describe('adding', () => {
       .locator('#import')
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
     // What is in it comes first, and nothing is stored by looking.
-    await page.getByText(`${CSV_ROWS} records are in this file. Nothing is stored yet.`).waitFor();
+    await page.getByText(`We found ${CSV_ROWS} records in this file. Nothing has been saved yet.`).waitFor();
     await button(uiText('patient.import.start')).click();
     const read = page.getByText(/bytes read and stored$/);
     await read.first().waitFor();

@@ -156,7 +156,7 @@ describe('what people type into a browser', () => {
     await page
       .getByLabel(uiText('doctor.note.text'), { exact: true })
       .fill(`${typed.word('note')} in the evening.`);
-    await button(page, 'Sign and add');
+    await button(page, uiText('doctor.note.action'));
     await page.getByText(uiText('doctor.note.done')).waitFor();
     await navigateInApp(page, `/doctor/patients/${patient}/search`);
     await page.getByLabel(uiText('record.search.words')).fill(typed.word('note'));

@@ -201,12 +201,12 @@ describe('a lost phone', () => {
   it('her doctor seals the record to the new keys, and it is open again', async () => {
     const page = await time.window('north');
     await signInToHome(page, 'alice', 'doctor');
-    await activate(page.getByRole('link', { name: '1 patient has new keys and can not open their record' }));
+    await activate(page.getByRole('link', { name: '1 patient has new keys and can’t open their record' }));
     await page.getByText(uiText('doctor.seal.title', { name: 'KELLER, Maria' })).waitFor();
     expect(await axeViolations(page)).toEqual([]);
     await press(page, uiText('doctor.seal.action'));
     await press(page.getByRole('dialog'), uiText('doctor.seal.confirm'));
-    await page.getByText('has new keys and can not open').waitFor({ state: 'detached' });
+    await page.getByText('has new keys and can’t open').waitFor({ state: 'detached' });
 
     await press(of(owner), 'Look whether it was done');
     await of(owner).getByText(uiText('sealed.open')).waitFor();

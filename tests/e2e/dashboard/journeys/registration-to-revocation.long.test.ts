@@ -142,7 +142,7 @@ describe('from registration to the end of a delegation', () => {
     const reading = of(bob);
     await navigateAndWait(reading, '/doctor/requests');
     await activate(reading.getByRole('link', { name: uiText('doctor.requests.open') }));
-    await reading.getByText('1 record was opened').waitFor();
+    await reading.getByText('1 record opened').waitFor();
     await reading
       .getByText(/148.*96/)
       .first()
