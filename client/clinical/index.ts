@@ -27,6 +27,9 @@ export {
   type AuthoredType,
 } from './fhir/encode-resource.ts';
 export { CONSENT_CATEGORY, consentOf, consentRecord, type GrantFacts } from './fhir/consent.ts';
+export { allergenNames, matchesAllergen } from './fhir/allergy-match.ts';
+export { chartEntryResource, type ChartEntry } from './fhir/chart-entry.ts';
+export { ANALYTES } from './laboratory/analyte-table.ts';
 export {
   keyInformationResource,
   toKeyInformationEntry,

@@ -295,6 +295,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'section.procedures': 'Procedures',
   'section.immunizations': 'Immunisations',
   'section.family': 'Family history',
+  'section.contacts': 'Next of kin and contacts',
   'section.other': 'Rest of the record',
   'section.appointments': 'Coming appointments',
   'no-information': 'no information in these records',

@@ -23,6 +23,8 @@ export interface KeyInformationEntry {
 }
 
 const SEVERITIES = ['mild', 'moderate', 'severe'] as const;
+/** FHIR keeps a severity on a reaction, and a reaction needs a manifestation. */
+const UNSPECIFIED_REACTION = 'Reaction not specified';
 const HL7 = 'http://terminology.hl7.org/CodeSystem/';
 const IPS = 'http://hl7.org/fhir/uv/ips/CodeSystem/absent-unknown-uv-ips';
 const NONE: Readonly<Record<KeyInformationEntryKind, { code: string; display: string }>> = {
@@ -133,7 +135,8 @@ function detailed({ kind, detail, severity }: KeyInformationEntry, before: Resou
   if (kind === 'condition') return {};
   const member = kind === 'drug' ? 'dosage' : 'reaction';
   const others = objectsOf(before?.[member]).slice(1);
-  const first = filled(detail, (text) =>
+  const isSeverityOnly = kind === 'allergy' && severity !== '' && detail.trim() === '';
+  const first = filled(isSeverityOnly ? UNSPECIFIED_REACTION : detail, (text) =>
     kind === 'drug' ? { text } : { manifestation: [{ text }], ...(severity === '' ? {} : { severity }) },
   );
   const all = first === undefined ? others : [first, ...others];
@@ -147,7 +150,9 @@ export function toKeyInformationEntry(resource: Resource): KeyInformationEntry |
   const concept = resource['code'] ?? resource['medicationCodeableConcept'];
   const [reaction] = objectsOf(resource['reaction']);
   const [dosage] = objectsOf(resource['dosage']);
-  const manifestations = objectsOf(reaction?.['manifestation']).map(nameIn);
+  const manifestations = objectsOf(reaction?.['manifestation'])
+    .map(nameIn)
+    .filter((name) => name !== UNSPECIFIED_REACTION);
   const states = [...codingsOf(resource['clinicalStatus']).map(({ code }) => code), resource['status']];
   const period = objectsOf(resource['effectivePeriod'])[0]?.['start'];
   return {

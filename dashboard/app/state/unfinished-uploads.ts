@@ -3,6 +3,8 @@ import { requestPersistentStorage } from './persist-storage.ts';
 
 /** An upload that was begun, as this browser remembers it, sealed like a draft. The file itself is not kept. */
 export interface UnfinishedUpload {
+  /** Hex; empty or missing for the person's own record. */
+  readonly patient?: string;
   readonly title: string;
   readonly date: string;
   /** Of the file on the device. */

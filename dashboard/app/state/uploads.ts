@@ -15,6 +15,8 @@ export type UploadState = 'running' | 'paused' | 'stopped' | 'left' | 'discardin
 /** A document on its way; the file stays where the person chose it, nothing of it is kept here. */
 export interface DocumentUpload {
   readonly id: string;
+  /** Hex; empty for the person's own record. */
+  readonly patient: string;
   /** Undefined for one of an earlier visit. */
   readonly file?: File | undefined;
   readonly title: string;
@@ -46,7 +48,7 @@ function change(id: string, part: Partial<DocumentUpload>): void {
 
 const find = (id: string): DocumentUpload | undefined => uploads.peek().find((each) => each.id === id);
 
-export function startUpload(init: { file: File; title: string; date: string }): void {
+export function startUpload(init: { patient: string; file: File; title: string; date: string }): void {
   const id = crypto.randomUUID();
   const { name, size } = init.file;
   uploads.value = [...uploads.value, { id, ...init, name, size, state: 'running' }];
@@ -68,21 +70,21 @@ export async function restoreUploads(): Promise<void> {
   const known = new Set(uploads.peek().map(({ id }) => id));
   const more = [...left]
     .filter(([id]) => !known.has(id))
-    .map(([id, { title, date, name, size, file, stored }]): DocumentUpload => {
+    .map(([id, { patient = '', title, date, name, size, file, stored }]): DocumentUpload => {
       const step = { what: 'file-left', done: stored, total: size, ...(file === '' ? {} : { file }) };
-      return { id, title, date, name, size, state: 'left', step };
+      return { id, patient, title, date, name, size, state: 'left', step };
     });
   if (more.length > 0) uploads.value = [...more, ...uploads.peek()];
 }
 
 function run(id: string): void {
   const upload = find(id);
-  const { file, title, date, step } = upload ?? {};
+  const { patient = '', file, title, date, step } = upload ?? {};
   if (file === undefined || title === undefined || date === undefined || running.has(id)) return;
   const controller = new AbortController();
   change(id, { state: 'running', error: undefined });
   const resumes = step?.file === undefined ? {} : { resumes: step.file };
-  const ended = send(id, { file, title, date, ...resumes }, controller.signal).finally(() =>
+  const ended = send(id, { patient, file, title, date, ...resumes }, controller.signal).finally(() =>
     running.delete(id),
   );
   running.set(id, { controller, ended });
@@ -90,7 +92,7 @@ function run(id: string): void {
 
 async function send(
   id: string,
-  input: { file: File; title: string; date: string; resumes?: string },
+  input: { patient: string; file: File; title: string; date: string; resumes?: string },
   stop: AbortSignal,
 ): Promise<void> {
   try {
@@ -119,8 +121,17 @@ function advance(id: string, step: ProgressStep): void {
   const before = noted.get(id);
   if (before !== undefined && step.done - before < REMEMBERED_STEP_BYTES) return;
   noted.set(id, step.done);
-  const { title, date, name, size } = upload;
-  void rememberUpload(id, { title, date, name, size, file: step.file, stored: step.done, atMs: Date.now() });
+  const { patient, title, date, name, size } = upload;
+  void rememberUpload(id, {
+    patient,
+    title,
+    date,
+    name,
+    size,
+    file: step.file,
+    stored: step.done,
+    atMs: Date.now(),
+  });
 }
 
 /** What is on its way to the node arrives, and nothing more is sent. */
@@ -139,7 +150,7 @@ export function resumeUpload(id: string): void {
   void call('patient.pause-upload', { upload: id, isPaused: false });
 }
 
-/** Stops it, erases what is stored of it, and forgets it. */
+/** Stops it, erases what is stored of it in the person's own record, and forgets it. */
 export async function discardUpload(id: string): Promise<void> {
   const upload = find(id);
   if (upload === undefined) return;
@@ -150,7 +161,7 @@ export async function discardUpload(id: string): Promise<void> {
   let height: number | null = null;
   try {
     // One record at most, or nothing yet, when nobody knows what the file is.
-    if (step?.file !== undefined)
+    if (step?.file !== undefined && upload.patient === '')
       ({ height } = await call('patient.discard-upload', { file: step.file, size, title, date }));
   } catch (error) {
     change(id, { state: upload.file === undefined ? 'left' : 'stopped', error: error as CallError });

@@ -70,10 +70,12 @@ function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
 
 export const documentReferenceRule: DisplayRule = (reference, context) => {
   const { language } = context;
-  const type = conceptName(reference['type'], language);
   const description = nonEmptyText(reference['description']);
   const attachments = objectsOf(reference['content']).map(({ attachment }) => attachment);
   const first = nonEmptyText(at(attachments, 'title'));
+  // A title that somebody typed is also the type's text, and is shown exactly as typed.
+  const isTyped = first !== undefined && first === at(reference, 'type', 'text') && first.includes('<');
+  const type = isTyped ? first : conceptName(reference['type'], language);
   const title = isEmptyPhrase(type)
     ? (description ?? first ?? joinPhrases(conceptNames(reference['category'], language)))
     : type;

@@ -34,6 +34,7 @@ export function buildFindingList(
     const { resource, display } = entry;
     const timeMs = entryTimeMs(entry);
     if (display.standing !== 'current') return [omit(entry)];
+    if (section === 'contacts' && resource['active'] === false) return [omit(entry, 'ended')];
     if (section === 'blood-group' && isRedCellAntibody(resource) && !hasAntibody(display))
       return [omit(entry, 'ruled-out')];
     if (section === 'pregnancy' && nowMs - (timeMs ?? nowMs) >= PREGNANCY_MS) return [omit(entry, 'earlier')];

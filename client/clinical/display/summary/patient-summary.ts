@@ -43,6 +43,7 @@ const SECTIONS: readonly (readonly [title: string, code: string, of: readonly Ke
     ['Immunizations', '11369-6', ['immunizations']],
     ['History of procedures', '47519-4', ['procedures']],
     ['Family history', '10157-6', ['family']],
+    ['Next of kin and contacts', '', ['contacts']],
   ];
 
 const isResult = (resource: Resource): boolean =>

@@ -29,6 +29,7 @@ export const KEY_INFORMATION_SECTIONS = [
   'procedures',
   'immunizations',
   'family',
+  'contacts',
   'other',
 ] as const;
 export type KeyInformationSectionId = (typeof KEY_INFORMATION_SECTIONS)[number];
@@ -45,6 +46,7 @@ const typesOf = (types: string): string[] => types.split(' ').map((type) => `typ
 export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...typesOf('Patient AllergyIntolerance Condition List Composition DocumentReference'),
   ...typesOf('MedicationStatement MedicationRequest MedicationOrder Medication'),
+  ...typesOf('RelatedPerson'),
   // What other versions of FHIR call a ServiceRequest and a DeviceUseStatement.
   ...typesOf('ProcedureRequest DeviceUsage'),
   ...typesOf(
@@ -98,6 +100,8 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
       return 'immunizations';
     case 'FamilyMemberHistory':
       return 'family';
+    case 'RelatedPerson':
+      return 'contacts';
     case 'Flag':
     case 'DetectedIssue':
       return 'alerts';

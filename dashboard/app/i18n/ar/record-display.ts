@@ -286,6 +286,7 @@ export const recordDisplayAr: DisplayMessages = {
   'section.procedures': 'الإجراءات',
   'section.immunizations': 'التطعيمات',
   'section.family': 'تاريخ العائلة',
+  'section.contacts': 'أقرب الأقارب وجهات الاتصال',
   'section.other': 'بقية السجل',
   'section.appointments': 'المواعيد القادمة',
   'no-information': 'لا توجد معلومات في هذه السجلات',

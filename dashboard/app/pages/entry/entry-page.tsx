@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useState, type Dispatch, type StateUpdater } from 'preact/hooks';
 import {
   bindFields,
   CheckboxesField,
@@ -11,22 +11,27 @@ import {
   TextField,
   type FieldError,
 } from '../../design/index.ts';
-import { currentPath, currentQuery } from '../../router/location.ts';
+import { currentQuery } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { InputOf, OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { AddDocument } from '../patient/add-document.tsx';
+import { AddMeasurement } from '../patient/add-measurement.tsx';
+import { ImportFile } from '../patient/import/import-file.tsx';
+import { chartLocation, chartPath, type ChartLocation } from '../record/chart-location.ts';
+import { ENTRY_KINDS, type EntryKind } from './add-menu.tsx';
+import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
+import { BloodGroupForm, ContactForm, ResultForm, VaccinationForm } from './chart-entry-forms.tsx';
 import { AppointmentForm } from './appointment-form.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { RecordBanner } from '../record/record-banner.tsx';
 
 type Entry = OutputOf<'entry.read'>;
-type Kind = Entry['kind'];
 type EntryLocator = InputOf<'entry.read'>;
 type SaveResult = OutputOf<'entry.save'>;
 
-const KINDS: readonly Kind[] = ['allergy', 'condition', 'drug'];
 const SEVERITIES = ['', 'mild', 'moderate', 'severe'] as const;
 const EMPTY = {
   name: '',
@@ -38,41 +43,108 @@ const EMPTY = {
   isNone: false,
 } as const;
 
-/** A new entry of the key information or a new appointment, or one that is corrected: `?record=`. */
+const CHART_ENTRY_FORMS = {
+  result: ResultForm,
+  vaccination: VaccinationForm,
+  'blood-group': BloodGroupForm,
+  contact: ContactForm,
+};
+const IN_SUMMARY: readonly EntryKind[] = [
+  'allergy',
+  'no-allergies',
+  'condition',
+  'drug',
+  'vaccination',
+  'blood-group',
+  'contact',
+];
+
+/** Adds something to a chart, or corrects the entry named by `?record=`. */
 export function Page({ parameters }: PageProps) {
-  const isAppointment = parameters['kind'] === 'appointment';
-  const kind = KINDS.find((one) => one === parameters['kind']) ?? 'condition';
+  const kind = ENTRY_KINDS.find((one) => one === parameters['kind']) ?? 'condition';
   const record = new URLSearchParams(currentQuery.value).get('record') ?? '';
-  const locator = { patient: parameters['patient'] ?? '', record };
-  const base = currentPath.value.split('/entries/')[0] ?? '';
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
   const [written, setWritten] = useState<SaveResult>();
   const isNew = record === '';
   return (
     <PageLayout
-      title={t(isNew ? `entry.${isAppointment ? 'appointment' : kind}.title` : 'entry.correct.title')}
+      title={t(isNew ? `entry.${kind}.title` : 'entry.correct.title')}
       lead={t(isNew ? 'entry.lead' : 'entry.correct.lead')}
     >
-      {currentPath.value.startsWith('/doctor/') ? <RecordBanner patient={locator.patient} /> : null}
+      {chart.reader === 'patient' ? null : <RecordBanner patient={patient} />}
       {written === undefined ? (
-        isAppointment ? (
-          <AppointmentForm locator={locator} onWritten={setWritten} />
-        ) : isNew ? (
-          <Form locator={locator} initial={{ ...EMPTY, kind }} onWritten={setWritten} />
-        ) : (
-          <Correction locator={locator} onWritten={setWritten} />
-        )
+        <FormOfKind
+          key={`${patient} ${kind} ${record}`}
+          {...{ kind, chart, record }}
+          onWritten={setWritten}
+        />
       ) : (
         <div role="status">
           <Notice tone="good" title={t('entry.done')}>
             <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
           </Notice>
-          {isAppointment ? null : <MissedSummary patient={locator.patient} />}
+          {IN_SUMMARY.includes(kind) ? <MissedSummary patient={patient} /> : null}
         </div>
       )}
       <p>
-        <Link to={base}>{t('entry.back')}</Link>
+        <Link to={chartPath(chart)}>{t('entry.back')}</Link>
       </p>
     </PageLayout>
+  );
+}
+
+function FormOfKind(props: {
+  kind: EntryKind;
+  chart: ChartLocation;
+  record: string;
+  onWritten: (written: SaveResult) => void;
+}) {
+  const { kind, chart, record, onWritten } = props;
+  const locator = { patient: chart.chartRef.patient, record };
+  switch (kind) {
+    case 'reading':
+      return <AddMeasurement chart={chart} />;
+    case 'document':
+      return <AddDocument chart={chart} />;
+    case 'import':
+      return <ImportFile chart={chart} />;
+    case 'appointment':
+      return <AppointmentForm locator={locator} onWritten={onWritten} />;
+    case 'no-allergies':
+      return <NoAllergies locator={locator} onWritten={onWritten} />;
+    case 'allergy':
+    case 'condition':
+    case 'drug':
+      if (record !== '') return <Correction locator={locator} onWritten={onWritten} />;
+      return <Form locator={locator} initial={{ ...EMPTY, kind }} onWritten={onWritten} />;
+    case 'result':
+    case 'vaccination':
+    case 'blood-group':
+    case 'contact': {
+      const ChartEntryForm = CHART_ENTRY_FORMS[kind];
+      return <ChartEntryForm patient={locator.patient} onWritten={onWritten} />;
+    }
+  }
+}
+
+/** Nobody may state that there are no allergies while one is, or may be, on record. */
+function NoAllergies({ locator, onWritten }: Omit<FormProps, 'initial'>) {
+  const has = useCall('entry.has', { patient: locator.patient, kind: 'allergy' });
+  return (
+    <CallResult state={has}>
+      {(hasAllergies) =>
+        hasAllergies ? (
+          <Notice tone="halt" {...titleAndText('entry.no-allergies.refused')} />
+        ) : (
+          <Form
+            locator={locator}
+            initial={{ ...EMPTY, kind: 'allergy', isNone: true }}
+            onWritten={onWritten}
+          />
+        )
+      }
+    </CallResult>
   );
 }
 
@@ -115,9 +187,27 @@ function problemsOf({ name, since, isNone }: Entry): FieldError[] {
   ];
 }
 
-function Form(props: { locator: EntryLocator; initial: Entry; onWritten: (written: SaveResult) => void }) {
-  const { locator, initial } = props;
-  const [entry, setEntry] = useState(initial);
+interface FormProps {
+  locator: EntryLocator;
+  initial: Entry;
+  onWritten: (written: SaveResult) => void;
+}
+type StatefulFormProps = FormProps & { entry: Entry; setEntry: Dispatch<StateUpdater<Entry>> };
+
+function Form(props: FormProps) {
+  const [entry, setEntry] = useState(props.initial);
+  const Body = entry.kind === 'drug' ? MedicineForm : FormBody;
+  return <Body {...props} entry={entry} setEntry={setEntry} />;
+}
+
+function MedicineForm(props: StatefulFormProps) {
+  const { name, isOver, isNone } = props.entry;
+  const allergyCheck = useAllergyCheck(props.locator.patient, isOver || isNone ? '' : name);
+  return <FormBody {...props} allergyCheck={allergyCheck} />;
+}
+
+function FormBody(props: StatefulFormProps & { allergyCheck?: AllergyCheck }) {
+  const { locator, initial, entry, setEntry, allergyCheck } = props;
   const set = (part: Partial<Entry>): void => setEntry((before) => ({ ...before, ...part }));
   const { name, detail, since, note } = entry;
   const isTyped = name !== initial.name || detail !== initial.detail || note !== initial.note;
@@ -127,16 +217,16 @@ function Form(props: { locator: EntryLocator; initial: Entry; onWritten: (writte
   return (
     <DraftForm
       call="entry.save"
-      draft={`entry:${locator.patient}:${locator.record}:${initial.kind}`}
+      draft={`entry:${locator.patient}:${locator.record}:${initial.isNone ? 'none' : initial.kind}`}
       typed={isTyped ? { name, detail, since, note } : { name: '', detail: '', since: '', note: '' }}
       restore={(typed) => setEntry({ ...initial, ...typed })}
-      check={() => problemsOf(entry)}
+      check={() => [...problemsOf(entry), ...(allergyCheck?.problems ?? [])]}
       input={() => ({ ...locator, entry: summary })}
       onSent={props.onWritten}
       action={t('entry.save')}
       working={t('design.commit.waiting')}
     >
-      {entry.isNone ? null : <Fields entry={entry} set={set} />}
+      {entry.isNone ? null : <Fields entry={entry} set={set} allergyCheck={allergyCheck} />}
       {locator.record === '' && !isTyped ? (
         <NoneKnown patient={locator.patient} entry={entry} set={set} />
       ) : null}
@@ -161,8 +251,12 @@ function NoneKnown(props: { patient: string; entry: Entry; set: (part: Partial<E
   );
 }
 
-function Fields(props: { entry: Entry; set: (part: Partial<Entry>) => void }) {
-  const { entry, set } = props;
+function Fields(props: {
+  entry: Entry;
+  set: (part: Partial<Entry>) => void;
+  allergyCheck: AllergyCheck | undefined;
+}) {
+  const { entry, set, allergyCheck } = props;
   const bind = bindFields(entry, set);
   const { kind } = entry;
   return (
@@ -173,6 +267,12 @@ function Fields(props: { entry: Entry; set: (part: Partial<Entry>) => void }) {
         hint={t(`entry.${kind}.name.hint`)}
         lengthMax={200}
       />
+      {allergyCheck === undefined ? null : (
+        <div class="stack">
+          <div aria-live="assertive">{allergyCheck.warning}</div>
+          <p class="soft small">{t('entry.check.limits')}</p>
+        </div>
+      )}
       {kind === 'condition' ? null : (
         <TextField
           {...bind('detail')}
@@ -182,7 +282,7 @@ function Fields(props: { entry: Entry; set: (part: Partial<Entry>) => void }) {
           lengthMax={400}
         />
       )}
-      {kind === 'allergy' && entry.detail.trim() !== '' ? (
+      {kind === 'allergy' ? (
         <RadiosField
           name="severity"
           label={t('entry.severity')}

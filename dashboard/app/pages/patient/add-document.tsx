@@ -12,6 +12,7 @@ import { startUpload } from '../../state/uploads.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { localNow } from '../common/parse-input.ts';
+import type { ChartLocation } from '../record/chart-location.ts';
 import { UploadList } from './upload-list.tsx';
 
 /** What FHIR can name. */
@@ -23,7 +24,7 @@ const dayOf = (timeMs: number): string => localNow(timeMs).slice(0, 10);
 const titleOf = ({ name }: File): string => name.slice(0, TITLE_LENGTH_MAX);
 const fieldOf = (index: number): string => (index === 0 ? 'title' : `title-${index}`);
 
-export function AddDocument() {
+export function AddDocument({ chart }: { chart: ChartLocation }) {
   const form = useRef<HTMLFormElement>(null);
   const [files, setFiles] = useState<File[]>([]);
   /** One for each file; one before there is any. */
@@ -57,7 +58,12 @@ export function AddDocument() {
     setProblems(found);
     if (found.length > 0) return;
     for (const [i, file] of files.entries())
-      startUpload({ file, title: titles[i]?.trim() ?? '', date: `${date}T12:00:00Z` });
+      startUpload({
+        patient: chart.chartRef.patient,
+        file,
+        title: titles[i]?.trim() ?? '',
+        date: `${date}T12:00:00Z`,
+      });
     form.current?.reset();
     setFiles([]);
     setTitles(['']);
@@ -82,7 +88,7 @@ export function AddDocument() {
         problems={problems}
       />
       <SubmitRow label={t('patient.document.add')} />
-      <UploadList />
+      <UploadList chart={chart} />
     </form>
   );
 }

@@ -13,10 +13,12 @@ import { measurementName } from '../../i18n/clinical-names.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
+import type { ChartLocation } from '../record/chart-location.ts';
 import { MANUAL_MEASURES, validateMeasurement, type MeasurementForm } from './validate-measurement.ts';
 import { localNow, parseTypedNumber, withLocalOffset } from '../common/parse-input.ts';
 
-export function AddMeasurement() {
+export function AddMeasurement({ chart }: { chart: ChartLocation }) {
+  const { patient } = chart.chartRef;
   const [form, setForm] = useState<MeasurementForm>(() => ({
     code: '85354-9',
     value: '',
@@ -40,6 +42,7 @@ export function AddMeasurement() {
   };
   const input = () => {
     const one = {
+      patient,
       code: form.code,
       value: parseTypedNumber(form.value),
       effective: withLocalOffset(form.when),
@@ -50,7 +53,7 @@ export function AddMeasurement() {
     <div class="stack">
       <DraftForm
         call="patient.add-reading"
-        draft="reading"
+        draft={patient === '' ? 'reading' : `reading:${patient}`}
         typed={isTyped ? { ...form } : { code: '', value: '', second: '', when: '' }}
         restore={restore}
         check={() => validateMeasurement(form, Date.now())}
@@ -91,7 +94,7 @@ export function AddMeasurement() {
         {written === undefined ? null : (
           <Notice tone="good" title={t('patient.reading.added')}>
             <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
-            <Link to={`/patient/series/${isPressure ? '8480-6' : form.code}`}>
+            <Link to={`${chart.base}/series/${isPressure ? '8480-6' : form.code}`}>
               {t('patient.reading.see')}
             </Link>
           </Notice>

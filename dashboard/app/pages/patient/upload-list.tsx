@@ -23,20 +23,23 @@ import {
 import type { ProgressStep } from '../../worker/rpc/protocol.ts';
 import { fileSizeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
+import type { ChartLocation } from '../record/chart-location.ts';
 
 /** Every document that is on its way, was begun in an earlier visit or has arrived, each with its own progress. */
-export function UploadList() {
+export function UploadList({ chart: { chartRef, base } }: { chart: ChartLocation }) {
   useEffect(() => void restoreUploads(), []);
   return (
     <div class="stack">
-      {uploads.value.map((upload) => (
-        <UploadItem key={upload.id} upload={upload} />
-      ))}
+      {uploads.value
+        .filter(({ patient }) => patient === chartRef.patient)
+        .map((upload) => (
+          <UploadItem key={upload.id} upload={upload} base={base} />
+        ))}
     </div>
   );
 }
 
-function UploadItem({ upload }: { upload: DocumentUpload }) {
+function UploadItem({ upload, base }: { upload: DocumentUpload; base: string }) {
   const { state, title, step, error, written, erasedHeight } = upload;
   if (state === 'done' && written !== undefined) {
     return (
@@ -47,7 +50,7 @@ function UploadItem({ upload }: { upload: DocumentUpload }) {
           </p>
           {written.text === undefined ? null : <p>{t(`patient.document.text.${written.text}`)}</p>}
           <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
-          <Link to={`/patient/records/${written.id}`}>{t('patient.document.open')}</Link>
+          <Link to={`${base}/records/${written.id}`}>{t('patient.document.open')}</Link>
         </Notice>
       </div>
     );
@@ -128,7 +131,7 @@ function stateText({ state, step, error }: DocumentUpload): string {
   }
 }
 
-function UploadActions({ upload: { id, state, title, step } }: { upload: DocumentUpload }) {
+function UploadActions({ upload: { id, patient, state, title, step } }: { upload: DocumentUpload }) {
   const [isAsked, setAsked] = useState(false);
   if (state === 'discarding') return null;
   return (
@@ -155,7 +158,11 @@ function UploadActions({ upload: { id, state, title, step } }: { upload: Documen
         onClose={() => setAsked(false)}
         closeLabel={t('design.cancel')}
       >
-        <p>{t('patient.upload.discard.text', { stored: fileSizeText(step?.done ?? 0) })}</p>
+        <p>
+          {t(patient === '' ? 'patient.upload.discard.text' : 'patient.upload.discard.kept', {
+            stored: fileSizeText(step?.done ?? 0),
+          })}
+        </p>
         <Button
           kind="danger"
           onClick={() => {

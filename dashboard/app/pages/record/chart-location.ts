@@ -19,3 +19,7 @@ export function chartLocation({ patient = '', grant }: PageProps['parameters']):
     ? { reader: 'patient', chartRef, base: '/patient' }
     : { reader: 'guardian', chartRef, base: `/patient/wards/${patient}` };
 }
+
+/** The chart's own page. */
+export const chartPath = ({ reader, base }: ChartLocation): string =>
+  reader === 'patient' ? '/patient/records' : base;

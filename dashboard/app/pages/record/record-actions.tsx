@@ -16,7 +16,7 @@ const FORMS: Readonly<Record<string, string>> = {
 /** Whose standard has a word for "entered in error". */
 const STRUCK = new Set(
   `AllergyIntolerance Appointment CarePlan Condition Device DeviceUseStatement DiagnosticReport DocumentReference Encounter
-  FamilyMemberHistory Flag Immunization MedicationRequest MedicationStatement Observation Procedure ServiceRequest`.split(
+  FamilyMemberHistory Flag Immunization MedicationRequest MedicationStatement Observation Procedure RelatedPerson ServiceRequest`.split(
     /\s+/,
   ),
 );
@@ -46,7 +46,12 @@ export function RecordActions(props: { chart: ChartLocation; record: string; rea
           onDone={setHeight}
         />
       )}
-      <RecordAction call="entry.strike" words="entry.strike" locator={locator} onDone={setHeight} />
+      <RecordAction
+        call="entry.strike"
+        words={type === 'RelatedPerson' ? 'entry.contact.remove' : 'entry.strike'}
+        locator={locator}
+        onDone={setHeight}
+      />
     </div>
   );
 }
@@ -54,7 +59,7 @@ export function RecordActions(props: { chart: ChartLocation; record: string; rea
 /** Done after a question: what everybody reads changes with it. */
 function RecordAction(props: {
   call: 'entry.strike' | 'entry.cancel-appointment';
-  words: 'entry.strike' | 'entry.call-off';
+  words: 'entry.strike' | 'entry.contact.remove' | 'entry.call-off';
   locator: InputOf<'entry.strike'>;
   onDone: (height: number) => void;
 }) {

@@ -6,10 +6,11 @@ import { RecordAccessGuard } from './access-guard.tsx';
 /** Above what a doctor searches or writes: nobody advises somebody without her name and allergies before the eyes. */
 export function RecordBanner({ patient }: { patient: string }) {
   const state = useCall('record.holds', { patient });
+  const chart = chartLocation({ patient });
   return (
     <>
-      {state.kind === 'loading' ? <LoadingBanner patient={patient} /> : null}
-      <RecordAccessGuard state={state} chart={chartLocation({ patient })}>
+      {state.kind === 'loading' && chart.reader === 'doctor' ? <LoadingBanner patient={patient} /> : null}
+      <RecordAccessGuard state={state} chart={chart}>
         {({ banner }) => <PatientBanner banner={banner} />}
       </RecordAccessGuard>
     </>

@@ -1,4 +1,12 @@
-import { hasEntries, isSummaryOutdated, markEnteredInError, readEntry, saveEntry } from './entries.ts';
+import {
+  addChartEntry,
+  hasEntries,
+  isSummaryOutdated,
+  listAllergens,
+  markEnteredInError,
+  readEntry,
+  saveEntry,
+} from './entries.ts';
 import { cancelAppointment, readAppointment, saveAppointment } from './appointments.ts';
 
 /** Key information and appointments that are written by hand, by whoever may. */
@@ -8,6 +16,8 @@ export const entryCalls = {
   'entry.has': hasEntries,
   'entry.misses-summary': isSummaryOutdated,
   'entry.save': saveEntry,
+  'entry.add': addChartEntry,
+  'entry.allergens': listAllergens,
   'entry.strike': markEnteredInError,
   'entry.appointment': readAppointment,
   'entry.save-appointment': saveAppointment,

@@ -1,22 +1,29 @@
 /** Reads and writes the allergies, conditions and medicines that people enter by hand. */
 
-import { toHex } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { buildNextVersion, ClientError, type OpenedRecord } from '#client/sdk';
 import {
+  allergenNames,
+  buildKeyInformation,
+  chartEntryResource,
   encodeResource,
   enteredInErrorCopy,
   keyInformationResource,
   parseResource,
+  sectionLines,
   toKeyInformationEntry,
   type Authored,
+  type ChartEntry,
   type KeyInformationEntry,
+  type Phrase,
   type Resource,
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientReference, type ChartAccess } from '../record/chart-access.ts';
 import { saveForm, toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
 import { openedRecordCache, recordById } from '../record/find-and-open.ts';
-import { loadKeyInformation } from '../record/key-information.ts';
+import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
+import { buildDisplayContext } from '../record/resource-view.ts';
 import { isDoctor, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
 /** `record`: the one that it corrects; empty for a new entry. */
@@ -50,15 +57,58 @@ export async function hasEntries(
   return found === undefined || found.gap !== null || found.lines.some((line) => line.kind === 'entry');
 }
 
+/** What the medicine form compares a name with. */
+export interface AllergenList {
+  /** `names` is empty for a text quoted from a document, which is compared as a whole. */
+  allergies: { text: Phrase; names: string[] }[];
+  /** False if some allergies could not be found or read. */
+  isComplete: boolean;
+}
+
+export async function listAllergens(
+  context: WorkerContext,
+  { patient }: { patient: string },
+): Promise<AllergenList> {
+  const chart = await requireWriteAccess(context, patient);
+  const { records, isComplete } = await keyInformationRecords(chart);
+  const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
+  const found = groups.filter(({ section }) => section === 'allergies' || section === 'alerts');
+  return {
+    allergies: found.flatMap((group) => [
+      ...group.items.map(({ text, entries }) => ({
+        text,
+        names: entries.flatMap(({ resource }) => allergenNames(resource)),
+      })),
+      ...sectionLines(group).flatMap(({ kind, text }) => (kind === 'quote' ? { text, names: [] } : [])),
+    ]),
+    isComplete:
+      isComplete && found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
+  };
+}
+
+const authorship = (context: WorkerContext, chart: ChartAccess) => ({
+  id: crypto.randomUUID(),
+  subject: patientReference(chart),
+  author: toHex(chart.client.keys.id),
+  isProfessional: isDoctor(context),
+  now: new Date().toISOString(),
+});
+
+/** Saves a laboratory result, a vaccination, a blood group or a next of kin. */
+export async function addChartEntry(
+  context: WorkerContext,
+  { patient, entry }: { patient: string; entry: ChartEntry },
+): Promise<WriteResult> {
+  const chart = await requireWriteAccess(context, patient);
+  return await saveForm(chart, entry, () => {
+    const resource = chartEntryResource(entry, authorship(context, chart));
+    return [toUploadRecord(chart, { bytes: utf8(JSON.stringify(resource)), resource })];
+  });
+}
+
 export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<WriteResult> {
   const chart = await requireWriteAccess(context, input.patient);
-  const by = {
-    id: crypto.randomUUID(),
-    subject: patientReference(chart),
-    author: toHex(chart.client.keys.id),
-    isProfessional: isDoctor(context),
-    now: new Date().toISOString(),
-  };
+  const by = authorship(context, chart);
   if (input.record !== '') {
     const before = await recordById(chart, input.record);
     return replaceRecord(chart, before, keyInformationResource(input.entry, by, openedResource(before)));
@@ -78,6 +128,9 @@ export async function markEnteredInError(context: WorkerContext, input: RecordLo
   const before = await recordById(chart, input.record);
   const stored = openedResource(before);
   const lastUpdated = new Date().toISOString();
+  // FHIR gives a contact no status, only this flag.
+  if (stored.resourceType === 'RelatedPerson')
+    return replaceRecord(chart, before, { ...stored, active: false });
   return replaceRecord(
     chart,
     before,

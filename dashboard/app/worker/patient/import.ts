@@ -1,4 +1,4 @@
-import { fromHex, toHex } from '#crypto';
+import { equalBytes, fromHex, toHex } from '#crypto';
 import {
   importFailure,
   RecordsError,
@@ -29,7 +29,8 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { openedRecordCache } from '../record/find-and-open.ts';
 import { tryRefreshSummary } from '../record/refresh-summary.ts';
-import { ownChartAccess, patientReference } from '../record/chart-access.ts';
+import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 
 /** How far a file has come. Plain data: the page keeps it and gives it back to go on. */
 export interface BrowserImportReport {
@@ -73,7 +74,7 @@ export interface ChosenFolder {
   files: readonly { path: string; file: File }[];
 }
 
-export interface ImportPreviewInput {
+export interface ImportPreviewInput extends WriteTarget {
   file: File | ChosenFolder;
   /** What the file leaves open, said by the person. */
   answers?: ImportAnswers;
@@ -91,7 +92,7 @@ export async function previewImport(
   context: WorkerContext,
   input: ImportPreviewInput,
 ): Promise<ImportOverview> {
-  const chart = ownChartAccess(context);
+  const chart = await requireWriteAccess(context, input.patient ?? '');
   const { buildImportOverview, ImportOverviewBuilder } = await import('./importers.ts');
   let file: OpenedFile;
   try {
@@ -160,35 +161,41 @@ const LISTED_MAX = 200;
  * report says where to go on: nothing is stored twice, and nothing is counted twice.
  */
 export async function importFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
-  const chart = ownChartAccess(context);
+  const chart = await requireWriteAccess(context, input.patient ?? '');
   // First: else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
   await writeOwnerOnce(chart.client, chart.patient, chart.options);
   const { name } = input.file;
-  const last = await loadCachedView<LastImport>(chart.client, LAST);
+  const last = isOwn(chart) ? await loadCachedView<LastImport>(chart.client, LAST) : undefined;
   const isAgain = input.isAgain === true || (last?.name === name && !isLeft(last));
-  const report = await storeFile(context, { ...input, isAgain });
-  rememberImport(context, name, report);
+  const report = await storeFile(context, chart, { ...input, isAgain });
+  rememberImport(chart, name, report);
   return report;
 }
 
-function rememberImport(context: WorkerContext, name: string, report: Undoable): void {
+/** Undoing an import erases records, which a doctor may not do. */
+const isOwn = ({ client, patient }: ChartAccess): boolean => equalBytes(patient, client.keys.id);
+
+function rememberImport(chart: ChartAccess, name: string, report: Undoable): void {
   const { ids, withdrawn, parts = [] } = report;
-  if (isLeft(report))
-    saveCachedView(context.signedIn().client, LAST, { name, atMs: Date.now(), ids, withdrawn, parts });
+  if (isOwn(chart) && isLeft(report))
+    saveCachedView(chart.client, LAST, { name, atMs: Date.now(), ids, withdrawn, parts });
 }
 
 /** Whose the records of each chosen person are. Only a file that names people is read a second time for this. */
-async function settledSubjects(context: WorkerContext, { file, answers = {} }: ImportInput) {
+async function settledSubjects(context: WorkerContext, { patient = '', file, answers = {} }: ImportInput) {
   const { people: chosen, ...others } = answers;
   if (chosen === undefined) return undefined;
   const { selectPeople, settleSubjects } = await import('./importers.ts');
   const quiet = { ...context, progress: () => undefined };
-  const { people } = await previewImport(quiet, { file, answers: others });
+  const { people } = await previewImport(quiet, { patient, file, answers: others });
   return settleSubjects(selectPeople(people, chosen));
 }
 
-async function storeFile(context: WorkerContext, input: ImportInput): Promise<BrowserImportReport> {
-  const chart = ownChartAccess(context);
+async function storeFile(
+  context: WorkerContext,
+  chart: ChartAccess,
+  input: ImportInput,
+): Promise<BrowserImportReport> {
   const { client, patient } = chart;
   const { signal } = context;
   const subjects = await settledSubjects(context, input);
@@ -238,7 +245,7 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
     await flush();
     failure = importFailure(error);
   }
-  report = await storeDocuments(context, input.file.name, documents, report);
+  report = await storeDocuments(context, chart, input.file.name, documents, report);
   if (report.documentsDone < documents.length) return report;
   if (report.taken > 0) await tryRefreshSummary(chart);
   // After a failure, the whole file begins anew.
@@ -252,11 +259,12 @@ async function storeFile(context: WorkerContext, input: ImportInput): Promise<Br
 /** Stores the documents that the report does not count yet, until the person pauses. */
 async function storeDocuments(
   context: WorkerContext,
+  chart: ChartAccess,
   name: string,
   all: readonly ImportDocument[],
   before: BrowserImportReport,
 ): Promise<BrowserImportReport> {
-  const { client, patient } = ownChartAccess(context);
+  const { client, patient } = chart;
   const { signal } = context;
   const { importDocuments, previewDocument } = await import('./importers.ts');
   const report = { ...before, ids: [...before.ids], documents: [...before.documents] };
@@ -290,7 +298,7 @@ async function storeDocuments(
   } catch (error) {
     if (!signal.aborted) {
       // The page gets no report, but what was stored can still be undone.
-      rememberImport(context, name, { ...report, parts: [...parts] });
+      rememberImport(chart, name, { ...report, parts: [...parts] });
       throw error;
     }
   }

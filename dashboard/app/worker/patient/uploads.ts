@@ -10,13 +10,14 @@ import {
 import { documentReference, encodeResource, type DocumentText, type TextCoverage } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { addDocument, isInlineDocument, singleDayPeriod, type WriteResult } from '../record/write-records.ts';
 
 const UNNAMED_TYPE = 'application/octet-stream';
 /** A node that is away for longer is left to the person: what is stored stays, and she goes on later. */
 const PATIENCE_MS = 15 * 60_000;
 
-export interface DocumentInput {
+export interface DocumentInput extends WriteTarget {
   /** Made by the page, for `setUploadPaused`. */
   upload: string;
   file: File;
@@ -57,8 +58,9 @@ export function setUploadPaused(
  * same file again goes on behind what is stored.
  */
 export async function uploadDocument(context: WorkerContext, input: DocumentInput): Promise<UploadResult> {
+  const chart = await requireWriteAccess(context, input.patient ?? '');
   const text = await pdfText(input.file);
-  const written = await storeDocument(context, { ...input, text });
+  const written = await storeDocument(context, chart, { ...input, text });
   return { ...written, ...(text && { text: text.coverage }) };
 }
 
@@ -69,9 +71,13 @@ async function pdfText(file: File): Promise<DocumentText | undefined> {
   return (await readPdf(blobSource(file)))?.text;
 }
 
-async function storeDocument(context: WorkerContext, input: IndexedInput): Promise<WriteResult> {
+async function storeDocument(
+  context: WorkerContext,
+  chart: ChartAccess,
+  input: IndexedInput,
+): Promise<WriteResult> {
   const { file, upload } = input;
-  if (isInlineDocument(file)) return await addDocument(context, input);
+  if (isInlineDocument(file)) return await addDocument(chart, input);
   if (file.size === 0 || file.size > FILE_BYTES_MAX)
     throw new ClientError('input-invalid', { what: 'size of the file' });
   const { signal } = context;
@@ -79,15 +85,14 @@ async function storeDocument(context: WorkerContext, input: IndexedInput): Promi
   const onAbort = (): void => setUploadPaused(context, { upload, isPaused: false });
   signal.addEventListener('abort', onAbort, { once: true });
   try {
-    return await send(context, input);
+    return await send(context, chart, input);
   } finally {
     signal.removeEventListener('abort', onAbort);
     onAbort();
   }
 }
 
-async function send(context: WorkerContext, input: IndexedInput): Promise<WriteResult> {
-  const chart = ownChartAccess(context);
+async function send(context: WorkerContext, chart: ChartAccess, input: IndexedInput): Promise<WriteResult> {
   const { file, upload, resumes } = input;
   const contentType = file.type === '' ? UNNAMED_TYPE : file.type;
   const uploaded = await chart.client.files.upload(
@@ -129,7 +134,7 @@ function shownAs(
     subject,
     period: singleDayPeriod(file.date),
   });
-  return resourceRecord(reference, { bytes: encodeResource(reference), author: toHex(chart.patient) });
+  return resourceRecord(reference, { bytes: encodeResource(reference), author: toHex(chart.client.keys.id) });
 }
 
 /**

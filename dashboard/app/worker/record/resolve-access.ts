@@ -13,6 +13,11 @@ export interface ChartRef {
   grant?: string;
 }
 
+/** Whose record is written to, in hex; the writer's own if empty or left out. */
+export interface WriteTarget {
+  patient?: string;
+}
+
 export interface RecordLocator extends ChartRef {
   /** Its id in hex. */
   record: string;

@@ -11,7 +11,8 @@ import {
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess, patientReference, type ChartAccess } from './chart-access.ts';
+import { patientReference, type ChartAccess } from './chart-access.ts';
+import { isDoctor, requireWriteAccess, type WriteTarget } from './resolve-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** What became of something that was written. */
@@ -50,7 +51,7 @@ export async function saveForm(
   return toWriteResult(chart, written);
 }
 
-export interface MeasurementInput {
+export interface MeasurementInput extends WriteTarget {
   /** LOINC; `85354-9` takes both pressures. */
   code: string;
   value: number;
@@ -62,17 +63,18 @@ export interface MeasurementInput {
 }
 
 export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<WriteResult> {
-  const chart = ownChartAccess(context);
+  const chart = await requireWriteAccess(context, input.patient ?? '');
   return await saveForm(chart, input, () => {
-    const resource = measurementResource(chart, input);
+    const resource = measurementResource(chart, input, isDoctor(context));
     return [toUploadRecord(chart, { bytes: encodeResource(resource), resource })];
   });
 }
 
-function measurementResource(chart: ChartAccess, input: MeasurementInput) {
+function measurementResource(chart: ChartAccess, input: MeasurementInput, isByDoctor: boolean) {
   const subject = patientReference(chart);
   const id = crypto.randomUUID();
-  const init = { id, subject, effective: input.effective, performer: subject };
+  const performer = `${isByDoctor ? 'Practitioner' : 'Patient'}/${toHex(chart.client.keys.id)}`;
+  const init = { id, subject, effective: input.effective, performer };
   if (input.code === '85354-9')
     return measureBloodPressure({ value: input.value }, { value: input.second ?? Number.NaN }, init);
   const sign = measuredSignOf(input.code);
@@ -95,10 +97,9 @@ export function singleDayPeriod(date: string): { start: string; end: string } {
 
 /** A document of the patient: PDF, picture or plain text, with what it is and when it was made. */
 export async function addDocument(
-  context: WorkerContext,
+  chart: ChartAccess,
   input: { file: File; title: string; date: string; text?: DocumentText | undefined },
 ): Promise<WriteResult> {
-  const chart = ownChartAccess(context);
   const { file, title, date, text } = input;
   if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
   const bytes = new Uint8Array(await file.arrayBuffer());

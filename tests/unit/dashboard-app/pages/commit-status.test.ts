@@ -59,6 +59,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'contact.send': ['pages/messaging/message-form.tsx', 'agreed'],
   'contact.send-advice': ['pages/messaging/consult.tsx', 'node:contact.advice.sent'],
   'entry.save': ['pages/entry/entry-page.tsx', 'stored'],
+  'entry.add': ['pages/entry/entry-page.tsx', 'stored'],
   'entry.save-appointment': ['pages/entry/entry-page.tsx', 'stored'],
   'entry.cancel-appointment': ['pages/record/record-actions.tsx', 'agreed'],
   'entry.strike': ['pages/record/record-actions.tsx', 'agreed'],

@@ -32,6 +32,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.node-view', { ...OWN, record: '$record' }, 20, 110],
   ['then', 'record.some', { ...OWN, ids: [] }, 20, 110],
   ['then', 'record.course', { ...OWN, record: '$record' }, 10, 80],
+  ['then', 'entry.allergens', OWN, 20, 110],
   ['then', 'entry.has', { ...OWN, kind: 'allergy' }, 20, 110],
   ['then', 'contact.people', NONE, 20, 110],
   ['then', 'contact.conversation', { person: '$dora', count: 50 }, 30, 150],
@@ -173,7 +174,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
-  'writes as one of WRITES does, or one entry by its id': `entry.cancel-appointment contact.mark-read
+  'writes as one of WRITES does, or one entry by its id': `entry.add entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review

@@ -9,6 +9,7 @@ import {
   FileField,
   FocusOnMount,
   Form,
+  Notice,
   ProgressBar,
   type FieldError,
 } from '../../../design/index.ts';
@@ -17,6 +18,7 @@ import { useAction } from '../../../state/use-action.ts';
 import type { BrowserImportReport, ImportPreviewInput } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
+import { chartPath, type ChartLocation } from '../../record/chart-location.ts';
 import { DocumentList } from './document-list.tsx';
 import { EXAMPLE_CSV } from './example-csv.ts';
 import { UndoLastImport } from './undo-import.tsx';
@@ -40,7 +42,7 @@ function chosenOf(files: readonly File[]): Chosen | undefined {
 }
 
 /** One file on its way into the record: what was said of it, what was found in it, what became of it. */
-function useImport() {
+function useImport(patient: string) {
   const [preview, take, undo] = [
     useAction('patient.look-at-file'),
     useAction('patient.import'),
@@ -54,7 +56,7 @@ function useImport() {
   const inspect = async (chosen: Chosen, given: ImportAnswers): Promise<void> => {
     setAnswers(given);
     setOverview(undefined);
-    setOverview(await preview.run({ file: chosen, answers: given }));
+    setOverview(await preview.run({ patient, file: chosen, answers: given }));
   };
   const choose = (chosen: Chosen | undefined): void => {
     setFile(chosen);
@@ -67,7 +69,13 @@ function useImport() {
     const named = overview?.people ?? [];
     const people = named.length === 0 ? {} : { people: filePersonIds(selectPeople(named, answers.people)) };
     const given = { ...answers, ...people };
-    const next = await take.run({ file: chosen, answers: given, ...resume, isAgain: undoneAt !== undefined });
+    const next = await take.run({
+      patient,
+      file: chosen,
+      answers: given,
+      ...resume,
+      isAgain: undoneAt !== undefined,
+    });
     if (next !== undefined) setReport(next);
   };
   const takeBack = async (before: BrowserImportReport): Promise<void> => {
@@ -81,8 +89,10 @@ function useImport() {
 }
 
 /** A file from elsewhere: first what is in it and what it leaves open, then the storing, and the way back. */
-export function ImportFile() {
-  const one = useImport();
+export function ImportFile({ chart }: { chart: ChartLocation }) {
+  const { patient } = chart.chartRef;
+  const canUndo = patient === '';
+  const one = useImport(patient);
   const { preview, take, undo, file, overview, report } = one;
   const [problems, setProblems] = useState<FieldError[]>([]);
   const submit = (): void => {
@@ -92,6 +102,7 @@ export function ImportFile() {
   };
   return (
     <Form isCompact onSubmit={submit} problems={problems}>
+      {canUndo ? null : <Notice text={t('patient.import.no-undo')} />}
       <Pickers onChoose={(files) => one.choose(chosenOf(files))} />
       {preview.isRunning ? <ProgressBar step={preview.step} label={t('patient.import.looking')} /> : null}
       {one.undoneAt === undefined ? null : (
@@ -109,12 +120,12 @@ export function ImportFile() {
       ))}
       {report === undefined || take.isRunning ? null : (
         <FocusOnMount>
-          <ImportResultNotice report={report} />
+          <ImportResultNotice report={report} chartPath={chartPath(chart)} />
         </FocusOnMount>
       )}
-      <Buttons one={one} />
+      <Buttons one={one} canUndo={canUndo} />
       {file === undefined || preview.error !== undefined || overview?.records === 0 ? <Example /> : null}
-      {file === undefined ? <UndoLastImport /> : null}
+      {file === undefined && canUndo ? <UndoLastImport /> : null}
     </Form>
   );
 }
@@ -189,7 +200,7 @@ const isReady = ({ overview, answers, report }: ReturnType<typeof useImport>): b
   overview.records > 0 &&
   report?.isDone !== true;
 
-function Buttons({ one }: { one: ReturnType<typeof useImport> }) {
+function Buttons({ one, canUndo }: { one: ReturnType<typeof useImport>; canUndo: boolean }) {
   const { take, undo, file, report } = one;
   const isPaused = report !== undefined && !report.isDone;
   return (
@@ -204,7 +215,8 @@ function Buttons({ one }: { one: ReturnType<typeof useImport> }) {
           {t('patient.import.pause')}
         </Button>
       ) : null}
-      {report !== undefined &&
+      {canUndo &&
+      report !== undefined &&
       [report.ids, report.withdrawn, report.parts ?? []].flat().length > 0 &&
       !take.isRunning ? (
         <Button kind="secondary" isBusy={undo.isRunning} onClick={() => void one.takeBack(report)}>

@@ -6,7 +6,13 @@ import { DocumentList } from './document-list.tsx';
 import { limitReason, SkippedRowsTable } from './skipped-rows.tsx';
 
 /** What an import stored, and what it did not. */
-export function ImportResultNotice({ report }: { report: BrowserImportReport }) {
+export function ImportResultNotice({
+  report,
+  chartPath,
+}: {
+  report: BrowserImportReport;
+  chartPath: string;
+}) {
   return (
     <div class="stack">
       <Notice
@@ -17,7 +23,7 @@ export function ImportResultNotice({ report }: { report: BrowserImportReport }) 
         {report.taken === 0 ? null : (
           <>
             <CommitStatus height={report.height} stored={report.holders} total={report.institutions} />
-            <Link to="/patient/records">{t('patient.import.see')}</Link>
+            <Link to={chartPath}>{t('patient.import.see')}</Link>
           </>
         )}
       </Notice>

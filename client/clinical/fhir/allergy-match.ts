@@ -1,0 +1,44 @@
+/**
+ * Compares a medicine's name with the names of recorded allergies. This is not decision support: it knows no drug
+ * classes, brands or interactions, so a match is a reason to warn and no match proves nothing.
+ */
+import { at, objectsOf, textOf, type Resource } from '../resource.ts';
+
+/** Words of product and allergy names that name no substance. */
+const FILLER = new Set(
+  `allergy allergies allergic and capsule capsules containing cream drug drugs extended for injection mcg medicinal
+  oral product release solution substance tablet tablets the with`.split(/\s+/),
+);
+const WORD_LENGTH_MIN = 3;
+/** From this length a word also matches inside another: "penicillin" in "benzylpenicillin" and "penicillins". */
+const PART_LENGTH_MIN = 5;
+
+const substanceWords = (name: string): string[] =>
+  name
+    .normalize('NFKD')
+    .replaceAll(/\p{M}/gu, '')
+    .toLowerCase()
+    .split(/\P{L}+/u)
+    .filter((word) => word.length >= WORD_LENGTH_MIN && !FILLER.has(word));
+
+const contains = (word: string, part: string): boolean =>
+  word === part || (part.length >= PART_LENGTH_MIN && word.includes(part));
+
+/** Whether two names share a word that may name a substance. */
+export function matchesAllergen(medicine: string, allergen: string): boolean {
+  const allergenWords = substanceWords(allergen);
+  return substanceWords(medicine).some((word) =>
+    allergenWords.some((other) => contains(word, other) || contains(other, word)),
+  );
+}
+
+/** Every name that an allergy entry gives its substance. */
+export function allergenNames(resource: Resource): string[] {
+  const concepts = [resource['code'], ...objectsOf(resource['reaction']).map(({ substance }) => substance)];
+  return concepts
+    .flatMap((concept) => [
+      at(concept, 'text'),
+      ...objectsOf(objectsOf(concept)[0]?.['coding']).map(({ display }) => display),
+    ])
+    .flatMap((name) => textOf(name) ?? []);
+}

@@ -1,0 +1,141 @@
+/** Builds FHIR resources from the forms for laboratory results, vaccinations, blood groups and next of kin. */
+import { analyteByName, analyteCode } from '../laboratory/analytes.ts';
+import { unitText } from '../display/datatypes/value.ts';
+import { RecordsError } from '../records-error.ts';
+import type { Resource } from '../resource.ts';
+import { recordBloodGroup, type BloodGroup, type Comparator } from '../vitals/measure.ts';
+import { LOINC, OBSERVATION_CATEGORY, UCUM } from '../vitals/vital-sign-codes.ts';
+import { personReference } from './consent.ts';
+import type { KeyInformationAuthor } from './key-information-entry.ts';
+
+interface ResultEntry {
+  readonly kind: 'result';
+  /** A known test gets its LOINC code if the unit fits it. */
+  readonly test: string;
+  /** A number, or a result in words. */
+  readonly value: number | string;
+  readonly comparator?: Comparator | undefined;
+  readonly unit: string;
+  readonly low?: number | undefined;
+  readonly high?: number | undefined;
+  /** The laboratory's own flag: abnormal or critical. */
+  readonly flag: '' | 'A' | 'AA';
+  /** Date and time with zone. */
+  readonly effective: string;
+}
+
+export type ChartEntry =
+  | ResultEntry
+  | { readonly kind: 'vaccination'; readonly vaccine: string; readonly date: string; readonly lot: string }
+  | { readonly kind: 'blood-group'; readonly group: BloodGroup }
+  | {
+      readonly kind: 'contact';
+      readonly name: string;
+      readonly relationship: string;
+      readonly phone: string;
+    };
+
+const INTERPRETATION = 'http://terminology.hl7.org/CodeSystem/v3-ObservationInterpretation';
+const NEXT_OF_KIN = {
+  system: 'http://terminology.hl7.org/CodeSystem/v2-0131',
+  code: 'N',
+  display: 'Next-of-Kin',
+};
+const TEXT_LENGTH_MAX = 400;
+
+function check(isValid: boolean): void {
+  if (!isValid) throw new RecordsError('profile-violated', { faults: 1 });
+}
+
+function requiredText(text: string): string {
+  check(text.trim() !== '' && text.length <= TEXT_LENGTH_MAX);
+  return text.trim();
+}
+
+function requiredDate(date: string): string {
+  check(/^\d{4}-\d\d-\d\d/.test(date) && !Number.isNaN(Date.parse(date)));
+  return date;
+}
+
+/** @throws RecordsError `profile-violated` if a required value is missing or malformed. */
+export function chartEntryResource(entry: ChartEntry, by: KeyInformationAuthor): Resource {
+  const { id } = by;
+  const patient = { reference: by.subject };
+  switch (entry.kind) {
+    case 'result':
+      return labResult(entry, by);
+    case 'blood-group':
+      return bloodGroup(entry.group, by);
+    case 'vaccination':
+      return {
+        resourceType: 'Immunization',
+        id,
+        status: 'completed',
+        vaccineCode: { text: requiredText(entry.vaccine) },
+        patient,
+        occurrenceDateTime: requiredDate(entry.date),
+        recorded: by.now,
+        ...(entry.lot.trim() === '' ? {} : { lotNumber: requiredText(entry.lot) }),
+      };
+    case 'contact':
+      return {
+        resourceType: 'RelatedPerson',
+        id,
+        active: true,
+        patient,
+        relationship: [{ coding: [NEXT_OF_KIN], text: requiredText(entry.relationship) }],
+        name: [{ text: requiredText(entry.name) }],
+        telecom: [{ system: 'phone', value: requiredText(entry.phone) }],
+      };
+  }
+}
+
+function labResult(entry: ResultEntry, { id, subject }: KeyInformationAuthor): Resource {
+  const { value, comparator, low, high, flag } = entry;
+  const [test, unit] = [requiredText(entry.test), entry.unit.trim()];
+  check([value, low, high].every((one) => typeof one !== 'number' || Number.isFinite(one)));
+  check((low ?? -Infinity) <= (high ?? Infinity));
+  const analyte = analyteByName(test);
+  const code = analyte && analyteCode(analyte, unit);
+  const isUcum = analyte !== undefined && Object.hasOwn(analyte.units, unit);
+  const units = isUcum
+    ? { unit: unitText(unit), system: UCUM, code: unit }
+    : unit === ''
+      ? {}
+      : { unit: requiredText(unit) };
+  const range = {
+    ...(low === undefined ? {} : { low: { value: low, ...units } }),
+    ...(high === undefined ? {} : { high: { value: high, ...units } }),
+  };
+  return {
+    resourceType: 'Observation',
+    id,
+    status: 'final',
+    category: [{ coding: [{ system: OBSERVATION_CATEGORY, code: 'laboratory' }] }],
+    code: { ...(code === undefined ? {} : { coding: [{ system: LOINC, code }] }), text: test },
+    subject: { reference: subject },
+    effectiveDateTime: requiredDate(entry.effective),
+    ...(typeof value === 'number'
+      ? { valueQuantity: { value, ...(comparator && { comparator }), ...units } }
+      : { valueString: requiredText(`${value} ${unit}`) }),
+    ...(flag === '' ? {} : { interpretation: [{ coding: [{ system: INTERPRETATION, code: flag }] }] }),
+    ...((low ?? high) === undefined ? {} : { referenceRange: [range] }),
+  };
+}
+
+/** A patient's own statement says so in its value, so that no page can show it as a laboratory's. */
+function bloodGroup(
+  group: BloodGroup,
+  { id, subject, author, isProfessional, now }: KeyInformationAuthor,
+): Resource {
+  check(/^(A|B|AB|O)[+-]$/.test(group));
+  const observation = recordBloodGroup(group, { id, subject, effective: now });
+  const text = isProfessional
+    ? group
+    : `${group.slice(0, -1)} ${group.endsWith('+') ? 'positive' : 'negative'} (self-reported)`;
+  return {
+    ...observation,
+    performer: [personReference(author, isProfessional ? 'Practitioner' : 'Patient')],
+    valueCodeableConcept: { ...observation.valueCodeableConcept, text },
+  };
+}

@@ -1,0 +1,50 @@
+import { useState } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { matchesAllergen } from '#client/clinical';
+import { CheckboxesField, fieldErrorIf, Notice, type FieldError } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+
+const FIELD = 'allergy-confirmed';
+
+export interface AllergyCheck {
+  /** Keeps the form from being saved until a warning is confirmed. */
+  problems: FieldError[];
+  warning: ComponentChildren;
+}
+
+/** Compares a medicine's name with the recorded allergies. A confirmation holds only for the name that it was given for. */
+export function useAllergyCheck(patient: string, medicine: string): AllergyCheck {
+  const state = useCall('entry.allergens', { patient });
+  const [confirmed, setConfirmed] = useState<string>();
+  if (medicine.trim() === '') return { problems: [], warning: null };
+  if (state.kind === 'loading')
+    return { problems: [{ field: 'name', text: t('entry.check.loading') }], warning: null };
+  const { allergies, isComplete } =
+    state.kind === 'ready' ? state.value : { allergies: [], isComplete: false };
+  const matches = allergies
+    .filter(({ text, names }) => matchesAllergen(medicine, names.join(' ') || formatPhrase(text)))
+    .map(({ text }) => formatPhrase(text));
+  if (matches.length === 0 && isComplete) return { problems: [], warning: null };
+  const subject = JSON.stringify([medicine, matches]);
+  return {
+    problems: fieldErrorIf(confirmed !== subject, FIELD, t('entry.check.unconfirmed')),
+    warning: (
+      <Notice tone="halt" title={t(matches.length > 0 ? 'entry.check.match' : 'entry.check.incomplete')}>
+        {matches.map((text) => (
+          <p key={text} class="is-grave">
+            {text}
+          </p>
+        ))}
+        <CheckboxesField
+          name={FIELD}
+          label={t('entry.check.question')}
+          values={confirmed === subject ? ['yes'] : []}
+          onChange={(chosen) => setConfirmed(chosen.length > 0 ? subject : undefined)}
+          choices={[{ value: 'yes', label: t('entry.check.confirm') }]}
+        />
+      </Notice>
+    ),
+  };
+}

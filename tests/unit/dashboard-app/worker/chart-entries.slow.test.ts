@@ -1,0 +1,211 @@
+import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import {
+  chartEntryResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  matchesAllergen,
+  renderPhraseInline,
+  type ChartEntry,
+  type Phrase,
+} from '#client/clinical';
+import { parseResultValue } from '../../../../dashboard/app/pages/entry/parse-result.ts';
+import { addNote } from '../../../../dashboard/app/worker/doctor/notes.ts';
+import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
+import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
+import { fhirPackageErrors } from '../../clinical/fhir-validators.ts';
+import { openClinic } from '../../sdk/support/clinic.ts';
+
+const contextOf = (client: PhrClient, role: string) =>
+  ({
+    signedIn: () => ({ client, person: { id: toHex(client.keys.id), role, name: '' } }),
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    part: () => undefined,
+  }) as unknown as WorkerContext;
+
+async function openChart() {
+  const { maria, alice, bob } = await openClinic();
+  const [doctor, patient] = [contextOf(alice, 'doctor'), toHex(maria.keys.id)];
+  const section = async (name: string): Promise<string[]> => {
+    const { sections } = await recordCalls['record.holds'](doctor, { patient });
+    return sections.find((one) => one.section === name)?.lines.map((line) => text(line.text)) ?? [];
+  };
+  return {
+    maria,
+    own: contextOf(maria, 'patient'),
+    doctor,
+    stranger: contextOf(bob, 'doctor'),
+    patient,
+    section,
+  };
+}
+
+const text = (phrase: Phrase): string => renderPhraseInline(phrase, ENGLISH_DISPLAY_MESSAGES);
+const effective = new Date(Date.now() - 60_000).toISOString();
+const POTASSIUM: ChartEntry = {
+  kind: 'result',
+  test: 'Potassium',
+  value: 7.2,
+  unit: 'mmol/L',
+  low: 3.5,
+  high: 5.1,
+  flag: '',
+  effective,
+};
+const CULTURE: ChartEntry = {
+  kind: 'result',
+  test: 'Blood culture',
+  value: 'MRSA',
+  unit: '',
+  flag: 'AA',
+  effective,
+};
+const VACCINATION: ChartEntry = { kind: 'vaccination', vaccine: 'Influenza', date: '2025-10-02', lot: 'X1' };
+const BLOOD_GROUP: ChartEntry = { kind: 'blood-group', group: 'A+' };
+const CONTACT: ChartEntry = { kind: 'contact', name: 'Jo Keller', relationship: 'Son', phone: '030 123456' };
+
+it('chart entries are valid FHIR, and malformed ones are refused', () => {
+  const by = {
+    id: 'a',
+    subject: 'Patient/b',
+    author: 'cd'.repeat(32),
+    isProfessional: false,
+    now: effective,
+  };
+  for (const entry of [POTASSIUM, CULTURE, VACCINATION, BLOOD_GROUP, CONTACT])
+    expect(fhirPackageErrors(chartEntryResource(entry, by))).toEqual([]);
+  for (const entry of [
+    { ...POTASSIUM, value: Number.NaN },
+    { ...POTASSIUM, low: 9 },
+    { ...VACCINATION, date: 'soon' },
+    { ...CONTACT, name: ' ' },
+  ])
+    expect(() => chartEntryResource(entry, by)).toThrow(
+      expect.objectContaining({ code: 'profile-violated' }),
+    );
+});
+
+it('a doctor writes results, readings, vaccinations, files, imports and notes, and the patient reads them', async () => {
+  const { own, doctor, stranger, patient, section } = await openChart();
+  const reading = { patient, code: '85354-9', value: 150, second: 95, effective };
+  const upload = { patient, upload: 'u', title: 'Scan', date: effective, file: new File(['x'], 'a.dcm') };
+  const file = new File(
+    [JSON.stringify({ resourceType: 'Condition', id: 'c', code: { text: 'Gout' } })],
+    'c.json',
+  );
+  for (const entry of [POTASSIUM, CULTURE, VACCINATION])
+    await entryCalls['entry.add'](doctor, { patient, entry });
+  await patientCalls['patient.add-reading'](doctor, reading);
+  const note = await addNote(doctor, { patient, title: 'Visit <b>today</b>', text: 'Well.' });
+  await patientCalls['patient.add-document'](doctor, upload);
+  await patientCalls['patient.add-document'](doctor, {
+    ...upload,
+    title: 'Letter',
+    file: new File(['y'], 'a.txt', { type: 'text/plain' }),
+  });
+  expect(await patientCalls['patient.import'](doctor, { patient, file })).toMatchObject({ taken: 1 });
+  expect(await patientCalls['patient.last-import'](doctor)).toBeNull();
+
+  const { vitals, results } = await recordCalls['record.latest'](own, { patient: '' });
+  expect(vitals.map(({ value }) => text(value))).toEqual([expect.stringContaining('150/95')]);
+  expect(results.map(({ flags }) => flags.includes('critical'))).toEqual([true, true]);
+  expect(await section('immunizations')).toEqual([expect.stringContaining('Influenza')]);
+  expect(await section('conditions')).toEqual([expect.stringContaining('Gout')]);
+  expect((await recordCalls['record.holds'](own, { patient: '' })).lastNote).toBe(note.id);
+  const { rows } = await recordCalls['record.list'](own, {
+    patient: '',
+    categories: ['document'],
+    count: 60,
+  });
+  expect(rows.map(({ read }) => text(read?.head ?? ''))).toEqual(
+    expect.arrayContaining(['Visit <b>today</b>', 'Scan', 'Letter']),
+  );
+
+  for (const write of [
+    () => entryCalls['entry.add'](stranger, { patient, entry: CONTACT }),
+    () => entryCalls['entry.allergens'](stranger, { patient }),
+    () => patientCalls['patient.add-reading'](stranger, reading),
+    () => patientCalls['patient.add-document'](stranger, upload),
+    () => patientCalls['patient.import'](stranger, { patient, file }),
+  ])
+    await expect(write()).rejects.toMatchObject({ code: 'no-access' });
+});
+
+it('the header shows a self-reported blood group as such, and warns when groups disagree', async () => {
+  const { own, doctor, patient } = await openChart();
+  await entryCalls['entry.add'](own, { patient: '', entry: { kind: 'blood-group', group: 'A-' } });
+  await entryCalls['entry.add'](doctor, { patient, entry: BLOOD_GROUP });
+  const { banner } = await recordCalls['record.holds'](doctor, { patient });
+  expect(banner.bloodGroup?.map(text).toSorted()).toEqual(
+    expect.arrayContaining([
+      expect.stringMatching(/^A negative \(self-reported\)/),
+      expect.stringMatching(/^A\+/),
+      text({ word: 'blood-groups-disagree' }),
+    ]),
+  );
+});
+
+it('next of kin reach the emergency summary, and can be removed', async () => {
+  const { maria, own, section } = await openChart();
+  await patientCalls['patient.emergency-in'](own, undefined as never);
+  const { id } = await entryCalls['entry.add'](own, { patient: '', entry: CONTACT });
+  const listed = [expect.stringMatching(/Jo Keller.*Son.*030 123456/)];
+  expect(await section('contacts')).toEqual(listed);
+  await maria.emergencies.refresh(maria.keys.id);
+  const summary = await patientCalls['patient.emergency-summary'](own);
+  expect(
+    summary?.sections.find((one) => one.section === 'contacts')?.lines.map((line) => text(line.text)),
+  ).toEqual(listed);
+  await entryCalls['entry.strike'](own, { patient: '', record: id });
+  expect(await section('contacts')).toEqual([]);
+});
+
+it('an allergy keeps its severity without a reaction, and is offered to the medicine form', async () => {
+  const { doctor, patient, section } = await openChart();
+  const entry = {
+    kind: 'allergy',
+    name: 'Penicillin',
+    detail: '',
+    severity: 'severe',
+    since: '',
+    note: '',
+    isOver: false,
+    isNone: false,
+  } as const;
+  const { id } = await entryCalls['entry.save'](doctor, { patient, record: '', entry });
+  expect(await entryCalls['entry.read'](doctor, { patient, record: id })).toEqual(entry);
+  expect(await section('allergies')).toEqual([expect.stringContaining('severe')]);
+  expect(await entryCalls['entry.allergens'](doctor, { patient })).toMatchObject({
+    allergies: [{ names: ['Penicillin'] }],
+    isComplete: true,
+  });
+});
+
+it.each([
+  ['Penicillin V 500 mg', 'Penicillin', true],
+  ['benzylpenicillin', 'Allergy to PENICILLIN', true],
+  ['Pénicilline', 'Penicillin', true],
+  ['Sulfamethoxazole', 'Sulfa drugs', true],
+  ['ASA 100', 'ASA', true],
+  ['بنسلين 500', 'بنسلين', true],
+  ['Metformin 500 mg oral tablet', 'Codeine 500 mg oral tablet', false],
+  ['Amoxicillin', 'Penicillin', false],
+])('%s against an allergy to %s matches: %s', (medicine, allergen, isMatch) => {
+  expect(matchesAllergen(medicine, allergen)).toBe(isMatch);
+});
+
+it.each([
+  ['4,2', { value: 4.2 }],
+  ['< 5', { value: 5, comparator: '<' }],
+  ['-2.5', { value: -2.5 }],
+  ['No growth', { value: 'No growth' }],
+  ['1:160', { value: '1:160' }],
+  ['7.2 mmol', undefined],
+  ['250,000', undefined],
+  ['', undefined],
+])('the typed result "%s" is read as %j', (typed, result) => {
+  expect(parseResultValue(typed)).toEqual(result);
+});
