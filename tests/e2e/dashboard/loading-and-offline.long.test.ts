@@ -145,7 +145,7 @@ describe('a form that was not sent', () => {
     const telling = [...CANARY.split(' '), toHex(all.maria.keys.id), 'KELLER'];
     expect(telling.filter((word) => kept.includes(word))).toEqual([]);
     await page.reload();
-    await page.getByText(/^Brought back: what you typed until/).waitFor();
+    await page.getByText(/^Draft restored from/).waitFor();
     expect(await page.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(CANARY);
   });
 
@@ -174,7 +174,7 @@ describe('a form that was not sent', () => {
       return opened;
     };
     const second = await tab(0);
-    await second.getByText(/^Brought back: what you typed until/).waitFor();
+    await second.getByText(/^Draft restored from/).waitFor();
     await second.close();
     const cookie = (await context.cookies()).find(({ name }) => name === 'phr-session');
     // A browser that is closed forgets what names no end.
@@ -195,7 +195,7 @@ describe('a form that was not sent', () => {
     // She need not touch the first tab before she opens another.
     const next = await context.newPage();
     await next.goto(note);
-    await next.getByText(/^Brought back: what you typed until/).waitFor();
+    await next.getByText(/^Draft restored from/).waitFor();
     await next.close();
   });
 

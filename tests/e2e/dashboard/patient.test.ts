@@ -92,7 +92,7 @@ describe('adding', () => {
     const summary = page.locator('.error-summary');
     await summary.waitFor();
     expect(await summary.locator('a').allInnerTexts()).toEqual([
-      'This value can not be right for Systolic pressure: it lies between 20 and 300 mmHg',
+      'Systolic pressure must be between 20 and 300 mmHg',
       'Diastolic pressure: enter a number',
     ]);
     await summary.locator('a').last().click();
@@ -131,7 +131,7 @@ describe('adding', () => {
     const saved = await all.downloadsOf(() => button(uiText('patient.download.save')).click());
     expect(Buffer.from(saved.bytes).equals(PNG)).toBe(true);
     await page.getByRole('link', { name: uiText('record.node') }).click();
-    await heading('What the institutions see').waitFor();
+    await heading(uiText('record.node.title')).waitFor();
     await page.getByText(uiText('record.node.hidden')).waitFor();
     const seen = await page.locator('main').innerText();
     expect(seen).toContain(toHex(all.maria.keys.id));
@@ -158,7 +158,7 @@ describe('adding', () => {
     const read = page.getByText(/bytes read and stored$/);
     await read.first().waitFor();
     await button(uiText('patient.import.pause')).click();
-    await page.getByText(/^Paused\. What was stored stays stored/).waitFor();
+    await page.getByText(uiText('patient.import.paused')).waitFor();
     expect(Number(await page.locator('.summary dd').first().innerText())).toBeLessThan(CSV_ROWS);
     await button(uiText('patient.import.resume')).click();
     await page.getByText(uiText('patient.import.done.partly')).waitFor();
@@ -166,7 +166,7 @@ describe('adding', () => {
     const labels = await page.locator('.summary dt').allInnerTexts();
     const counts = (await page.locator('.summary dd').allInnerTexts()).map(Number);
     const of = (label: string) => counts[labels.indexOf(label)] ?? 0;
-    expect(of('Stored') + of('In your record already')).toBe(CSV_ROWS);
+    expect(of(uiText('patient.import.taken')) + of(uiText('patient.import.known'))).toBe(CSV_ROWS);
     expect(counts.slice(-2)).toEqual([1, 2]);
     expect(await page.getByRole('table').innerText()).toContain('has times without a time zone');
     // Nothing was stored twice.

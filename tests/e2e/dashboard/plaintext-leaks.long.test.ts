@@ -124,14 +124,14 @@ describe('what people type into a browser', () => {
     await navigateInApp(page, '/patient/add');
     await page.getByLabel(uiText('patient.reading.systolic')).fill('128');
     await page.getByLabel(uiText('patient.reading.diastolic')).fill('82');
-    await button(page, 'Add the reading');
+    await button(page, uiText('patient.reading.add'));
     await page.getByText(uiText('patient.reading.added')).waitFor();
     await page.getByRole('tab', { name: uiText('patient.add.document') }).click();
     const buffer = Buffer.from(`${typed.word('content')} in a file`);
     const name = `${typed.word('file')}.txt`;
     await page.locator('#file').setInputFiles({ name, mimeType: 'text/plain', buffer });
     await page.getByLabel(uiText('patient.document.name')).fill(typed.word('title'));
-    await button(page, 'Add the document');
+    await button(page, uiText('patient.document.add'));
     await page.getByRole('link', { name: uiText('patient.home.records') }).click();
     await page.getByRole('heading', { level: 1, name: typed.word('title') }).waitFor();
     const { request } = await alice.sharing.requestAccess({

@@ -41,7 +41,7 @@ afterAll(async () => {
 
 const button = (name: string | RegExp) => page.getByRole('button', { name });
 const lineOf = (title: string) => page.getByRole('region', { name: title, exact: true });
-const goOn = () => button('Go on: Scan of the knee');
+const goOn = () => button('Resume: Scan of the knee');
 
 describe('a document of 40 MB in the browser', () => {
   it('is paused, outlives the death of the node, and goes on behind what is stored', async () => {

@@ -218,7 +218,7 @@ describe('a lost phone', () => {
     await navigateAndWait(of(owner), '/patient/add');
     await typeInto(of(owner).getByLabel(uiText('patient.reading.systolic')), '131');
     await typeInto(of(owner).getByLabel(uiText('patient.reading.diastolic')), '84');
-    await press(of(owner), 'Add the reading');
+    await press(of(owner), uiText('patient.reading.add'));
     await of(owner).getByText(uiText('patient.reading.added')).waitFor();
     expect(time.complaints).toEqual([]);
   });

@@ -92,7 +92,7 @@ describe('from registration to the end of a delegation', () => {
     await navigateAndWait(of(maria), '/patient/add');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.systolic')), '148');
     await typeInto(of(maria).getByLabel(uiText('patient.reading.diastolic')), '96');
-    await press(of(maria), 'Add the reading');
+    await press(of(maria), uiText('patient.reading.add'));
     await of(maria).getByText(uiText('patient.reading.added')).waitFor();
 
     // She stands on the page that was refused before: it is asked for anew when she comes to it again.
