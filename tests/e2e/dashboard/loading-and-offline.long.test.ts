@@ -4,7 +4,12 @@ import { toHex } from '#crypto';
 import { eventually, startTestDashboard } from '../../unit/dashboard/harness.ts';
 import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
 import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
-import { BundleGraph, HOME_BYTES_MAX, HOME_SOURCES } from '../../unit/dashboard-app/bundle/bundle-graph.ts';
+import {
+  BundleGraph,
+  HOME_BYTES_MAX,
+  HOME_CARDS_SOURCE,
+  HOME_SOURCES,
+} from '../../unit/dashboard-app/bundle/bundle-graph.ts';
 import { uiText } from './support/ui-text.ts';
 
 let all: PatientFixture;
@@ -60,8 +65,16 @@ describe('what a browser loads', () => {
     const files = appFiles(received);
     expect(files.filter(([, length]) => length === 0)).toEqual([]);
     const got = files.map(([name]) => name);
-    expect(got.filter((name) => /\.(js|css)$/.test(name) && !expected.includes(name))).toEqual([]);
-    expect(bytesOf(received)).toBeLessThanOrEqual(HOME_BYTES_MAX);
+    // The cards come after the first paint, outside the budget.
+    const later = [...new BundleGraph().filesFor([HOME_CARDS_SOURCE])]
+      .map((name) => `/${name}`)
+      .filter((name) => !expected.includes(name));
+    expect(got.filter((name) => /\.(js|css)$/.test(name) && ![...expected, ...later].includes(name))).toEqual(
+      [],
+    );
+    expect(bytesOf(new Map([...received].filter(([name]) => !later.includes(name))))).toBeLessThanOrEqual(
+      HOME_BYTES_MAX,
+    );
     await context.close();
   });
 });
@@ -245,7 +258,7 @@ describe('an older copy of the network', () => {
   it('is refused in a later visit, in clear words', async () => {
     const { page, context } = await all.fixture.window();
     await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
-    await page.getByText(uiText('patient.home.hello')).waitFor();
+    await page.getByText(uiText('patient.home.lead')).waitFor();
     await eventually(() => countOf(page, 'heights')).toBe(1);
     // As if this browser had seen the network further on: for it, the node now shows an older copy.
     await page.evaluate(

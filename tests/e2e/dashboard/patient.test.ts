@@ -38,11 +38,13 @@ async function open(path: string, title: string | RegExp): Promise<void> {
 
 describe('the patient’s home', () => {
   it('says what waits, whose record it is, and that the answer is whole', async () => {
-    await open('/patient', 'Your health record');
+    await open('/patient', uiText('patient.home.hello', { name: 'Maria Keller' }));
     await page.getByText('1 doctor proposed by your institution').waitFor();
-    await page.locator('.patient-name').waitFor();
-    expect(await page.locator('.patient-name').innerText()).toBe('KELLER, Maria');
-    await page.locator('.patient-banner', { hasText: /Allergies\s*no information/ }).waitFor();
+    await page.getByRole('link', { name: uiText('patient.home.start.emergency') }).waitFor();
+    await page
+      .getByRole('region', { name: 'Allergies' })
+      .getByText(/no information/i)
+      .waitFor();
     await page.locator('nav a[href="/patient/doctors"] .count').waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
       /block \d+ proves it, signed by [34] of 4/,

@@ -1,11 +1,12 @@
 import '../record/record.css';
-import { Link, Literal, Notice, PageLayout, Panel, SummaryList, Time } from '../../design/index.ts';
+import { Link, Literal, PageLayout, Panel, SummaryList, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { listText } from '../../i18n/locale.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
+import { AuditConcern } from './audit-concern.tsx';
 import { actorText, auditEntryText } from './audit-text.ts';
 import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -68,15 +69,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
           />
         </details>
       </Panel>
-      {row.isOwn ? null : (
-        <Notice {...titleAndText('patient.line.unknown')}>
-          {row.kind.startsWith('emergency.') ? (
-            <Link to="/patient/emergency">{t('patient.home.emergency.look')}</Link>
-          ) : (
-            <Link to="/patient/sharing">{t('patient.line.unknown.revoke')}</Link>
-          )}
-        </Notice>
-      )}
+      <AuditConcern row={row} />
     </>
   );
 }

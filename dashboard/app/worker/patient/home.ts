@@ -18,7 +18,6 @@ export interface PatientHome {
   emergencies: number;
   /** The newest lines of who has seen her data. */
   accesses: AuditEntryView[];
-  accessCount: number;
   /** No older line is left that could be of somebody else. */
   isWhole: boolean;
 }
@@ -36,7 +35,6 @@ export async function getPatientHome(context: WorkerContext): Promise<PatientHom
     accesses: visits.flatMap((visit) =>
       visit.slice(0, 1).map((newest) => ({ ...newest, records: distinctRecords(visit) })),
     ),
-    accessCount: audit.rows.length + audit.older,
     isWhole: audit.older === 0,
   };
 }

@@ -174,7 +174,7 @@ describe('a lost phone', () => {
     await press(page, uiText('account.passphrase.title'));
     await page.getByText(uiText('account.passphrase.changed')).waitFor();
     await press(page, uiText('design.continue'));
-    await page.getByRole('heading', { level: 1, name: uiText('patient.home.hello') }).waitFor();
+    await page.getByText(uiText('patient.home.lead')).waitFor();
     // The right to sign is hers again. What was sealed to the lost keys is not, and the page says whom to ask.
     const failure = page.locator('main .failure').first();
     await failure.getByText(uiText('error.record-invalid.keyring-shut.message')).waitFor();

@@ -20,6 +20,9 @@ export const HOME_SOURCES = [
   'dashboard/app/pages/patient/home.tsx',
 ];
 
+/** The health cards of the home page, which load after its first paint. */
+export const HOME_CARDS_SOURCE = 'dashboard/app/pages/patient/home-cards.tsx';
+
 /** The scripts and styles of the built app, and what a browser fetches of them. */
 export class BundleGraph {
   readonly #chunks: Chunks;

@@ -1,6 +1,12 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
-import { BundleGraph, HOME_BYTES_MAX, HOME_SOURCES, START_SOURCES } from './bundle-graph.ts';
+import {
+  BundleGraph,
+  HOME_BYTES_MAX,
+  HOME_CARDS_SOURCE,
+  HOME_SOURCES,
+  START_SOURCES,
+} from './bundle-graph.ts';
 
 const PASSWORD_LIST = 'dashboard/app/pages/public/passphrase-blocklist.ts';
 
@@ -27,6 +33,7 @@ describe('the first load', () => {
 
   it.each([
     PASSWORD_LIST,
+    HOME_CARDS_SOURCE,
     'dashboard/app/design/plot/plot-canvas.tsx',
     'dashboard/app/i18n/catalogue-ar.ts',
     'dashboard/app/i18n/pseudo-locale.ts',

@@ -1,0 +1,70 @@
+import { CommitNotice, Button, Icon, List, ListRow, Literal, Panel } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
+import type { GrantRow } from '../../worker/patient/sharing.ts';
+import { t } from '../../i18n/translate.ts';
+import { personNameText } from '../common/name-text.ts';
+import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
+
+const REMEDY_PAGES = {
+  account: '/account',
+  emergency: '/patient/emergency',
+  device: '/patient/devices',
+  guardian: '/patient/guardians',
+  request: '/patient/requests',
+  doctor: '/patient/doctors',
+  message: '/patient/messages',
+};
+
+/** The page that ends the kind of access behind an entry, unless that access is a share. */
+function remedyFor({ kind, isOwn, actorRole, grant }: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {
+  if (isOwn || kind.startsWith('recovery.')) return ['account'];
+  if (kind.startsWith('emergency.')) return ['emergency'];
+  if (actorRole === 'device') return ['device'];
+  if (actorRole === 'patient' || kind.startsWith('guardianship.')) return ['guardian'];
+  if (kind === 'grant.request') return ['request'];
+  return kind.startsWith('assignment.') || (actorRole === 'doctor' && grant === '') ? ['doctor'] : [];
+}
+
+/** What a patient can do about an entry that she does not recognise. */
+export function AuditConcern({ row }: { row: AuditEntryView }) {
+  const grants = useCall('patient.grants', undefined);
+  const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(grants.reload);
+  const [running] = splitActiveAndPast(grants.kind === 'ready' ? grants.value : [], changed);
+  const involved = running.filter(({ delegate }) => delegate === row.actor || delegate === row.subject);
+  const nameOf = ({ delegateName, delegate }: GrantRow): string => personNameText(delegateName, delegate);
+  return (
+    <Panel title={t('patient.line.unknown')} icon="warning">
+      <CommitNotice height={height} what={t('sharing.revoked')} />
+      <List>
+        {involved.map((grant) => (
+          <ListRow
+            key={grant.id}
+            title={t('patient.line.unknown.share', { name: nameOf(grant) })}
+            action={
+              <Button kind="danger" onClick={() => ask(grant)}>
+                {t('sharing.revoke')}
+              </Button>
+            }
+          />
+        ))}
+        {[...remedyFor(row), 'message' as const].map((remedy) => (
+          <ListRow
+            key={remedy}
+            to={REMEDY_PAGES[remedy]}
+            title={t(`patient.line.unknown.${remedy}`)}
+            action={<Icon name="next" />}
+          />
+        ))}
+      </List>
+      <p>{t('patient.line.unknown.text')}</p>
+      <p>
+        <Literal isCode>{row.transaction}</Literal>
+      </p>
+      {asked === undefined ? null : (
+        <RevokeDialog name={nameOf(asked)} call="patient.revoke" input={{ grant: asked.id }} {...answer} />
+      )}
+    </Panel>
+  );
+}

@@ -1,0 +1,130 @@
+/** The cards of the patient's home page, loaded on demand. */
+import '../record/record.css';
+import { GapNotice, Icon, Link, List, ListRow, Literal, Panel, Time } from '../../design/index.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { PatientHome } from '../../worker/patient/home.ts';
+import { t } from '../../i18n/translate.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
+import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
+import { KeyInformationSections } from '../record/key-information.tsx';
+import { auditEntryText } from './audit-text.ts';
+import { LatestReadings, LatestResults } from './home-measurements.tsx';
+
+const ACTIVITY_SHOWN = 3;
+
+export function HomeCards({ view }: { view: PatientHome }) {
+  const keyInformation = useCall('record.holds', { patient: '' });
+  const latest = useCall('record.latest', { patient: '' });
+  const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;
+  const hasNoReadings = latest.kind === 'ready' && !latest.isReloading && latest.value.vitals.length === 0;
+  return (
+    <>
+      <GapNotice proof={facts?.proof ?? null} />
+      <FirstSteps hasNoReadings={hasNoReadings} />
+      <Dependants />
+      {/* A record that does not open is reported once. */}
+      <CallResult state={keyInformation}>
+        {({ banner: { gap }, sections }) => (
+          <div class="grid">
+            <div class="stack">
+              <CallResult state={latest}>
+                {({ vitals, results, proof }) => (
+                  <>
+                    <LatestReadings vitals={vitals} isComplete={proof.gap === undefined} />
+                    <LatestResults results={results} isComplete={proof.gap === undefined} />
+                  </>
+                )}
+              </CallResult>
+            </div>
+            <div class="stack">
+              {gap === 'coming' ? null : (
+                <UpcomingAppointments base="/patient" isAlone isComplete={gap === null} />
+              )}
+              <KeyInformationSections
+                sections={sections.filter(
+                  ({ section }) => section === 'allergies' || section.startsWith('drugs'),
+                )}
+                gap={gap}
+                base="/patient"
+              />
+            </div>
+          </div>
+        )}
+      </CallResult>
+      <RecentActivity view={view} />
+    </>
+  );
+}
+
+/** What a newcomer has not done yet. Somebody who turned emergency access off is not asked again. */
+function FirstSteps({ hasNoReadings }: { hasNoReadings: boolean }) {
+  const emergency = useCall('patient.emergency', undefined);
+  const doctors = useCall('patient.doctors', undefined);
+  const isUndecided = emergency.kind === 'ready' && emergency.value.deposit === null;
+  const hasNoDoctor = doctors.kind === 'ready' && doctors.value.length === 0;
+  const steps = (
+    [
+      ['emergency', 'emergency', '/patient/emergency', isUndecided],
+      ['doctor', 'condition', '/patient/doctors', hasNoDoctor],
+      ['record', 'add', '/patient/add', hasNoReadings && (isUndecided || hasNoDoctor)],
+    ] as const
+  ).filter(([, , , isOpen]) => isOpen);
+  return steps.length === 0 ? null : (
+    <Panel title={t('patient.home.start')}>
+      <List>
+        {steps.map(([step, icon, to]) => (
+          <ListRow
+            key={step}
+            icon={icon}
+            to={to}
+            title={t(`patient.home.start.${step}`)}
+            detail={t(`patient.home.start.${step}.text`)}
+            action={<Icon name="next" />}
+          />
+        ))}
+      </List>
+    </Panel>
+  );
+}
+
+function Dependants() {
+  const state = useCall('patient.guardians', undefined);
+  const wards = state.kind === 'ready' ? state.value.wards.filter((ward) => ward.state === 'active') : [];
+  return wards.length === 0 ? null : (
+    <Panel title={t('ties.guardian.wards')} icon="people">
+      <List>
+        {wards.map(({ patient, patientName, hasKeys }) => (
+          <ListRow
+            key={patient}
+            to={hasKeys ? `/patient/wards/${patient}` : '/patient/guardians'}
+            title={<Literal>{personNameText(patientName, patient)}</Literal>}
+            action={<Icon name="next" />}
+          />
+        ))}
+      </List>
+    </Panel>
+  );
+}
+
+function RecentActivity({ view }: { view: PatientHome }) {
+  const all = <Link to="/patient/accesses">{t('patient.home.accesses.all')}</Link>;
+  return (
+    <Panel title={t('patient.home.accesses')} icon="view" actions={all}>
+      {view.accesses.length === 0 ? (
+        view.isWhole && <p class="soft">{t('patient.home.accesses.none')}</p>
+      ) : (
+        <ul class="lines small">
+          {view.accesses.slice(0, ACTIVITY_SHOWN).map((row) => (
+            <li key={row.position}>
+              <a href={`/patient/accesses/${row.position}`}>{auditEntryText(row)}</a>
+              <span class="soft">
+                <Time atMs={row.timeMs} />
+              </span>
+            </li>
+          ))}
+        </ul>
+      )}
+    </Panel>
+  );
+}

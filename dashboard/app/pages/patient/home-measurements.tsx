@@ -1,0 +1,84 @@
+/** The latest readings and test results on the patient's home page, in plain words. */
+import type { ResultFlag } from '#client/clinical';
+import { LevelTag, Link, List, ListRow, Literal, Panel, ResultFlags, Time } from '../../design/index.ts';
+import type { LabResultView } from '../../worker/record/measurements/lab-results.ts';
+import type { VitalView } from '../../worker/record/measurements/vitals.ts';
+import { measurementName } from '../../i18n/clinical-names.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t } from '../../i18n/translate.ts';
+
+/** Unflagged results beyond this number are left to the record; flagged ones are always shown. */
+const RESULTS_SHOWN = 4;
+
+export function LatestReadings({
+  vitals,
+  isComplete,
+}: {
+  vitals: readonly VitalView[];
+  isComplete: boolean;
+}) {
+  const trends =
+    vitals.length === 0 ? null : <Link to="/patient/series/all">{t('patient.home.trends')}</Link>;
+  return (
+    <Panel title={t('patient.home.readings')} icon="vital-signs" actions={trends}>
+      {vitals.length === 0 ? (
+        <p class="soft">{t(isComplete ? 'patient.home.readings.none' : 'clinical.gap.incomplete')}</p>
+      ) : (
+        <List>
+          {vitals.map(({ code, value, flags, timeMs, doubted }) => (
+            <ListRow
+              key={code}
+              title={measurementName(code)}
+              to={`/patient/series/${code === '85354-9' ? '8480-6' : code}`}
+              detail={
+                <>
+                  <Time atMs={timeMs} />{' '}
+                  {doubted === 0 ? null : formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}
+                </>
+              }
+            >
+              <Literal>{formatPhrase(value)}</Literal> <PlainFlags flags={flags} />
+            </ListRow>
+          ))}
+        </List>
+      )}
+    </Panel>
+  );
+}
+
+export function LatestResults(props: { results: readonly LabResultView[]; isComplete: boolean }) {
+  const { results, isComplete } = props;
+  const shown = results.filter(({ flags }, i) => i < RESULTS_SHOWN || flags.length > 0);
+  return (
+    <Panel title={t('patient.home.results')} icon="laboratory">
+      {results.length === 0 ? (
+        <p class="soft">{t(isComplete ? 'patient.home.results.none' : 'clinical.gap.incomplete')}</p>
+      ) : (
+        <List>
+          {shown.map(({ record, course, value, flags, status, time }, i) => (
+            <ListRow
+              key={i}
+              title={<Literal>{formatPhrase(course.name ?? '') || t('clinical.untitled')}</Literal>}
+              to={`/patient/records/${record}`}
+              detail={`${formatPhrase(time)} ${formatPhrase(status)}`}
+            >
+              <Literal>{formatPhrase(value)}</Literal> <PlainFlags flags={flags} />
+            </ListRow>
+          ))}
+        </List>
+      )}
+      {shown.length === results.length ? null : (
+        <Link to="/patient/records">
+          {t('patient.home.results.more', { count: results.length - shown.length })}
+        </Link>
+      )}
+    </Panel>
+  );
+}
+
+/** A value without flags gets no tag: it may have no range at all, so it is not called normal. */
+function PlainFlags({ flags }: { flags: readonly ResultFlag[] }) {
+  const [only] = flags;
+  if (flags.length !== 1 || (only !== 'high' && only !== 'low')) return <ResultFlags flags={flags} />;
+  return <LevelTag level="out-of-range">{t(`patient.home.flag.${only}`)}</LevelTag>;
+}
