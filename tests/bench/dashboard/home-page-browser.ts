@@ -159,7 +159,7 @@ print(`load ${loadavg()[0]?.toFixed(1)}`);
 const browser = await launchChromium();
 for (const visitor of [
   { account: DOCTOR, title: 'Your work', shows: /family\d+/i, until: 'Looking for what is new' },
-  { account: PATIENT, title: 'Your health record', shows: /mccullough/i, until: 'still being read' },
+  { account: PATIENT, title: 'Your health at a glance', shows: /mccullough/i, until: 'still being read' },
 ])
   for (const device of [1, 2]) await visit(browser, visitor, device);
 await browser.close();

@@ -281,7 +281,7 @@ describe('a doctor in charge', () => {
     await alice.getByText(uiText('doctor.note.done')).waitFor();
 
     // A question that is left gives the focus back.
-    const takeBack = alice.getByRole('button', { name: 'Take back: Bob Okoye' });
+    const takeBack = alice.getByRole('button', { name: 'Stop sharing: Bob Okoye' });
     await takeBack.press('Enter');
     await alice
       .getByRole('dialog')
@@ -293,7 +293,7 @@ describe('a doctor in charge', () => {
       .getByRole('dialog')
       .getByRole('button', { name: uiText('sharing.revoke'), exact: true })
       .click();
-    await alice.getByText(/^taken back$/).waitFor();
+    await alice.getByText(/^Stopped$/).waitFor();
     await bob.getByText(uiText('doctor.granted.over')).first().waitFor();
     await bob.getByText('6.1 mmol/L').waitFor({ state: 'detached' });
     // It is not only the page that refuses.

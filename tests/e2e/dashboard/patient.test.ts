@@ -265,7 +265,7 @@ describe('sharing', () => {
       patient: all.maria.keys.id,
       to: all.maria.keys.id,
     });
-    await open(`/patient/requests/${toHex(request)}`, 'A request');
+    await open(`/patient/requests/${toHex(request)}`, uiText('patient.request.title'));
     await page.getByText(uiText('patient.request.message.none')).waitFor();
     await button(uiText('sharing.request.refuse')).click();
     await page.locator('.error-summary').getByText(uiText('sharing.request.reason.wrong')).waitFor();
@@ -289,7 +289,7 @@ describe('who has seen my data', () => {
     const item = page.getByRole('listitem').filter({ has: line });
     expect(await item.innerText()).toContain('recorded by the network');
     const searched = page.getByRole('listitem').filter({ hasText: 'Bob Whitfield searched' });
-    expect(await searched.innerText()).toContain('reported by the reader’s program');
+    expect(await searched.innerText()).toContain(uiText('patient.accesses.certainty.word'));
     await line.click();
     await heading(uiText('patient.line.title')).waitFor();
     await page.getByText(uiText('patient.line.unknown')).waitFor();
@@ -339,7 +339,7 @@ describe('precautions', () => {
       .fill(encodeDeviceAnswer(nobleBackend, code, keys));
     await button(uiText('patient.devices.add')).click();
     await page.getByText(uiText('patient.devices.added')).waitFor();
-    await button(`Revoke: ${toHex(keys.id).slice(0, 16)}`).click();
+    await button(`Disconnect: ${toHex(keys.id).slice(0, 16)}`).click();
     await page
       .getByRole('dialog')
       .getByRole('button', { name: uiText('patient.devices.revoke') })

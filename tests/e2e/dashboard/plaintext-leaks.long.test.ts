@@ -142,7 +142,7 @@ describe('what people type into a browser', () => {
     await navigateInApp(page, `/patient/requests/${toHex(request)}`);
     await page.getByText(typed.word('asked')).waitFor();
     await page.getByLabel(uiText('sharing.request.reason')).fill(typed.word('reason'));
-    await button(page, 'Refuse');
+    await button(page, uiText('sharing.request.refuse'));
     await page.getByText(uiText('sharing.request.status.refused'), { exact: true }).waitFor();
     await page.context().close();
   });

@@ -108,11 +108,11 @@ describe('an emergency at night, with one node dead', () => {
   it('is the first thing that the patient is told, with reason, doctor and end', async () => {
     const page = await time.window('north');
     await signInToHome(page, 'maria', 'patient');
-    await page.getByText('An emergency access to your record waits or is open').waitFor();
+    await page.getByText(uiText('patient.home.emergency', { count: 1 })).waitFor();
     await navigateAndWait(page, '/patient/emergency');
     const list = page.getByRole('region', { name: uiText('patient.emergency.list') });
     expect(await list.innerText()).toContain('Bob Whitfield');
-    expect(await list.innerText()).toContain('open');
+    expect(await list.innerText()).toContain(uiText('sharing.emergency.phase.open'));
     expect(await list.innerText()).toContain(REASON);
     await navigateAndWait(page, '/patient/accesses');
     await page.getByText(uiText('patient.act.emergency.request', { name: 'Bob Whitfield' })).waitFor();
@@ -121,7 +121,7 @@ describe('an emergency at night, with one node dead', () => {
       .getByText(uiText('patient.act.emergency.countersign', { name: '', subject: 'Bob Whitfield' }))
       .waitFor();
     await navigateAndWait(page, '/patient/sharing');
-    await page.getByText('An emergency access to your record waits or is open').waitFor();
+    await page.getByText(uiText('patient.home.emergency', { count: 1 })).waitFor();
     await page.context().close();
   });
 

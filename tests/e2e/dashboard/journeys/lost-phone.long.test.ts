@@ -208,7 +208,7 @@ describe('a lost phone', () => {
     await press(page.getByRole('dialog'), uiText('doctor.seal.confirm'));
     await page.getByText('has new keys and can’t open').waitFor({ state: 'detached' });
 
-    await press(of(owner), 'Look whether it was done');
+    await press(of(owner), uiText('sealed.look'));
     await of(owner).getByText(uiText('sealed.open')).waitFor();
     await activate(of(owner).getByRole('link', { name: uiText('sealed.home') }));
     await activate(of(owner).getByRole('link', { name: uiText('patient.home.records') }));

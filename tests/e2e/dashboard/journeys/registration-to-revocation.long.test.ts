@@ -168,14 +168,14 @@ describe('from registration to the end of a delegation', () => {
 
   it('after the patient has taken it back, nothing opens any more, in words that say why', async () => {
     await navigateAndWait(of(maria), '/patient/sharing');
-    await activate(of(maria).getByRole('button', { name: 'Take back: Bob Whitfield' }));
+    await activate(of(maria).getByRole('button', { name: 'Stop sharing: Bob Whitfield' }));
     await activate(
       of(maria)
         .getByRole('dialog')
         .getByRole('button', { name: uiText('sharing.revoke') }),
     );
     await of(maria)
-      .getByText(/^Taken back$/)
+      .getByText(/^Stopped$/)
       .first()
       .waitFor();
 
