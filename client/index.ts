@@ -49,7 +49,7 @@ export { emptyProfile, type Profile, type ProfileInit } from './sdk/people/profi
 export type { Identity } from './sdk/people/identity-input.ts';
 export type { IdentityCheck } from './sdk/people/identity-matching.ts';
 export type { RegisterInit } from './sdk/people/people.ts';
-export { writeOwnerOnce } from './sdk/people/owner-resource.ts';
+export { updateOwner, writeOwnerOnce } from './sdk/people/owner-resource.ts';
 
 // FHIR resources
 export {

@@ -80,7 +80,7 @@ export const CLI_ERROR_TEXTS: Readonly<
 
 export const IDENTITY_ERROR_TEXTS: Readonly<Record<Exclude<IdentityRefusalCode, 'malformed'>, ErrorHelp>> = {
   'applicant-unknown': [
-    'The institution sees no open application of a patient at the asking institution.',
+    'The institution sees no such applicant or patient at the asking institution.',
     'Repeat in a moment: the block is on its way to it.',
   ],
   'limit-reached': [

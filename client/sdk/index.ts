@@ -95,7 +95,13 @@ export type { KeyringCache } from './keyring/open-keyring.ts';
 export { ChainReplay } from './ledger/chain-replay.ts';
 export { TRUST_NODE, type MemberTrust } from './ledger/member-history.ts';
 export type { Submitted } from './ledger/submission.ts';
-export { isOwner, OWNER_RECORD, ownerResource, writeOwnerOnce } from './people/owner-resource.ts';
+export {
+  isOwner,
+  OWNER_RECORD,
+  ownerResource,
+  updateOwner,
+  writeOwnerOnce,
+} from './people/owner-resource.ts';
 export { accountPatient, knownPatients } from './people/patient-lookup.ts';
 export { emptyProfile, type Profile } from './people/profile.ts';
 export { provisionalFrom } from './records/lane-counters.ts';

@@ -28,7 +28,7 @@ export interface IdentityCollectorInit {
  * Puts one question to every institution, this one included. What they answer is not judged here: the client has the
  * published keys and checks each proof.
  *
- * @throws ServiceError `forbidden` unless an administrator of this institution asks about an open application here, or a
+ * @throws ServiceError `forbidden` unless an administrator of this institution asks about an applicant or patient here, or a
  * doctor or auditor of it for herself
  */
 export async function collectIdentities(

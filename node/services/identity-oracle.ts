@@ -47,14 +47,14 @@ export interface IdentityOracleInit {
 
 /** What is asked: for whom, and blinded inputs (32 bytes each). */
 export interface IdentityQuery {
-  /** A patient whose application is open at the asking institution, or a doctor or auditor there who looks for a patient. */
+  /** A patient who applies at or belongs to the asking institution, or a doctor or auditor there who looks for a patient. */
   readonly applicant: Uint8Array;
   readonly blinded: readonly Uint8Array[];
 }
 
 /**
- * An institution's side of the oblivious PRF (SCHEME 9). It sees random points. It evaluates for a patient's application
- * that is open on the ledger at the institution that asks, a few times each, and for its doctors and auditors, a few times a day
+ * An institution's side of the oblivious PRF (SCHEME 9). It sees random points. It evaluates for an applicant
+ * or patient of the institution that asks, a few times each, and for its doctors and auditors, a few times a day
  * each: nobody gets through a list of names.
  */
 export class IdentityOracle {
@@ -111,13 +111,15 @@ export class IdentityOracle {
   }
 }
 
-/** A patient whose application is open at this institution, or who asks it to be her home. */
+/** A patient who applies at this institution, asks it to be her home, or belongs to it and may need a correction. */
 export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint8Array): boolean {
   const person = readPerson(get, applicant);
   if (person?.role !== 'patient') return false;
   if (person.status === 'pending') return equalBytes(person.home, institution);
-  const move = readMove(get, applicant);
-  return person.status === 'active' && move !== undefined && equalBytes(move.home, institution);
+  const homes = [person.home, readMove(get, applicant)?.home];
+  return (
+    person.status === 'active' && homes.some((home) => home !== undefined && equalBytes(home, institution))
+  );
 }
 
 /** Who may look for a patient: a doctor who has her before him, or an auditor to whom she turned. */

@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import { encodeResource, objectsOf, parseResource, type Authored, type Resource } from '#client/clinical';
 import type { Profile } from './profile.ts';
 import type { PhrClient } from '../client.ts';
@@ -58,6 +58,23 @@ export async function writeOwnerOnce(
   const derived = resourceRecord(parseResource(resource), { bytes: resource, author: toHex(client.keys.id) });
   const record = { ...derived, nonce, ...(before && { amends: before.hit }) };
   await client.records.upload({ patient, records: [record] }, options);
+}
+
+/**
+ * Copies the signed-in patient's current profile into her record, where doctors read her name. Administrators who correct a
+ * profile cannot write there. Returns whether it wrote a new version.
+ * @throws ClientError
+ */
+export async function updateOwner(client: OwnerWriterClient, options: CallOptions = {}): Promise<boolean> {
+  const patient = client.keys.id;
+  const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
+  if (hit === undefined) return false;
+  const bytes = await ownerFromApplication(client, patient, options);
+  if (bytes === undefined || equalBytes(bytes, (await client.records.open(hit, options)).resource))
+    return false;
+  const record = { ...resourceRecord(parseResource(bytes), { bytes, author: toHex(patient) }), amends: hit };
+  await client.records.upload({ patient, records: [record] }, options);
+  return true;
 }
 
 async function ownerFromApplication(

@@ -18,7 +18,7 @@ import {
   type NewestOptions,
 } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { profileBlock, type Profile } from './profile.ts';
+import { completeProfile, profileBlock, type Profile, type ProfileInit } from './profile.ts';
 import { Directory, type ListedPerson } from '../directory/directory.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readRoster } from '../consortium/roster.ts';
@@ -173,6 +173,34 @@ export class People {
     if (!after) throw new ClientError('proof-invalid', { what: 'the person is not in the state' });
     const remaining = after.status === 'active' ? 0 : approvalsNeeded(after.role) - after.approvals.length;
     return { ...submitted, remaining };
+  }
+
+  /**
+   * Replaces the whole profile of a patient, as an administrator of her institution. A founding administrator can also set
+   * her own. Needs rules version 4. If the name or birth date changes, pass the `identifiers` from `identities.check`, or
+   * an empty list; otherwise she is still found under the old details.
+   */
+  async correct(
+    id: Uint8Array,
+    details: ProfileInit,
+    options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},
+  ): Promise<Submitted> {
+    const { keys, blocks, submission } = this.#connection;
+    const profile = completeProfile(details);
+    const person = await this.find(id, options);
+    const isOwn = equalBytes(id, keys.id);
+    if (person?.role !== (isOwn ? 'administrator' : 'patient'))
+      throw new ClientError('not-found', { what: 'patient' });
+    const administrators = await this.#administratorsOf(person.home, options);
+    const whose = isOwn
+      ? ({ role: 'administrator' } as const)
+      : ({ role: 'patient', about: person } as const);
+    const link = await blocks.putRaw(
+      profileBlock(this.#connection, { ...whose, administrators, profile }),
+      options,
+    );
+    const body = { person: id, profile: link, identifiers: options.identifiers ?? null };
+    return await submission.submit('person.correct', body, options);
   }
 
   /** Refuses an application; the reason is sealed to the applicant. */

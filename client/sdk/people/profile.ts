@@ -9,11 +9,13 @@ import {
   expectMap,
   hash,
   personIdOf,
+  toHex,
   type PublicKeys,
 } from '#crypto';
 
-import { readFormerKeys, stateKeys, type Person, type PersonRole } from '#consensus/ledger';
+import { readFormerKeys, readPerson, stateKeys, type Person, type PersonRole } from '#consensus/ledger';
 import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
+import { uniqueBy } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { openFrom, sealTo } from '../sharing/sealed-note.ts';
@@ -117,20 +119,21 @@ export class Profiles {
 
   async #read(block: Uint8Array, person: Person, options: CallOptions): Promise<Profile | undefined> {
     const { keys, state } = this.#connection;
-    const { shown, boxes } = decodeBlock(block);
+    const { shown, boxes, by = person.id } = decodeBlock(block);
     const mine = boxes.find(({ to }) => equalBytes(to, keys.id));
     if (mine === undefined) return shown ?? undefined;
-    const proven = await state.read([stateKeys.person(person.id), stateKeys.keyHistory(person.id)], options);
-    // Sealed when she registered, or when she asked to move: with whatever keys she had then.
-    const former = readFormerKeys(proven.get, person.id).map(({ sign }) => sign);
-    return this.#open(mine.box, person.id, [person.keys.sign, ...former]);
+    const proven = await state.read([stateKeys.person(by), stateKeys.keyHistory(by)], options);
+    const author = equalBytes(by, person.id) ? person : readPerson(proven.get, by);
+    // Sealed with whatever keys its author had then.
+    const signKeys = [author?.keys ?? [], readFormerKeys(proven.get, by)].flat().map(({ sign }) => sign);
+    return this.#open(mine.box, person.id, { id: by, signKeys });
   }
 
-  #open(box: Uint8Array, senderId: Uint8Array, signKeys: readonly PublicKeys['sign'][]): Profile {
+  #open(box: Uint8Array, personId: Uint8Array, author: Parameters<typeof openFrom>[1]): Profile {
     const { chainId, keys } = this.#connection;
-    const context = profileBoxContext(chainId, senderId, keys.id);
+    const context = profileBoxContext(chainId, personId, keys.id);
     try {
-      const plaintext = openFrom(this.#connection, { id: senderId, signKeys }, context, box);
+      const plaintext = openFrom(this.#connection, author, context, box);
       const map = expectMap(decode(plaintext, PROFILE_BYTES_MAX), ['profile', 'salt'], 'profile');
       return profileSchema.parse(map.profile);
     } catch (cause) {
@@ -140,16 +143,25 @@ export class Profiles {
 }
 
 function decodeBlock(block: Uint8Array): {
+  /** The administrator who sealed a correction; absent if the person sealed it herself. */
+  by?: Uint8Array;
   shown: Profile | null;
   boxes: { to: Uint8Array; box: Uint8Array }[];
 } {
   try {
-    const map = expectMap(decode(block, PROFILE_BYTES_MAX), ['version', 'shown', 'boxes'], 'profile');
-    if (map.version !== 1) throw new ClientError('record-invalid', { what: 'profile' });
+    const value = decode(block, PROFILE_BYTES_MAX);
+    const isCorrection = Object.hasOwn(Object(value) as object, 'by');
+    const map = expectMap(
+      value,
+      ['version', 'shown', 'boxes', ...(isCorrection ? (['by'] as const) : [])],
+      'profile',
+    );
+    if (map.version !== (isCorrection ? 2 : 1)) throw new ClientError('record-invalid', { what: 'profile' });
     return {
+      ...(isCorrection && { by: expectBytes(map.by, 32, 'by') }),
       shown: map.shown === null ? null : profileSchema.parse(map.shown),
-      boxes: expectList(map.boxes, 0, PROFILE_RECIPIENTS_MAX, 'boxes').map((value) => {
-        const entry = expectMap(value, ['to', 'box'], 'box');
+      boxes: expectList(map.boxes, 0, PROFILE_RECIPIENTS_MAX, 'boxes').map((item) => {
+        const entry = expectMap(item, ['to', 'box'], 'box');
         if (!(entry.box instanceof Uint8Array)) throw new ClientError('record-invalid', { what: 'profile' });
         return { to: expectBytes(entry.to, 32, 'to'), box: entry.box };
       }),
@@ -177,20 +189,28 @@ export function profileBlock(
     /** Of the home institution. */
     readonly administrators: readonly PublicKeys[];
     readonly profile: Profile;
+    /** The patient whose profile an administrator corrects. */
+    readonly about?: Person;
   },
 ): Uint8Array {
   const { backend, chainId, keys } = connection;
   const parsed = profileSchema.safeParse(init.profile);
   if (!parsed.success) throw new ClientError('input-invalid', { what: 'profile' });
   const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
-  const boxes = [keys.publicKeys, ...init.administrators]
+  const author = { id: keys.id, keys: keys.publicKeys };
+  const { about = author } = init;
+  const office = init.administrators.map((one) => ({ id: personIdOf(one), keys: one }));
+  const boxes = uniqueBy([about, author, ...office], ({ id }) => toHex(id))
     .slice(0, PROFILE_RECIPIENTS_MAX)
-    .map((recipient) => {
-      const to = recipient === keys.publicKeys ? keys.id : personIdOf(recipient);
+    .map(({ id: to, keys: recipient }) => {
       const plaintext = encode({ profile: parsed.data, salt: backend.random(16) });
-      return { to, box: sealTo(connection, recipient, profileBoxContext(chainId, keys.id, to), plaintext) };
+      return { to, box: sealTo(connection, recipient, profileBoxContext(chainId, about.id, to), plaintext) };
     });
-  const block = encode({ version: 1, shown: isPublic(init.role) ? shown : null, boxes });
+  const block = encode({
+    ...(about === author ? { version: 1 } : { version: 2, by: keys.id }),
+    shown: isPublic(init.role) ? shown : null,
+    boxes,
+  });
   if (block.length > PROFILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'profile' });
   return block;
 }

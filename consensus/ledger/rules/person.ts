@@ -8,6 +8,7 @@ import {
   objectors,
   refuse,
   require,
+  requirePatient,
   takeOut,
   type Outcome,
   type Rule,
@@ -99,6 +100,24 @@ const suspend: Rule<'person.suspend'> = (run, { body }) => {
   return { ...decide(run, person, body, 'suspended', []), persons: objectors(run, person.id) };
 };
 
+/** Replaces a profile, and a patient's identity tags. Keys, status and rights stay as they are. */
+const correct: Rule<'person.correct'> = (run, { body }) => {
+  const { state, sender } = run;
+  const isOwn = equalBytes(body.person, sender.id);
+  require(!isOwn || mayNameSelf(sender), 'own-case');
+  const person = isOwn ? sender : requirePatient(run, body.person);
+  require(equalBytes(person.home, sender.home), 'other-institution');
+  if (body.identifiers !== null) {
+    dropIdentifiers(state, person);
+    if (body.identifiers.length > 0) identify(run, person, body.identifiers);
+  }
+  putPerson(state, { ...person, profile: body.profile });
+  return outcome(person, person.id);
+};
+
+/** Only founding administrators are active without approvals. Everybody else keeps the name that was approved. */
+const mayNameSelf = ({ approvals }: Person): boolean => approvals.length === 0;
+
 /** The tags of her identity at her home leave the state. */
 export function dropIdentifiers(state: Overlay, patient: Person): void {
   for (const identifier of readIdentifiers(state.get, patient.id))
@@ -170,4 +189,5 @@ export const PERSON_RULES = {
   'person.refuse': refusePerson,
   'person.suspend': suspend,
   'person.reinstate': reinstate,
+  'person.correct': correct,
 };

@@ -1,6 +1,6 @@
 /** Who people and their devices are. */
 import { ADMINISTRATORS_MAX, IDENTIFIERS_MAX } from '../bounds.ts';
-import { idShape, listShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
+import { idShape, linkShape, listShape, oneOf, orNull, publicKeysShape } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import {
   countShape,
@@ -13,6 +13,7 @@ import {
   type Id,
 } from './field.ts';
 import { kind, type BodyOf, type Sent } from './kind.ts';
+import { RULES } from './rule-versions.ts';
 
 /** Roles that a person can register in. A device is enrolled, never registered. */
 export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
@@ -61,6 +62,17 @@ export const PERSON_KINDS = {
   'person.refuse': kind(decision),
   'person.suspend': kind({ ...decision, priority: true }),
   'person.reinstate': kind(decision),
+  'person.correct': kind({
+    by: ['administrator'],
+    since: RULES.corrections,
+    body: {
+      person: idShape,
+      profile: linkShape,
+      /** Replace the patient's identity tags; null keeps them. */
+      identifiers: orNull(listShape(idShape, 0, IDENTIFIERS_MAX)),
+    },
+    about: decision.about,
+  }),
   'device.enrol': kind({
     by: ['patient'],
     body: {

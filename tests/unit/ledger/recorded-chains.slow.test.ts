@@ -66,8 +66,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: '06e0d367be368474de54c6dba386a19bccb391ce99497d36ac77ae1c7a6df5b4',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 130, kinds: 61 } },
+    root: '822d476907b51563a317a16f01e0cdeee90fe1d63d70c14a2944dcee68b472b4',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 130, kinds: 62 } },
     refusals: 81,
   },
   'rules-4-genesis.chain': {

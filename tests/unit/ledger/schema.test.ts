@@ -55,6 +55,7 @@ test('whatever a transaction links is kept by all and goes with its patient, hea
       "person.refuse: 1 of applicant of north",
       "person.suspend: 1 of maria",
       "person.reinstate: 1 of suspended of north",
+      "person.correct: 1 of maria",
       "keyring.update: 1 of maria",
       "keyring.give: 1 of maria",
       "grant.request: 1 of maria",

@@ -123,6 +123,7 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   expect(rows).toHaveLength(added.length);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
+    person.correct 7e25d9ff14be7164
     keyring.give 7b122160ecf28888
     grant.extend 760738d74d29d557
     recovery.endorse a34d1285fbcce28e

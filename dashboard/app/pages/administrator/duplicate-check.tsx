@@ -21,7 +21,7 @@ import { ActorName } from './actor-name.tsx';
 type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;
 type Found = OutputOf<'administrator.look-for'>;
 
-const LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
+export const IDENTITY_LABELS = { family: 'family', given: 'given', birthDate: 'born' } as const;
 
 /** What is known so far of whether somebody is registered under another number. */
 export interface DuplicateCheckState {
@@ -75,7 +75,7 @@ export function DuplicateCheck({
         <p class="soft">{t('administrator.move.document.text')}</p>
         <Form onSubmit={duplicateCheck.ask} problems={problems}>
           <IdentityFields
-            labelOf={(field) => t(`administrator.profile.${LABELS[field]}`)}
+            labelOf={(field) => t(`administrator.profile.${IDENTITY_LABELS[field]}`)}
             values={values}
             onChange={change}
             problems={problems}
@@ -85,7 +85,12 @@ export function DuplicateCheck({
           ) : null}
           <SubmitRow label={t('administrator.move.look')} kind="secondary" isBusy={action.isRunning} />
         </Form>
-        {found === undefined ? null : <Answer found={found} isMove={onUnavailable !== undefined} />}
+        {found === undefined ? null : (
+          <DuplicateMatches
+            found={found}
+            advice={t(onUnavailable ? 'administrator.move.matches.text' : 'administrator.decide.matches')}
+          />
+        )}
         {action.error === undefined ? null : (
           <CheckUnavailable error={action.error} onChosen={onUnavailable} />
         )}
@@ -94,7 +99,13 @@ export function DuplicateCheck({
   );
 }
 
-function Answer({ found: { matches, unchecked }, isMove }: { found: Found; isMove: boolean }) {
+export function DuplicateMatches({
+  found: { matches, unchecked },
+  advice,
+}: {
+  found: Found;
+  advice: string;
+}) {
   return (
     <div role="status">
       {matches.length === 0 ? (
@@ -110,7 +121,7 @@ function Answer({ found: { matches, unchecked }, isMove }: { found: Found; isMov
               </li>
             ))}
           </ul>
-          <p>{t(isMove ? 'administrator.move.matches.text' : 'administrator.decide.matches')}</p>
+          <p>{advice}</p>
         </Notice>
       )}
       {unchecked.length === 0 ? null : (

@@ -20,6 +20,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
+import { CorrectDetails } from './correct-details.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
 import { transactionKindText } from '../common/transaction-kind-text.ts';
 import { ActorName } from './actor-name.tsx';
@@ -46,6 +47,7 @@ export function Page({ parameters }: PageProps) {
         {(detail) => (
           <>
             <SummaryList rows={profileRows(detail)} />
+            {detail.mayCorrect ? <CorrectDetails detail={detail} onDone={onDone} /> : null}
             {detail.isUnfindable ? (
               <Notice tone="wait" {...titleAndText('administrator.person.unfindable')} />
             ) : null}

@@ -1,4 +1,4 @@
-import { ClientError, type PhrClient } from '#client/sdk';
+import { ClientError, updateOwner, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The pages that somebody waits for come first. */
@@ -17,8 +17,15 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
     if (client.keys.former !== undefined) await client.rotation.resume().catch(() => undefined);
     const isHolder = person.role === 'patient' || person.role === 'doctor';
     if (isHolder && person.state === 'active') await renewKeys(client, isHere);
+    if (person.role === 'patient' && person.state === 'active' && isHere()) await copyCorrection(client);
   };
   setTimeout(() => void renew().catch(() => undefined), AFTER_MS);
+}
+
+/** Brings details that an administrator corrected into the record. */
+async function copyCorrection(client: PhrClient): Promise<void> {
+  const { entries } = await client.people.acts(client.keys.id);
+  if (entries.some(({ kind }) => kind === 'person.correct')) await updateOwner(client);
 }
 
 async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void> {

@@ -20,6 +20,7 @@ export const administratorCalls = {
   'administrator.people': people.listPeople,
   'administrator.person': people.getPerson,
   'administrator.decide': people.voteOnAccount,
+  'administrator.correct': people.correctDetails,
   'administrator.doctors': people.listAssignableDoctors,
   'administrator.assign': people.proposeDoctor,
   'administrator.end-assignment': people.endAssignment,

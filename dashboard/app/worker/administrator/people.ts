@@ -58,6 +58,8 @@ export interface PersonDetail extends ApplicantRow {
   isSelf: boolean;
   /** The reader's institution decides about this person. */
   isOurs: boolean;
+  /** An active patient of the reader's institution, or the reader as a founding administrator. */
+  mayCorrect: boolean;
   care: AssignmentRow[];
   devices: number;
   /** A patient who was approved without the tags of her identity: only her card finds her. */
@@ -138,6 +140,9 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
     ...(await applicantRow(client, { ...found, timeMs }, options)),
     isSelf: equalBytes(id, client.keys.id),
     isOurs: equalBytes(found.home, home.id),
+    mayCorrect: equalBytes(id, client.keys.id)
+      ? found.approvals.length === 0
+      : found.role === 'patient' && found.status === 'active' && equalBytes(found.home, home.id),
     care: await careOf(client, id, found.role, options),
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
     isUnfindable:
@@ -217,6 +222,18 @@ export async function voteOnAccount(
   const remaining = isGiving && row !== undefined ? row.needed - row.approvals : 0;
   return { height, remaining, state: after?.status ?? 'unknown' };
 }
+
+/** Without `identifiers`, the patient keeps those that she has. */
+export const correctDetails = transaction(
+  (
+    { client, options },
+    {
+      id,
+      profile,
+      ...tags
+    }: { id: string; profile: Parameters<PhrClient['people']['correct']>[1]; identifiers?: Uint8Array[] },
+  ) => client.people.correct(parseHexId(id), profile, { ...options, ...tags }),
+);
 
 /** Doctors of all institutions who may be assigned. */
 export async function listAssignableDoctors(

@@ -77,6 +77,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'researcher.ask': ['pages/researcher/send-requests.tsx', 'agreed'],
   'administrator.decide': ['pages/administrator/review-application.tsx', 'agreed'],
   'administrator.assign': ['pages/administrator/assign-doctor.tsx', 'agreed'],
+  'administrator.correct': ['pages/administrator/person.tsx', 'agreed'],
   'administrator.end-assignment': ['pages/administrator/person.tsx', 'agreed'],
   'administrator.emergency-act': ['pages/common/emergency-list.tsx', 'agreed'],
   'administrator.recovery-act': ['pages/administrator/open-recoveries.tsx', 'agreed'],

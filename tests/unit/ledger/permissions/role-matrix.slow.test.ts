@@ -71,6 +71,7 @@ test('who may do what under version 1: towards the own patient / towards another
     person.refuse         unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.suspend        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.reinstate      unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
+    person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
     device.revoke         unknown       inactive      + / patient   patient       role          role          role          role          role          role          role          role          inactive
     assignment.request    unknown       inactive      + / no        + / no        role          exists / +    +             exists        +             role          role          role          inactive
@@ -140,6 +141,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     person.refuse         unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.suspend        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.reinstate      unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
+    person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
     device.revoke         unknown       inactive      + / patient   patient       role          role          role          role          role          role          role          role          inactive
     assignment.request    unknown       inactive      + / no        + / no        role          exists / +    +             exists        +             role          role          role          inactive

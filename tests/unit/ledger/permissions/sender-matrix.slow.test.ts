@@ -81,6 +81,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     }),
     'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'person.move': () => ({ patient: nobody, home: node(HOME).id, profile: null }),
+    'person.correct': () => ({ person: nobody, profile: link('profile'), identifiers: null }),
     'person.receive': () => ({ person: nobody, identifiers: [] }),
     'record.erase': () => ({ patient: nobody, records: [id32('none')] }),
     'grant.request': () => ({ patient: nobody, to: doctor, message: null }),
@@ -197,6 +198,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     person.refuse         person-unknown
     person.suspend        person-unknown
     person.reinstate      person-unknown
+    person.correct        rules-not-in-force
     device.enrol          ok
     device.revoke         device-unknown
     assignment.request    person-unknown
@@ -262,6 +264,7 @@ test('the answers towards nobody that differ under the newest rules', () => {
   const changed = answersTowardsNobody(RULES_KNOWN).filter((answer) => !first.has(answer));
   expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`
     "
+    person.correct        person-unknown
     keyring.give          person-unknown
     grant.extend          person-unknown
     recovery.endorse      person-unknown

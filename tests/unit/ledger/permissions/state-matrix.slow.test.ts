@@ -102,6 +102,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     person.refuse |  |  |  | administrator |
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
+    person.correct |  |  |  |  |
     device.enrol | patient guardian | guardian | guardian | - | -
     device.revoke | patient |  |  | - | -
     assignment.request | patient guardian cover delegate |  |  |  |
@@ -171,6 +172,7 @@ test('who may do what towards a patient under the newest rules, in every state o
     person.refuse |  |  |  | administrator |
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
+    person.correct | administrator |  |  |  |
     device.enrol | patient guardian | guardian | guardian | - | -
     device.revoke | patient |  |  | - | -
     assignment.request | patient guardian cover delegate |  |  |  |

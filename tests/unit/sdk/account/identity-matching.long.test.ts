@@ -273,10 +273,13 @@ describe('guessing', () => {
       for (const other of [0, 2, 3]) expect(ask(other)).toEqual({ refused: 'applicant-unknown' });
     expect(ask(1)).toHaveProperty('evaluated');
     await administrators[1]!.people.approve(applicant);
-    expect(ask(1)).toEqual({ refused: 'applicant-unknown' });
+    // A correction draws on what is left of the same allowance.
+    for (let i = 1; i < IDENTITY_EVALUATIONS_MAX; i++) expect(ask(1)).toHaveProperty('evaluated');
+    expect(ask(1)).toEqual({ refused: 'limit-reached' });
+    expect(ask(0)).toEqual({ refused: 'applicant-unknown' });
   });
 
-  test('is for administrators of the institution, about an application that is open there', async () => {
+  test('is for administrators of the institution, about its applicants and active patients', async () => {
     const applicant = await apply('pia', 1);
     const patient = network.client(network.person('pia'), { node: 1 });
     expect(await failureCode(patient.identities.check(applicant, PIA))).toBe('forbidden');
@@ -284,6 +287,7 @@ describe('guessing', () => {
     expect(await failureCode(foreign.identities.check(applicant, PIA))).toBe('forbidden');
     expect(await failureCode(administrators[0]!.identities.check(applicant, PIA))).toBe('forbidden');
     await administrators[1]!.people.approve(applicant);
+    await administrators[1]!.people.suspend(applicant);
     expect(await failureCode(administrators[1]!.identities.check(applicant, PIA))).toBe('forbidden');
   });
 });

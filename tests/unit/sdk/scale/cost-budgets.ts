@@ -143,6 +143,13 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],
   ['then', 'record.printed', { ...HERS, records: [] }, 10, 70],
   ['alice', 'doctor.request-access', { ...HERS, to: '$dora', message: 'For a second opinion' }, 20, 70],
+  [
+    'administrator 0 0',
+    'administrator.correct',
+    { id: '$olga', profile: { given: 'Olga', family: 'Berg' } },
+    15,
+    90,
+  ],
   ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
   ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
 ];

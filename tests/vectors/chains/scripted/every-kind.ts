@@ -43,6 +43,7 @@ const VERSION_4_STEPS: typeof STEPS = [
   ['alice', 'erasure.cancel'],
   ['north-admin-1', 'recovery.endorse', 'tom'],
   ['north-admin-1', 'network.restart'],
+  ['north-admin-1', 'person.correct'],
 ];
 
 /** Commits at least one transaction of every kind under the version in force. The members must be the four founders. */
