@@ -6,7 +6,7 @@ import { objectsOf, textOf, type JsonObject } from '../resource.ts';
 export interface MessageParty {
   /** Hex. */
   readonly id: string;
-  readonly type: 'Patient' | 'Practitioner';
+  readonly type: 'Patient' | 'Practitioner' | 'RelatedPerson';
   /** Empty when the writer does not know it. */
   readonly name: string;
 }

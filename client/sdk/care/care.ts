@@ -145,6 +145,7 @@ export class Care {
    *
    * Doctors cannot read a patient's profile. With `writeName: true` this also writes it into her record as a Patient
    * resource, once, so that they see her name. That is the default for a client that `createAccount` returned.
+   * A guardian who has the keys passes `patient`.
    *
    * @example
    * await administrator.care.assign(patient.keys.id, doctor.keys.id);
@@ -155,17 +156,20 @@ export class Care {
     doctor: Uint8Array,
     {
       writeName = this.#connection.writeName,
+      patient = this.#connection.keys.id,
       ...options
-    }: CallOptions & { readonly writeName?: boolean } = {},
+    }: CallOptions & { readonly writeName?: boolean; readonly patient?: Uint8Array } = {},
   ): Promise<Submitted> {
     const { keys, submission } = this.#connection;
-    const patient = keys.id;
+    const isOwn = equalBytes(patient, keys.id);
     const assignment = await this.assignment(patient, doctor, options);
     if (assignment?.status !== 'proposed' && assignment?.status !== 'active')
       throw new ClientError('not-found', { what: 'assignment' });
-    if (writeName) await this.#writeName(options);
+    if (writeName && isOwn) await this.#writeName(options);
+    if (!isOwn && (await this.#keyrings.load(patient, options)).seeds.length === 0)
+      throw new ClientError('no-access', { what: 'no seeds of this patient' });
     await this.#keyrings.loadToSeal(patient, options);
-    this.#keyrings.ensureSeeds(patient, CATEGORIES);
+    if (isOwn) this.#keyrings.ensureSeeds(patient, CATEGORIES);
     if (assignment.status === 'proposed')
       await submission.submit('assignment.accept', { patient, doctor }, options);
     return await this.#keyrings.publish(patient, { renewed: false, newReaders: [doctor] }, options);

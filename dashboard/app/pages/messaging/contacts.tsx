@@ -5,22 +5,29 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
+import { WardBar } from '../patient/ward-bar.tsx';
+import type { ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 type Row = OutputOf<'contact.people'>[number];
 
 /** With whom somebody writes. */
-export function ContactsPage() {
+export function ContactsPage({ chart }: { chart: ChartLocation }) {
   const now = session.value;
   const role = now.kind === 'signed-in' && now.person.role === 'doctor' ? 'doctor' : 'patient';
-  const state = useCall('contact.people', undefined);
+  const base = role === 'doctor' ? '/doctor' : chart.base;
+  const state = useCall('contact.people', chart.chartRef);
   return (
-    <PageLayout title={t('contact.title')} lead={t(`contact.lead.${role}`)}>
+    <PageLayout
+      title={t('contact.title')}
+      lead={chart.reader === 'guardian' ? undefined : t(`contact.lead.${role}`)}
+    >
+      <WardBar chart={chart} />
       <CallResult state={state}>
         {(people) =>
           people.length === 0 ? (
             <EmptyState {...titleAndText(`contact.nobody.${role}`)}>
-              <Link to={role === 'doctor' ? '/doctor/patients' : '/patient/doctors'}>
+              <Link to={role === 'doctor' ? '/doctor/patients' : `${base}/doctors`}>
                 {t(`contact.nobody.${role}.link`)}
               </Link>
             </EmptyState>
@@ -28,7 +35,7 @@ export function ContactsPage() {
             <Panel>
               <ul class="lines">
                 {people.map((row) => (
-                  <Person key={row.id} row={row} to={`/${role}/messages/${row.id}`} />
+                  <Person key={row.id} row={row} to={`${base}/messages/${row.id}`} />
                 ))}
               </ul>
             </Panel>

@@ -7,6 +7,8 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
+import { WardBar } from '../patient/ward-bar.tsx';
+import type { ChartLocation } from '../record/chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { MessageForm } from './message-form.tsx';
 import { MessageThread } from './message-thread.tsx';
@@ -18,12 +20,13 @@ type Conversation = OutputOf<'contact.conversation'>;
 const SHOWN = 50;
 
 /** What a patient and a doctor wrote to each other, for either of them. */
-export function ConversationPage({ person }: { person: string }) {
+export function ConversationPage({ chart, person }: { chart: ChartLocation; person: string }) {
+  const { patient } = chart.chartRef;
   const [count, setCount] = useState(SHOWN);
   const now = session.value;
   const isDoctor = now.kind === 'signed-in' && now.person.role === 'doctor';
-  const state = useCall('contact.conversation', { person, count });
-  useMarkRead(person, state);
+  const state = useCall('contact.conversation', { person, count, patient });
+  useMarkRead(person, patient, state);
   const conversation = state.kind === 'ready' ? state.value : undefined;
   const name = personNameText(conversation?.name ?? '', person);
   return (
@@ -31,12 +34,17 @@ export function ConversationPage({ person }: { person: string }) {
       title={conversation === undefined ? t('contact.title') : t('contact.with', { name })}
       lead={isDoctor ? undefined : t('contact.urgent.patient')}
     >
-      {isDoctor ? <RecordBanner patient={person} /> : null}
+      {isDoctor ? <RecordBanner patient={person} /> : <WardBar chart={chart} />}
       {isDoctor && state.kind === 'failed' && state.error.code === 'no-access' ? null : (
         <CallResult state={state}>
           {(ready) =>
             ready.messages.length === 0 && state.kind === 'ready' && state.isReloading ? null : (
-              <Messages conversation={ready} name={name} onOlder={() => setCount(count + SHOWN)} />
+              <Messages
+                isGuardian={patient !== ''}
+                conversation={ready}
+                name={name}
+                onOlder={() => setCount(count + SHOWN)}
+              />
             )
           }
         </CallResult>
@@ -44,6 +52,7 @@ export function ConversationPage({ person }: { person: string }) {
       {conversation === undefined ? null : conversation.isOpen ? (
         <MessageForm
           person={person}
+          patient={patient}
           role={isDoctor ? 'doctor' : 'patient'}
           answers={answeredBy(conversation)}
           onSent={state.reload}
@@ -52,7 +61,7 @@ export function ConversationPage({ person }: { person: string }) {
         <Notice text={t('contact.over.text', { name })} />
       )}
       <p>
-        <Link to={isDoctor ? '/doctor/messages' : '/patient/messages'}>{t('contact.back')}</Link>
+        <Link to={isDoctor ? '/doctor/messages' : `${chart.base}/messages`}>{t('contact.back')}</Link>
       </p>
     </PageLayout>
   );
@@ -65,27 +74,38 @@ function answeredBy({ messages }: Conversation): string {
 }
 
 /** What stands on a screen that somebody looks at is read, and the count in the menu says so at once. */
-function useMarkRead(person: string, state: CallState<Conversation>): void {
+function useMarkRead(person: string, patient: string, state: CallState<Conversation>): void {
   const height = state.kind === 'ready' && !state.isReloading ? state.value.height : undefined;
   useEffect(() => {
     if (height === undefined) return;
     const mark = (): void => {
       if (document.hidden) return;
-      void call('contact.mark-read', { person, height })
+      void call('contact.mark-read', { person, height, patient })
         .then(refreshTaskCounts)
         .catch(() => undefined);
     };
     mark();
     document.addEventListener('visibilitychange', mark);
     return () => document.removeEventListener('visibilitychange', mark);
-  }, [person, height]);
+  }, [person, patient, height]);
 }
 
-function Messages(props: { conversation: Conversation; name: string; onOlder: () => void }) {
+function Messages(props: {
+  conversation: Conversation;
+  name: string;
+  isGuardian: boolean;
+  onOlder: () => void;
+}) {
   const { conversation, name, onOlder } = props;
   if (conversation.messages.length === 0) {
     return <EmptyState {...titleAndText('contact.empty')} />;
   }
+  const messages = conversation.messages.map((one) => {
+    const isThird = one.author === 'guardian' || (one.author === 'patient' && props.isGuardian);
+    return isThird
+      ? { ...one, by: t(one.author === 'guardian' ? 'contact.by.guardian' : 'contact.by.patient') }
+      : one;
+  });
   return (
     <>
       {conversation.left === 0 ? null : (
@@ -93,7 +113,7 @@ function Messages(props: { conversation: Conversation; name: string; onOlder: ()
           {t('contact.older', { count: conversation.left })}
         </Button>
       )}
-      <MessageThread messages={conversation.messages} name={name} />
+      <MessageThread messages={messages} name={name} />
     </>
   );
 }

@@ -9,12 +9,14 @@ const LENGTH_MAX = 4_000;
 export function MessageForm(props: {
   /** To whom, hex. */
   person: string;
+  /** For whom a guardian writes, hex; otherwise empty. */
+  patient: string;
   /** Of who writes. */
   role: 'patient' | 'doctor';
   answers: string;
   onSent: () => void;
 }) {
-  const { person, role, answers } = props;
+  const { person, patient, role, answers } = props;
   const [text, setText] = useState('');
   const [height, setHeight] = useState<number>();
   const type = (typed: string): void => {
@@ -25,11 +27,11 @@ export function MessageForm(props: {
     <>
       <DraftForm
         call="contact.send"
-        draft={`message:${person}`}
+        draft={`message:${patient}${person}`}
         typed={{ text }}
         restore={(typed) => setText(typed.text ?? '')}
         check={() => fieldErrorIf(text.trim() === '', 'message', t('contact.text.missing'))}
-        input={() => ({ person, text, answers })}
+        input={() => ({ person, patient, text, answers })}
         onSent={(sent) => {
           setText('');
           setHeight(sent.height);
@@ -41,7 +43,7 @@ export function MessageForm(props: {
         <TextArea
           name="message"
           label={t('contact.text')}
-          hint={t(`contact.readers.${role}`)}
+          hint={t(`contact.readers.${patient ? 'doctor' : role}`)}
           value={text}
           onInput={type}
           rows={4}

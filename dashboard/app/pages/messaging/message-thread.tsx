@@ -7,6 +7,8 @@ import { t } from '../../i18n/translate.ts';
 export interface ThreadMessage {
   id: string;
   isOwn: boolean;
+  /** Who wrote it, if that is neither of the two. */
+  by?: string;
   text: string;
   timeMs: number;
 }
@@ -29,7 +31,7 @@ export function MessageThread(props: {
         {messages.map((one) => (
           <li key={one.id} class={one.isOwn ? 'is-own' : undefined}>
             <span class="talk-by">
-              {one.isOwn ? <span>{t('contact.you')}</span> : <Literal>{name}</Literal>}
+              {one.isOwn ? <span>{t('contact.you')}</span> : <Literal>{one.by ?? name}</Literal>}
               <Time atMs={one.timeMs} />
             </span>
             <p class="talk-text" dir="auto" translate={false}>

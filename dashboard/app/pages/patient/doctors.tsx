@@ -5,6 +5,9 @@ import type { DoctorRow } from '../../worker/patient/doctors.ts';
 import { dateText } from '../../i18n/format.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import type { PageProps } from '../../router/route.ts';
+import { chartLocation } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
@@ -22,11 +25,17 @@ const GROUPS = [
   ['ended', 'patient.doctors.former'],
 ] as const;
 
-export function Page() {
-  const state = useCall('patient.doctors', undefined);
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
+  const state = useCall('patient.doctors', { patient });
   const { asked, ask, height, ...answer } = useConfirmation<Asked>(state.reload);
   return (
-    <PageLayout title={t('patient.doctors.title')} lead={t('patient.doctors.lead')}>
+    <PageLayout
+      title={t(patient ? 'ties.guardian.section.doctors' : 'patient.doctors.title')}
+      lead={t(patient ? 'ties.guardian.doctors.lead' : 'patient.doctors.lead')}
+    >
+      <WardBar chart={chart} />
       <CommitNotice height={height} what={t('patient.doctors.done')} />
       <CallResult state={state}>
         {(doctors) =>
@@ -46,7 +55,7 @@ export function Page() {
           )
         }
       </CallResult>
-      {asked === undefined ? null : <Confirm asked={asked} {...answer} />}
+      {asked === undefined ? null : <Confirm asked={asked} patient={patient} {...answer} />}
     </PageLayout>
   );
 }
@@ -109,20 +118,23 @@ const endText = (status: DoctorRow['status']): string =>
 
 function Confirm({
   asked,
+  patient,
   ...answer
-}: Pick<ConfirmationState<Asked>, 'onClose' | 'onDone'> & { asked: Asked }) {
+}: Pick<ConfirmationState<Asked>, 'onClose' | 'onDone'> & { asked: Asked; patient: string }) {
   const { act, doctor } = asked;
   const isAccept = act === 'accept';
+  const name = personNameText(doctor.name, doctor.id);
+  const acceptance = patient ? 'ties.guardian.doctors.lead' : 'patient.doctors.accept.does';
   return (
     <ConfirmDialog
-      title={titleText(asked, personNameText(doctor.name, doctor.id))}
+      title={patient && isAccept ? t('ties.guardian.doctors.accept', { name }) : titleText(asked, name)}
       call={isAccept ? 'patient.accept-doctor' : 'patient.end-doctor'}
-      input={{ doctor: doctor.id }}
+      input={{ doctor: doctor.id, patient }}
       action={isAccept ? acceptText(doctor) : endText(doctor.status)}
       kind={isAccept ? 'primary' : 'danger'}
       {...answer}
     >
-      <p>{t(isAccept ? 'patient.doctors.accept.does' : 'patient.doctors.end.does')}</p>
+      <p>{t(isAccept ? acceptance : 'patient.doctors.end.does')}</p>
       {isAccept ? null : <p>{t('patient.doctors.end.not')}</p>}
     </ConfirmDialog>
   );

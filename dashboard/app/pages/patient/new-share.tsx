@@ -4,47 +4,54 @@ import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
+import type { PageProps } from '../../router/route.ts';
+import { chartLocation } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ShareForm } from '../sharing/share-form.tsx';
 
-export function Page() {
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
+  const list = `${chart.base}/sharing`;
   const recipients = useCall('patient.recipients', undefined);
   const share = useAction('patient.share');
   const [done, setDone] = useState<{ height: number; isOnRecord: boolean }>();
   return (
-    <PageLayout title={t('patient.share.title')} isWide>
+    <PageLayout title={t(patient ? 'ties.guardian.share' : 'patient.share.title')} isWide>
+      <WardBar chart={chart} />
       {done === undefined ? (
         <CallResult state={recipients}>
-          {(list) =>
-            list.length === 0 ? (
+          {(people) =>
+            people.length === 0 ? (
               <EmptyState title={t('sharing.new.who.none')} />
             ) : (
               <ShareForm
                 sharer="patient"
-                recipients={list}
-                onShare={(input) => void share.run(input).then(setDone)}
+                recipients={people}
+                onShare={(input) => void share.run({ ...input, patient }).then(setDone)}
                 isBusy={share.isRunning}
                 status={<ActionStatus of={share} working={t('design.commit.waiting')} />}
-                cancelTo="/patient/sharing"
+                cancelTo={list}
               />
             )
           }
         </CallResult>
       ) : (
-        <Shared {...done} />
+        <Shared {...done} list={list} />
       )}
     </PageLayout>
   );
 }
 
-function Shared({ height, isOnRecord }: { height: number; isOnRecord: boolean }) {
+function Shared({ height, isOnRecord, list }: { height: number; isOnRecord: boolean; list: string }) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={t('patient.share.done')}>
         <CommitStatus height={height} isSaved={false} />
         {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
         <p>
-          <Link to="/patient/sharing">{t('patient.share.done.list')}</Link>
+          <Link to={list}>{t('patient.share.done.list')}</Link>
         </p>
       </Notice>
     </FocusOnMount>

@@ -5,6 +5,7 @@ import { AddMenu } from '../entry/add-menu.tsx';
 import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
 
 /** One's own record, or that of somebody for whom the reader acts: as their doctors see it. */
 export function Page({ parameters }: PageProps) {
@@ -18,6 +19,7 @@ export function Page({ parameters }: PageProps) {
   );
   return (
     <PageLayout title={t(`${words}.title`)} lead={t(`${words}.lead`)} isWide actions={action}>
+      <WardBar chart={chart} />
       <PatientChart
         chart={chart}
         actions={

@@ -15,6 +15,9 @@ import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import type { PageProps } from '../../router/route.ts';
+import { chartLocation } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { sharePeriodText } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
@@ -24,19 +27,27 @@ import { personNameText } from '../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 import { EmergencyAccessNotice } from './home.tsx';
 
-export function Page() {
-  const state = useCall('patient.grants', undefined);
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
+  const state = useCall('patient.grants', { patient });
   const unread = useUnreadConsults();
   const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(state.reload);
   const actions = (
-    <Link to="/patient/sharing/new" kind="primary">
+    <Link to={`${chart.base}/sharing/new`} kind="primary">
       {t('patient.sharing.new')}
     </Link>
   );
   return (
-    <PageLayout title={t('patient.sharing.title')} lead={t('patient.sharing.lead')} isWide actions={actions}>
+    <PageLayout
+      title={t(patient ? 'ties.guardian.section.sharing' : 'patient.sharing.title')}
+      lead={patient ? undefined : t('patient.sharing.lead')}
+      isWide
+      actions={actions}
+    >
+      <WardBar chart={chart} />
       <CommitNotice height={height} what={t('sharing.revoked')} />
-      <EmergencyAccessNotice count={taskCounts.value['/patient/emergency'] ?? 0} />
+      {patient ? null : <EmergencyAccessNotice count={taskCounts.value['/patient/emergency'] ?? 0} />}
       <CallResult state={state}>
         {(grants) => {
           const [running, past] = splitActiveAndPast(grants, changed);
@@ -58,7 +69,7 @@ export function Page() {
         <RevokeDialog
           name={personNameText(asked.delegateName, asked.delegate)}
           call="patient.revoke"
-          input={{ grant: asked.id }}
+          input={{ grant: asked.id, patient }}
           {...answer}
         />
       )}

@@ -26,6 +26,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
 import { ResourceTags, resourceTitleText } from './resource-row.tsx';
+import { EraseRecord } from './erase-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { BackLink } from './back-link.tsx';
@@ -88,6 +89,7 @@ function Opened({ record, chart }: { record: RecordView; chart: ChartLocation })
       {read === null || read.struck !== null ? null : (
         <RecordActions chart={chart} record={record.id} read={read} />
       )}
+      <EraseRecord key={record.id} chart={chart} record={record.id} />
       <Technical record={record} />
     </>
   );

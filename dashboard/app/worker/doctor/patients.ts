@@ -16,6 +16,7 @@ import {
   requireInCharge,
   type ChartAccess,
 } from '../record/chart-access.ts';
+import { namesOfPatients } from './known-patients.ts';
 
 /** What several ask for at a time goes in one request. */
 const ROWS_CONCURRENT = 48;
@@ -53,6 +54,13 @@ export async function listPatients(context: WorkerContext): Promise<PatientRow[]
     async (chart, { id }) => people.set(id, await tryLoadPatientIdentity(chart)),
     () => context.part(named()),
   );
+  // A former patient's record is closed, but a share or a request may still name her.
+  const former = named().flatMap(({ id, state, person }) =>
+    state === 'ended' && person.name === '' ? id : [],
+  );
+  if (former.length > 0)
+    for (const [id, person] of await namesOfPatients(context, former))
+      if (former.includes(id)) people.set(id, person);
   saveCachedView(client, PATIENT_LIST_CACHE_KEY, named());
   return named();
 }

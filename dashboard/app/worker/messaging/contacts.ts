@@ -1,7 +1,7 @@
 import type { WorkerContext } from '../rpc/context.ts';
 import { lookUpPeople } from '../directory.ts';
 import { patientsByName } from '../doctor/known-patients.ts';
-import { isDoctor } from '../record/resolve-access.ts';
+import { isDoctor, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { countUnread } from './unread.ts';
 
 /** Somebody to write to, or who wrote. */
@@ -18,9 +18,10 @@ export interface ContactRow {
  * Whoever wrote last comes first. A patient has all her doctors in the list; a doctor those patients with whom she wrote in
  * the last two months, since all others have a page of their own.
  */
-export async function listContacts(context: WorkerContext): Promise<ContactRow[]> {
+export async function listContacts(context: WorkerContext, whose?: WriteTarget): Promise<ContactRow[]> {
+  const ward = whose?.patient ? (await requireWriteAccess(context, whose.patient)).patient : undefined;
   const isListed = isDoctor(context) ? () => false : ({ isOpen }: { isOpen: boolean }) => isOpen;
-  const counted = (await countUnread(context)).filter((one) => one.newestMs !== null || isListed(one));
+  const counted = (await countUnread(context, ward)).filter((one) => one.newestMs !== null || isListed(one));
   const others = counted.map(({ other }) => other);
   const nameOf = await namesOf(context, others);
   return counted

@@ -12,19 +12,14 @@ import {
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { lookUpPerson, parseHexId } from '../directory.ts';
-import {
-  ownChartAccess,
-  patientReference,
-  requireInCharge,
-  type ChartAccess,
-} from '../record/chart-access.ts';
+import { patientReference, requireInCharge, type ChartAccess } from '../record/chart-access.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 import { saveForm, toUploadRecord, type WriteResult } from '../record/write-records.ts';
 import { openHits } from '../record/find-and-open.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { parseRecordResource } from '../record/resource-view.ts';
-import { isDoctor } from '../record/resolve-access.ts';
-import { findMessages, UNREAD_WINDOW_MS } from './unread.ts';
+import { isDoctor, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import { findMessages, readMarkKey, UNREAD_WINDOW_MS } from './unread.ts';
 
 export interface MessageView {
   /** Of the record, hex. */
@@ -33,6 +28,7 @@ export interface MessageView {
   message: string;
   /** By the key that signed it, whatever it says of its sender. */
   isOwn: boolean;
+  author: 'patient' | 'guardian' | 'doctor';
   text: string;
   timeMs: number;
 }
@@ -58,12 +54,16 @@ interface ConversationContext {
 }
 
 /** @param person the other of the two, hex @throws ClientError `no-access` unless one of them is, or was, the other's doctor */
-async function conversationContext(context: WorkerContext, person: string): Promise<ConversationContext> {
+async function conversationContext(
+  context: WorkerContext,
+  person: string,
+  ward?: string,
+): Promise<ConversationContext> {
   if (isDoctor(context)) {
     const chart = await requireInCharge(context, person);
     return { chart, doctor: chart.client.keys.id, isOpen: true };
   }
-  const chart = ownChartAccess(context);
+  const chart = await requireWriteAccess(context, ward);
   const doctor = parseHexId(person);
   const assignment = await chart.client.care.assignment(chart.patient, doctor, chart.options);
   if (assignment?.status !== 'active' && assignment?.status !== 'ended')
@@ -73,16 +73,16 @@ async function conversationContext(context: WorkerContext, person: string): Prom
 
 export async function getConversation(
   context: WorkerContext,
-  { person, count }: { person: string; count: number },
+  { person, count, patient: ward }: WriteTarget & { person: string; count: number },
 ): Promise<ConversationView> {
-  const conversation = await conversationContext(context, person);
+  const conversation = await conversationContext(context, person, ward);
   const { chart, doctor, isOpen } = conversation;
   const { client, patient, options } = chart;
   const name = await nameOfOther(conversation);
   const view = async (part: Parameters<typeof findMessages>[2]): Promise<ConversationView> => {
     const { hits, height } = await findMessages(client, { patient, doctor }, part, options);
     const records = await openHits(chart, hits.slice(0, count));
-    const messages = records.toReversed().flatMap((record) => messageIn(chart, record));
+    const messages = records.toReversed().flatMap((record) => messageIn(conversation, record));
     return { name, isOpen, messages, left: Math.max(0, hits.length - count), height };
   };
   // The newest of a long life are there before the rest was read.
@@ -97,21 +97,26 @@ async function nameOfOther({ chart, doctor }: ConversationContext): Promise<stri
 }
 
 /** Nothing for what was withdrawn. */
-function messageIn({ client }: ChartAccess, record: OpenedRecord): MessageView[] {
+function messageIn(
+  { chart: { client, patient }, doctor }: ConversationContext,
+  record: OpenedRecord,
+): MessageView[] {
+  const { writer } = record.hit;
   const resource = parseRecordResource(record);
   if (resource === undefined || resource['status'] === 'entered-in-error') return [];
   return [
     {
       id: toHex(record.hit.recordId),
       message: textOf(resource['id']) ?? '',
-      isOwn: equalBytes(record.hit.writer, client.keys.id),
+      isOwn: equalBytes(writer, client.keys.id),
+      author: equalBytes(writer, doctor) ? 'doctor' : equalBytes(writer, patient) ? 'patient' : 'guardian',
       text: messageTextOf(resource),
       timeMs: record.hit.timeMs,
     },
   ];
 }
 
-export interface SendMessageInput {
+export interface SendMessageInput extends WriteTarget {
   /** The other, hex. */
   person: string;
   text: string;
@@ -121,7 +126,7 @@ export interface SendMessageInput {
 
 /** A sealed record of the patient, as any other: all who look after her can open it. */
 export async function sendChatMessage(context: WorkerContext, input: SendMessageInput): Promise<WriteResult> {
-  const conversation = await conversationContext(context, input.person);
+  const conversation = await conversationContext(context, input.person, input.patient);
   const { chart, doctor, isOpen } = conversation;
   const text = input.text.trim();
   if (text === '' || text.length > MESSAGE_LENGTH_MAX)
@@ -149,28 +154,28 @@ async function partiesOf(conversation: ConversationContext): Promise<[MessagePar
   const { client, patient, options } = conversation.chart;
   const { name: own } = await lookUpPerson(client, client.keys.id, options);
   const other = await nameOfOther(conversation);
-  const isPatient = equalBytes(patient, client.keys.id);
-  const party = (id: Uint8Array, type: MessageParty['type'], isOwn: boolean): MessageParty => ({
-    id: toHex(id),
-    type,
-    name: isOwn ? own : other,
-  });
-  const [hers, theirs] = [
-    party(patient, 'Patient', isPatient),
-    party(conversation.doctor, 'Practitioner', !isPatient),
+  const me = { id: toHex(client.keys.id), name: own };
+  if (equalBytes(conversation.doctor, client.keys.id))
+    return [
+      { ...me, type: 'Practitioner' },
+      { id: toHex(patient), type: 'Patient', name: other },
+    ];
+  return [
+    { ...me, type: equalBytes(patient, client.keys.id) ? 'Patient' : 'RelatedPerson' },
+    { id: toHex(conversation.doctor), type: 'Practitioner', name: other },
   ];
-  return isPatient ? [hers, theirs] : [theirs, hers];
 }
 
 /** What was on the screen is read. */
 export async function markRead(
   context: WorkerContext,
-  { person, height }: { person: string; height: number },
+  { person, height, patient }: WriteTarget & { person: string; height: number },
 ): Promise<void> {
   const { client } = context.signedIn();
-  const mark = (await loadReadMarks(client)).get(person);
+  const key = readMarkKey(person, patient);
+  const mark = (await loadReadMarks(client)).get(key);
   if (mark !== undefined && mark.height >= height) return;
   // It is counted anew: something may have come since.
   const newestMs = mark?.newestMs ?? null;
-  await saveReadMarks(client, new Map([[person, { height, records: -1, unread: 0, newestMs }]]));
+  await saveReadMarks(client, new Map([[key, { height, records: -1, unread: 0, newestMs }]]));
 }

@@ -1,5 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
-import { readNextSequence, stateKeys, type Assignment } from '#consensus/ledger';
+import {
+  readGuardianships,
+  readNextSequence,
+  readPerson,
+  stateKeys,
+  type Assignment,
+} from '#consensus/ledger';
 import { ClientError, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -19,12 +25,15 @@ export interface ConversationPair extends Pick<Assignment, 'patient' | 'doctor'>
 export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
 
 /** With whom this person may write, or did; a doctor has no keys of those who ended it. */
-export async function conversationPairs(context: WorkerContext): Promise<ConversationPair[]> {
+export async function conversationPairs(
+  context: WorkerContext,
+  ward?: Uint8Array,
+): Promise<ConversationPair[]> {
   const { client, person } = context.signedIn();
   const isDoctors = person.role === 'doctor';
   const all = isDoctors
     ? (await doctorAssignments(context)).filter(({ status, hasKeys }) => status === 'active' && hasKeys)
-    : await client.care.assignments(client.keys.id, { signal: context.signal });
+    : await client.care.assignments(ward ?? client.keys.id, { signal: context.signal });
   return all
     .filter(({ status }) => status === 'active' || status === 'ended')
     .map(({ patient, doctor, status }) => ({
@@ -35,17 +44,22 @@ export async function conversationPairs(context: WorkerContext): Promise<Convers
     }));
 }
 
+/** A guardian may share a doctor with the patient, so their conversations need read marks of their own. */
+export const readMarkKey = (other: string, ward = ''): string => (ward === '' ? other : `${ward}/${other}`);
+
 /** How much the other side wrote since this person last looked. Nothing is opened for it. */
-export async function countUnread(context: WorkerContext): Promise<UnreadCount[]> {
+export async function countUnread(context: WorkerContext, ward?: Uint8Array): Promise<UnreadCount[]> {
   const { client } = context.signedIn();
   const options = { signal: context.signal, reports: 'openings' } as const;
-  const pairs = await conversationPairs(context);
+  const pairs = await conversationPairs(context, ward);
+  const keyOf = (other: string): string => readMarkKey(other, ward && toHex(ward));
   const [marks, lanes] = await Promise.all([
     loadReadMarks(client),
     client.read(
       pairs.flatMap(({ patient, doctor }) => [
         stateKeys.lane(patient, patient),
         stateKeys.lane(patient, doctor),
+        stateKeys.guardians(patient),
       ]),
       options,
     ),
@@ -55,18 +69,34 @@ export async function countUnread(context: WorkerContext): Promise<UnreadCount[]
     pairs.map(async (pair) => {
       const { patient, doctor, other } = pair;
       const records =
-        readNextSequence(lanes.get, patient, patient) + readNextSequence(lanes.get, patient, doctor);
-      const { height = 0, records: before } = marks.get(other) ?? {};
+        readNextSequence(lanes.get, patient, patient) +
+        readNextSequence(lanes.get, patient, doctor) +
+        (await countWrittenBy(client, patient, readGuardianships(lanes.get, patient), options));
+      const { height = 0, records: before } = marks.get(keyOf(other)) ?? {};
       if (before === records) return;
       const found = await look(client, pair, height, options);
-      if (found !== undefined) changed.set(other, { height, records, ...found });
+      if (found !== undefined) changed.set(keyOf(other), { height, records, ...found });
     }),
   );
   const now = await (changed.size === 0 ? loadReadMarks(client) : saveReadMarks(client, changed));
   return pairs.map((pair) => {
-    const { unread = 0, newestMs = null } = now.get(pair.other) ?? {};
+    const { unread = 0, newestMs = null } = now.get(keyOf(pair.other)) ?? {};
     return { ...pair, unread, newestMs };
   });
+}
+
+async function countWrittenBy(
+  client: PhrClient,
+  patient: Uint8Array,
+  guardians: readonly { guardian: Uint8Array }[],
+  options: CallOptions,
+): Promise<number> {
+  if (guardians.length === 0) return 0;
+  const { get } = await client.read(
+    guardians.map(({ guardian }) => stateKeys.lane(patient, guardian)),
+    options,
+  );
+  return guardians.reduce((sum, { guardian }) => sum + readNextSequence(get, patient, guardian), 0);
 }
 
 /** Of all of them together. */
@@ -85,10 +115,12 @@ async function look(
   try {
     const { hits } = await findMessages(client, pair, sinceMs, options);
     const isMine = ({ writer }: Hit): boolean => equalBytes(writer, me);
+    const isFromOtherSide = ({ writer }: Hit): boolean =>
+      equalBytes(writer, pair.doctor) !== equalBytes(me, pair.doctor);
     // Who has answered has read what was there.
     const seen = hits.filter(isMine).reduce((newest, { height }) => Math.max(newest, height), readHeight);
     return {
-      unread: hits.filter((hit) => !isMine(hit) && hit.height > seen).length,
+      unread: hits.filter((hit) => isFromOtherSide(hit) && hit.height > seen).length,
       newestMs: hits.reduce<number | null>((newest, { timeMs }) => Math.max(newest ?? 0, timeMs), null),
     };
   } catch (error) {
@@ -98,7 +130,7 @@ async function look(
   }
 }
 
-/** What the two wrote to each other, the newest first; proven, and not opened. */
+/** What the two, and the patient's guardians, wrote to each other, the newest first; proven, and not opened. */
 export async function findMessages(
   client: PhrClient,
   { patient, doctor }: Pick<ConversationPair, 'patient' | 'doctor'>,
@@ -108,7 +140,12 @@ export async function findMessages(
   const words = { keywords: '*', anyOf: [messageKeyword(toHex(doctor))] };
   const init = { patient, categories: CATEGORIES, ...words, ...part };
   const { hits, height } = await client.records.search(init, options);
-  const isBetween = ({ writer, amendedBy }: Hit): boolean =>
-    amendedBy === null && (equalBytes(writer, patient) || equalBytes(writer, doctor));
-  return { hits: hits.filter(isBetween), height };
+  const isOfPair = ({ writer }: Hit): boolean => equalBytes(writer, patient) || equalBytes(writer, doctor);
+  const others = new Map(hits.filter((hit) => !isOfPair(hit)).map(({ writer }) => [toHex(writer), writer]));
+  const people =
+    others.size === 0 ? undefined : await client.read([...others.values()].map(stateKeys.person), options);
+  // The ledger lets another patient's account write here only while it is a guardian's.
+  const isGuardian = ({ writer }: Hit): boolean =>
+    people !== undefined && readPerson(people.get, writer)?.role === 'patient';
+  return { hits: hits.filter((hit) => hit.amendedBy === null && (isOfPair(hit) || isGuardian(hit))), height };
 }

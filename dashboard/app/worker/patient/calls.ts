@@ -14,7 +14,7 @@ import * as unseal from './unseal.ts';
 import * as devices from './devices.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { revokeShare } from '../sharing/given-shares.ts';
 import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
 
@@ -37,10 +37,10 @@ export const patientCalls = {
   'patient.line': auditLog.getAuditEntryProof,
   'patient.grants': sharing.listGrants,
   'patient.recipients': listShareRecipients,
-  'patient.share': async (context: WorkerContext, input: ShareInput) =>
-    grantAndRecordShare(ownChartAccess(context), input),
-  'patient.revoke': async (context: WorkerContext, { grant }: { grant: string }) =>
-    revokeShare(ownChartAccess(context), grant),
+  'patient.share': async (context: WorkerContext, { patient, ...input }: ShareInput & WriteTarget) =>
+    grantAndRecordShare(await requireWriteAccess(context, patient), input),
+  'patient.revoke': async (context: WorkerContext, { grant, patient }: WriteTarget & { grant: string }) =>
+    revokeShare(await requireWriteAccess(context, patient), grant),
   'patient.requests': sharing.listPatientRequests,
   'patient.request': sharing.getPatientRequest,
   'patient.refuse': refuseRequest,

@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import { describeProfessional, parseHexId, type Professional } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 
 /** A doctor in charge, proposed or former. */
 export interface DoctorRow extends Professional {
@@ -12,8 +12,8 @@ export interface DoctorRow extends Professional {
   changedMs: number;
 }
 
-export async function listDoctors(context: WorkerContext): Promise<DoctorRow[]> {
-  const { client, patient, options } = ownChartAccess(context);
+export async function listDoctors(context: WorkerContext, whose?: WriteTarget): Promise<DoctorRow[]> {
+  const { client, patient, options } = await requireWriteAccess(context, whose?.patient);
   const all = await client.care.assignments(patient, options);
   const outdated = await client.recoveries.outdated(
     all.map(({ doctor: holder }) => ({ patient, holder })),
@@ -33,11 +33,20 @@ export async function listDoctors(context: WorkerContext): Promise<DoctorRow[]> 
   );
 }
 
+type DoctorInput = WriteTarget & { doctor: string };
+
 /** Hands the keys to a doctor. What she then opens begins with who the patient is. */
-export const acceptDoctor = transaction(({ client, options }, { doctor }: { doctor: string }) =>
-  client.care.acceptAssignment(parseHexId(doctor), { ...options, writeName: true }),
+export const acceptDoctor = transaction(({ client, options }, { doctor, patient }: DoctorInput) =>
+  client.care.acceptAssignment(parseHexId(doctor), {
+    ...options,
+    writeName: true,
+    patient: patient ? parseHexId(patient) : client.keys.id,
+  }),
 );
 
-export const endDoctor = transaction(({ client, options }, { doctor }: { doctor: string }) =>
-  client.care.endAssignment(client.keys.id, parseHexId(doctor), options),
-);
+export const endDoctor = transaction(async ({ client, options }, { doctor, patient }: DoctorInput) => {
+  if (!patient) return await client.care.endAssignment(client.keys.id, parseHexId(doctor), options);
+  await client.care.endAssignment(parseHexId(patient), parseHexId(doctor), options);
+  // The SDK changes the keys at once only for the patient herself.
+  return await client.care.startGeneration(parseHexId(patient), undefined, options);
+});

@@ -6,6 +6,7 @@ import { lookUpPeople, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { requestedStudy, splitStudyMessage } from '../sharing/study-request.ts';
 import { groupGrantsIntoShares, loadRecordedTerms, type GivenShare } from '../sharing/given-shares.ts';
 
@@ -33,8 +34,8 @@ export interface RequestRow {
   grant: string;
 }
 
-export async function listGrants(context: WorkerContext): Promise<GrantRow[]> {
-  const chart = ownChartAccess(context);
+export async function listGrants(context: WorkerContext, whose?: WriteTarget): Promise<GrantRow[]> {
+  const chart = await requireWriteAccess(context, whose?.patient);
   const { client, patient, options } = chart;
   const [all, running, terms] = await Promise.all([
     client.sharing.grantsOf(patient, options),
@@ -54,7 +55,7 @@ export async function listGrants(context: WorkerContext): Promise<GrantRow[]> {
     study: await studyOf(share),
     delegateRole: who(share.delegate).role,
     issuerName: who(share.issuer).name,
-    isOwn: share.issuer === toHex(patient),
+    isOwn: share.issuer === toHex(client.keys.id),
   }));
   return rows.toSorted((a, b) => b.createdMs - a.createdMs);
 }

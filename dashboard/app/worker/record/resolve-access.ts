@@ -13,7 +13,7 @@ export interface ChartRef {
   grant?: string;
 }
 
-/** Whose record is written to, in hex; the writer's own if empty or left out. */
+/** Whose record a call acts on, in hex; the caller's own if empty or left out. */
 export interface WriteTarget {
   patient?: string;
 }
@@ -35,7 +35,7 @@ export async function requireReadAccess(
 }
 
 /** @throws ClientError `no-access` unless the reader is the patient, a guardian or a doctor in charge */
-export async function requireWriteAccess(context: WorkerContext, patient: string): Promise<ChartAccess> {
+export async function requireWriteAccess(context: WorkerContext, patient = ''): Promise<ChartAccess> {
   if (isDoctor(context)) return requireInCharge(context, patient);
   return patient === '' ? ownChartAccess(context) : requireGuardian(context, patient);
 }

@@ -1,0 +1,120 @@
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { fromHex, toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
+import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import {
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  registerAndApprove,
+  selectAllRecords,
+  wearableReadings,
+  type Clinic,
+} from '../../sdk/support/clinic.ts';
+import { NETWORK_START_MS } from '../../sdk/support/fake-network.ts';
+import { fakeWorkerContext as contextOf } from './helpers.ts';
+
+const DAY_MS = 86_400_000;
+const idOf = ({ keys }: PhrClient): string => toHex(keys.id);
+let clinic: Clinic;
+let gwen: PhrClient;
+let patient: string;
+
+beforeAll(async () => {
+  vi.setSystemTime(NETWORK_START_MS);
+  clinic = await openClinic();
+  const { network, maria, administrators } = clinic;
+  patient = idOf(maria);
+  await maria.records.upload({ patient: maria.keys.id, records: wearableReadings(2) });
+  gwen = await registerAndApprove(network, 'gwen', 'patient');
+  const pair = { patient, guardian: idOf(gwen) };
+  const act = administratorCalls['administrator.guardian-act'];
+  await act(contextOf(administrators[0]!), {
+    act: 'propose',
+    ...pair,
+    untilMs: network.timeMs + 90 * DAY_MS,
+  });
+  await act(contextOf(administrators[1]!), { act: 'confirm', ...pair });
+  await maria.guardians.accept(gwen.keys.id);
+});
+afterAll(() => vi.useRealTimers());
+
+it('a guardian shares the patient’s record, not her own, and stops the share', async () => {
+  const { bob, maria } = clinic;
+  const terms = {
+    categories: ['vital-signs'],
+    months: [NOVEMBER],
+    purpose: 'TREAT',
+    message: '',
+    includeNew: true,
+  };
+  const input = { ...terms, patient, delegate: idOf(bob), expiresAtMs: Date.now() + 9 * DAY_MS };
+  const { grant } = await patientCalls['patient.share'](contextOf(gwen), input);
+  const { hits } = await bob.sharing.search({ grant: fromHex(grant), keywords: '*' });
+  const open = (from: number) =>
+    bob.sharing.openShared({ grant: fromHex(grant), hits: hits.slice(from, from + 1) });
+  expect((await open(0)).records).toHaveLength(1);
+  expect(await patientCalls['patient.grants'](contextOf(gwen))).toEqual([]);
+  expect(await patientCalls['patient.grants'](contextOf(gwen), { patient })).toMatchObject([{ isOwn: true }]);
+  expect(await patientCalls['patient.grants'](contextOf(maria))).toMatchObject([{ isOwn: false }]);
+  await patientCalls['patient.revoke'](contextOf(gwen), { patient, grant });
+  expect(await failureCode(open(1))).toBe('grant-revoked');
+});
+
+it('a guardian accepts a doctor, who can then read, and ends the care', async () => {
+  const { bob, maria, administrators } = clinic;
+  const input = { patient, doctor: idOf(bob) };
+  await administrators[0]!.care.assign(maria.keys.id, bob.keys.id);
+  await patientCalls['patient.accept-doctor'](contextOf(gwen), input);
+  const { hits } = await bob.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
+  expect((await bob.records.openAll(hits)).length).toBeGreaterThanOrEqual(2);
+  await patientCalls['patient.end-doctor'](contextOf(gwen), input);
+  const doctors = await patientCalls['patient.doctors'](contextOf(gwen), { patient });
+  expect(doctors.find(({ id }) => id === input.doctor)?.status).toBe('ended');
+});
+
+it('a guardian’s message counts as unread for the doctor, and is never shown as the patient’s', async () => {
+  const [doctor, person] = [contextOf(clinic.alice, 'doctor'), idOf(clinic.alice)];
+  expect(await messagingCalls['contact.people'](doctor)).toEqual([]);
+  await messagingCalls['contact.send'](contextOf(gwen), {
+    patient,
+    person,
+    text: 'She has a fever',
+    answers: '',
+  });
+  expect(await messagingCalls['contact.people'](doctor)).toMatchObject([{ id: patient, unread: 1 }]);
+  await messagingCalls['contact.send'](doctor, { person: patient, text: 'Come in today', answers: '' });
+  const { messages } = await messagingCalls['contact.conversation'](doctor, { person: patient, count: 9 });
+  expect(messages.map(({ author }) => author)).toEqual(['guardian', 'doctor']);
+  expect(await messagingCalls['contact.people'](contextOf(gwen), { patient })).toMatchObject([
+    { id: person, unread: 1 },
+  ]);
+  expect(await messagingCalls['contact.people'](contextOf(gwen))).toEqual([]);
+});
+
+it('a guardian asks to erase one record, and nothing is erased yet', async () => {
+  const { maria } = clinic;
+  const { hits } = await maria.records.search({ ...selectAllRecords(maria.keys.id), keywords: '*' });
+  const whose = {
+    person: patient,
+    records: [toHex(hits.find(({ writer }) => toHex(writer) === patient)!.recordId)],
+  };
+  await alertCalls['account.decide'](contextOf(gwen), { act: 'request-erasure', ...whose });
+  expect((await maria.erasure.requests(maria.keys.id))[0]?.records?.map(toHex)).toEqual(whose.records);
+  expect(
+    await failureCode(alertCalls['account.decide'](contextOf(gwen), { act: 'complete-erasure', ...whose })),
+  ).toBe('window-open');
+});
+
+it('somebody who is not the guardian gets none of these pages', async () => {
+  const stranger = contextOf(await registerAndApprove(clinic.network, 'zoe', 'patient'));
+  for (const call of [
+    patientCalls['patient.doctors'],
+    patientCalls['patient.grants'],
+    messagingCalls['contact.people'],
+  ])
+    expect(await failureCode(call(stranger, { patient }))).toBe('no-access');
+});
