@@ -108,7 +108,7 @@ export function sizeTable(): string {
       [
         'an imported FHIR bundle',
         `${mebibytes(BUNDLE_BYTES_MAX)}, ${BUNDLE_ENTRIES_MAX.toLocaleString('en')} entries`,
-        'FHIR NDJSON, Apple Health exports and tables are streamed and have no such limit',
+        'Our own exports, FHIR NDJSON, Apple Health exports and tables are streamed and have no such limit',
       ],
       ['one resource in an import', mebibytes(RESOURCE_BYTES_MAX), 'a longer line is left out and reported'],
       ['a JSON request to the API', `${JSON_BODY_BYTES_MAX / 1024} KiB`, 'application/json in UTF-8'],

@@ -17,7 +17,10 @@ import { exportDigestOf, readEntryOrigin } from '../../identity/entry-origin.ts'
 import { RecordsError } from '../../records-error.ts';
 import { isObject, type JsonObject, type Resource } from '../../resource.ts';
 import { bundleEntryRejections, hasNextPage } from './bundle-entries.ts';
+import { exportedEntries, isExportedBundle } from './exported-bundle.ts';
 import { attachExportedFiles, binaryContents, FILE_URL_PREFIX } from './exported-files.ts';
+import { peek } from '../streams/peek.ts';
+import { INLINE_BYTES_MAX } from '../../export/bundle.ts';
 import { readByteLines } from '../streams/byte-lines.ts';
 import type { ByteSource, ImportItem, ImportOptions, ParsedItem, RejectCode } from '../import-item.ts';
 import { deduplicate } from '../deduplicate.ts';
@@ -230,9 +233,27 @@ function* parseResourceList(bytes: Uint8Array, lineAt: LineAt): Generator<Parsed
 
 const isJson = (bytes: Uint8Array): boolean => tryParseJson(withoutBom(bytes)) !== undefined;
 
+/** A bundle that we exported, an entry at a time, so that a record of any length comes back. */
+async function* parseExportedBundle(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
+  let inlineBytes = 0;
+  for await (const { line, bytes } of exportedEntries(source, counter)) {
+    if (!isJson(bytes)) throw new RecordsError('not-json');
+    const lineWithin = lineCounter(bytes);
+    const lineAt: LineAt = (position) => line + lineWithin(position) - 1;
+    for (const one of parseBundleEntry(bytes, { start: 0, end: bytes.length }, { lineAt, depth: 0 })) {
+      // Attached files stay in memory until the end.
+      inlineBytes += one.kind === 'record' ? (one.contents?.size ?? 0) : 0;
+      if (inlineBytes > INLINE_BYTES_MAX) throw new RecordsError('too-large', { bytesMax: INLINE_BYTES_MAX });
+      yield one;
+    }
+  }
+}
+
 /** One JSON text. @throws RecordsError as `importBundle` */
 export async function* parseFhirJson(source: ByteSource, counter: ByteCounter): AsyncGenerator<ParsedItem> {
-  const bytes = withoutBom(await readAllBytes(source, counter, BUNDLE_BYTES_MAX));
+  const file = await peek(source);
+  if (isExportedBundle(file.head)) return yield* parseExportedBundle(file.source, counter);
+  const bytes = withoutBom(await readAllBytes(file.source, counter, BUNDLE_BYTES_MAX));
   const lineAt = lineCounter(bytes);
   const overview = outlineJson(bytes);
   if (overview === undefined) return yield* parseMalformedJson(bytes, lineAt);
@@ -299,7 +320,7 @@ function* parseTruncatedBundle(bytes: Uint8Array, start: number, lineAt: LineAt)
 /**
  * FHIR as one JSON text: the resources of a Bundle, each by the meaning that the type of the Bundle gives it, a list of
  * resources, or a single one. Each is kept byte for byte. A bad entry is reported and left out. The text lies in memory
- * whole, at most `BUNDLE_BYTES_MAX`.
+ * whole, at most `BUNDLE_BYTES_MAX`, unless it is one of our own exports.
  * @throws RecordsError `not-json`, `not-a-bundle`, `ambiguous`, `too-large`; `breaks-off` behind what came before the break
  */
 export function importBundle(source: ByteSource, options: ImportOptions = {}): AsyncGenerator<ImportItem> {
