@@ -32,7 +32,6 @@ export class SummaryCollector<Name> {
   readonly #byId = new Map<string, number[]>();
   readonly #always: number[] = [];
   readonly #findings: number[] = [];
-  #counts: FindingCounts = { results: 0, vitals: 0 };
   /** For each resource as little as says whom it is about; the same for all that say the same. */
   readonly #subjects: Resource[] = [];
   readonly #stubs = new Map<string, Resource>();
@@ -45,8 +44,6 @@ export class SummaryCollector<Name> {
 
   add(name: Name, resources: readonly Resource[]): void {
     const place = this.#names.push(name) - 1;
-    const { results, vitals } = countFindings(resources);
-    this.#counts = { results: this.#counts.results + results, vitals: this.#counts.vitals + vitals };
     for (const resource of resources.map(toR4)) {
       const { resourceType } = resource;
       const id = textOf(resource['id']);
@@ -68,10 +65,22 @@ export class SummaryCollector<Name> {
     // Whose record it is goes by how many name her, so it is asked of the whole.
     const known = init.known ?? createRecordContext(this.#subjects, { nowMs }).patient ?? undefined;
     const people = this.#always.filter((place) => this.#at(place).some(isPatient));
+    const findings = { results: 0, vitals: 0 };
+    const uncounted = new Set([...this.#always, ...this.#findings]);
     const recordOf = (places: readonly number[]) => {
       const found = this.#entriesOf([...people, ...places], init.freshUrl);
       const entries = [...found].map(([fullUrl, { resource }]) => ({ fullUrl, resource }));
-      return { found, record: linkSummaryEntries(entries, { ...init, known, nowMs }) };
+      const record = linkSummaryEntries(entries, { ...init, known, nowMs });
+      // Only here is a finding beside its other versions, of which just the newest counts.
+      const fresh = new Set(places.filter((place) => uncounted.delete(place)));
+      const { results, vitals } = countFindings(
+        record.entries.flatMap(({ fullUrl, resource }) =>
+          fresh.has(found.get(fullUrl)?.place ?? -1) ? [resource] : [],
+        ),
+      );
+      findings.results += results;
+      findings.vitals += vitals;
+      return { found, record };
     };
     let newest: number[] = [];
     for (let from = 0; from < this.#findings.length; from += BATCH_SIZE) {
@@ -80,7 +89,7 @@ export class SummaryCollector<Name> {
       newest = namedIn(record, nowMs).flatMap((url) => found.get(url)?.place ?? []);
       await onStep(from + some.length, this.#findings.length);
     }
-    return { ...recordOf([...this.#always, ...newest]).record, findings: this.#counts };
+    return { ...recordOf([...this.#always, ...newest]).record, findings };
   }
 
   #at(place: number): readonly Resource[] {

@@ -15,7 +15,7 @@ import {
 } from './summary-document.ts';
 
 /** A hospital stay leaves thousands of these, and a summary shows none. */
-const SINGLE_DOSES = ['type:medicationadministration', 'type:medicationdispense'];
+const SINGLE_DOSES = ['type:medicationadministration'];
 
 type SourceQuery = Pick<SearchInit, 'anyOf'> & { categories: readonly string[]; keywords?: string };
 

@@ -116,12 +116,14 @@ export function demographicPhrases(person: JsonObject, nowMs: number): Phrase[] 
   const untilMs = death === null ? nowMs : fhirDateStartMs(death.date);
   const age = untilMs === undefined ? undefined : ageOf(born, untilMs);
   const number = medicalRecordNumber(person);
+  // Some systems export an empty date as their epoch, such as 30 December 1899.
+  const isBeforeBirth = (fhirDateEndMs(death?.date ?? '') ?? Infinity) < (fhirDateStartMs(born) ?? -Infinity);
   const died =
     death === null
       ? ''
       : death.date === null
         ? keyedPhrase('died')
-        : keyedPhrase('died-on', { date: { date: death.date } });
+        : keyedPhrase(isBeforeBirth ? 'died-before-birth' : 'died-on', { date: { date: death.date } });
   return [
     sexText(person),
     born === undefined

@@ -70,7 +70,9 @@ export function shortAllergyPhrase({ entries, ...main }: Item, language: string)
   const disputed = current.length < entries.length ? keyedPhrase('entries-disagree') : '';
   if (!current.some(isAllergyResource)) {
     const display = withoutHeadingLabels(main.display);
-    return headPhrase({ ...display, statement: name, qualifiers: [...display.qualifiers, disputed] });
+    const named = { ...display, statement: name, qualifiers: [...display.qualifiers, disputed] };
+    // An observation names the substance in its value.
+    return main.resource.resourceType === 'Observation' ? contentPhrase(named) : headPhrase(named);
   }
   const has = (member: string, code: RegExp) => (entry: Entry) =>
     conceptCodes(entry.resource[member]).some((one) => code.test(one));

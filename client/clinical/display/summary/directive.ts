@@ -11,6 +11,8 @@ export const DIRECTIVE_CODES: readonly string[] = [
   ...'42348-3 75320-2 81334-5 93037-0 304253006 439569004'.split(' '),
   // Orders on a form such as POLST: resuscitation, first treatment, other instructions, nutrition.
   ...'100822-6 100823-4 100824-2 100825-9'.split(' '),
+  // Advance care plan.
+  '736366004',
   // Dutch categories: advance directive, treatment directive.
   ...'11341000146107 11291000146105'.split(' '),
 ];
@@ -76,6 +78,11 @@ export function isDirective(resource: Resource): boolean {
       return isDoNotPerform(resource) || isCoded([code, category].flat(), CODES) || statesWish([code]);
     case 'DocumentReference':
       return isCoded([type, category].flat(), CODES) || statesWish([type]);
+    case 'CarePlan':
+      return (
+        isCoded(category, CODES) ||
+        isNamed([category, resource['title'], resource['description']], DOCUMENT_NAME, INSTRUCTION)
+      );
     case 'Condition':
       return isCoded(code, CODES) || isNamed([code], DOCUMENT_NAME, INSTRUCTION, REFUSAL);
     case 'Observation':

@@ -1,5 +1,5 @@
 /**
- * The allergy, medication and problem sections of CDA documents, FHIR Compositions and Lists. Sections are found by
+ * The allergy, medication, problem, directive, alert and implant sections of CDA documents, FHIR Compositions and Lists. Sections are found by
  * their LOINC codes, or by their titles if they have none, and quoted as text; nothing in the text is interpreted, except a bare "none".
  */
 import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
@@ -17,6 +17,7 @@ import type { KeyInformationSectionId } from './sections.ts';
 export type DocumentSection = { readonly section: KeyInformationSectionId } & (
   | { readonly kind: 'text' | 'count'; readonly text: string }
   | { readonly kind: 'unreadable' }
+  | { readonly kind: 'contained'; readonly resource: Resource }
   | { readonly kind: 'absence'; readonly absence: AbsenceStatement; readonly asOf?: Phrase }
 );
 
@@ -33,12 +34,18 @@ const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
   '11535-2': 'conditions',
   '78375-3': 'conditions',
   '29548-5': 'conditions',
+  '42348-3': 'directives',
+  '104605-1': 'alerts',
+  '46264-8': 'devices',
 };
 const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = [
   [/all?[eé]rg|intol[eé]ran|unverträglich/i, 'allergies'],
   [/m[eé]di[ck](a|ine)|\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
 ];
+/** Templates print these sections even when there is nothing to put in them. */
+const OPTIONAL_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set(['directives', 'alerts', 'devices']);
+const PLACEHOLDER = /^(none|n\/a|unknown|no (information|data)( available)?|not (indicated|recorded))\.?$/i;
 const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
 
@@ -56,8 +63,10 @@ export const summaryQuotes = (composition: JsonObject): string[] =>
 
 function sectionFor(codes: readonly string[], title = ''): KeyInformationSectionId | undefined {
   const loinc = codes.filter((code) => LOINC_CODE.test(code));
-  if (loinc.length === 0) return SECTION_TITLES.find(([pattern]) => pattern.test(title))?.[1];
-  return loinc.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
+  const titled = SECTION_TITLES.find(([pattern]) => pattern.test(title))?.[1];
+  const coded = loinc.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
+  // Another code may mean past or administered drugs, but allergies count under any code.
+  return coded ?? (loinc.length === 0 || titled === 'allergies' ? titled : undefined);
 }
 
 const sectionOfPart = ({ code, title }: JsonObject): KeyInformationSectionId | undefined =>
@@ -99,10 +108,28 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
     .map(({ item }) => textOf(at(item, 'display')));
   return [
     ...(absence === undefined ? [] : [{ kind: 'absence' as const, section, absence }]),
+    ...containedEntries(
+      section,
+      objectsOf(list['entry']).map(({ item, deleted }) => (deleted === true ? undefined : item)),
+      list,
+      context,
+    ),
     ...quoted(section, missing.filter((name) => name !== undefined).join('; ')),
     ...(missing.includes(undefined) ? [{ kind: 'unreadable' as const, section }] : []),
   ];
 }
+
+/** Entries that exist only inside their list or document, so that the record has no resource for them. */
+const containedEntries = (
+  section: KeyInformationSectionId,
+  references: readonly unknown[],
+  holder: Resource,
+  context: RecordContext,
+): DocumentSection[] =>
+  references
+    .filter((reference) => textOf(at(reference, 'reference'))?.startsWith('#'))
+    .flatMap((reference) => context.resolve(reference, holder) ?? [])
+    .map((resource) => ({ kind: 'contained', section, resource }));
 
 const xmlAttachments = (reference: JsonObject): JsonObject[] =>
   objectsOf(reference['content'])
@@ -135,7 +162,7 @@ function parseSections({ contentType, data }: JsonObject): readonly CdaSection[]
 }
 
 function quoted(section: KeyInformationSectionId, text: string): DocumentSection[] {
-  if (text === '') return [];
+  if (text === '' || (OPTIONAL_SECTIONS.has(section) && PLACEHOLDER.test(text))) return [];
   const absence = writtenAbsence(text, section);
   return [
     absence?.section === section ? { kind: 'absence', section, absence } : { kind: 'text', section, text },
@@ -177,9 +204,10 @@ function compositionSections(
     }
     const isQuoted = (one: JsonObject): boolean => notes.length === 0 && saysMore(one, composition, context);
     const texts = [isQuoted(part) ? text : '', ...sectionTexts(part['section'], isQuoted)];
+    const rest = [...containedEntries(section, objectsOf(part['entry']), composition, context), ...notes];
     if (texts.join('') === '' && hasMissingEntry(part, composition, context))
-      return [{ kind: 'unreadable', section }, ...notes];
-    return [...quoted(section, texts.filter((one) => one !== '').join('; ')), ...notes];
+      return [{ kind: 'unreadable', section }, ...rest];
+    return [...quoted(section, texts.filter((one) => one !== '').join('; ')), ...rest];
   });
 }
 

@@ -31,6 +31,7 @@ const OMISSION_REASONS = [
   'not-done',
   'proposed',
   'supply',
+  'dispensed',
   'absence',
 ] as const;
 export type OmissionReason = (typeof OMISSION_REASONS)[number];

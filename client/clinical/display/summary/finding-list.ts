@@ -11,7 +11,7 @@ import {
   type Entry,
   type Listing,
 } from './entry.ts';
-import { hasAntibody, isRedCellAntibody } from './red-cell-antibody.ts';
+import { hasAntibody, isRedCellAntibody, namesRedCellAntibody } from './red-cell-antibody.ts';
 import type { KeyInformationSectionId } from './sections.ts';
 
 /** A statement about a pregnancy that is older than this no longer holds. */
@@ -75,6 +75,8 @@ export function bloodGroupsDisagree(entries: readonly Entry[]): boolean {
   const facts = entries
     .filter(({ resource }) => !isRedCellAntibody(resource))
     .flatMap(({ display }) => [{ name: display.statement, value: display.value }, ...display.parts])
+    // A panel lists the antibody screen beside the group, and its "negative" is no Rh type.
+    .filter(({ name, value }) => !isEmptyPhrase(value) && !namesRedCellAntibody(comparable(name)))
     .flatMap(({ name, value }) => {
       const text = comparable(value);
       const abo = /(?<![\p{L}\p{N}])(ab|a|b|o|0)(?=$|[^\p{L}\p{N}]|rh|pos|neg)/u

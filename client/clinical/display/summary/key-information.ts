@@ -16,6 +16,7 @@ import { buildAllergyList } from './allergy-list.ts';
 import { documentSections, isDocument } from './document-sections.ts';
 import {
   comparable,
+  contentPhrase,
   DAY_LENGTH,
   dayPhrase,
   distinctPhrases,
@@ -145,12 +146,22 @@ function collectEntry(entry: Entry, own: KeyInformationSectionId, materials: Mat
     const { entries, quotes, absences, omitted } = materials[section];
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
     else if (!isReadable) omitted.push(omit(entry, 'unreadable'));
-    else if (absence === undefined) entries.push(entry);
+    else if (resource.resourceType === 'MedicationDispense') omitted.push(omit(entry, 'dispensed'));
+    else if (absence === undefined) entries.push(section === own ? entry : withPlace(entry));
     else if (isEmptyPhrase(note)) absences.push(statedAbsence(entry, absence));
     // The note may qualify the "none", so the reader gets both as they were written.
     else quotes.push({ ...entry, source: '', text: [absence.text, '; ', note], isCount: false });
   }
 }
+
+/** "Allergic rhinitis" among the allergies must not pass for an entry of the allergy list. */
+const withPlace = ({ resource, display }: Entry): Entry => ({
+  resource,
+  display:
+    resource.resourceType === 'Condition'
+      ? { ...display, qualifiers: [...display.qualifiers, keyedPhrase('from-problem-list')] }
+      : display,
+});
 
 function collectDocument(entry: Entry, materials: Materials, context: RecordContext): void {
   const { resource, display } = entry;
@@ -160,14 +171,26 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
     return;
   }
   const source = joinPhrases([display.statement, dayPhrase(entry)]);
+  const contained = new Map<KeyInformationSectionId, Phrase[]>();
   for (const part of sections) {
     const { quotes, absences, omitted } = materials[part.section];
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
     else if (!display.isSafe || part.kind === 'unreadable') omitted.push(omit(entry, 'unreadable'));
     else if (display.standing === 'ended') omitted.push(omit(entry, 'earlier'));
     else if (part.kind === 'absence') absences.push(statedAbsence(entry, part.absence, part.asOf));
-    else quotes.push({ ...entry, source, text: part.text, isCount: part.kind === 'count' });
+    else if (part.kind !== 'contained')
+      quotes.push({ ...entry, source, text: part.text, isCount: part.kind === 'count' });
+    else if (!isEnteredInError(part.resource)) {
+      const inner = { resource: part.resource, display: displayResource(part.resource, context) };
+      const absence = absenceStatement(inner.resource);
+      if (absence?.section === part.section) absences.push(statedAbsence(entry, absence));
+      else if (inner.display.standing !== 'current') omitted.push(omit(inner));
+      else
+        contained.set(part.section, [...(contained.get(part.section) ?? []), contentPhrase(inner.display)]);
+    }
   }
+  for (const [section, texts] of contained)
+    materials[section].quotes.push({ ...entry, source, text: joinPhrases(texts, '; '), isCount: false });
 }
 
 const STATED_AT = [
@@ -209,19 +232,26 @@ function groupOf(
   const unquoted = material.quotes.filter(({ resource }) => !quoted.has(resource));
   const hasContent = items.length > 0 || quotes.some(({ isCount }) => !isCount);
   const isDoubtful = hasContent || material.omitted.some(({ reason }) => reason === 'unreadable');
+  const dispensedMs = material.omitted
+    .filter(({ reason }) => reason === 'dispensed')
+    .map(({ resource }) => fhirDateStartMs(textOf(resource['whenHandedOver'])) ?? Infinity);
   const stands = ({ timeMs }: StatedAbsence): boolean =>
     !isDoubtful &&
+    dispensedMs.every((ms) => ms < (timeMs ?? 0)) &&
     medication.every(
       (item) => item.section === 'drugs-ended' && (entryTimeMs(item) ?? Infinity) < (timeMs ?? 0),
     );
   const standing = material.absences.filter(stands);
   const isBlank = !isDoubtful && (standing.length > 0 || REQUIRED.has(section));
   const isListed = section === 'drugs' && (hasContent || medication.length > 0);
+  const hasHistory = section === 'drugs' && unlisted.length + dispensedMs.length > 0;
+  const silence =
+    medication.length > 0 ? 'no-further-information' : hasHistory ? 'no-current-use' : 'no-information';
   return {
     section,
     items,
     quotes,
-    absence: isBlank ? absenceOf(standing, medication.length > 0) : null,
+    absence: isBlank ? absenceOf(standing, keyedPhrase(silence)) : null,
     omitted: [
       ...material.omitted,
       ...unlisted,
@@ -238,7 +268,7 @@ function groupOf(
 }
 
 /** "No known allergies" covers "no known food allergies", and both say more than "no information". */
-function absenceOf(stated: readonly StatedAbsence[], hasMoreBelow: boolean): KeyInformationGroup['absence'] {
+function absenceOf(stated: readonly StatedAbsence[], silence: Phrase): KeyInformationGroup['absence'] {
   const denials = stated
     .filter(({ absence }) => absence.kind === 'none')
     .toSorted((a, b) => (b.timeMs ?? 0) - (a.timeMs ?? 0));
@@ -252,7 +282,7 @@ function absenceOf(stated: readonly StatedAbsence[], hasMoreBelow: boolean): Key
       ? dated(keyedPhrase('none-known'), whole)
       : denials.length > 0
         ? joinPhrases(distinctPhrases(denials.map((one) => dated(one.absence.text, one))), '; ')
-        : keyedPhrase(hasMoreBelow ? 'no-further-information' : 'no-information');
+        : silence;
   const kind = whole !== undefined ? 'none' : denials.length > 0 ? 'partial' : 'no-information';
   return { text, kind, resources: stated.map(({ resource }) => resource) };
 }

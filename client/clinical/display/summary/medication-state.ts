@@ -6,7 +6,7 @@ import { decimalOf } from '../datatypes/decimal.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import { NICTIZ_STOP_TYPE } from '../status.ts';
 import { isCoded } from './directive.ts';
-import { DAY_LENGTH, type Entry } from './entry.ts';
+import { comparable, DAY_LENGTH, type Entry } from './entry.ts';
 
 /**
  * - `lapsed`: nobody closed the entry, but its course or supply has run out. This is a guess.
@@ -45,6 +45,8 @@ const NICTIZ_PERIOD = /nictiz\.nl\/.*(TimeInterval.Period|PeriodOfUse)$/;
 const NICTIZ_DURATION = /nictiz\.nl\/.*(TimeInterval.Duration|UseDuration)$/;
 const NICTIZ_REGISTERED = /nictiz\.nl\/.*RegistrationDateTime$/;
 const [SUPPLY_REQUEST, SUSPENDED, CANCELLED] = ['52711000146108', '385655000', '89925002'];
+
+const STOPPED = comparable(keyedPhrase('stopped'));
 
 const extensionOf = (extensions: unknown, url: RegExp): JsonObject | undefined =>
   objectsOf(extensions).find((one) => url.test(textOf(one['url']) ?? ''));
@@ -166,18 +168,22 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
   // History that was written down later dates from when the use ended.
   const date = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
+  const closed = closedState(entry, isElapsed);
+  const isStopAhead = closed === undefined && dutchStop(resource) !== undefined && end !== undefined;
   const as = (state: MedicationState, remark: Phrase = ''): MedicationEntry => ({
-    ...entry,
+    resource,
+    // The remark says when it stops; until then the drug must not read as stopped.
+    display: isStopAhead
+      ? { ...display, labels: display.labels.filter((label) => comparable(label) !== STOPPED) }
+      : display,
     state,
     remark,
     date,
     written,
   });
-  const closed = closedState(entry, isElapsed);
   if (closed !== undefined) return as(closed);
   if (isSupplyRequest(resource)) return as('supply', keyedPhrase('supply-request'));
   const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
-  const isStopAhead = dutchStop(resource) !== undefined && end !== undefined;
   const stops = isStopAhead ? keyedPhrase('stop-ahead', { end: day(end) }) : '';
   if (isFuture) return as('planned', joinPhrases([keyedPhrase('starts', { start: day(start) }), stops]));
   if (display.standing === 'planned' || display.standing === 'proposed') return as('planned');

@@ -35,6 +35,7 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
   const quotes = allergies?.quotes.filter(({ isCount }) => !isCount) ?? [];
+  const directiveQuotes = directives?.quotes ?? [];
   const omitted = [
     ...(allergies?.omitted ?? []),
     ...quotes.slice(QUOTES_MAX).map((quote) => omit(quote, 'more-documents')),
@@ -47,11 +48,21 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
     name: patient === null ? '' : currentNameOf(patient, nowMs),
     hasDied: patient !== null && deathOf(patient) !== null,
     identity: patient === null ? [] : demographicPhrases(patient, nowMs),
-    directives:
-      directives?.items.map(({ display }) =>
+    directives: [
+      ...(directives?.items ?? []).map(({ display }) =>
         joinPhrases([headPhrase(display), valuePhrase(display)], ': '),
-      ) ?? [],
-    omittedDirectives: omissionPhrase(directives?.omitted ?? []),
+      ),
+      ...directiveQuotes
+        .filter(({ isCount }) => !isCount)
+        .map((quote) => [keyedPhrase('section.directives'), ': ', quotePhrase(quote, QUOTE_LENGTH_MAX)]),
+    ],
+    omittedDirectives: joinPhrases(
+      [
+        omissionPhrase(directives?.omitted ?? []),
+        ...directiveQuotes.filter(({ isCount }) => isCount).map((quote) => quotePhrase(quote)),
+      ],
+      '; ',
+    ),
     allergies: [
       ...(allergies?.items.map((item) => shortAllergyPhrase(item, language)) ?? []),
       ...quotes.slice(0, QUOTES_MAX).map((quote) => quotePhrase(quote, QUOTE_LENGTH_MAX)),

@@ -14,7 +14,7 @@ import { renderDisplayLine } from '../line.ts';
 import { keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
 import { isLabResult } from '../measurements/lab-results.ts';
 import { newestResults } from '../measurements/newest-results.ts';
-import type { RecordContext } from '../record-context.ts';
+import { isEnteredInError, type RecordContext } from '../record-context.ts';
 
 /** A section of an International Patient Summary. */
 export interface SummarySection {
@@ -52,15 +52,15 @@ const isResult = (resource: Resource): boolean =>
 const isVital = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'Observation' && categoryOf(resource) === 'vital-signs';
 
-/** How many results and vital signs a record has. */
+/** How many results and vital signs a record has, without older versions and entries made in error. */
 export interface FindingCounts {
   readonly results: number;
   readonly vitals: number;
 }
 
 export const countFindings = (resources: readonly Resource[]): FindingCounts => ({
-  results: resources.filter((one) => isResult(one)).length,
-  vitals: resources.filter((one) => isVital(one)).length,
+  results: resources.filter((one) => isResult(one) && !isEnteredInError(one)).length,
+  vitals: resources.filter((one) => isVital(one) && !isEnteredInError(one)).length,
 });
 
 /**
@@ -71,7 +71,7 @@ export const countFindings = (resources: readonly Resource[]): FindingCounts => 
 export function patientSummarySections(
   context: RecordContext,
   words: DisplayMessages,
-  totals = countFindings(context.resources),
+  totals = countFindings(context.resources.filter((one) => !context.isSuperseded(one))),
 ): SummarySection[] {
   const groups = new Map(buildKeyInformation(context).map((group) => [group.section, group]));
   const held = SECTIONS.flatMap(([title, code, of]) =>

@@ -8,15 +8,20 @@ const NAMED =
 /** Antibodies by the group that they attack: `Anti-K`, `anti-Fy(a)`. */
 const BY_GROUP =
   /^anti[- ](D|C|Cw|E|K|Kell|Fy\s?\(?[ab]\)?|Duffy|Jk\s?\(?[ab]\)?|Kidd|Le\s?\(?[ab]\)?|Lu\s?\(?[ab]\)?|M|N)(?![\w-])/i;
+/** The same as LOINC names them: `E Ab [Presence] in Serum`, `little c Ab`, `Fy sup(a) Ab`. */
+const BY_LOINC_NAME = /^(little )?(D|C|E|K|M|N|S|Fy|Jk|Le|Lu|Kp|Js)( sup\(\w\))? Ab\b/i;
 const NEGATIVE =
   /^\W*(neg|n[ée]g|not[- ](detected|found|present)|non?[- ]|none\b|nil\b|absen|kein|nicht|aucun|geen|no$|sin )/i;
+
+export const namesRedCellAntibody = (name: string): boolean =>
+  [NAMED, BY_GROUP, BY_LOINC_NAME].some((pattern) => pattern.test(name));
 
 /** Whether an observation is about antibodies against the red cells of others. */
 export function isRedCellAntibody({ code, valueCodeableConcept }: JsonObject): boolean {
   const names = [code, valueCodeableConcept].map((concept) => conceptName(concept, 'en'));
   return (
     conceptCodes(code).some((one) => RED_CELL_ANTIBODIES.includes(one)) ||
-    names.some((name) => typeof name === 'string' && (NAMED.test(name) || BY_GROUP.test(name)))
+    names.some((name) => typeof name === 'string' && namesRedCellAntibody(name))
   );
 }
 

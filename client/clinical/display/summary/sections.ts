@@ -1,5 +1,5 @@
 /** The sections of the key information, which resources belong to each, and the keywords that find those resources. */
-import { CATEGORIES } from '../../category.ts';
+import { CATEGORIES, categoryOf } from '../../category.ts';
 import { codingsOf, isObject, type Resource } from '../../resource.ts';
 import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 import { isDoNotPerform } from '../resources/medication.ts';
@@ -45,8 +45,10 @@ const typesOf = (types: string): string[] => types.split(' ').map((type) => `typ
  */
 export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...typesOf('Patient AllergyIntolerance Condition List Composition DocumentReference'),
-  ...typesOf('MedicationStatement MedicationRequest MedicationOrder Medication'),
   ...typesOf('RelatedPerson'),
+  ...typesOf(
+    'MedicationStatement MedicationRequest MedicationOrder Medication MedicationDispense AdverseEvent',
+  ),
   // What other versions of FHIR call a ServiceRequest and a DeviceUseStatement.
   ...typesOf('ProcedureRequest DeviceUsage'),
   ...typesOf(
@@ -63,6 +65,7 @@ export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
     ' ',
   ),
+  ...'ab rh rhesus rhesusfaktor allergy allergies allergie allergien alergia alergias'.split(' '),
   ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
 ];
 
@@ -75,7 +78,7 @@ export const KEY_INFORMATION_CATEGORIES: readonly string[] = CATEGORIES.filter(
 const PREGNANT =
   /pregnan|gravid|schwanger|grossesse|enceinte|embaraz|zwanger|gravidanza|[ée]tat gestationnel/i;
 const BLOOD_GROUP =
-  /\bblood (group|type)|\babo\b|blutgruppe|group(e sanguin|age)|grupo sangu[ií]neo|bloedgroep/i;
+  /\bblood (group|type)|\babo\b|blutgruppe|group(e sanguin|age)|grupo sangu[ií]neo|bloedgroep|^rh(esus)?[ -]?(\(?d\)? ?)?(fa[ck]tor|type|typing|group|status)?$/i;
 
 /** The section that a resource belongs to, whatever its state. */
 export function keyInformationSectionFor(resource: Resource): KeyInformationSectionId | undefined {
@@ -90,6 +93,8 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
     case 'MedicationRequest':
     case 'MedicationOrder':
       return isDoNotPerform(resource) ? 'alerts' : 'drugs';
+    case 'MedicationDispense':
+      return 'drugs';
     case 'Device':
       return isObject(resource['patient']) ? 'devices' : undefined;
     case 'DeviceUseStatement':
@@ -104,10 +109,12 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
       return 'contacts';
     case 'Flag':
     case 'DetectedIssue':
+    case 'AdverseEvent':
       return 'alerts';
     case 'Observation':
       if (isCoded(code, BLOOD_GROUPS) || isNamed([code], BLOOD_GROUP) || isRedCellAntibody(resource))
         return 'blood-group';
+      if (isAllergyHistory(resource)) return 'allergies';
       return isCoded(code, PREGNANCY) || isNamed([code, valueCodeableConcept], PREGNANT)
         ? 'pregnancy'
         : undefined;
@@ -118,18 +125,26 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
 
 const ALLERGY_NAME =
   /all?[eé]rg|ana(ph|f)[iy]la|hypersensitiv|überempfindlich|unverträglich|overgevoelig|adverse (drug )?reaction|(?<!(glucose|exercise|activity|heat|cold|orthostatic) )intol[eé]ran/i;
-/** ICD-10: allergy status, and anaphylaxis or allergy as a diagnosis. */
+/** ICD-10 and ICD-9: allergy status, and anaphylaxis or allergy as a diagnosis. */
 const ALLERGY_ICD = /^(Z88|Z91\.?0|T78\.?[0-4]|T88\.?6)/;
+const ALLERGY_ICD_9 = /^(V14|V15\.?0|995\.?(0|27|3|6))/;
 /** SNOMED CT: allergy to penicillin, a drug, a food, peanut, latex, a substance; anaphylaxis. */
 const ALLERGY_SNOMED = '91936005 416098002 414285001 91935009 300916003 419199007 39579001'.split(' ');
 
-/** Whether a problem or a flag looks like an allergy. It is then listed among the allergies as well as in its own section. */
-export function mentionsAllergy({ resourceType, code, category }: Resource): boolean {
-  if (resourceType !== 'Condition' && resourceType !== 'Flag') return false;
+/** An answer to a question about allergies, as opposed to a test for them. */
+const isAllergyHistory = (observation: Resource): boolean =>
+  observation['valueQuantity'] === undefined &&
+  isNamed([observation['code']], ALLERGY_NAME) &&
+  categoryOf(observation) !== 'laboratory';
+
+/** Whether a problem, flag or adverse event looks like an allergy. It is then listed among the allergies as well as in its own section. */
+export function mentionsAllergy({ resourceType, event, code = event, category }: Resource): boolean {
+  if (!['Condition', 'Flag', 'AdverseEvent'].includes(resourceType)) return false;
   const codings = codingsOf(code);
   return (
     isNamed([code, category, codings.map(({ display }) => display)], ALLERGY_NAME) ||
     isCoded(code, ALLERGY_SNOMED) ||
-    codings.some((one) => /icd-?10/i.test(one.system) && ALLERGY_ICD.test(one.code))
+    codings.some((one) => /icd-?10/i.test(one.system) && ALLERGY_ICD.test(one.code)) ||
+    codings.some((one) => /icd-?9/i.test(one.system) && ALLERGY_ICD_9.test(one.code))
   );
 }

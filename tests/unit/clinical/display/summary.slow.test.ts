@@ -11,6 +11,7 @@ import {
   patientSummaryLines,
   type RecordContext,
   type Resource,
+  withOrigin,
 } from '#client/clinical';
 import { fc } from '../../../seeded.ts';
 import { byTier } from '../../../tier.ts';
@@ -227,17 +228,18 @@ describe('a CDA document', () => {
 });
 
 it('names the hospitals that a joined line comes from', () => {
-  const from = (host: string, text: string): [string, Resource] => [
-    `https://${host}/fhir/MedicationStatement/${host}`,
-    {
-      resourceType: 'MedicationStatement',
-      status: 'active',
-      medicationCodeableConcept: { ...coded('1'), text },
-      effectiveDateTime: '2026-01-01',
-    },
-  ];
-  const urls = new Map([from('north.example', 'Ramipril'), from('south.example', 'RAMIPRIL')]);
-  const lines = emergency(createRecordContext([...urls.values()], { nowMs: NOW_MS, urls })).split('\n');
+  const from = (host: string, text: string): Resource =>
+    withOrigin(
+      {
+        resourceType: 'MedicationStatement',
+        status: 'active',
+        medicationCodeableConcept: { ...coded('1'), text },
+        effectiveDateTime: '2026-01-01',
+      },
+      { server: `https://${host}/fhir` },
+    );
+  const resources = [from('north.example', 'Ramipril'), from('south.example', 'RAMIPRIL')];
+  const lines = emergency(createRecordContext(resources, { nowMs: NOW_MS })).split('\n');
   expect(lines.filter((line) => /ramipril/i.test(line))).toEqual([
     'Current medication: Ramipril, 01-Jan-2026, from north.example, south.example',
   ]);
