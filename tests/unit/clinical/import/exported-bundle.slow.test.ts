@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { BUNDLE_BYTES_MAX, bundleOf, importBundle } from '#client/clinical';
 import { exportedEntries } from '../../../../client/clinical/import/fhir/exported-bundle.ts';
+import { fc } from '../../../seeded.ts';
 
 const encode = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value, null, 1));
 const exported = (resources: readonly object[]): AsyncGenerator<Uint8Array> =>
@@ -36,7 +36,7 @@ it('splits an export into its entries in chunks of any size, and notices when it
         code: 'breaks-off',
       });
     }),
-    { seed: 1, numRuns: 50 },
+    { numRuns: 50 },
   );
 });
 
