@@ -112,6 +112,7 @@ class RunningNode implements PhrNode {
       genesis: context.genesisBytes,
       identityKey: identityKeyStatement(context),
       signHost: (host) => signHostStatement(context, host),
+      signer: context,
       selfSealer: createSelfSealer(context),
       backups: () => readBackupLog(context.config.dataDir),
       institutions: () =>

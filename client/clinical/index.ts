@@ -157,6 +157,7 @@ export { SPREADSHEET_EPOCHS, type SpreadsheetEpoch } from './import/table/serial
 export { StepSourceByDay } from './import/table/step-deduplication.ts';
 export { DATE_ORDERS, type DateOrder } from './import/table/parse-time.ts';
 export { resolveTimeZoneInput } from './import/table/time-zone.ts';
+export * from './vitals/urgent-findings.ts';
 export * from './vitals/urgent-limits.ts';
 export * from './vitals/vital-sign-codes.ts';
 export { seededRandom, simulateWearable, type WearableInit } from './vitals/wearable-simulator.ts';

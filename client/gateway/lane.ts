@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { recordIdOf, toHex, type Backend } from '#crypto';
+import { fromHex, recordIdOf, toHex, type Backend } from '#crypto';
+import type { WriterLimits } from '#client/clinical';
 import { isNewerPosition, type PhrClient } from '#client/sdk';
 import { DiskCipher } from './queue/disk-encryption.ts';
 import type { GatewayClock } from './gateway-clock.ts';
@@ -11,12 +12,15 @@ import type { QueueDatabase } from './queue/database.ts';
 import type { FlaggedReading } from './intake/device-reading.ts';
 import { Segmenter } from './upload/segmenter.ts';
 import { QueueUploader } from './upload/uploader.ts';
+import { RunThrottle, urgentPeaks } from './upload/urgent-screen.ts';
 import { SourceEpochs } from './intake/source-epochs.ts';
 import { SourceSecrets } from './intake/source-secrets.ts';
 
 /** Between two questions whether somebody looks: while the node waits with its answer, after it said yes, and else. */
 const VIEWER_POLL_MS = 15_000;
 const WATCHED_MS = 60_000;
+/** Between two looks at the patient's limits while nothing is sent. */
+const LIMITS_POLL_MS = 60_000;
 
 export interface GatewayLaneInit extends FlushPolicyInit {
   readonly enrolment: GatewayEnrolment;
@@ -52,6 +56,10 @@ export class GatewayLane {
   readonly #client: PhrClient;
   readonly #segmenter: Segmenter;
   readonly #sender: QueueUploader;
+  readonly #clock: GatewayClock;
+  /** Urgent readings for which a segment was cut. */
+  readonly #hurried = new RunThrottle();
+  #limits: WriterLimits = { limits: {} };
 
   constructor(init: GatewayLaneInit) {
     const { enrolment, backend, file, clock, fetch, onAnchored } = init;
@@ -60,6 +68,7 @@ export class GatewayLane {
     this.#directory = enrolment.directory;
     this.#fingerprint = new EnrolmentFingerprint(enrolment.directory);
     this.#monotonic = init.monotonic;
+    this.#clock = clock;
     this.#flushPolicy = new FlushPolicy(init);
     this.queue = new EnrolmentQueue(file, {
       name: enrolment.name,
@@ -85,6 +94,8 @@ export class GatewayLane {
       clock,
       patient: enrolment.patient,
       writer: enrolment.keys.id,
+      limits: (signal) => this.#fetchLimits(signal),
+      monotonic: init.monotonic,
       settle: () => this.#segmenter.settle(clock.now()),
       ...(onAnchored === undefined ? {} : { onAnchored }),
     });
@@ -115,8 +126,22 @@ export class GatewayLane {
     return this.#flushPolicy.isDue(this.#monotonic());
   }
 
-  readonly onTaken = (readings: readonly FlaggedReading[]): void =>
-    this.#flushPolicy.addReadings(readings, this.#monotonic());
+  readonly onTaken = (readings: readonly FlaggedReading[]): void => {
+    const nowMs = this.#monotonic();
+    this.#flushPolicy.addReadings(readings, nowMs);
+    const peaks = this.#hurried.due(urgentPeaks(readings, this.#limits, this.#clock.now()), nowMs);
+    this.#hurried.note(peaks, nowMs);
+    if (peaks.length > 0) this.#flushPolicy.hurry();
+  };
+
+  /** When the limits have changed, what waits goes out: it was judged by the old ones. */
+  async #fetchLimits(signal: AbortSignal): Promise<WriterLimits> {
+    const limits = await this.#client.alerts.writerLimits(fromHex(this.patient), { signal });
+    const textOf = (one: WriterLimits): string => JSON.stringify([one.limits, one.birthDate]);
+    if (textOf(limits) !== textOf(this.#limits)) this.#flushPolicy.hurry();
+    this.#limits = limits;
+    return limits;
+  }
 
   segment(nowMs: number): void {
     this.#flushPolicy.flush(this.#monotonic(), () => this.#segmenter.cut(nowMs));
@@ -129,11 +154,18 @@ export class GatewayLane {
     this.#segmenter.compact(nowMs);
   }
 
-  /** Asks the node whether somebody looks at the patient, for as long as this lane is served; in doubt somebody does. */
+  /** Asks the node whether somebody looks at the patient, and for her limits, for as long as this lane is served. */
   async pollViewers(signal: AbortSignal, afterMs = 0): Promise<void> {
     await delay(afterMs, undefined, { signal }).catch(() => undefined);
+    let limitsMs = Number.NEGATIVE_INFINITY;
     while (!signal.aborted && this.hasFiles) {
       const askedMs = this.#monotonic();
+      if (askedMs - limitsMs >= LIMITS_POLL_MS) {
+        // On a failure the last known limits stay, and the next round asks again.
+        const limits = await this.#fetchLimits(signal).catch(() => undefined);
+        if (limits !== undefined) limitsMs = askedMs;
+      }
+      // In doubt somebody looks.
       const isWatched = await this.#client.records.isWatched({ signal }).catch(() => true);
       this.#flushPolicy.isWatched = isWatched;
       const pauseMs = isWatched ? WATCHED_MS : Math.max(0, VIEWER_POLL_MS - (this.#monotonic() - askedMs));

@@ -14,6 +14,9 @@ import type { ProvenValues } from './ledger/proven-state.ts';
 import type { Submitted } from './ledger/submission.ts';
 import type { Vault } from './account/vault.ts';
 import { Consults } from './sharing/consults.ts';
+import { Alerts } from './alerts/alerts.ts';
+import { LimitsStore } from './alerts/limits-store.ts';
+import { screenUpload } from './alerts/screen-upload.ts';
 import { Audit } from './audit/audit.ts';
 import { Care } from './care/care.ts';
 import { Chain } from './ledger/chain.ts';
@@ -115,6 +118,8 @@ export interface PhrClient {
   readonly profiles: Profiles;
   /** Messages between the issuer of a grant and its delegate. */
   readonly advice: Methods<Consults>;
+  /** Urgent values: limits, notices by email, the list of alerts and their acknowledgement. */
+  readonly alerts: Methods<Alerts>;
   /** A patient's audit log: who has seen her record. */
   readonly audit: Methods<Audit>;
   /** Doctors in charge of a patient, and her devices. */
@@ -159,7 +164,7 @@ export function createClient(init: ConnectionInit): PhrClient {
   const connection = new Connection(init);
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
-  const { records, upkeep } = recordsWithUpkeep(connection, keyrings);
+  const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, () => client);
   const sharing = new Sharing(connection, keyrings, records);
   const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
   const client: PhrClient = {
@@ -200,8 +205,9 @@ export function createClient(init: ConnectionInit): PhrClient {
     account: new Account(connection),
     profiles: new Profiles(connection),
     advice: bindMethods(new Consults(connection)),
+    alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
     audit: bindMethods(new Audit(connection)),
-    care: bindMethods(new Care(connection, keyrings, writeName)),
+    care: bindMethods(new Care(connection, keyrings, writeName, limits)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
     emergencies: bindMethods(new Emergencies(connection, upkeep)),
@@ -233,15 +239,17 @@ function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): Ac
   };
 }
 
-/** Records whose uploads and key generations keep the emergency summary current. */
+/** Records whose uploads are screened for urgent values, and whose uploads and key generations keep the emergency summary current. */
 function recordsWithUpkeep(
   connection: Connection,
   keyrings: Keyrings,
-): { records: Records; upkeep: EmergencySummaryUpdater } {
+  client: () => PhrClient,
+): { records: Records; upkeep: EmergencySummaryUpdater; limits: LimitsStore } {
+  const limits = new LimitsStore(connection, keyrings, client);
   const uploader = new IdempotentUploader(connection, keyrings);
   const records = new Records(connection, keyrings, {
     async upload(init, options = {}) {
-      const uploaded = await uploader.upload(init, options);
+      const uploaded = await uploader.upload(await screenUpload(connection, limits, init, options), options);
       await upkeep.afterUpload(init, uploaded, options);
       return uploaded;
     },
@@ -253,7 +261,7 @@ function recordsWithUpkeep(
     uploader,
   });
   keyrings.afterRenewal((patient, options) => upkeep.afterRenewal(patient, options));
-  return { records, upkeep };
+  return { records, upkeep, limits };
 }
 
 /** Binds own and inherited methods, so that programs can detach them: `const { upload } = client.records`. */

@@ -32,6 +32,7 @@ export {
 export type { Resealed } from './account/recovery.ts';
 export { unlockAccount, type AccountNode, type Unlock } from './account/unlock.ts';
 export { emptyVault, isNewerPosition, openVault, sealVault, type Vault } from './account/vault.ts';
+export type { Alert } from './alerts/alert-list.ts';
 export {
   AUDIT_FILE_BYTES_MAX,
   verifyAudit,

@@ -42,6 +42,13 @@ export const GRANT_PARTS_MAX = 32;
 export const GRANT_EXTENSIONS_MAX = 512;
 export const ACCESS_ITEMS_MAX = 64;
 export const REPORT_RECORDS_MAX = 64;
+export const ACKNOWLEDGE_RECORDS_MAX = 64;
+/** Open notices of one patient. Further urgent records share the last place, so a writer cannot grow the state. */
+export const NOTICES_MAX = 16;
+export const MAILED_DOCTORS_MAX = 64;
+/** Devices of one patient that are given her limits. */
+export const LIMIT_BOXES_MAX = 256;
+export const SILENCE_HOURS_MAX = 31 * 24;
 export const CUSTODIANS_MAX = 32;
 export const WRITERS_MAX = 1024;
 export const ERASE_RECORDS_MAX = 64;

@@ -4,6 +4,7 @@ import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { isMemberAt } from './membership.ts';
 import { Overlay } from './overlay.ts';
 import { ACCESS_RULES } from './rules/access.ts';
+import { ALERT_RULES } from './rules/alert.ts';
 import { ASSIGNMENT_RULES } from './rules/assignment.ts';
 import { COVER_RULES } from './rules/cover.ts';
 import { DASHBOARD_RULES } from './rules/dashboard.ts';
@@ -56,6 +57,7 @@ export interface LedgerEvent {
 /** A kind without a rule does not compile. */
 const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...ACCESS_RULES,
+  ...ALERT_RULES,
   ...ASSIGNMENT_RULES,
   ...COVER_RULES,
   ...DASHBOARD_RULES,

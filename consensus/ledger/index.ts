@@ -28,6 +28,7 @@ export {
   wasGivenKeys,
 } from './readers.ts';
 export { objectorKeys, objectorsOf } from './objectors.ts';
+export { responderCandidates, respondersOf, standingNotices } from './responders.ts';
 export { readRecoverable, type Recoverable } from './recovery-phase.ts';
 export {
   emergencyPhase,

@@ -59,7 +59,7 @@ export function textShape(lengthMin: number, lengthMax: number): Shape<string> {
 }
 
 /** One of a fixed list of words. */
-export function oneOf<const W extends readonly (string | true)[]>(words: W): Shape<W[number]> {
+export function oneOf<const W extends readonly (string | boolean)[]>(words: W): Shape<W[number]> {
   return (value, field) => {
     const found = words.find((word) => word === value);
     if (found === undefined) throw new ShapeError(field);

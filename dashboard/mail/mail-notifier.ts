@@ -1,7 +1,15 @@
 import { equalBytes, toHex } from '#crypto';
-import type { LedgerAccount, NodeServices, NotificationTarget, Clock, Logger } from '#node/services';
+import {
+  ServiceError,
+  type LedgerAccount,
+  type NodeServices,
+  type NotificationTarget,
+  type Clock,
+  type Logger,
+} from '#node/services';
 import { describeFailure } from '../api/errors.ts';
 import { AddressVerification } from './address-verification.ts';
+import { AlertSchedule, type AlertMail } from './alert-schedule.ts';
 import { renderMail, type MailContent } from './templates.ts';
 import { SubscriberStore, type PendingNotifications, type Subscriber } from './subscriber-store.ts';
 import { MailError, sendMail, type MailOptions } from './smtp-client.ts';
@@ -42,6 +50,7 @@ export interface MailMetrics {
 export class MailNotifier {
   readonly #init: MailNotifierInit;
   readonly #book: SubscriberStore;
+  readonly #alerts: AlertSchedule;
   readonly #check: AddressVerification;
   readonly #stopping = new AbortController();
   readonly #unsubscribe: () => void;
@@ -73,6 +82,7 @@ export class MailNotifier {
     const { services, clock, file } = init;
     this.#init = init;
     this.#book = new SubscriberStore(file, services.selfSealer);
+    this.#alerts = new AlertSchedule(file, services);
     this.#check = new AddressVerification(clock);
     this.#newest = services.status().height;
     this.#height = this.#book.height ?? this.#newest;
@@ -96,6 +106,7 @@ export class MailNotifier {
     this.#cancelSending?.();
     await this.#sending;
     this.#book.close();
+    this.#alerts.close();
   }
 
   get figures(): MailMetrics {
@@ -157,13 +168,17 @@ export class MailNotifier {
     const found: NotificationTarget[] = [];
     for (let height = from; height <= this.#height; height++)
       found.push(...this.#init.services.notificationTargets(height));
-    for (const { kind, people } of found)
-      if (kind === 'gone') for (const person of people) this.forget(person);
+    const peopleOf = (wanted: NotificationTarget['kind']): Uint8Array[] =>
+      found.flatMap(({ kind, people }) => (kind === wanted ? people : []));
+    for (const person of peopleOf('gone')) this.forget(person);
+    // Before the height is noted, so that a crash in between reads these blocks again.
+    const urgent = peopleOf('urgent-value');
+    for (const patient of urgent) this.#alerts.watch(patient);
     const told = found.flatMap(({ kind, people, isForOffice = false }) =>
-      kind === 'gone' ? [] : [{ topic: kind, people, isForOffice }],
+      kind === 'gone' || kind === 'urgent-value' ? [] : [{ topic: kind, people, isForOffice }],
     );
     if (told.length > 0 || this.#height - this.#noted >= NOTED_EACH) this.#note(told);
-    if (told.length > 0 && !this.#isPaused) this.#sendAfter(0);
+    if (told.length + urgent.length > 0 && !this.#isPaused) this.#sendAfter(0);
   }
 
   /** The note is on the disk, whatever becomes of the mail. */
@@ -198,12 +213,55 @@ export class MailNotifier {
   async #tellAll(): Promise<void> {
     this.#isPaused = false;
     try {
-      for (let due = this.#due(); due.length > 0; due = this.#due())
+      await this.#sendAlerts();
+      for (let due = this.#due(); due.length > 0; due = this.#due()) {
         for (const one of due) await this.#tell(one);
+        await this.#sendAlerts();
+      }
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
       this.#isPaused = true;
       if (!(error instanceof MailError)) this.#init.logger.error(describeFailure(error), 'mailing-failed');
+    }
+  }
+
+  /** Alerts go to every address, whatever topics were chosen, and before all other mail. */
+  async #sendAlerts(): Promise<void> {
+    const { services, clock, logger } = this.#init;
+    try {
+      for (const mail of this.#alerts.due(clock.now(), this.#book.office())) await this.#sendAlert(mail);
+    } finally {
+      for (const report of this.#alerts.unreported()) {
+        try {
+          await services.reportAlertMail(report, { signal: this.#stopping.signal });
+          this.#alerts.reported(report.patient);
+        } catch (error) {
+          // The next round tries again.
+          logger.warn(
+            error instanceof ServiceError ? { code: error.code } : describeFailure(error),
+            'mailing-failed',
+          );
+          break;
+        }
+      }
+    }
+  }
+
+  /** @throws MailError when the mail server itself failed */
+  async #sendAlert(mail: AlertMail): Promise<void> {
+    const { person, content } = mail;
+    const { clock } = this.#init;
+    const subscriber = this.#accountOf(person)?.state === 'active' ? this.#book.find(person) : undefined;
+    if (subscriber === undefined || (this.#retries.get(toHex(person))?.dueMs ?? 0) > clock.now()) return;
+    try {
+      await this.#send(subscriber, content);
+      this.#retries.delete(toHex(person));
+      this.#alerts.sent(mail, clock.now(), true);
+    } catch (error) {
+      if (error instanceof MailError && error.isBadAddress)
+        return this.#alerts.sent(mail, clock.now(), false);
+      this.#retryLater(person);
+      if (!(error instanceof MailError && error.isRefusal)) throw error;
     }
   }
 

@@ -59,6 +59,7 @@ export class SubscriberStore {
     const database = openDatabase(file, 'FULL');
     const isThere = database.prepare(`SELECT 1 FROM sqlite_schema WHERE name = 'mail'`).get() !== undefined;
     if (isThere) database.exec('DROP TABLE mail; DROP TABLE IF EXISTS mail_height');
+    if (isThere) database.exec('DROP TABLE IF EXISTS alert_patients; DROP TABLE IF EXISTS alert_mails');
     if (isThere) truncateLog(database);
     database.close();
   }
@@ -102,6 +103,14 @@ export class SubscriberStore {
   people(): Uint8Array[] {
     return this.#database
       .prepare('SELECT person FROM mail')
+      .all()
+      .map((row) => blob(row['person']));
+  }
+
+  /** The administrators among them. */
+  office(): Uint8Array[] {
+    return this.#database
+      .prepare('SELECT person FROM mail WHERE office = 1')
       .all()
       .map((row) => blob(row['person']));
   }

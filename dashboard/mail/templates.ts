@@ -1,10 +1,15 @@
 import type { MailLanguage } from '#node/api';
 import type { OutgoingMail } from './smtp-client.ts';
 
-/** What a mail says. Whoever else reads it learns that somebody has an account at this institution, and nothing more. */
+/**
+ * What a mail says. Whoever else reads it learns that somebody has an account at this institution, and of a doctor
+ * that one of his patients needs him. It names no patient and no value.
+ */
 export type MailContent =
   | { kind: 'code'; code: string }
-  | { kind: 'urgent' }
+  | { kind: 'urgent' | 'alert' | 'reminder' }
+  /** To administrators. `accounts`: the numbers of their own doctors who have not answered. */
+  | { kind: 'escalation'; accounts: string }
   | { kind: 'news'; count: number };
 
 interface SenderInstitution {
@@ -16,6 +21,9 @@ interface Texts {
   readonly subject: Readonly<Record<MailContent['kind'], string>>;
   readonly code: string;
   readonly urgent: string;
+  readonly alert: string;
+  readonly reminder: string;
+  readonly escalation: string;
   /** By the plural of the language. */
   readonly news: Readonly<Partial<Record<Intl.LDMLPluralRule, string>>> & { readonly other: string };
   readonly signIn: string;
@@ -27,10 +35,17 @@ const TEXTS: Readonly<Record<MailLanguage, Texts>> = {
     subject: {
       code: '{institution}: confirm your e-mail address',
       urgent: '{institution}: urgent, please sign in',
+      alert: '{institution}: urgent alert, please sign in now',
+      reminder: '{institution}: urgent alert still not acknowledged',
+      escalation: '{institution}: an urgent alert has not been answered',
       news: '{institution}: something new for you',
     },
     code: 'Your code is {code}. Enter it under “My account” within half an hour:\n\n{url}\n\nIf you did not ask for it, do nothing: no other mail will come to this address.',
     urgent: 'Something urgent is waiting for you at {institution}.',
+    alert: 'There is an urgent alert for a patient in your care.',
+    reminder: 'An urgent alert for a patient in your care has still not been acknowledged.',
+    escalation:
+      'Nobody has acknowledged an urgent alert for 15 minutes. Please call the doctors with these account numbers: {accounts}.',
     news: {
       one: 'Something new is waiting for you at {institution}.',
       other: '{count} new things are waiting for you at {institution}.',
@@ -42,10 +57,17 @@ const TEXTS: Readonly<Record<MailLanguage, Texts>> = {
     subject: {
       code: '{institution}: أكّد عنوان بريدك الإلكتروني',
       urgent: '{institution}: أمر عاجل، يرجى تسجيل الدخول',
+      alert: '{institution}: تنبيه عاجل، يرجى تسجيل الدخول الآن',
+      reminder: '{institution}: تنبيه عاجل لم يؤكَّد الاطلاع عليه بعد',
+      escalation: '{institution}: تنبيه عاجل دون رد',
       news: '{institution}: لديك جديد',
     },
     code: 'رمزك هو {code}. أدخله في صفحة «حسابي» خلال نصف ساعة:\n\n{url}\n\nإن لم تطلبه فلا تفعل شيئا: لن تصل رسالة أخرى إلى هذا العنوان.',
     urgent: 'أمر عاجل ينتظرك لدى {institution}.',
+    alert: 'هناك تنبيه عاجل يخص مريضا تحت رعايتك.',
+    reminder: 'لم يؤكد أحد بعد الاطلاع على تنبيه عاجل يخص مريضا تحت رعايتك.',
+    escalation:
+      'لم يؤكد أحد الاطلاع على تنبيه عاجل منذ 15 دقيقة. يرجى الاتصال بالأطباء أصحاب أرقام الحسابات التالية: {accounts}.',
     news: {
       one: 'أمر جديد ينتظرك لدى {institution}.',
       two: 'أمران جديدان ينتظرانك لدى {institution}.',
@@ -67,10 +89,12 @@ export function renderMail(
   const facts: Readonly<Record<string, string | number>> = { ...place, ...message };
   const fill = (text: string): string =>
     text.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(facts[name] ?? ''));
+  // An administrator who signs in cannot see the alert.
+  const signIn = message.kind === 'escalation' ? [] : [texts.signIn];
   const body =
     message.kind === 'code'
       ? [texts.code]
-      : [notificationText(message, texts, language), texts.signIn, texts.foot];
+      : [notificationText(message, texts, language), ...signIn, texts.foot];
   return { subject: fill(texts.subject[message.kind]), text: `${body.map(fill).join('\n\n')}\n`, language };
 }
 
@@ -79,6 +103,6 @@ function notificationText(
   texts: Texts,
   language: MailLanguage,
 ): string {
-  if (message.kind === 'urgent') return texts.urgent;
+  if (message.kind !== 'news') return texts[message.kind];
   return texts.news[new Intl.PluralRules(language).select(message.count)] ?? texts.news.other;
 }

@@ -23,6 +23,7 @@ import type { RecordLog } from '../indexes/record-log.ts';
 import type { TransactionRelay } from '../mempool/transaction-relay.ts';
 import { StorageError, type DiskSpace, type LedgerStore } from '#storage';
 import { notificationTargets } from './notification-targets.ts';
+import { readOpenAlert, signMailReport } from './open-alerts.ts';
 import { collectConversions, collectReleases, type ConversionCollectorInit } from './conversion-collector.ts';
 import type { DirectoryService } from './directory-service.ts';
 import { collectHardenings } from './passphrase-hardening.ts';
@@ -44,6 +45,8 @@ import type { Replication } from '../replication/replication.ts';
 export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request' | 'state'> {
   identityKey: IdentityKeyStatement;
   signHost: NodeServices['signHost'];
+  /** What the node signs its own transactions with. */
+  signer: Parameters<typeof signMailReport>[0];
   backups: () => BackupLogEntry[];
   oracle: IdentityOracle;
   institutions(): readonly Uint8Array[];
@@ -117,6 +120,14 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       const found = store.blockAt(height);
       if (found === undefined) return [];
       return notificationTargets(found.block, { nodeId: init.nodeId, get, decode: application.decode });
+    },
+    openAlert: (patient) => readOpenAlert({ get, nodeId: init.nodeId, nowMs: init.now() }, patient),
+    reportAlertMail: async (mail, { signal }) => {
+      await submit(
+        init,
+        signMailReport(init.signer, { get, height: application.head().height }, mail),
+        signal,
+      );
     },
     account: (id) => accountOf(get, id),
     recoveredAccount: (keys) => recovered.find(keys),

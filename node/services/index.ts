@@ -11,6 +11,7 @@ export {
   type CertificateValidity,
 } from './tls-certificate.ts';
 export type { NotificationTarget } from './notification-targets.ts';
+export type { OpenAlert } from './open-alerts.ts';
 export { createNodeServices, listInstitutionIds } from './create-services.ts';
 export { DirectoryService } from './directory-service.ts';
 export {

@@ -13,10 +13,10 @@ import {
 /**
  * What a committed transaction is to people, as far as the ledger says it: an emergency access, something that waits for
  * their word, something new to read. `alert`: a step towards taking over or erasing an account, to which they can
- * object. `gone`: their account here has ended.
+ * object. `gone`: their account here has ended. `urgent-value`: this patient may have a new open notice.
  */
 export interface NotificationTarget {
-  readonly kind: 'emergency' | 'alert' | 'request' | 'news' | 'gone';
+  readonly kind: 'emergency' | 'alert' | 'request' | 'news' | 'gone' | 'urgent-value';
   readonly people: readonly Uint8Array[];
   /** And the administrators of this node's institution. */
   readonly isForOffice?: boolean;
@@ -31,8 +31,13 @@ interface NotificationTargetsInit {
 /** Whom an encoded block concerns, in order. */
 export function notificationTargets(block: Uint8Array, init: NotificationTargetsInit): NotificationTarget[] {
   const { header, transactions } = decodeBlock(block);
-  return transactions.flatMap((wire) => {
-    const { transaction } = init.decode(wire);
+  const decoded = transactions.map((wire) => init.decode(wire).transaction);
+  const urgent = decoded.flatMap(({ kind, body }): NotificationTarget[] =>
+    kind === 'record.anchor' && body.urgent !== undefined
+      ? [{ kind: 'urgent-value', people: [body.patient] }]
+      : [],
+  );
+  const told = decoded.flatMap((transaction) => {
     const { sender } = transaction;
     const subject = alertAbout(transaction, init.get);
     const found: NotificationTarget | undefined = subject
@@ -45,6 +50,7 @@ export function notificationTargets(block: Uint8Array, init: NotificationTargets
     const people = [...others.values()];
     return people.length > 0 || found.isForOffice === true ? [{ ...found, people }] : [];
   });
+  return [...urgent, ...told];
 }
 
 /** The person whose objectors must hear of this transaction at once. */

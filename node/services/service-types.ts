@@ -4,6 +4,7 @@ import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#node/ap
 import type { RecordedRefusal } from '../proxy/refusal-log.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
+import type { OpenAlert } from './open-alerts.ts';
 import type { BackupLogEntry } from '../backup/backup-log.ts';
 import type { SelfSealer } from '../backup/self-sealed-box.ts';
 import type { ReplicaReceipt } from '../replication/receipt-collection.ts';
@@ -58,6 +59,13 @@ export interface NodeServices {
   ledgerBlock(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined;
   /** Whom a committed block concerns; nobody when this node does not have it. */
   notificationTargets(height: number): NotificationTarget[];
+  /** A patient's urgent records that nobody has acknowledged, if she agreed to notices of them. */
+  openAlert(patient: Uint8Array): OpenAlert | undefined;
+  /** Says on the ledger that these doctors were sent an e-mail about them. @throws ServiceError as `submit` does */
+  reportAlertMail(
+    mail: { patient: Uint8Array; doctors: Uint8Array[] },
+    options: { signal: AbortSignal },
+  ): Promise<void>;
   /** Who an id is at the newest height: a person, or an enrolled device. */
   account(id: Uint8Array): LedgerAccount | undefined;
   /** The person to whom a recovery gave the keys of this hash (`personIdOf`). */

@@ -9,7 +9,7 @@ import {
 } from './codec.ts';
 import type { QueueDatabase } from './database.ts';
 import type { CounterGaps, SourceCounters } from '../intake/source-counters.ts';
-import { streamKey, type StreamObject } from '../upload/stream.ts';
+import { streamKey, type StreamObject, type StreamSample } from '../upload/stream.ts';
 
 /** Queue on disk at which nothing more is accepted. A day of 50 sources at 1 Hz takes about 0.5 GB. */
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
@@ -235,6 +235,18 @@ export class EnrolmentQueue {
          ORDER BY seq DESC LIMIT 1`,
       this.#seal.pseudonym(name),
     )[0];
+  }
+
+  /** The samples of a waiting object that no other object brings to the ledger. */
+  newSamples({ seq, object }: QueuedObject): readonly StreamSample[] {
+    const covered = (state: string): StreamSample[] =>
+      this.#objects(`SELECT * FROM objects WHERE covered = ? AND state ${state}`, seq).flatMap(
+        (one) => one.object.samples,
+      );
+    if (object.kind === 'day') return covered("= 'merged'");
+    if (object.covers.length === 0) return object.samples;
+    const known = new Set(covered("<> 'merged'").map(({ timeMs, values }) => [timeMs, ...values].join()));
+    return object.samples.filter(({ timeMs, values }) => !known.has([timeMs, ...values].join()));
   }
 
   /** Within a transaction: these are not sent, see `QueuedObjectState`. */

@@ -30,6 +30,7 @@ export class FlushPolicy {
   #failedMs: number | undefined;
   #alertMs = Number.NEGATIVE_INFINITY;
   #isAlert = false;
+  #isUrgent = false;
   /** By sign and side, the value furthest out. */
   readonly #told = new Map<string, { readonly value: number; readonly atMs: number }>();
 
@@ -51,11 +52,17 @@ export class FlushPolicy {
     }
   }
 
+  /** What waits is sealed at the next tick, however recently a segment went out. */
+  hurry(): void {
+    this.#isUrgent = this.#readings > 0;
+  }
+
   isDue(nowMs: number): boolean {
     const { segmentMs, quietMs } = this.#init;
     if (this.#failedMs !== undefined) return nowMs - this.#failedMs >= RETRY_MS;
     if (this.#readings === 0) return false;
     return (
+      this.#isUrgent ||
       (this.#isAlert && nowMs - this.#alertMs >= segmentMs) ||
       (this.isWatched && nowMs - this.#cutMs >= segmentMs) ||
       nowMs - this.#firstMs >= quietMs ||
@@ -71,6 +78,7 @@ export class FlushPolicy {
     this.#cutMs = nowMs;
     if (this.#isAlert) this.#alertMs = nowMs;
     this.#isAlert = false;
+    this.#isUrgent = false;
     this.#readings = 0;
   }
 }

@@ -1,7 +1,9 @@
+import type { WriterLimits } from '#client/clinical';
 import { ClientError, isLedgerRefusal, provisionalFrom, type PhrClient } from '#client/sdk';
 import type { GatewayClock } from '../gateway-clock.ts';
 import type { EnrolmentQueue, QueuedObject } from '../queue/queue.ts';
 import { GATEWAY_CATEGORY, streamUploadRecord } from './stream.ts';
+import { RunThrottle, urgentPeaks, type UrgentPeak } from './urgent-screen.ts';
 
 /** Objects of one upload: what one anchor takes. */
 const OBJECTS_MAX = 64;
@@ -20,6 +22,9 @@ export interface QueueUploaderInit {
   readonly patient: Uint8Array;
   /** This gateway's own id. */
   readonly writer: Uint8Array;
+  /** Fetches the patient's limits as they are now. */
+  readonly limits: (signal: AbortSignal) => Promise<WriterLimits>;
+  readonly monotonic: () => number;
   /** Puts the readings of all provisional objects into ones that stay. */
   readonly settle: () => void;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
@@ -31,6 +36,8 @@ export interface QueueUploaderInit {
  */
 export class QueueUploader {
   readonly #init: QueueUploaderInit;
+  /** Alerts that reached the ledger. */
+  readonly #raised = new RunThrottle();
 
   constructor(init: QueueUploaderInit) {
     this.#init = init;
@@ -66,13 +73,21 @@ export class QueueUploader {
     // Whatever is to stay takes the place of all that is provisional, so that goes along.
     if (queue.isSettling || queue.provisionalObjects >= PROVISIONAL_MAX) this.#init.settle();
     const canReplace = queue.isSettling && (await this.#canReplace(signal));
+    if (queue.waiting(month, 1).length === 0) return false;
+    const limits = await this.#init.limits(signal);
     // Read now: while this side was waiting, what had not been begun may have grown.
     const unsent = bounded(queue.waiting(month, OBJECTS_MAX));
     if (unsent.length === 0) return false;
-    const isProvisional = !queue.isSettling;
-    const isReplacing = !isProvisional && canReplace;
+    const peaks = unsent.map((one) => this.#peaksOf(one, limits));
+    // An urgent record stays on the ledger until it is acknowledged, and does not wait for the day's other segments.
+    const isUrgent = peaks.some(({ length }) => length > 0);
+    const isProvisional = !isUrgent && !queue.isSettling;
+    const isReplacing = !isUrgent && queue.isSettling && canReplace;
     queue.transaction(() => queue.markSending(unsent));
-    const records = unsent.map(({ object, nonce }) => streamUploadRecord(object, nonce, { patient, writer }));
+    const records = unsent.map(({ object, nonce }, i) => ({
+      ...streamUploadRecord(object, nonce, { patient, writer }),
+      urgent: peaks[i] ?? [],
+    }));
     try {
       const uploaded = await client.records.upload(
         { patient, records, isProvisional, isReplacing },
@@ -85,6 +100,7 @@ export class QueueUploader {
         }
         if (!isProvisional && !isReplacing) queue.keepProvisional();
       });
+      this.#raised.note(peaks.flat(), this.#init.monotonic());
       this.#init.onAnchored?.(unsent, uploaded.at(-1)?.height ?? 0);
     } catch (error) {
       if (isLedgerRefusal(error, 'previous-amended')) this.#standAlone(unsent);
@@ -94,6 +110,14 @@ export class QueueUploader {
     }
     await this.#observeTime(signal);
     return true;
+  }
+
+  /** Screened here and not at intake, so that readings that waited through an outage meet the newest limits. */
+  #peaksOf(queued: QueuedObject, limits: WriterLimits): UrgentPeak[] {
+    const { queue, clock, monotonic } = this.#init;
+    const { code, flags } = queued.object.stream;
+    const readings = queue.newSamples(queued).map(({ timeMs, values }) => ({ code, flags, timeMs, values }));
+    return this.#raised.due(urgentPeaks(readings, limits, clock.now()), monotonic());
   }
 
   /** What is provisional stays when something that has its readings can not be written now. */

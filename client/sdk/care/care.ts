@@ -11,6 +11,7 @@ import {
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
+import type { LimitsStore } from '../alerts/limits-store.ts';
 import { enrolOwnDevice, type DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../connection.ts';
 import { readCountedList, readListedEntries } from '../ledger/counted-list.ts';
@@ -49,12 +50,15 @@ export class Care {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #writeName: (options: CallOptions) => Promise<void>;
+  readonly #limits: LimitsStore;
 
   constructor(
     connection: Connection,
     keyrings: Keyrings,
     writeName: (options: CallOptions) => Promise<void>,
+    limits: LimitsStore,
   ) {
+    this.#limits = limits;
     this.#writeName = writeName;
     this.#connection = connection;
     this.#keyrings = keyrings;
@@ -225,13 +229,17 @@ export class Care {
     await this.#keyrings.loadToSeal(patient, options);
   }
 
-  /** Enrols a device of the patient and seals writer kits to it: it can write, and neither open nor search. */
+  /**
+   * Enrols a device of the patient and seals writer kits to it: it can write, and neither open nor search. It also gets her
+   * urgent limits.
+   */
   async enrolDevice(
     init: EnrolDeviceInit,
     options: CallOptions = {},
   ): Promise<{ device: Uint8Array; height: number }> {
     const device = await enrolOwnDevice(this.#connection, init, options);
     const { height } = await this.giveKits(this.#connection.keys.id, { ...init, device }, options);
+    await this.#limits.sendToDevices(this.#connection.keys.id, options);
     return { device, height };
   }
 

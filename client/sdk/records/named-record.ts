@@ -4,7 +4,7 @@ import { PERIOD_ALL } from '#client/clinical';
 import type { Connection } from '../connection.ts';
 import { contentNonceOf } from './content-nonce.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { Hit } from '../search/search.ts';
+import type { Hit, SearchCompartment } from '../search/search.ts';
 import { searchCompartmentsFor } from '../search/search-compartments.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
@@ -53,10 +53,20 @@ export async function findNamedRecord(
   const last = written.findLastIndex((one) => one !== undefined);
   const nonce = nonces[last + 1] ?? backend.random(32);
   const record = await newestOf(connection, written[last], options);
-  if (record === undefined) return { nonce };
-  const header = decodeRecordHeader(await connection.blocks.get(record.header, options));
+  const hit = record && (await locateRecord(connection, record, compartments, options));
+  return hit === undefined ? { nonce } : { nonce, hit };
+}
+
+/** The hit of a record whose id is known; undefined when it lies in none of these compartments. */
+export async function locateRecord(
+  { blocks }: Connection,
+  record: RecordEntry,
+  compartments: readonly SearchCompartment[],
+  options: CallOptions,
+): Promise<Hit | undefined> {
+  const header = decodeRecordHeader(await blocks.get(record.header, options));
   const compartment = compartments.find((one) => slotFor(header, one) >= 0);
-  return compartment === undefined ? { nonce } : { nonce, hit: toSearchHit(record, compartment.name) };
+  return compartment && toSearchHit(record, compartment.name);
 }
 
 /** Undefined when it was erased, or has more versions than anybody makes of one. */

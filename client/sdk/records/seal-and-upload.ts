@@ -22,7 +22,7 @@ import {
   type AnchoredRecord,
   type Receipt,
 } from '#consensus/ledger';
-import type { Origin } from '#client/clinical';
+import type { Origin, UrgentFinding } from '#client/clinical';
 import type { StoredBlock } from '../transport/block-client.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -80,6 +80,8 @@ export interface UploadRecord {
    * takes an id once (`record-exists`).
    */
   readonly nonce?: Uint8Array;
+  /** What is urgent in it, for a writer that has judged that itself. By default it is derived from the resource. */
+  readonly urgent?: readonly UrgentFinding[];
 }
 
 /** A record whose resource may be a part of something larger. */
@@ -87,6 +89,8 @@ export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
   readonly resource: Uint8Array | LazyResource;
   /** Told of every block of a large body when the node has it; the next one waits for the answer. */
   readonly onStored?: (bytes: number) => Promise<void>;
+  /** Its anchor tells the nodes that it is urgent. Set only with the patient's consent. */
+  readonly raisesNotice?: boolean;
 }
 
 export interface UploadInit {
@@ -129,6 +133,7 @@ interface PreparedRecord {
 interface SealedUpload {
   readonly recordId: Uint8Array;
   readonly anchored: AnchoredRecord;
+  readonly raisesNotice: boolean;
   readonly blocks: readonly StoredBlock[];
   readonly taken: readonly { kit: WriterKit; keyword: string; n: number }[];
 }
@@ -313,6 +318,7 @@ export class Uploader {
         previous: record.amends?.recordId ?? null,
         tags,
       },
+      raisesNotice: record.raisesNotice === true,
       blocks: [...blocks, { codec: 'dag-cbor', bytes: header, cid: headerCid }],
       taken,
     };
@@ -349,6 +355,7 @@ export class Uploader {
     const records = sealed.map(({ anchored }) => anchored);
     const kitSerial = this.#keyrings.kitSerial(patient);
     const { isProvisional, replaces } = positions;
+    const urgent = sealed.flatMap(({ raisesNotice }, i) => (raisesNotice ? [i] : []));
     const body: AnchorBody = {
       patient,
       records,
@@ -356,6 +363,7 @@ export class Uploader {
       kitSerial,
       ...(isProvisional ? { provisional: true } : {}),
       ...(replaces.length > 0 ? { replaces } : {}),
+      ...(urgent.length > 0 ? { urgent } : {}),
     };
     const { height } = await this.#connection.submission.submit('record.anchor', body, options);
     positions.replaces = [];

@@ -9,11 +9,11 @@ import {
   STATE,
   type AccessItem,
   type Grant,
-  type RecordEntry,
 } from '../schema/index.ts';
 import { requireNotErased } from './record.ts';
 import {
   allDistinct,
+  recordOf,
   refuse,
   require,
   requirePatient,
@@ -99,13 +99,6 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   }
   return { patient: body.patient, audit: { records: body.records, action: body.action } };
 };
-
-function recordOf({ state }: Run, patient: Uint8Array, id: Uint8Array): RecordEntry {
-  const record = readRecord(state.get, id);
-  if (record === undefined) refuse('record-unknown', { record: toHex(id) });
-  require(equalBytes(record.patient, patient), 'other-patient', { record: toHex(id) });
-  return record;
-}
 
 function itemText({ record, slot, rekey }: AccessItem): string {
   return `${toHex(record)}/${slot}/${rekey}`;

@@ -15,6 +15,7 @@ import {
   type AnchorBody,
   type RecordEntry,
 } from '../schema/index.ts';
+import { openNotices } from './alert.ts';
 import { settleProvisional } from './provisional.ts';
 import {
   includesId,
@@ -53,6 +54,7 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
     const lane = { next: first + ids.length, lastRecord };
     STATE.lane.write(run.state, body.patient, sender.id, lane);
   }
+  openNotices(run, body, ids);
   return { patient: body.patient, audit: null };
 };
 

@@ -12,6 +12,7 @@ import {
   readGuardians,
   readItem,
   readPerson,
+  readRecord,
   readRecoveredHeight,
   readRestartHeight,
   type AuditLine,
@@ -116,6 +117,14 @@ export function requireDoctor({ state }: Run, id: Uint8Array): Person {
   require(doctor.role === 'doctor', 'not-a-doctor');
   require(doctor.status === 'active', 'person-not-active', { status: doctor.status });
   return doctor;
+}
+
+/** A record of this patient. @throws Refused */
+export function recordOf({ state }: Run, patient: Uint8Array, id: Uint8Array): RecordEntry {
+  const record = readRecord(state.get, id);
+  if (record === undefined) refuse('record-unknown', { record: toHex(id) });
+  require(equalBytes(record.patient, patient), 'other-patient', { record: toHex(id) });
+  return record;
 }
 
 /** True while the person is active: what he decided as one of two counts no longer than his office. */

@@ -4,6 +4,7 @@
  */
 export type { Get } from './entry.ts';
 export * from './account.ts';
+export * from './alert.ts';
 export * from './assignment.ts';
 export * from './audit.ts';
 export * from './deposit.ts';

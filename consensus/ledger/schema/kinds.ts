@@ -1,4 +1,5 @@
 import { ACCOUNT_KINDS } from './account.ts';
+import { ALERT_KINDS } from './alert.ts';
 import { ASSIGNMENT_KINDS } from './assignment.ts';
 import { DEPOSIT_KINDS } from './deposit.ts';
 import { EMERGENCY_KINDS } from './emergency.ts';
@@ -28,6 +29,7 @@ const DECLARED = {
   ...INSTITUTION_KINDS,
   ...DEPOSIT_KINDS,
   ...EMERGENCY_KINDS,
+  ...ALERT_KINDS,
   ...EVIDENCE_KINDS,
   ...MEMBERSHIP_KINDS,
   ...RESHARING_KINDS,

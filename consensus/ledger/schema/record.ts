@@ -11,6 +11,7 @@ import {
 import {
   bytesShape,
   idShape,
+  integerShape,
   linkShape,
   listShape,
   objectShape,
@@ -65,6 +66,8 @@ export const RECORD_KINDS = {
        * without it they stay for good.
        */
       replaces: listShape(objectShape({ record: idShape, tag: wholeTagShape }), 1, PROVISIONAL_RECORDS_MAX),
+      /** Positions in `records` of those with an urgent value. Clients send it only with the patient's consent. */
+      urgent: listShape(integerShape(0, ANCHOR_RECORDS_MAX - 1), 1, ANCHOR_RECORDS_MAX),
     },
     // Headers are held where the receipts say, and each goes with its own record.
     about: null,

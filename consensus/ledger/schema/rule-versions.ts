@@ -37,6 +37,8 @@ export const RULES = {
   networkRestart: 4,
   /** A patient's profile can be replaced, and a founding administrator can set her own, by `person.correct`. */
   corrections: 4,
+  /** Notices of urgent records, limits for devices, and acknowledgements. */
+  alerts: 4,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

@@ -1,4 +1,5 @@
 import { ACCOUNT_STATE } from './account.ts';
+import { ALERT_STATE } from './alert.ts';
 import { ASSIGNMENT_STATE } from './assignment.ts';
 import { AUDIT_STATE } from './audit.ts';
 import { DEPOSIT_STATE } from './deposit.ts';
@@ -29,6 +30,7 @@ export const STATE = {
   ...INSTITUTION_STATE,
   ...DEPOSIT_STATE,
   ...EMERGENCY_STATE,
+  ...ALERT_STATE,
   ...EVIDENCE_STATE,
   ...MEMBERSHIP_STATE,
   ...RESHARING_STATE,

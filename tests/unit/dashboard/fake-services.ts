@@ -1,4 +1,4 @@
-import { linkOf, nobleBackend, sha256, utf8, type CID } from '#crypto';
+import { linkOf, nobleBackend, sha256, utf8, type CID, toHex } from '#crypto';
 import type { BlockEvent, NodeStatus } from '#client/sdk';
 import type { RecordedRefusal } from '../../../node/proxy/refusal-log.ts';
 import {
@@ -11,6 +11,7 @@ import {
   type LedgerAccount,
   type NodeServices,
   type NotificationTarget,
+  type OpenAlert,
   type ServiceEvent,
 } from '#node/services';
 import type { BackupLogEntry } from '#node/backup/backup-log.ts';
@@ -239,6 +240,19 @@ export class FakeServices implements NodeServices {
 
   notificationTargets(height: number): NotificationTarget[] {
     return this.news.get(height) ?? [];
+  }
+
+  /** By patient (hex), as a test wants them. */
+  readonly alerts = new Map<string, OpenAlert>();
+  readonly mailReports: { patient: Uint8Array; doctors: Uint8Array[] }[] = [];
+
+  openAlert(patient: Uint8Array): OpenAlert | undefined {
+    return this.alerts.get(toHex(patient));
+  }
+
+  reportAlertMail(mail: { patient: Uint8Array; doctors: Uint8Array[] }): Promise<void> {
+    this.mailReports.push(mail);
+    return Promise.resolve();
   }
 
   recoveredAccount(keys: Uint8Array): undefined {

@@ -2,9 +2,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { deriveNodeKeys, sha256, utf8 } from '#crypto';
+import { deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
 import type { NotificationTarget } from '#node/services';
 import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
+import { ALERT_MAIL_GAP_MS, ESCALATE_AFTER_MS } from '../../../dashboard/mail/alert-schedule.ts';
 import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
 import { createSelfSealer } from '../../../node/backup/self-sealed-box.ts';
 import { backend, FakeServices, idOf, personOf, type Person } from './fake-services.ts';
@@ -53,6 +54,8 @@ beforeEach(async () => {
   services.addAccount(office, 'active', { home, role: 'administrator' });
   smtp.inbox.length = 0;
   services.news.clear();
+  services.alerts.clear();
+  services.mailReports.length = 0;
   smtp.mood = 'takes';
   smtp.refusals.clear();
   await start();
@@ -333,5 +336,76 @@ describe('an address goes', () => {
     expect(isKept()).toBe(false);
     expect((await ask(maria, 'GET', '/mail')).json()).toEqual({ isOffered: false, topics: [] });
     expect((await choose(maria, ADDRESS)).status).toBe(404);
+  });
+});
+
+describe('an urgent value', () => {
+  const [DOCTOR, OFFICE] = ['<alice@north.example>', '<office@north.example>'];
+  const subjects = (): string[] =>
+    smtp.inbox.map(({ headers }) => /^Subject: .*?: (.*)$/m.exec(headers)?.[1]?.trim() ?? '');
+
+  /** A block with an urgent record of Maria's, written by her watch. */
+  function raise(): void {
+    const first = { firstHeight: height + 1, sinceMs: served.clock.now(), ...services.openAlert(maria.id) };
+    const people = { doctors: [alice.id], family: [maria.id], writer: idOf('watch') };
+    services.alerts.set(toHex(maria.id), { ...first, ...people, lastHeight: height + 1 });
+    commit({ kind: 'urgent-value', people: [maria.id] });
+  }
+
+  /** Waits until a round of sending has run from start to end. */
+  async function settle(): Promise<void> {
+    const before = recipients().length;
+    commit({ kind: 'emergency', people: [maria.id] });
+    await soon(() => recipients().slice(before).includes(`<${ADDRESS}>`));
+  }
+
+  beforeEach(async () => {
+    await subscribe(alice, DOCTOR.slice(1, -1), { topics: [] });
+    await subscribe(office, OFFICE.slice(1, -1), { topics: [] });
+  });
+
+  it('is mailed to the doctor at once, and after a restart to her administrators when nobody acknowledges', async () => {
+    raise();
+    await soon(() => services.mailReports.length === 1);
+    expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
+    expect(recipients()).toEqual([DOCTOR]);
+    expect(smtp.inbox[0]?.text).toContain('urgent alert for a patient');
+    await served.dashboard.stop();
+    await start();
+    served.clock.advance(ESCALATE_AFTER_MS);
+    await later(() => smtp.inbox.length === 3);
+    expect(recipients()).toEqual([DOCTOR, DOCTOR, OFFICE]);
+    expect(subjects()[1]).toContain('still not acknowledged');
+    expect(smtp.inbox[2]?.text).toContain(toHex(alice.id).slice(0, 8));
+    for (const { text } of smtp.inbox) expect(text).not.toContain(toHex(maria.id).slice(0, 8));
+  });
+
+  it('is mailed once for a run, not escalated once acknowledged, and mailed at once when it is new', async () => {
+    await subscribe(maria, ADDRESS);
+    const toDoctor = (): number => recipients().filter((to) => to === DOCTOR).length;
+    for (let i = 0; i < 20; i += 1) raise();
+    await soon(() => recipients().includes(`<${ADDRESS}>`));
+    raise();
+    await settle();
+    expect(toDoctor()).toBe(1);
+    served.clock.advance(ALERT_MAIL_GAP_MS);
+    await soon(() => recipients().filter((to) => to === `<${ADDRESS}>`).length === 3);
+    expect(toDoctor()).toBe(2);
+    services.alerts.clear();
+    served.clock.advance(ESCALATE_AFTER_MS);
+    await settle();
+    expect(recipients()).not.toContain(OFFICE);
+    raise();
+    await soon(() => toDoctor() === 3);
+  });
+
+  it('is reported as mailed only when the mail server has taken it', async () => {
+    smtp.mood = 'hangs-up';
+    raise();
+    await soon(() => served.dashboard.notifier?.figures.failed === 1);
+    expect(services.mailReports).toEqual([]);
+    smtp.mood = 'takes';
+    await later(() => services.mailReports.length === 1);
+    expect(recipients()).toEqual([DOCTOR]);
   });
 });

@@ -17,7 +17,7 @@ interface Ward {
 }
 
 export function useCare(chain: Recorder): void {
-  for (const use of [useRunningGrant, useRenewal, useGuardian, useRecovery]) {
+  for (const use of [useRunningGrant, useRenewal, useGuardian, useRecovery, useAlerts]) {
     const name = `patient of ${use.name} ${chain.rules}`;
     const doctor = `doctor of ${name}`;
     chain.admit(name, 'patient', 'north');
@@ -41,6 +41,23 @@ function useRunningGrant({ chain, name, patient, doctor, step }: Ward): void {
   step(NOT_IN_FORCE, 'ok', extension());
   step('grant-unknown', 'ok', chain.sign(name, 'grant.revoke', { grant }));
   step(NOT_IN_FORCE, 'grant-revoked', extension());
+}
+
+function useAlerts({ chain, name, patient, doctor, step }: Ward): void {
+  const urgent = (record: string) =>
+    chain.sign(name, 'record.anchor', { ...chain.anchor(name, name, { [record]: [] }), urgent: [0] });
+  const mailed = () => chain.signAsNode('north', 'alert.mailed', { patient, doctors: [person(doctor).id] });
+  step(NOT_IN_FORCE, 'ok', urgent('without consent'));
+  step(NOT_IN_FORCE, 'not-permitted', mailed());
+  step(NOT_IN_FORCE, 'ok', chain.sign(name, 'alert.consent', { patient, isOn: true }));
+  step(NOT_IN_FORCE, 'ok', urgent('with consent'));
+  step(NOT_IN_FORCE, 'ok', mailed());
+  const limits = { patient, record: recordId('one', doctor, name), silenceHours: 8, boxes: [] };
+  step(NOT_IN_FORCE, 'not-permitted', chain.sign(name, 'alert.limits', limits));
+  step(NOT_IN_FORCE, 'ok', chain.sign(doctor, 'alert.limits', limits));
+  const records = [recordId('with consent', name, name)];
+  step(NOT_IN_FORCE, 'ok', chain.sign(doctor, 'alert.acknowledge', { patient, records }));
+  step(NOT_IN_FORCE, 'not-permitted', mailed());
 }
 
 function useRenewal({ chain, name, patient, doctor, step }: Ward): void {

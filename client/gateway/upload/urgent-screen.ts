@@ -1,0 +1,69 @@
+/** Decides which readings of a gateway raise an alert. */
+import {
+  ALERT_AGE_MS_MAX,
+  sideOfValue,
+  urgentMeasureOf,
+  type UrgentSide,
+  type WriterLimits,
+} from '#client/clinical';
+import { vitalSignsForCode, type FlaggedReading } from '../intake/device-reading.ts';
+
+/** A run of urgent readings raises again after this long. */
+const REPEAT_MS = 15 * 60_000;
+/** It also raises again when it has become worse by this share of the value that raised last. */
+const WORSE_SHARE = 0.05;
+
+/** The most extreme value of one measure on one side of its limits. */
+export interface UrgentPeak {
+  readonly code: string;
+  readonly side: UrgentSide;
+  readonly value: number;
+}
+
+type Reading = Pick<FlaggedReading, 'code' | 'values' | 'flags' | 'timeMs'>;
+
+const keyOf = ({ code, side }: UrgentPeak): string => `${code}/${side}`;
+const worseBy = ({ side, value }: UrgentPeak, than: number): number =>
+  side === 'high' ? value - than : than - value;
+
+/** The peaks among these readings. One that nobody believes, or that is over a week old, is not urgent. */
+export function urgentPeaks(
+  readings: readonly Reading[],
+  limits: WriterLimits,
+  wallMs: number,
+): UrgentPeak[] {
+  const peaks = new Map<string, UrgentPeak>();
+  for (const { code: sent, values, flags, timeMs } of readings) {
+    if (flags.includes('implausible') || timeMs < wallMs - ALERT_AGE_MS_MAX) continue;
+    for (const [i, sign] of (vitalSignsForCode(sent) ?? []).entries()) {
+      const [code, value] = [urgentMeasureOf(sign.code)?.code, values[i]];
+      if (code === undefined || value === undefined) continue;
+      const side = sideOfValue({ code, value, timeMs }, limits);
+      if (side === undefined) continue;
+      const peak = { code, side, value };
+      const known = peaks.get(keyOf(peak));
+      if (known === undefined || worseBy(peak, known.value) > 0) peaks.set(keyOf(peak), peak);
+    }
+  }
+  return [...peaks.values()];
+}
+
+/** Lets a run of urgent readings through once, and again when it lasts or gets worse. Times are of a monotonic clock. */
+export class RunThrottle {
+  readonly #last = new Map<string, { readonly value: number; readonly atMs: number }>();
+
+  due(peaks: readonly UrgentPeak[], nowMs: number): UrgentPeak[] {
+    return peaks.filter((peak) => {
+      const last = this.#last.get(keyOf(peak));
+      return (
+        last === undefined ||
+        nowMs - last.atMs >= REPEAT_MS ||
+        worseBy(peak, last.value) >= last.value * WORSE_SHARE
+      );
+    });
+  }
+
+  note(peaks: readonly UrgentPeak[], nowMs: number): void {
+    for (const peak of peaks) this.#last.set(keyOf(peak), { value: peak.value, atMs: nowMs });
+  }
+}

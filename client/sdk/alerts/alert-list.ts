@@ -1,0 +1,140 @@
+/** Builds a patient's alerts from the records that their writers marked as urgent, and the ledger's acknowledgements. */
+import { toHex } from '#crypto';
+import { readAcknowledgement, stateKeys, type Acknowledgement } from '#consensus/ledger';
+import { ALERT_KEYWORD, CATEGORIES, urgentResults, type Resource, type UrgentResult } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { Records } from '../records/records.ts';
+import { tryParseResource } from '../records/resource-record.ts';
+import type { Hit, SearchResult } from '../search/search.ts';
+import type { Sharing } from '../sharing/sharing.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** Opened records whose results are kept, so that a list that is refreshed opens only what is new. */
+const RESULTS_KEPT_MAX = 10_000;
+const UNREADABLE: UrgentResult = {
+  run: '',
+  resource: { resourceType: 'Observation' },
+  severity: 0,
+  timeMs: undefined,
+};
+
+/** Whose alerts: a patient whose keys the caller holds, or the patient of a grant to the caller. */
+export type AlertSource = { readonly patient: Uint8Array } | { readonly grant: Uint8Array };
+
+/** A run of urgent values of one kind. */
+export interface Alert {
+  /** The worst value of the run, as an Observation. It has no code if the record could not be read. */
+  readonly resource: Resource;
+  /** When that value was measured. */
+  readonly timeMs: number;
+  /** The record that holds it. If its `amendedBy` is set, it has been corrected or withdrawn since. */
+  readonly hit: Hit;
+  /** All records of the run, oldest first; pass their ids to `acknowledge`. */
+  readonly hits: readonly Hit[];
+  /** Who acknowledged it and when, by block time; null while it is open. */
+  readonly acknowledgement: Acknowledgement | null;
+}
+
+/** A list of alerts, newest first. An empty one means "none" only if it is `complete`. */
+export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
+  readonly alerts: readonly Alert[];
+}
+
+export interface AlertQuery {
+  /** Only records that were written from then on. Default: all, however old. */
+  readonly sinceMs?: number;
+  /** Also lists the alerts that were acknowledged from then on. Default: only open ones. */
+  readonly acknowledgedSinceMs?: number;
+}
+
+export class AlertLister {
+  readonly #connection: Connection;
+  readonly #records: Records;
+  readonly #sharing: Sharing;
+  /** By record (hex). */
+  readonly #results = new Map<string, readonly UrgentResult[]>();
+
+  constructor(parts: { connection: Connection; records: Records; sharing: Sharing }) {
+    this.#connection = parts.connection;
+    this.#records = parts.records;
+    this.#sharing = parts.sharing;
+  }
+
+  async list(query: AlertSource & AlertQuery, options: CallOptions): Promise<AlertList> {
+    const { sinceMs = 0, acknowledgedSinceMs = Number.POSITIVE_INFINITY } = query;
+    const wanted = { keywords: '*', anyOf: [ALERT_KEYWORD], sinceMs };
+    const found =
+      'grant' in query
+        ? await this.#sharing.search({ ...wanted, grant: query.grant }, options)
+        : await this.#records.search({ ...wanted, patient: query.patient, categories: CATEGORIES }, options);
+    const acknowledgements = await this.acknowledgements(
+      found.hits.map(({ recordId }) => recordId),
+      options,
+    );
+    const listed = found.hits
+      .map((hit, i) => ({ hit, acknowledgement: acknowledgements[i] ?? null }))
+      .filter(
+        ({ acknowledgement }) => acknowledgement === null || acknowledgement.timeMs >= acknowledgedSinceMs,
+      )
+      .toSorted((a, b) => a.hit.timeMs - b.hit.timeMs);
+    await this.#open(
+      query,
+      listed.map(({ hit }) => hit),
+      options,
+    );
+    const results = listed.flatMap((one) =>
+      (this.#results.get(toHex(one.hit.recordId)) ?? []).map((result) => ({ ...one, ...result })),
+    );
+    // A corrected value must not stand for a run of values that still hold.
+    const runs = Map.groupBy(
+      results,
+      ({ run, hit, acknowledgement }) => `${run}/${hit.amendedBy === null}/${acknowledgement?.timeMs}`,
+    );
+    const alerts = [...runs.values()].map((run): Alert => {
+      const { resource, timeMs, hit, acknowledgement } = run.reduce((a, b) =>
+        b.severity >= a.severity ? b : a,
+      );
+      const hits = [...new Set(run.map((one) => one.hit))];
+      return { resource, timeMs: timeMs ?? hit.timeMs, hit, hits, acknowledgement };
+    });
+    const { complete, gap } = found;
+    return { alerts: alerts.toSorted((a, b) => b.timeMs - a.timeMs), complete, ...(gap && { gap }) };
+  }
+
+  async acknowledgements(
+    records: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<(Acknowledgement | null)[]> {
+    if (records.length === 0) return [];
+    const { get } = await this.#connection.state.read(records.map(stateKeys.acknowledgement), options);
+    return records.map((record) => readAcknowledgement(get, record) ?? null);
+  }
+
+  /** One record that does not open must hide neither the others nor itself. */
+  async #open(source: AlertSource, hits: readonly Hit[], options: CallOptions): Promise<void> {
+    if (this.#results.size > RESULTS_KEPT_MAX) this.#results.clear();
+    const fresh = hits.filter(({ recordId }) => !this.#results.has(toHex(recordId)));
+    if (fresh.length === 0) return;
+    try {
+      const opened =
+        'grant' in source
+          ? (await this.#sharing.openShared({ grant: source.grant, hits: fresh }, options)).records
+          : await this.#records.openAll(fresh, options);
+      for (const record of opened) this.#results.set(toHex(record.hit.recordId), resultsOf(record));
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+      for (const hit of fresh) {
+        if (fresh.length === 1) this.#results.set(toHex(hit.recordId), [UNREADABLE]);
+        else await this.#open(source, [hit], options);
+      }
+    }
+  }
+}
+
+function resultsOf(record: OpenedRecord): UrgentResult[] {
+  const resource = tryParseResource(record);
+  const keywords = record.keywords.map(({ keyword }) => keyword);
+  return resource === undefined ? [UNREADABLE] : urgentResults(resource, keywords);
+}

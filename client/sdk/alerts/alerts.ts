@@ -1,0 +1,165 @@
+import {
+  ACKNOWLEDGE_RECORDS_MAX,
+  inChargeKeys,
+  readNotices,
+  readRunningGrants,
+  responderCandidates,
+  respondersOf,
+  standingNotices,
+  stateKeys,
+  type Acknowledgement,
+  type Notices,
+} from '#consensus/ledger';
+import type { PatientLimits, WriterLimits } from '#client/clinical';
+import { chunks, uniqueIds } from '../collections.ts';
+import type { Connection } from '../connection.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { Records } from '../records/records.ts';
+import type { SearchCompartment } from '../search/search.ts';
+import type { Sharing } from '../sharing/sharing.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
+import type { AlertLimits, LimitsStore } from './limits-store.ts';
+import { findSilentDevices, type SilentDevice } from './silent-devices.ts';
+
+const MONITORED_CATEGORY = 'vital-signs';
+
+/** Whether a patient's urgent values lead to e-mails, and to whom they went. */
+export interface NoticeStatus extends Notices {
+  /** The doctors in charge and those who cover. Each gets an e-mail only if he gave his institution an address. */
+  readonly responders: readonly Uint8Array[];
+}
+
+interface AlertsParts {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly records: Records;
+  readonly sharing: Sharing;
+  readonly limits: LimitsStore;
+}
+
+/** Alerts about urgent values. No call raises one: every upload is screened against the patient's limits. */
+export class Alerts {
+  readonly #parts: AlertsParts;
+  readonly #lister: AlertLister;
+
+  constructor(parts: AlertsParts) {
+    this.#parts = parts;
+    this.#lister = new AlertLister(parts);
+  }
+
+  /**
+   * Lists the urgent values that no doctor has acknowledged, however old. A run of values of one kind is one alert. The records
+   * are opened, which is entered in the patient's audit log.
+   *
+   * @example
+   * const { alerts } = await doctor.alerts.list({ patient });
+   * await doctor.alerts.acknowledge(patient, alerts[0].hits.map(({ recordId }) => recordId));
+   * @throws ClientError `no-access` without the patient's keys; `refused` when the grant has ended
+   */
+  async list(query: AlertSource & AlertQuery, options: CallOptions = {}): Promise<AlertList> {
+    return await this.#lister.list(query, options);
+  }
+
+  /**
+   * Records on the ledger that this doctor has seen these records, which ends their alerts for everybody. A doctor in charge,
+   * one who covers and one with a running grant can call it. It is safe to repeat.
+   * @throws ClientError `refused` (`not-permitted`) for anybody else
+   */
+  async acknowledge(
+    patient: Uint8Array,
+    records: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<void> {
+    for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX))
+      await this.#parts.connection.submission.submit(
+        'alert.acknowledge',
+        { patient, records: some },
+        options,
+      );
+  }
+
+  /** Who acknowledged each of these records, and when; null where nobody has. */
+  async acknowledgements(
+    records: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<(Acknowledgement | null)[]> {
+    return await this.#lister.acknowledgements(records, options);
+  }
+
+  /** Lists the devices that sent vital signs and have stopped. `nextMs` is when the list can next change without a write. */
+  async silentDevices(
+    source: AlertSource,
+    options: CallOptions = {},
+  ): Promise<{ silent: SilentDevice[]; nextMs: number | null }> {
+    const { connection, keyrings, sharing } = this.#parts;
+    if ('patient' in source) {
+      const own = async (months: string[]): Promise<SearchCompartment[]> => {
+        await keyrings.load(source.patient, options);
+        return keyrings.compartments(source.patient, [MONITORED_CATEGORY], months);
+      };
+      return await findSilentDevices(connection, source.patient, own, options);
+    }
+    const { grant, terms } = await sharing.open(source.grant, options);
+    const shared = terms.compartments
+      .map(({ compartment }) => compartment)
+      .filter(({ name }) => name.category === MONITORED_CATEGORY);
+    return await findSilentDevices(connection, grant.patient, () => Promise.resolve(shared), options);
+  }
+
+  /**
+   * Turns e-mails about urgent values on or off, as the patient or her guardian. While they are on, every institution learns
+   * which of her records are urgent and when, but not what they say. They are off at first.
+   */
+  async setNotices(patient: Uint8Array, isOn: boolean, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#parts.connection.submission.submit('alert.consent', { patient, isOn }, options);
+  }
+
+  /** Whether e-mails are on, who would get them, and whose institution has reported sending one about the open notices. */
+  async notices(patient: Uint8Array, options: CallOptions = {}): Promise<NoticeStatus> {
+    const { state, clock } = this.#parts.connection;
+    const nowMs = clock.now();
+    const first = [...inChargeKeys(patient), stateKeys.runningGrants(patient), stateKeys.notices(patient)];
+    // Each step reads what the step before named, and `known` keeps them consistent.
+    const once = { ...options, known: new Map() };
+    const { get } = await state.read(first, once);
+    const second = [
+      ...first,
+      ...readRunningGrants(get, patient, nowMs).map(({ grant }) => stateKeys.grant(grant)),
+      ...readNotices(get, patient).open.map(({ record }) => stateKeys.record(record)),
+    ];
+    const people = responderCandidates((await state.read(second, once)).get, patient, nowMs).map(
+      stateKeys.person,
+    );
+    const all = await state.read([...second, ...people], once);
+    return { ...standingNotices(all.get, patient), responders: respondersOf(all.get, patient, nowMs) };
+  }
+
+  /** The limits that apply to a patient whose keys the caller holds. */
+  async limits(patient: Uint8Array, options: CallOptions = {}): Promise<AlertLimits> {
+    return await this.#parts.limits.read(patient, options);
+  }
+
+  /** The limits against which this client's uploads are screened. A device can call it, and it usually costs one request. */
+  async writerLimits(patient: Uint8Array, options: CallOptions = {}): Promise<WriterLimits> {
+    const { limits } = this.#parts;
+    return await limits.load(patient, await limits.entry(patient, options), options);
+  }
+
+  /**
+   * Replaces a patient's own limits, as a doctor who holds her keys. They apply to what is written from now on, by anybody,
+   * her devices included. A measure that is left out has the default for her age.
+   *
+   * @example
+   * await doctor.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } }, silenceHours: 24 });
+   * @throws ClientError `input-invalid`, `no-access`
+   */
+  async setLimits(
+    patient: Uint8Array,
+    init: { readonly limits: PatientLimits; readonly silenceHours?: number },
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    return await this.#parts.limits.set(patient, init, options);
+  }
+}

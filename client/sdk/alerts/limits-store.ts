@@ -1,0 +1,228 @@
+/**
+ * Brings a patient's limits to every writer. A doctor stores them as a record, which the ledger names, so a reader opens it
+ * without a search. A device cannot open records, so it gets a copy in a box of one fixed size.
+ */
+import { toHex, utf8 } from '#crypto';
+import {
+  readLimits,
+  readRecord,
+  readSignKeysAt,
+  RULES,
+  rulesAt,
+  SILENCE_HOURS_MAX,
+  STATE,
+  stateKeys,
+  type LimitsEntry,
+  type Person,
+} from '#consensus/ledger';
+import {
+  areValidLimits,
+  LIMITS_RECORD,
+  limitsResource,
+  patientLimitsIn,
+  textOf,
+  type PatientLimits,
+  type Resource,
+  type WriterLimits,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import type { Connection } from '../connection.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { readListedEntries } from '../ledger/counted-list.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import { OWNER_RECORD } from '../people/owner-resource.ts';
+import { accountPatient, knownPatients } from '../people/patient-lookup.ts';
+import { locateRecord } from '../records/named-record.ts';
+import { resourceRecord, tryParseResource } from '../records/resource-record.ts';
+import { messageContext, openFrom, sealTo } from '../sharing/sealed-note.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** Twice the time for which a gateway holds readings back while nobody looks. */
+export const SILENCE_HOURS_DEFAULT = 12;
+/** Every box has this size, so that it shows neither how many limits there are nor whether the patient is a child. */
+const BOX_TEXT_LENGTH = 2048;
+/** From 12 years on the defaults are an adult's, so a device is not told the date of birth of anybody older. */
+const CHILD_MS = 12 * 366 * 24 * 3_600_000;
+
+/** The limits that apply to a patient. */
+export interface AlertLimits extends WriterLimits {
+  /** Her own, by LOINC code. Other measures have the defaults for her age. */
+  readonly limits: PatientLimits;
+  /** After this long without data a device is listed as silent. 0: never. */
+  readonly silenceHours: number;
+  /** Active devices that were not given these limits, because a client of an earlier release enrolled them. */
+  readonly unreached: readonly Uint8Array[];
+}
+
+type LimitsClient = Pick<PhrClient, 'people' | 'profiles' | 'records'>;
+
+export class LimitsStore {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  readonly #client: () => LimitsClient;
+  /** By patient (hex), with the block of the ledger's entry that they came from. */
+  readonly #loaded = new Map<string, WriterLimits & { readonly height: number }>();
+
+  constructor(connection: Connection, keyrings: Keyrings, client: () => LimitsClient) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+    this.#client = client;
+  }
+
+  entry(patient: Uint8Array, options: CallOptions): Promise<LimitsEntry | undefined> {
+    return this.#connection.state.entry(STATE.limits, patient, options);
+  }
+
+  /** The limits that the ledger's entry stands for, as a device or a reader can know them. */
+  async load(patient: Uint8Array, entry: LimitsEntry | undefined, given: CallOptions): Promise<WriterLimits> {
+    const { onProgress: _, ...options } = given;
+    const known = this.#loaded.get(toHex(patient));
+    if (known !== undefined && known.height === entry?.height) return known;
+    const { seeds } = await this.#keyrings.load(patient, options);
+    const loaded =
+      seeds.length === 0
+        ? await this.#openBox(entry, options)
+        : {
+            limits: await this.#openRecord(patient, entry?.record ?? null, options),
+            birthDate: known?.birthDate ?? (await this.#birthDate(patient, options)),
+          };
+    this.#loaded.set(toHex(patient), { ...loaded, height: entry?.height ?? 0 });
+    return loaded;
+  }
+
+  async read(patient: Uint8Array, options: CallOptions): Promise<AlertLimits> {
+    const entry = await this.entry(patient, options);
+    const { limits, birthDate } = await this.load(patient, entry, options);
+    const reached = new Set(entry?.boxes.map(({ device }) => toHex(device)));
+    const devices = await this.#activeDevices(patient, options);
+    const unreached = devices.map(({ id }) => id).filter((id) => !reached.has(toHex(id)));
+    return { limits, birthDate, silenceHours: entry?.silenceHours ?? SILENCE_HOURS_DEFAULT, unreached };
+  }
+
+  async set(
+    patient: Uint8Array,
+    { limits, silenceHours }: { readonly limits: PatientLimits; readonly silenceHours?: number },
+    options: CallOptions,
+  ): Promise<Submitted> {
+    const hours = silenceHours ?? 0;
+    if (!areValidLimits(limits)) throw new ClientError('input-invalid', { what: 'limits' });
+    if (!Number.isInteger(hours) || hours < 0 || hours > SILENCE_HOURS_MAX)
+      throw new ClientError('input-invalid', { what: 'silenceHours' });
+    const { keys, clock, state } = this.#connection;
+    // Checked before the record is written: one that the ledger does not name would show limits that no writer uses.
+    if ((await this.#keyrings.person(keys.id, options)).role !== 'doctor')
+      throw new ClientError('no-access', { what: 'only a doctor sets limits' });
+    const { entry, isInForce } = await this.#entryToWrite(patient, options);
+    if (!isInForce) throw new ClientError('no-access', { what: 'the ledger has no alerts yet' });
+    const before = entry?.record ? await state.entry(STATE.record, entry.record, options) : undefined;
+    const isAmendable = before?.amendedBy === null && before.erasedHeight === null;
+    const { category, month, keyword } = LIMITS_RECORD;
+    const resource = limitsResource(limits, { subject: `Patient/${toHex(patient)}`, timeMs: clock.now() });
+    const record = {
+      ...resourceRecord(resource, { category, month, keywords: [keyword], author: toHex(keys.id) }),
+      ...(isAmendable && { amends: { recordId: before.id, header: before.header } }),
+    };
+    const [written] = await this.#client().records.upload({ patient, records: [record] }, options);
+    const named = {
+      record: written?.recordId ?? null,
+      silenceHours: silenceHours ?? entry?.silenceHours ?? null,
+    };
+    return await this.#publish(
+      patient,
+      named,
+      { limits, birthDate: await this.#birthDate(patient, options) },
+      options,
+    );
+  }
+
+  /** Seals the present limits to all devices. It does so for every patient, so that it says nothing about this one. */
+  async sendToDevices(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const { entry, isInForce } = await this.#entryToWrite(patient, options);
+    if (!isInForce) return;
+    const named = { record: entry?.record ?? null, silenceHours: entry?.silenceHours ?? null };
+    await this.#publish(patient, named, await this.load(patient, entry, options), options);
+  }
+
+  async #entryToWrite(patient: Uint8Array, options: CallOptions) {
+    const keys = [stateKeys.limits(patient), stateKeys.rules()];
+    const { get, height } = await this.#connection.state.read(keys, options);
+    return { entry: readLimits(get, patient), isInForce: rulesAt(get, height + 1) >= RULES.alerts };
+  }
+
+  async #publish(
+    patient: Uint8Array,
+    named: Pick<LimitsEntry, 'record' | 'silenceHours'>,
+    { limits, birthDate = '' }: WriterLimits,
+    options: CallOptions,
+  ): Promise<Submitted> {
+    const connection = this.#connection;
+    const isChild = Date.parse(birthDate) > connection.clock.now() - CHILD_MS;
+    const text = utf8(JSON.stringify({ limits, ...(isChild && { birthDate }) }).padEnd(BOX_TEXT_LENGTH));
+    const boxes: LimitsEntry['boxes'] = [];
+    for (const { id, keys } of await this.#activeDevices(patient, options)) {
+      const box = sealTo(connection, keys, messageContext(connection, connection.keys.id, id), text);
+      boxes.push({ device: id, box: await connection.blocks.putRaw(box, options) });
+    }
+    return await connection.submission.submit('alert.limits', { patient, ...named, boxes }, options);
+  }
+
+  async #activeDevices(patient: Uint8Array, options: CallOptions): Promise<Person[]> {
+    const all = await readListedEntries(this.#connection, STATE.person, 'devices-of', patient, options);
+    return all.filter(({ status }) => status === 'active');
+  }
+
+  /** A box that does not open leaves the defaults in force: it must not keep a device from writing. */
+  async #openBox(entry: LimitsEntry | undefined, options: CallOptions): Promise<WriterLimits> {
+    const connection = this.#connection;
+    const me = connection.keys.id;
+    const link = entry?.boxes.find(({ device }) => toHex(device) === toHex(me))?.box;
+    if (entry === undefined || link === undefined) return { limits: {} };
+    const { by, height } = entry;
+    const { get } = await connection.state.read([stateKeys.person(by), stateKeys.keyHistory(by)], options);
+    const box = await connection.blocks.get(link, options);
+    try {
+      const sender = { id: by, signKeys: readSignKeysAt(get, by, height) };
+      const text = new TextDecoder().decode(
+        openFrom(connection, sender, messageContext(connection, by, me), box),
+      );
+      const { limits, birthDate } = JSON.parse(text) as WriterLimits;
+      return { limits: areValidLimits(limits) ? limits : {}, birthDate: textOf(birthDate) };
+    } catch {
+      return { limits: {} };
+    }
+  }
+
+  async #openRecord(
+    patient: Uint8Array,
+    id: Uint8Array | null,
+    options: CallOptions,
+  ): Promise<PatientLimits> {
+    if (id === null) return {};
+    const record = readRecord((await this.#connection.state.read([stateKeys.record(id)], options)).get, id);
+    if (record?.erasedHeight !== null) return {};
+    const compartments = this.#keyrings.compartments(
+      patient,
+      [LIMITS_RECORD.category],
+      [LIMITS_RECORD.month],
+    );
+    const hit = await locateRecord(this.#connection, record, compartments, options);
+    const opened = hit === undefined ? [] : await this.#client().records.openAll([hit], options);
+    return patientLimitsIn(opened.map(tryParseResource));
+  }
+
+  async #birthDate(patient: Uint8Array, options: CallOptions): Promise<string | undefined> {
+    const client = this.#client();
+    const inRecord = async (): Promise<Resource | undefined> => {
+      const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
+      if (hit === undefined) return (await knownPatients(client, patient, options))[0];
+      return tryParseResource(await client.records.open(hit, options));
+    };
+    try {
+      return textOf(((await accountPatient(client, patient, options)) ?? (await inRecord()))?.['birthDate']);
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,80 @@
+/** Alerts about urgent values: the patient's consent, open notices, her limits, and acknowledgements. No value is here. */
+import {
+  ACKNOWLEDGE_RECORDS_MAX,
+  LIMIT_BOXES_MAX,
+  MAILED_DOCTORS_MAX,
+  NOTICES_MAX,
+  SILENCE_HOURS_MAX,
+} from '../bounds.ts';
+import { idShape, integerShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { heightShape, idOrNull, SMALL, timeShape, type Id } from './field.ts';
+import { itsPatient, kind } from './kind.ts';
+import { RULES } from './rule-versions.ts';
+
+const consentShape = oneOf([true, false]);
+const limitsFields = {
+  /** The record of the patient's own limits; null while the defaults apply. */
+  record: idOrNull,
+  /** After this long without a record a device counts as silent. 0: never. Null: the clients' default. */
+  silenceHours: orNull(integerShape(0, SILENCE_HOURS_MAX)),
+  /** The same limits for each device, which cannot open the record. */
+  boxes: listShape(objectShape({ device: idShape, box: linkShape }), 0, LIMIT_BOXES_MAX),
+};
+
+export const ALERT_KINDS = {
+  /** Whether an anchor may tell the nodes that a record is urgent, so that they send e-mail. */
+  'alert.consent': kind({
+    by: ['patient'],
+    since: RULES.alerts,
+    body: { patient: idShape, isOn: consentShape },
+  }),
+  'alert.limits': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.alerts,
+    body: { patient: idShape, ...limitsFields },
+    about: itsPatient,
+  }),
+  /** A node's word that its mail server took an e-mail for these doctors about the patient's open notices. */
+  'alert.mailed': kind({
+    by: ['node'],
+    since: RULES.alerts,
+    body: { patient: idShape, doctors: listShape(idShape, 1, MAILED_DOCTORS_MAX) },
+  }),
+  'alert.acknowledge': kind({
+    by: ['doctor'],
+    since: RULES.alerts,
+    body: { patient: idShape, records: listShape(idShape, 1, ACKNOWLEDGE_RECORDS_MAX) },
+  }),
+};
+
+export const ALERT_STATE = {
+  notices: at<[patient: Id]>('notices', 1).holds(2 * SMALL, {
+    isOn: consentShape,
+    /** Urgent records that nobody has acknowledged, oldest first. */
+    open: listShape(objectShape({ record: idShape, height: heightShape, timeMs: timeShape }), 0, NOTICES_MAX),
+    /** Doctors who were sent an e-mail since `open` was last empty. */
+    mailed: listShape(objectShape({ doctor: idShape, timeMs: timeShape }), 0, MAILED_DOCTORS_MAX),
+  }),
+  limits: at<[patient: Id]>('limits', 1).holds(SMALL + LIMIT_BOXES_MAX * 96, {
+    ...limitsFields,
+    /** Who sealed the boxes. */
+    by: idShape,
+    height: heightShape,
+  }),
+  acknowledgement: at<[record: Id]>('acknowledgement', 1).holds(96, {
+    /** The first doctor who acknowledged the record, and when. */
+    doctor: idShape,
+    timeMs: timeShape,
+    /** When it was last acknowledged. A device's last record is acknowledged again for the silence after it. */
+    lastMs: timeShape,
+  }),
+};
+export type Notices = EntryOf<typeof ALERT_STATE.notices>;
+export type LimitsEntry = EntryOf<typeof ALERT_STATE.limits>;
+export type Acknowledgement = EntryOf<typeof ALERT_STATE.acknowledgement>;
+export const readLimits = ALERT_STATE.limits.read;
+export const readAcknowledgement = ALERT_STATE.acknowledgement.read;
+
+export const readNotices = (get: Get, patient: Id): Notices =>
+  ALERT_STATE.notices.read(get, patient) ?? { isOn: false, open: [], mailed: [] };

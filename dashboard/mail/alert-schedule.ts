@@ -1,0 +1,159 @@
+/**
+ * Who is due an e-mail about a patient's urgent values. The ledger says what is open; this file keeps only which patients to
+ * look at and what was sent, on the disk, so that a restart neither loses nor repeats a mail.
+ */
+import type { DatabaseSync } from 'node:sqlite';
+import { equalBytes, toHex } from '#crypto';
+import type { NodeServices, OpenAlert } from '#node/services';
+import { blob, inTransaction, openDatabase } from '../sqlite.ts';
+import type { MailContent } from './templates.ts';
+
+/** After this long without an acknowledgement, everybody is reminded and the doctors' administrators are told. */
+export const ESCALATE_AFTER_MS = 15 * 60_000;
+/** Between two mails to one person about one patient, as long as nothing was acknowledged. */
+export const ALERT_MAIL_GAP_MS = 10 * 60_000;
+
+const SCHEMA = `
+  CREATE TABLE IF NOT EXISTS alert_patients (patient BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS alert_mails (
+    patient BLOB NOT NULL,
+    person BLOB NOT NULL,
+    height INTEGER NOT NULL,
+    sent INTEGER NOT NULL,
+    overdue INTEGER NOT NULL,
+    unreported INTEGER NOT NULL,
+    PRIMARY KEY (patient, person)
+  ) STRICT, WITHOUT ROWID;
+`;
+
+/** One mail to one person, for all the patients that it is due for. */
+export interface AlertMail {
+  readonly person: Uint8Array;
+  readonly content: MailContent;
+  readonly about: readonly Due[];
+}
+
+interface Due {
+  readonly person: Uint8Array;
+  readonly role: 'doctor' | 'family' | 'office';
+  readonly patient: Uint8Array;
+  readonly alert: OpenAlert;
+  readonly isOverdue: boolean;
+}
+
+export class AlertSchedule {
+  readonly #database: DatabaseSync;
+  readonly #services: Pick<NodeServices, 'openAlert' | 'account'>;
+
+  /** @param file of the accounts, or `:memory:` */
+  constructor(file: string, services: Pick<NodeServices, 'openAlert' | 'account'>) {
+    this.#database = openDatabase(file, 'FULL');
+    this.#database.exec(SCHEMA);
+    this.#services = services;
+  }
+
+  watch(patient: Uint8Array): void {
+    this.#database.prepare('INSERT OR IGNORE INTO alert_patients VALUES (?)').run(patient);
+  }
+
+  /** @param office the administrators of this institution who have an address */
+  due(nowMs: number, office: readonly Uint8Array[]): AlertMail[] {
+    const all = this.#patients().flatMap((patient): Due[] => {
+      const alert = this.#services.openAlert(patient);
+      if (alert === undefined) {
+        // A node that is restoring its ledger knows nobody yet.
+        if (this.#services.account(patient) !== undefined) this.#close(patient);
+        return [];
+      }
+      const isOverdue = nowMs >= alert.sinceMs + ESCALATE_AFTER_MS;
+      // Whoever typed the value was told on the page.
+      const family = alert.family.filter((id) => isOverdue || !alert.writer || !equalBytes(id, alert.writer));
+      return [
+        ...alert.doctors.map((person) => ({ person, role: 'doctor' as const })),
+        ...family.map((person) => ({ person, role: 'family' as const })),
+        ...(isOverdue && alert.doctors.length > 0 ? office : []).map((person) => ({
+          person,
+          role: 'office' as const,
+        })),
+      ]
+        .map((one) => ({ ...one, patient, alert, isOverdue }))
+        .filter((one) => this.#isDue(one, nowMs));
+    });
+    return [...Map.groupBy(all, ({ person }) => toHex(person)).values()].flatMap((about) => {
+      const [first] = about;
+      return first === undefined ? [] : [{ person: first.person, content: contentOf(first, about), about }];
+    });
+  }
+
+  /** @param isDelivered false when the address does not exist: trying again is pointless, and the doctor was not told */
+  sent({ about }: AlertMail, nowMs: number, isDelivered: boolean): void {
+    const insert = this.#database.prepare('INSERT OR REPLACE INTO alert_mails VALUES (?, ?, ?, ?, ?, ?)');
+    inTransaction(this.#database, () => {
+      for (const { patient, person, role, alert, isOverdue } of about)
+        insert.run(
+          patient,
+          person,
+          alert.lastHeight,
+          nowMs,
+          Number(isOverdue),
+          Number(isDelivered && role === 'doctor'),
+        );
+    });
+  }
+
+  /** Mails to doctors of which the ledger does not know yet, and for which it would still take a report. */
+  unreported(): { patient: Uint8Array; doctors: Uint8Array[] }[] {
+    const select = this.#database.prepare(
+      'SELECT person FROM alert_mails WHERE patient = ? AND unreported = 1 AND height >= ?',
+    );
+    return this.#patients().flatMap((patient) => {
+      const alert = this.#services.openAlert(patient);
+      if (alert === undefined) return [];
+      const doctors = select
+        .all(patient, alert.firstHeight)
+        .map((row) => blob(row['person']))
+        .filter((id) => alert.doctors.some((doctor) => equalBytes(doctor, id)));
+      return doctors.length === 0 ? [] : [{ patient, doctors }];
+    });
+  }
+
+  reported(patient: Uint8Array): void {
+    this.#database.prepare('UPDATE alert_mails SET unreported = 0 WHERE patient = ?').run(patient);
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+
+  #isDue({ patient, person, alert, isOverdue }: Due, nowMs: number): boolean {
+    const last = this.#database
+      .prepare('SELECT * FROM alert_mails WHERE patient = ? AND person = ?')
+      .get(patient, person);
+    // Everything that the last mail was about has been acknowledged.
+    if (last === undefined || Number(last['height']) < alert.firstHeight) return true;
+    if (isOverdue && last['overdue'] === 0) return true;
+    return alert.lastHeight > Number(last['height']) && nowMs - Number(last['sent']) >= ALERT_MAIL_GAP_MS;
+  }
+
+  #patients(): Uint8Array[] {
+    return this.#database
+      .prepare('SELECT patient FROM alert_patients')
+      .all()
+      .map((row) => blob(row['patient']));
+  }
+
+  #close(patient: Uint8Array): void {
+    inTransaction(this.#database, () => {
+      this.#database.prepare('DELETE FROM alert_mails WHERE patient = ?').run(patient);
+      this.#database.prepare('DELETE FROM alert_patients WHERE patient = ?').run(patient);
+    });
+  }
+}
+
+/** A patient's own mail does not say that it is about her health: others may read her inbox. */
+function contentOf({ role }: Due, about: readonly Due[]): MailContent {
+  if (role === 'family') return { kind: 'urgent' };
+  if (role === 'doctor') return { kind: about.some(({ isOverdue }) => isOverdue) ? 'reminder' : 'alert' };
+  const numbers = about.flatMap(({ alert }) => alert.doctors.map((id) => toHex(id).slice(0, 8)));
+  return { kind: 'escalation', accounts: [...new Set(numbers)].join(', ') };
+}

@@ -1,0 +1,64 @@
+/** What a node can know of a patient's urgent values, and how it says that it has mailed her doctors. */
+import { equalBytes, type Backend, type NodeKeys } from '#crypto';
+import {
+  readGuardians,
+  readNonce,
+  readPerson,
+  readRecord,
+  respondersOf,
+  signTransaction,
+  standingNotices,
+  type Get,
+} from '#consensus/ledger';
+
+/** Long enough for a slow block, and short enough that a report that was lost does not arrive much later. */
+const EXPIRY_HEIGHTS = 200;
+
+/** The notices of one patient that nobody has acknowledged. */
+export interface OpenAlert {
+  /** Blocks of the oldest and the newest of them. */
+  readonly firstHeight: number;
+  readonly lastHeight: number;
+  /** Block time of the oldest. */
+  readonly sinceMs: number;
+  /** The responders who belong to this node's institution. */
+  readonly doctors: readonly Uint8Array[];
+  /** The patient and her guardians, wherever they belong. */
+  readonly family: readonly Uint8Array[];
+  /** Who wrote the newest urgent record. */
+  readonly writer: Uint8Array | undefined;
+}
+
+/** Undefined when the patient has no open notice, or has left. */
+export function readOpenAlert(
+  { get, nodeId, nowMs }: { get: Get; nodeId: Uint8Array; nowMs: number },
+  patient: Uint8Array,
+): OpenAlert | undefined {
+  const { open } = standingNotices(get, patient);
+  const [first, last] = [open[0], open.at(-1)];
+  if (first === undefined || last === undefined || readPerson(get, patient)?.status === 'revoked')
+    return undefined;
+  const isHere = (id: Uint8Array): boolean => {
+    const home = readPerson(get, id)?.home;
+    return home !== undefined && equalBytes(home, nodeId);
+  };
+  return {
+    firstHeight: first.height,
+    lastHeight: last.height,
+    sinceMs: first.timeMs,
+    doctors: respondersOf(get, patient, nowMs).filter(isHere),
+    family: [patient, ...readGuardians(get, patient, nowMs)],
+    writer: readRecord(get, last.record)?.writer,
+  };
+}
+
+/** Signs an `alert.mailed` transaction with the node's next nonce. */
+export function signMailReport(
+  { backend, keys, chainId }: { backend: Backend; keys: NodeKeys; chainId: Uint8Array },
+  { get, height }: { get: Get; height: number },
+  body: { patient: Uint8Array; doctors: Uint8Array[] },
+): Uint8Array {
+  const [nonce, expiresAtHeight] = [readNonce(get, keys.id), height + EXPIRY_HEIGHTS];
+  const envelope = { version: 1, chainId, sender: keys.id, nonce, expiresAtHeight } as const;
+  return signTransaction(backend, { ...envelope, kind: 'alert.mailed', body }, keys.validator.secretKey);
+}
