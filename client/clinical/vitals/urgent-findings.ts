@@ -21,6 +21,7 @@ import {
 import { decodeSamples } from './sampled-data.ts';
 import {
   inMeasureUnit,
+  URGENT_MEASURES,
   urgentMeasureIn,
   urgentMeasureOf,
   urgentRangeFor,
@@ -57,6 +58,14 @@ export interface WriterLimits {
 export function sideOfValue(one: LimitedValue, { limits, birthDate }: WriterLimits): UrgentSide | undefined {
   const years = ageOf(birthDate, one.timeMs)?.years;
   return urgentSide(one.value, urgentRangeFor(one.code, { years, limits }), one.comparator);
+}
+
+/** The default limits of every measure for somebody of this date of birth. */
+export function defaultLimits(birthDate: string | undefined, nowMs: number): PatientLimits {
+  const years = ageOf(birthDate, nowMs)?.years;
+  return Object.fromEntries(
+    URGENT_MEASURES.map(({ code }) => [code, urgentRangeFor(code, { years }) ?? { low: null, high: null }]),
+  );
 }
 
 /** Whether the default limits of any age make a value urgent. If none do, nobody needs to look up the age. */

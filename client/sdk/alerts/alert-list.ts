@@ -42,6 +42,7 @@ export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
   readonly alerts: readonly Alert[];
 }
 
+/** Narrows or widens `alerts.list`. */
 export interface AlertQuery {
   /** Only records that were written from then on. Default: all, however old. */
   readonly sinceMs?: number;

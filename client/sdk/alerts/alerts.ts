@@ -27,6 +27,8 @@ const MONITORED_CATEGORY = 'vital-signs';
 
 /** Whether a patient's urgent values lead to e-mails, and to whom they went. */
 export interface NoticeStatus extends Notices {
+  /** False until the patient has turned them on or off for the first time. */
+  readonly isChosen: boolean;
   /** The doctors in charge and those who cover. Each gets an e-mail only if he gave his institution an address. */
   readonly responders: readonly Uint8Array[];
 }
@@ -133,7 +135,12 @@ export class Alerts {
       stateKeys.person,
     );
     const all = await state.read([...second, ...people], once);
-    return { ...standingNotices(all.get, patient), responders: respondersOf(all.get, patient, nowMs) };
+    const isChosen = get(stateKeys.notices(patient)) !== undefined;
+    return {
+      ...standingNotices(all.get, patient),
+      isChosen,
+      responders: respondersOf(all.get, patient, nowMs),
+    };
   }
 
   /** The limits that apply to a patient whose keys the caller holds. */

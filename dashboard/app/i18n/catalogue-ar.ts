@@ -18,6 +18,7 @@ import publicPages from './ar/public.json' with { type: 'json' };
 import record from './ar/record.json' with { type: 'json' };
 import researcher from './ar/researcher.json' with { type: 'json' };
 import sharing from './ar/sharing.json' with { type: 'json' };
+import urgent from './ar/urgent.json' with { type: 'json' };
 import transactionKinds from './ar/transaction-kinds.json' with { type: 'json' };
 import type { Catalogue } from './types.ts';
 
@@ -46,5 +47,6 @@ export const arabicCatalogue: Catalogue = {
   ...record,
   ...researcher,
   ...sharing,
+  ...urgent,
   ...transactionKinds,
 };

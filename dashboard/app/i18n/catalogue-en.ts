@@ -19,6 +19,7 @@ import publicPages from './en/public.json' with { type: 'json' };
 import record from './en/record.json' with { type: 'json' };
 import researcher from './en/researcher.json' with { type: 'json' };
 import sharing from './en/sharing.json' with { type: 'json' };
+import urgent from './en/urgent.json' with { type: 'json' };
 import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
 
 /** Why an import skipped a row. The pages use the same texts as the command line. */
@@ -48,6 +49,7 @@ export const englishCatalogue = {
   ...record,
   ...researcher,
   ...sharing,
+  ...urgent,
   ...transactionKinds,
   ...rejectReasons,
 };

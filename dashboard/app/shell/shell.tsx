@@ -5,6 +5,7 @@ import { session } from '../state/session.ts';
 import { call, hasPendingCalls } from '../worker/rpc/call.ts';
 import { t } from '../i18n/translate.ts';
 import { AlertBanner } from './alert-banner.tsx';
+import { UrgentBanner } from './urgent-banner.tsx';
 import { lockWhenIdle } from './idle-lock.ts';
 import { LockScreen } from './lock-screen.tsx';
 import { Masthead } from './masthead.tsx';
@@ -88,6 +89,7 @@ export function Shell() {
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
+            {isActive ? <UrgentBanner /> : null}
             {isActive ? <AlertBanner /> : null}
             {(role === 'doctor' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />

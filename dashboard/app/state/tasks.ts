@@ -1,10 +1,20 @@
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
+import { urgentAlerts } from './worklist.ts';
 
-/** How much waits for the person, by the page where it is; empty for who is not signed in. */
-export const taskCounts = signal<Readonly<Record<string, number>>>({});
+/** The doctor's home, whose count is that of her open alerts. */
+export const WORKLIST_PATH = '/doctor';
+
+/** What the worker counted last, by the page where it is; empty for who is not signed in. */
+export const countedTasks = signal<Readonly<Record<string, number>>>({});
+
+/** How much waits for the person, by the page where it is. */
+export const taskCounts = computed<Readonly<Record<string, number>>>(() => ({
+  ...countedTasks.value,
+  [WORKLIST_PATH]: urgentAlerts.value.length,
+}));
 
 /** Before that nobody can say that nothing waits. */
-export const areTasksCounted = (): boolean => Object.keys(taskCounts.value).length > 0;
+export const areTasksCounted = (): boolean => Object.keys(countedTasks.value).length > 0;
 
 export const totalTaskCount = (): number =>
   Object.values(taskCounts.value).reduce((sum, count) => sum + count, 0);

@@ -1,8 +1,9 @@
 import { call } from '../worker/rpc/call.ts';
 import { consultRevision, recentBlocks } from './network.ts';
 import { session } from './session.ts';
-import { ALERTS_PATH, NOTIFY_STORAGE_KEY, taskCounts, tasksRevision } from './tasks.ts';
+import { ALERTS_PATH, countedTasks, NOTIFY_STORAGE_KEY, tasksRevision } from './tasks.ts';
 import { showNotification } from './notifications.ts';
+import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
 
 /** Blocks that come together are looked at together. */
 const CALM_MS = 2_000;
@@ -25,13 +26,13 @@ export async function refreshTaskCounts(): Promise<void> {
     call('account.alert-count', undefined).catch(() => undefined),
   ]);
   if ((tasks === undefined && !alerts) || session.peek() !== now || turn < taken) return;
-  const last = person === now.person.id ? taskCounts.peek() : {};
+  const last = person === now.person.id ? countedTasks.peek() : {};
   const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts ?? last[ALERTS_PATH] ?? 0 };
   taken = turn;
-  const [before, isFirst] = [taskCounts.peek(), person !== now.person.id];
+  const [before, isFirst] = [countedTasks.peek(), person !== now.person.id];
   person = now.person.id;
   if (JSON.stringify(before) === JSON.stringify(found)) return;
-  taskCounts.value = found;
+  countedTasks.value = found;
   if (isFirst) return;
   tasksRevision.value += 1;
   if (Object.entries(found).some(([page, many]) => many > (before[page] ?? 0))) showNotification();
@@ -40,21 +41,40 @@ export async function refreshTaskCounts(): Promise<void> {
 let timer = 0;
 let isFollowed = false;
 
+/** A doctor's worklist is followed in a hidden tab too, for the count in its title. */
+function refreshAll(): void {
+  timer = 0;
+  void refreshWorklist();
+  void refreshTaskCounts();
+}
+
+/** Later blocks do not put the timer off: on a busy network it would never fire. */
 function soon(): void {
-  window.clearTimeout(timer);
-  timer = window.setTimeout(() => void refreshTaskCounts(), CALM_MS);
+  if (timer === 0) timer = window.setTimeout(refreshAll, CALM_MS);
+}
+
+let urgentRecords = new Set<string>();
+
+function notifyOfNewAlerts(alerts: typeof urgentAlerts.value): void {
+  const records = new Set(alerts.map(({ alert }) => alert.id));
+  if ([...records].some((id) => !urgentRecords.has(id))) showNotification();
+  urgentRecords = records;
 }
 
 /** Counts after every block, for as long as the page is open. Not on loading: this script comes with the first page. */
 export function watchTasks(): void {
+  void refreshWorklist();
   void refreshTaskCounts();
   if (isFollowed) return;
   isFollowed = true;
   recentBlocks.subscribe(soon);
   consultRevision.subscribe(soon);
   document.addEventListener('visibilitychange', soon);
+  urgentAlerts.subscribe(notifyOfNewAlerts);
   session.subscribe(({ kind }) => {
-    if (kind === 'signed-out') taskCounts.value = {};
+    // Names and values must not outlast the keys.
+    if (kind !== 'signed-in') worklist.value = undefined;
+    if (kind === 'signed-out') countedTasks.value = {};
     else soon();
   });
 }

@@ -1,5 +1,6 @@
 import { accountCalls } from './account/calls.ts';
 import { administratorCalls } from './administrator/calls.ts';
+import { alertCalls } from './alerts/calls.ts';
 import { auditorCalls } from './auditor/calls.ts';
 import { messagingCalls } from './messaging/calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
@@ -13,6 +14,7 @@ import { researcherCalls } from './researcher/calls.ts';
 /** Every call that the page can make, by name. */
 const calls = {
   ...accountCalls,
+  ...alertCalls,
   ...draftCalls,
   ...entryCalls,
   ...messagingCalls,

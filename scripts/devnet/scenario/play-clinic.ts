@@ -8,6 +8,7 @@ import { generateChart } from './clinic-chart.ts';
 import { clinicDisplayName, clinicProfile, type ClinicPerson } from './clinic-people.ts';
 import { WEARABLE_DAYS, type ClinicPlan, type PlannedGuardianship } from './clinic-plan.ts';
 import { generateDocuments } from './clinic-documents.ts';
+import { playAlerts } from './play-alerts.ts';
 import { playEmergencies } from './play-emergencies.ts';
 import { playMessages } from './play-messages.ts';
 import { playGrants, playRequests } from './play-sharing.ts';
@@ -66,6 +67,7 @@ async function playCare(context: ScenarioContext, wearableDays = WEARABLE_DAYS):
   await Promise.all([playWearables(context, wearableDays), playDocuments(context)]);
   await playMessages(context);
   await playGrants(context);
+  await playAlerts(context);
   await playRequests(context);
   await playEmergencies(context);
   await playMoves(context);

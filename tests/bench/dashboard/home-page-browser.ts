@@ -158,7 +158,7 @@ await fill();
 print(`load ${loadavg()[0]?.toFixed(1)}`);
 const browser = await launchChromium();
 for (const visitor of [
-  { account: DOCTOR, title: 'Your work', shows: /family\d+/i, until: 'Looking for what is new' },
+  { account: DOCTOR, title: 'Worklist', shows: /family\d+/i, until: 'Checking for new records' },
   { account: PATIENT, title: 'Your health at a glance', shows: /mccullough/i, until: 'still being read' },
 ])
   for (const device of [1, 2]) await visit(browser, visitor, device);

@@ -26,6 +26,7 @@ import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { signalProcess, waitForExit } from '../../../scripts/devnet/processes/process-table.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { seededNodeRoot, seededPersonRoot } from '../../../scripts/devnet/seeded-keys.ts';
+import type { MailOptions } from '../../../dashboard/mail/smtp-client.ts';
 import { asNode } from './network-partition.ts';
 import { WAIT_MS } from '../../tier.ts';
 
@@ -52,6 +53,8 @@ export class FourNodes {
   readonly genesis: Genesis;
   /** Added to the time of this machine, for nodes and people. */
   #offsetMs = 0;
+  /** One mail server for all nodes. */
+  #mail: MailOptions | undefined;
   readonly clock = {
     now: () => Date.now() + this.#offsetMs,
     setTimeout: (run: () => void, ms: number) => systemClock.setTimeout(run, ms),
@@ -66,11 +69,12 @@ export class FourNodes {
     this.genesis = decodeGenesis(this.genesisBytes);
   }
 
-  static async open(seed: string, basePort: number): Promise<FourNodes> {
+  static async open(seed: string, basePort: number, mail?: MailOptions): Promise<FourNodes> {
     const dataDir = join(mkdtempSync(join(tmpdir(), `phr-e2e-${seed}-`)), 'data');
     const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, basePort) });
     await prepareDevnet(dataDir, plan);
     const nodes = new FourNodes(await createNativeBackend(), plan, dataDir);
+    nodes.#mail = mail;
     await Promise.all(NODE_NAMES.map((name) => nodes.start(name)));
     for (const name of NODE_NAMES)
       await pollUntilDefined(
@@ -98,6 +102,7 @@ export class FourNodes {
       port,
       name,
       behindProxy,
+      ...(this.#mail && { mail: this.#mail }),
       clock,
       logger,
     });

@@ -356,7 +356,7 @@ describe('an urgent value', () => {
   async function settle(): Promise<void> {
     const before = recipients().length;
     commit({ kind: 'emergency', people: [maria.id] });
-    await soon(() => recipients().slice(before).includes(`<${ADDRESS}>`));
+    await soon(() => recipients().slice(before).includes(`<${ADDRESS}>`)).toBe(true);
   }
 
   beforeEach(async () => {
@@ -366,14 +366,14 @@ describe('an urgent value', () => {
 
   it('is mailed to the doctor at once, and after a restart to her administrators when nobody acknowledges', async () => {
     raise();
-    await soon(() => services.mailReports.length === 1);
+    await soon(() => services.mailReports.length === 1).toBe(true);
     expect(services.mailReports).toEqual([{ patient: maria.id, doctors: [alice.id] }]);
     expect(recipients()).toEqual([DOCTOR]);
     expect(smtp.inbox[0]?.text).toContain('urgent alert for a patient');
     await served.dashboard.stop();
     await start();
     served.clock.advance(ESCALATE_AFTER_MS);
-    await later(() => smtp.inbox.length === 3);
+    await later(() => smtp.inbox.length === 3).toBe(true);
     expect(recipients()).toEqual([DOCTOR, DOCTOR, OFFICE]);
     expect(subjects()[1]).toContain('still not acknowledged');
     expect(smtp.inbox[2]?.text).toContain(toHex(alice.id).slice(0, 8));
@@ -384,28 +384,29 @@ describe('an urgent value', () => {
     await subscribe(maria, ADDRESS);
     const toDoctor = (): number => recipients().filter((to) => to === DOCTOR).length;
     for (let i = 0; i < 20; i += 1) raise();
-    await soon(() => recipients().includes(`<${ADDRESS}>`));
+    await soon(() => recipients().includes(`<${ADDRESS}>`)).toBe(true);
     raise();
     await settle();
     expect(toDoctor()).toBe(1);
     served.clock.advance(ALERT_MAIL_GAP_MS);
-    await soon(() => recipients().filter((to) => to === `<${ADDRESS}>`).length === 3);
+    raise();
+    await soon(() => recipients().filter((to) => to === `<${ADDRESS}>`).length === 3).toBe(true);
     expect(toDoctor()).toBe(2);
     services.alerts.clear();
     served.clock.advance(ESCALATE_AFTER_MS);
     await settle();
     expect(recipients()).not.toContain(OFFICE);
     raise();
-    await soon(() => toDoctor() === 3);
+    await soon(() => toDoctor() === 3).toBe(true);
   });
 
   it('is reported as mailed only when the mail server has taken it', async () => {
     smtp.mood = 'hangs-up';
     raise();
-    await soon(() => served.dashboard.notifier?.figures.failed === 1);
+    await soon(() => served.logger.lines.some(({ event }) => event === 'mail-not-sent')).toBe(true);
     expect(services.mailReports).toEqual([]);
     smtp.mood = 'takes';
-    await later(() => services.mailReports.length === 1);
+    await later(() => services.mailReports.length === 1).toBe(true);
     expect(recipients()).toEqual([DOCTOR]);
   });
 });

@@ -120,6 +120,8 @@ describe('a search for a range of values', () => {
     fixture = await GatewayFixture.open();
     const { gateway, url } = await fixture.gateway();
     const patient = fixture.maria.keys.id;
+    // An urgent segment would outlast the compaction.
+    await fixture.alice.alerts.setLimits(patient, { limits: { '8867-4': { low: null, high: null } } });
     const send = async (firstN: number, top: number): Promise<void> => {
       const readings = pulseReadings(20, firstN, fixture.time.wallMs - 60_000).map((one, i) =>
         i === 12 ? { ...one, value: top } : one,

@@ -66,14 +66,14 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: '822d476907b51563a317a16f01e0cdeee90fe1d63d70c14a2944dcee68b472b4',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 130, kinds: 62 } },
-    refusals: 81,
+    root: 'd22a7e12ef609666f2876cd0c11d0b13dd1bee7effa69a6ff71abc4edca92602',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 66 } },
+    refusals: 93,
   },
   'rules-4-genesis.chain': {
-    root: '2ec541fa3e8b3b6c68c854d15827872e3f9f5fa38ee4ee2f01f7d1c6d5e120dd',
-    versions: { 4: { from: 1, kinds: 29 } },
-    refusals: 40,
+    root: '5ee1b7bdc3628f9920735f5575b75d756ca7e301eda71746e04b8df30204b917',
+    versions: { 4: { from: 1, kinds: 33 } },
+    refusals: 43,
   },
 };
 

@@ -7,7 +7,8 @@ import {
   type Bodies,
   type TransactionKind,
 } from '#consensus/ledger';
-import { node, person, standardConsortium, type Consortium } from './consortium.ts';
+import { signMailReport } from '../../../node/services/open-alerts.ts';
+import { backend, node, person, standardConsortium, type Consortium } from './consortium.ts';
 import {
   ACTORS,
   bodyOf,
@@ -120,6 +121,13 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   const proof = chain.recoveryProof('carol', 'new keys');
   expect(chain.apply(chain.signWith('new keys', 'carol', 'recovery.prove', proof))).toBe('ok');
   rows.push(rowOf('recovery.prove', chain));
+  const patient = person('maria').id;
+  chain.must('maria', 'alert.consent', { patient, isOn: true });
+  chain.must('maria', 'record.anchor', { ...chain.anchor('maria', 'maria', { urgent: [] }), urgent: [0] });
+  const signer = { backend, keys: node('north'), chainId: chain.chainId };
+  const mailed = signMailReport(signer, chain, { patient, doctors: [person('alice').id] });
+  expect(chain.apply(mailed)).toBe('ok');
+  rows.push(rowOf('alert.mailed', chain));
   expect(rows).toHaveLength(added.length);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
@@ -131,8 +139,12 @@ test('the kinds that version 4 added write the same bytes as then', () => {
     erasure.request 2277de89986f758d
     erasure.cancel e9b4a015c22b2225
     emergency.confirm f7ce32a018f728ef
+    alert.consent 5760ec33673c6dc3
+    alert.limits d699e662fc47d20d
+    alert.acknowledge c7039cc0e5d40417
     network.restart cef463c4b4b91e79
     recovery.prove 3e72a93fdc7f088d
+    alert.mailed 8e9e0bb99163e20b
     "
   `);
 });

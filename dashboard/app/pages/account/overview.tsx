@@ -4,6 +4,7 @@ import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';
 import { LinkCards } from '../common/link-cards.tsx';
 import { useCredentials } from './use-credentials.ts';
+import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
 import { EmailNotificationsPanel } from './email-notifications.tsx';
 import { BrowserNotifications } from './browser-notifications.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -73,6 +74,7 @@ export function Page() {
         </CallResult>
       </Panel>
       <BrowserNotifications />
+      {person.state === 'active' && person.role === 'patient' ? <AlertEmailsPanel /> : null}
       {person.state === 'active' ? <EmailNotificationsPanel /> : null}
       <LinkCards
         links={SECTIONS.map(([to, section]) => ({

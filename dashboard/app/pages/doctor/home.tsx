@@ -1,52 +1,61 @@
-import '../common/link-cards.css';
 import {
   EmptyState,
   Link,
+  List,
+  ListRow,
   Literal,
   Loading,
+  Notice,
   PageLayout,
   Panel,
-  ProofStatus,
-  Table,
   Tag,
   Time,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { ALERTS_PATH, areTasksCounted, taskCounts } from '../../state/tasks.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
-import type { WorkListRow } from '../../worker/doctor/work-list.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import {
+  AppointmentsPanel,
+  ReviewPanel,
+  SilentDevicesPanel,
+  UrgentPanel,
+} from '../alerts/worklist-panels.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 
-/** What needs the doctor today. */
+/** The doctor's worklist, the most pressing first. */
 export function Page() {
   const home = useCall('doctor.home', undefined);
   return (
-    <PageLayout title={t('doctor.home.hello')} lead={t('doctor.home.lead')} isWide>
-      <CallResult state={home}>
-        {(view) => (
-          <>
-            <Tasks view={view} />
-            {view.work === null ? (
-              <Loading what={t('doctor.home.looking')} />
-            ) : (
-              <>
-                {view.isLooking ? <p role="status">{t('doctor.home.looking')}</p> : null}
-                <WorkList work={view.work} />
-                <p class="soft">{t('doctor.home.unopened')}</p>
-              </>
-            )}
-            {view.isLooking ||
-            view.proof === null ||
-            view.work?.some(({ isIncomplete }) => isIncomplete) === true ? null : (
-              <ProofStatus {...view.proof} />
-            )}
-          </>
-        )}
-      </CallResult>
+    <PageLayout title={t('doctor.home.hello')} isWide>
+      <UrgentPanel />
+      <SilentDevicesPanel />
+      <ReviewPanel />
+      <div class="worklist-columns">
+        <Panel title={t('doctor.home.waiting')} icon="message">
+          <CallResult state={home}>{(view) => <Tasks view={view} />}</CallResult>
+        </Panel>
+        <AppointmentsPanel />
+      </div>
+      <EmailHint />
+      {home.kind === 'ready' ? <RecentActivity view={home.value} /> : null}
     </PageLayout>
+  );
+}
+
+/** A doctor without an address hears of nothing while she is signed out, and should know that. */
+function EmailHint() {
+  const mail = useCall('mail.find', undefined);
+  if (mail.kind !== 'ready' || mail.value.address !== undefined) return null;
+  if (!mail.value.isOffered) return <Notice text={t('urgent.doctor.no-server')} />;
+  return (
+    <Notice text={t('urgent.doctor.no-address')}>
+      <p>
+        <Link to="/account">{t('urgent.doctor.add-address')}</Link>
+      </p>
+    </Notice>
   );
 }
 
@@ -55,86 +64,55 @@ function Tasks({ view }: { view: DoctorHome }) {
   const counted = (page: string): number => taskCounts.value[page] ?? 0;
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   const tasks = [
-    { to: '/doctor/patients', text: 'doctor.home.sealed', count: sealed },
-    { to: '/doctor/requests', text: 'doctor.home.requests', count: requests },
-    { to: '/doctor/shared', text: 'doctor.home.shared', count: shared },
-    { to: '/doctor/emergency', text: 'doctor.home.emergencies', count: emergencies },
-    // Counted when the page stands: nothing moves away under a finger.
-    { to: ALERTS_PATH, text: 'alerts.title', count: counted(ALERTS_PATH) },
-    { to: '/doctor/messages', text: 'clinical.unread', count: counted('/doctor/messages') },
-    { to: '/doctor/delegations', text: 'doctor.home.answers', count: counted('/doctor/delegations') },
+    { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealed },
+    { to: '/doctor/requests', icon: 'people', text: 'doctor.home.requests', count: requests },
+    { to: '/doctor/shared', icon: 'share', text: 'doctor.home.shared', count: shared },
+    { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
+    // These counts arrive later, so they come last: no link moves while somebody is about to click it.
+    { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },
+    { to: '/doctor/messages', icon: 'message', text: 'clinical.unread', count: counted('/doctor/messages') },
+    {
+      to: '/doctor/delegations',
+      icon: 'note',
+      text: 'doctor.home.answers',
+      count: counted('/doctor/delegations'),
+    },
   ] as const;
   const waiting = tasks.filter(({ count }) => count > 0);
+  if (waiting.length === 0)
+    return (
+      <p class="soft">
+        {t(areTasksCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
+      </p>
+    );
   return (
-    <Panel title={t('doctor.home.waiting')}>
-      {waiting.length === 0 ? (
-        <p class="soft">
-          {t(areTasksCounted() && view.proof !== null ? 'doctor.home.waiting.none' : 'design.loading')}
-        </p>
-      ) : null}
-      <ul class="numbered">
-        {waiting.map(({ to, text, count }) => (
-          <li key={to}>
-            <Link to={to}>{t(text, { count })}</Link>
-          </li>
-        ))}
-      </ul>
-    </Panel>
+    <List>
+      {waiting.map(({ to, icon, text, count }) => (
+        <ListRow key={to} to={to} icon={icon} title={t(text, { count })} />
+      ))}
+    </List>
   );
 }
 
-function WorkList({ work }: { work: readonly WorkListRow[] }) {
-  if (work.length === 0) {
-    return <EmptyState {...titleAndText('doctor.patients.none')} />;
-  }
+function RecentActivity({ view: { work, isLooking } }: { view: DoctorHome }) {
+  if (work === null) return <Loading what={t('doctor.home.looking')} />;
+  if (work.length === 0) return <EmptyState {...titleAndText('doctor.patients.none')} />;
   return (
-    <Table
-      caption={t('doctor.home.work')}
-      rows={work}
-      keyOf={({ id }) => id}
-      columns={[
-        {
-          label: t('doctor.column.patient'),
-          isHead: true,
-          sort: ({ person, id }) => patientNameText(person, id),
-          cell: ({ person, id }) => (
-            <Link to={`/doctor/patients/${id}`}>
-              <Literal>{patientNameText(person, id)}</Literal>
-            </Link>
-          ),
-        },
-        {
-          label: t('doctor.column.abnormal'),
-          sort: ({ abnormal }) => abnormal,
-          cell: ({ abnormal, id }) =>
-            abnormal === 0 ? (
-              t('design.none')
-            ) : (
-              <Link to={`/doctor/patients/${id}/search?words=abnormal`}>
-                <Tag tone="halt">{t('doctor.home.abnormal', { count: abnormal })}</Tag>
-              </Link>
-            ),
-        },
-        {
-          label: t('doctor.column.fresh'),
-          sort: ({ fresh }) => fresh,
-          cell: ({ fresh, categories, isIncomplete }) =>
-            fresh === 0 && !isIncomplete ? (
-              t('design.none')
-            ) : (
-              <>
-                {fresh === 0 ? null : t('doctor.home.fresh', { count: fresh })}
-                {isIncomplete ? <Tag tone="busy">{t('design.gap')}</Tag> : null}
-                <div class="soft small">{categoryNames(categories)}</div>
-              </>
-            ),
-        },
-        {
-          label: t('doctor.column.newest'),
-          sort: ({ newestMs }) => newestMs ?? 0,
-          cell: ({ newestMs }) => (newestMs === null ? t('design.unknown') : <Time atMs={newestMs} />),
-        },
-      ]}
-    />
+    <Panel title={t('doctor.home.work')} icon="people">
+      {isLooking ? <p role="status">{t('doctor.home.looking')}</p> : null}
+      <List>
+        {work.map(({ id, person, fresh, categories, newestMs, isIncomplete }) => (
+          <ListRow
+            key={id}
+            to={`/doctor/patients/${id}`}
+            title={<Literal>{patientNameText(person, id)}</Literal>}
+            time={newestMs === null ? undefined : <Time atMs={newestMs} />}
+          >
+            {fresh === 0 ? null : <span class="soft">{categoryNames(categories)}</span>}{' '}
+            {isIncomplete ? <Tag tone="busy">{t('design.gap')}</Tag> : null}
+          </ListRow>
+        ))}
+      </List>
+    </Panel>
   );
 }

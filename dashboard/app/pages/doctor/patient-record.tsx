@@ -21,6 +21,9 @@ export function Page({ parameters }: PageProps) {
       <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
         {t('doctor.patient.delegate')}
       </Link>
+      <Link to={`${chart.base}/limits`} kind="secondary" icon="urgent">
+        {t('urgent.limits.title')}
+      </Link>
       <Link to={`/doctor/messages/${patient}`} kind="secondary" icon="message">
         {t('record.message')}
       </Link>

@@ -15,6 +15,7 @@ export const doctorRoutes: PageRoute[] = [
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
   page('/patients/:patient/note', 'doctor.note.title', () => import('./add-note.tsx')),
+  page('/patients/:patient/limits', 'urgent.limits.title', () => import('../alerts/limits.tsx')),
   page('/patients/:patient/records/:id', 'doctor.record.title', loadRecordPage),
   entryFormRoute('/patients/:patient', 'doctor'),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),

@@ -12,6 +12,7 @@ import type { WriteResult } from '../../worker/record/write-records.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { MANUAL_MEASURES, validateMeasurement, type MeasurementForm } from './validate-measurement.ts';
@@ -51,6 +52,9 @@ export function AddMeasurement({ chart }: { chart: ChartLocation }) {
   };
   return (
     <div class="stack">
+      {written === undefined || chart.reader === 'doctor' ? null : (
+        <PatientAlerts key={written.id} patient={patient} record={written.id} />
+      )}
       <DraftForm
         call="patient.add-reading"
         draft={patient === '' ? 'reading' : `reading:${patient}`}
@@ -92,7 +96,7 @@ export function AddMeasurement({ chart }: { chart: ChartLocation }) {
       </DraftForm>
       <div role="status">
         {written === undefined ? null : (
-          <Notice tone="good" title={t('patient.reading.added')}>
+          <Notice title={t('patient.reading.added')}>
             <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
             <Link to={`${chart.base}/series/${isPressure ? '8480-6' : form.code}`}>
               {t('patient.reading.see')}

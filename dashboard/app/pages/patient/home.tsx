@@ -6,6 +6,7 @@ import { lastPerson } from '../../state/session.ts';
 import { taskCounts } from '../../state/tasks.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
+import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { CallResult } from '../common/call-result.tsx';
 
 export function Page() {
@@ -23,6 +24,7 @@ export function Page() {
   const title = t('patient.home.hello', { name: lastPerson.value?.name ?? '' });
   return (
     <PageLayout title={title} lead={t('patient.home.lead')} isWide actions={actions}>
+      <PatientAlerts />
       <CallResult state={home}>
         {(view) => (
           <>

@@ -26,12 +26,11 @@ const NEW_MS = 7 * DAY_MS;
 const LISTED_MS = 62 * DAY_MS;
 
 /** Cache key of the last list. Increase its number when the shape of a row changes. */
-const WORK = 'work 3';
+const WORK = 'work 4';
 
 interface News {
-  /** Records of the last seven days, and those that say themselves that a value is outside the usual. */
+  /** Records of the last seven days. */
   fresh: number;
-  abnormal: number;
   newestMs: number | null;
   /** Sharing categories of the new ones. */
   categories: string[];
@@ -97,7 +96,7 @@ export async function getPatientBanner(
 }
 
 const byNews = (rows: readonly WorkListRow[]): WorkListRow[] =>
-  rows.toSorted((a, b) => b.abnormal - a.abnormal || (b.newestMs ?? 0) - (a.newestMs ?? 0));
+  rows.toSorted((a, b) => (b.newestMs ?? 0) - (a.newestMs ?? 0));
 
 /** @param known as it was last time: it stands where nothing has changed */
 async function workListRow(
@@ -126,11 +125,9 @@ async function newsOf({ client, patient, options }: ChartAccess): Promise<News> 
   try {
     const all = await find('*');
     const fresh = all.filter(isNew);
-    const abnormal = fresh.length === 0 ? [] : await find('flag:abnormal');
     return {
       isIncomplete,
       fresh: fresh.length,
-      abnormal: abnormal.filter(isNew).length,
       newestMs: all.reduce<number | null>((max, { timeMs }) => Math.max(max ?? 0, timeMs), null),
       categories: [...new Set(fresh.map(({ compartment }) => compartment.category))],
       untilMs: fresh.reduce<number | null>(
@@ -142,6 +139,6 @@ async function newsOf({ client, patient, options }: ChartAccess): Promise<News> 
     // `record-invalid`: the keys lie there, sealed to those that this doctor had before. One patient hides no other.
     const isClosed = error instanceof ClientError && ['no-access', 'record-invalid'].includes(error.code);
     if (!isClosed) throw error;
-    return { fresh: 0, abnormal: 0, newestMs: null, categories: [], untilMs: null, isIncomplete: true };
+    return { fresh: 0, newestMs: null, categories: [], untilMs: null, isIncomplete: true };
   }
 }

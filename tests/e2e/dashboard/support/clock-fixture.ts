@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
 import type { Browser, Page } from 'playwright-core';
 import { ensureBuilt } from '../../../../dashboard/build.ts';
+import type { MailOptions } from '../../../../dashboard/mail/smtp-client.ts';
 import { launchChromium } from './chromium.ts';
 import { FourNodes, type NodeName } from '../../support/four-nodes.ts';
 import { JOURNEY_PASSPHRASE } from './journey-steps.ts';
@@ -17,9 +18,9 @@ export class ClockFixture {
     this.browser = browser;
   }
 
-  static async open(seed: string, fromPort: number): Promise<ClockFixture> {
+  static async open(seed: string, fromPort: number, mail?: MailOptions): Promise<ClockFixture> {
     await ensureBuilt();
-    return new ClockFixture(await FourNodes.open(seed, fromPort), await launchChromium());
+    return new ClockFixture(await FourNodes.open(seed, fromPort, mail), await launchChromium());
   }
 
   async close(): Promise<void> {

@@ -86,6 +86,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/patients/:patient', { who: DOCTOR, path: ward }],
     ['/doctor/patients/:patient/search', { who: DOCTOR, path: `${ward}/search` }],
     ['/doctor/patients/:patient/note', { who: DOCTOR, path: `${ward}/note` }],
+    ['/doctor/patients/:patient/limits', { who: DOCTOR, path: `${ward}/limits` }],
     ['/doctor/patients/:patient/records/:id', { who: DOCTOR, path: `${ward}/records/${found.record}` }],
     [
       '/doctor/patients/:patient/records/:id/node',

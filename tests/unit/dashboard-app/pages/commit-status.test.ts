@@ -64,6 +64,9 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'entry.cancel-appointment': ['pages/record/record-actions.tsx', 'agreed'],
   'entry.strike': ['pages/record/record-actions.tsx', 'agreed'],
   'doctor.add-note': ['pages/doctor/add-note.tsx', 'stored'],
+  'alerts.set-limits': ['pages/alerts/limits.tsx', 'agreed'],
+  'alerts.set-emails': ['pages/alerts/alert-emails.tsx', 'list'],
+  'alerts.acknowledge': ['pages/alerts/acknowledge-button.tsx', 'list'],
   'doctor.give-keys': ['pages/doctor/patients.tsx', 'agreed'],
   'doctor.request-access': ['pages/doctor/new-request.tsx', 'agreed'],
   'doctor.refuse-request': ['pages/doctor/requests.tsx', 'agreed'],
@@ -130,7 +133,7 @@ const setOff = new Set(
 );
 /** What only asks, opens, or wipes keys, though a button sets it off. */
 const READING =
-  /^(?:account\.(?:alert-count|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
+  /^(?:account\.(?:alert-count|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|alerts\.worklist|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
 
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;
@@ -153,7 +156,7 @@ describe('a form that writes', () => {
     const text = source(file);
     const [kind, rest = ''] = says.split(':');
     if (kind === 'list') {
-      expect(text).toContain('reload');
+      expect(text).toMatch(/reload|refreshWorklist/);
       return;
     }
     if (kind === 'page') {

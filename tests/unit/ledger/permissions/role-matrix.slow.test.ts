@@ -118,6 +118,10 @@ test('who may do what under version 1: towards the own patient / towards another
     emergency.countersign unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     emergency.end         unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          + / home      inactive
     emergency.review      unknown       inactive      + / no        + / no        role          role          role          role          role          role          +             +             inactive
+    alert.consent         unknown       inactive      later         later         role          role          role          role          role          role          role          role          inactive
+    alert.limits          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    alert.mailed          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
+    alert.acknowledge     unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     evidence.equivocation unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.proxy        unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     membership.admit      unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
@@ -188,6 +192,10 @@ test('who may do what under the newest rules: towards the own patient / towards 
     emergency.countersign unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     emergency.end         unknown       inactive      + / no        keys / no     role          + / no        +             no            no            role          role          + / home      inactive
     emergency.review      unknown       inactive      + / no        keys / no     role          role          role          role          role          role          +             +             inactive
+    alert.consent         unknown       inactive      + / no        keys / no     role          role          role          role          role          role          role          role          inactive
+    alert.limits          unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
+    alert.mailed          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
+    alert.acknowledge     unknown       inactive      role          role          role          + / no        +             no            +             role          role          role          inactive
     evidence.equivocation unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.proxy        unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     membership.admit      unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive

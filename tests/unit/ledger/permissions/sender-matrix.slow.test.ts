@@ -249,6 +249,10 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     emergency.countersign emergency-unknown
     emergency.end         emergency-unknown
     emergency.review      emergency-unknown
+    alert.consent         rules-not-in-force
+    alert.limits          rules-not-in-force
+    alert.mailed
+    alert.acknowledge     rules-not-in-force
     evidence.equivocation evidence-invalid
     evidence.proxy        evidence-invalid
     membership.admit      ok
@@ -279,6 +283,9 @@ test('the answers towards nobody that differ under the newest rules', () => {
     erasure.cancel        not-permitted
     emergency.share       person-unknown
     emergency.confirm     person-unknown
+    alert.consent         person-unknown
+    alert.limits          person-unknown
+    alert.acknowledge     not-permitted
     network.restart       ok
     "
   `);

@@ -149,6 +149,10 @@ test('who may do what towards a patient under version 1, in every state of hers'
     emergency.countersign | administrator |  |  | - | -
     emergency.end | patient guardian custodian cover administrator | guardian custodian cover administrator | guardian custodian cover administrator | - | -
     emergency.review | patient guardian auditor administrator | guardian auditor administrator | guardian auditor administrator | - | -
+    alert.consent |  |  |  |  |
+    alert.limits |  |  |  |  |
+    alert.mailed |  |  |  |  |
+    alert.acknowledge |  |  |  |  |
     evidence.equivocation |  |  |  | - | -
     evidence.proxy |  |  |  | - | -
     membership.admit | administrator | administrator | administrator | - | -
@@ -219,6 +223,10 @@ test('who may do what towards a patient under the newest rules, in every state o
     emergency.countersign | administrator |  |  | - | -
     emergency.end | patient custodian cover administrator | custodian cover administrator | custodian cover administrator | - | -
     emergency.review | patient auditor administrator | auditor administrator | auditor administrator | - | -
+    alert.consent | patient |  |  |  |
+    alert.limits | patient custodian |  |  |  |
+    alert.mailed |  |  |  |  |
+    alert.acknowledge | custodian cover delegate | custodian cover delegate | custodian cover delegate |  |
     evidence.equivocation |  |  |  | - | -
     evidence.proxy |  |  |  | - | -
     membership.admit | administrator | administrator | administrator | - | -

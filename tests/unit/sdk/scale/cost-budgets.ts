@@ -24,6 +24,8 @@ const NONE = undefined;
 export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.home', NONE, 60, 600],
   ['then', 'patient.waiting', NONE, 60, 5_500],
+  ['then', 'chart.alerts', OWN, 30, 160],
+  ['then', 'alerts.emails', OWN, 20, 110],
   ['then', 'record.latest', OWN, 20, 160],
   ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
   ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
@@ -54,6 +56,8 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'contact.unread-advice', NONE, 10, 70],
   ['dora', 'doctor.waiting', NONE, 40, 5_500],
   ['then', 'doctor.home', NONE, 40, 160],
+  ['then', 'alerts.worklist', NONE, 60, 700],
+  ['then', 'alerts.limits', HERS, 30, 160],
   ['then', 'doctor.patients', NONE, 30, 120],
   ['then', 'doctor.whose', HERS, 40, 240],
   ['then', 'entry.misses-summary', HERS, 10, 70],
@@ -181,7 +185,8 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
-  'writes as one of WRITES does, or one entry by its id': `entry.add entry.cancel-appointment contact.mark-read
+  'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
+    entry.add entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review

@@ -1,0 +1,47 @@
+import { Button, Panel } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { AlertEmails } from '../../worker/alerts/calls.ts';
+import { ActionStatus } from '../common/action-status.tsx';
+import { CallResult } from '../common/call-result.tsx';
+
+/** The patient's switch for e-mails about urgent values. `patient` is empty for her own record. */
+export function AlertEmailsPanel({ patient = '' }: { patient?: string }) {
+  const state = useCall('alerts.emails', { patient });
+  return (
+    <CallResult state={state}>
+      {(view) => <AlertEmailsSwitch patient={patient} view={view} onChanged={state.reload} />}
+    </CallResult>
+  );
+}
+
+export function AlertEmailsSwitch(props: { patient: string; view: AlertEmails; onChanged: () => void }) {
+  const { patient, view, onChanged } = props;
+  const action = useAction('alerts.set-emails');
+  const set = async (isOn: boolean): Promise<void> => {
+    if (await action.run({ patient, isOn })) onChanged();
+  };
+  return (
+    <Panel title={t('urgent.emails.title')} icon="message">
+      <p role="status">{t(view.isOn ? 'urgent.emails.on' : 'urgent.emails.off')}</p>
+      {view.hasDoctor ? null : <p>{t('urgent.emails.no-doctor')}</p>}
+      <p class="soft small">{t('urgent.emails.privacy')}</p>
+      <ActionStatus of={action} />
+      <div class="actions">
+        <Button
+          kind={view.isOn ? 'secondary' : 'primary'}
+          isBusy={action.isRunning}
+          onClick={() => void set(!view.isOn)}
+        >
+          {t(view.isOn ? 'urgent.emails.turn-off' : 'urgent.emails.turn-on')}
+        </Button>
+        {view.isChosen ? null : (
+          <Button kind="quiet" isBusy={action.isRunning} onClick={() => void set(false)}>
+            {t('urgent.emails.decline')}
+          </Button>
+        )}
+      </div>
+    </Panel>
+  );
+}

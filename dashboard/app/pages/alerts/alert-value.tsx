@@ -1,0 +1,28 @@
+import { useEffect, useState } from 'preact/hooks';
+import { minuteText, relativeTimeText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import type { AlertView } from '../../worker/alerts/alert-view.ts';
+import { resourceTitleText, resourceValueText } from '../record/resource-row.tsx';
+
+const TICK_MS = 15_000;
+
+/** "Heart rate 192 beats/minute". */
+export function alertValueText({ read }: AlertView): string {
+  const value = resourceValueText(read);
+  return value === '' ? t('urgent.unreadable') : listText([resourceTitleText(read), value], ' ');
+}
+
+/** "4 min ago", kept current while the page stays open. */
+export function Ago({ atMs }: { atMs: number }) {
+  const [, setTick] = useState(0);
+  useEffect(() => {
+    const timer = window.setInterval(() => setTick((tick) => tick + 1), TICK_MS);
+    return () => window.clearInterval(timer);
+  }, []);
+  return (
+    <time dateTime={new Date(atMs).toISOString()} title={minuteText(atMs)}>
+      {relativeTimeText(Date.now() - atMs)}
+    </time>
+  );
+}

@@ -1,0 +1,101 @@
+import './alerts.css';
+import { ErrorMessage, LevelTag, List, ListRow, Literal, Panel } from '../../design/index.ts';
+import { recentTimeText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { DoctorAt, PatientAlerts as View } from '../../worker/alerts/calls.ts';
+import { personNameText } from '../common/name-text.ts';
+import { AlertEmailsSwitch } from './alert-emails.tsx';
+import { Ago, alertValueText } from './alert-value.tsx';
+
+interface PatientAlertsProps {
+  /** Empty for the reader's own record; a guardian passes the ward's id. */
+  patient?: string;
+  /** Shows only the alert that this record belongs to, if it raised one. */
+  record?: string;
+}
+
+/**
+ * A patient's urgent values: what to do, who has been told, and who has seen them. It also invites her to turn on alert e-mails
+ * until she has decided. It renders nothing when there is nothing to say.
+ */
+export function PatientAlerts({ patient = '', record }: PatientAlertsProps) {
+  const state = useCall('chart.alerts', { patient });
+  if (state.kind === 'loading') return null;
+  if (state.kind === 'failed')
+    return state.error.code === 'no-access' ? null : (
+      <ErrorMessage error={state.error} onRetry={state.reload} />
+    );
+  const view = state.value;
+  const alerts = view.alerts.filter(({ records }) => record === undefined || records.includes(record));
+  const open = alerts.filter(({ seenBy }) => seenBy === null);
+  const seen = alerts.filter(({ seenBy }) => seenBy !== null);
+  const isInvited = view.hasDoctor && !view.isChosen && (record === undefined || open.length > 0);
+  return (
+    <>
+      {open.length === 0 ? null : (
+        <div class="urgent-box" role="alert" ref={record === undefined ? null : reveal}>
+          <Panel title={t('urgent.patient.title')} icon="urgent">
+            <AlertRows alerts={open} />
+            <p>
+              <strong>{t('urgent.patient.unwell')}</strong>
+            </p>
+            <p>{t('urgent.patient.otherwise')}</p>
+            <Told view={view} />
+            <p class="soft">{t('urgent.patient.not-emergency')}</p>
+          </Panel>
+        </div>
+      )}
+      {seen.length === 0 ? null : (
+        <Panel title={t('urgent.patient.seen.title')} icon="view">
+          <AlertRows alerts={seen} />
+          <p class="soft">{t('urgent.patient.seen.advice')}</p>
+        </Panel>
+      )}
+      {isInvited ? <AlertEmailsSwitch patient={patient} view={view} onChanged={state.reload} /> : null}
+    </>
+  );
+}
+
+/** After a form was sent, the advice may be above the part of the page that is on the screen. */
+const reveal = (box: HTMLElement | null): void => box?.scrollIntoView({ block: 'center' });
+
+const factsOf = ({ id, name, timeMs }: DoctorAt) => ({
+  name: personNameText(name, id),
+  time: recentTimeText(timeMs),
+});
+
+function AlertRows({ alerts }: { alerts: View['alerts'] }) {
+  return (
+    <List>
+      {alerts.map((alert) => (
+        <ListRow
+          key={alert.id + alertValueText(alert)}
+          title={<Literal>{alertValueText(alert)}</Literal>}
+          time={<Ago atMs={alert.timeMs} />}
+          detail={
+            alert.seenBy === null
+              ? t('urgent.patient.unseen')
+              : t('urgent.patient.seen', factsOf(alert.seenBy))
+          }
+        >
+          <LevelTag level="urgent" />
+        </ListRow>
+      ))}
+    </List>
+  );
+}
+
+/** An e-mail counts as sent only when the doctor's institution has said so on the ledger. */
+function Told({ view: { hasDoctor, isRaised, mailed } }: { view: View }) {
+  if (!hasDoctor) return <p>{t('urgent.told.no-doctor')}</p>;
+  if (!isRaised) return <p>{t('urgent.told.off')}</p>;
+  if (mailed.length === 0) return <p>{t('urgent.told.not-yet')}</p>;
+  return (
+    <>
+      {mailed.map((doctor) => (
+        <p key={doctor.id}>{t('urgent.told.mailed', factsOf(doctor))}</p>
+      ))}
+    </>
+  );
+}

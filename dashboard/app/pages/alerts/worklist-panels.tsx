@@ -1,0 +1,181 @@
+import './alerts.css';
+import { LevelTag, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
+import { categoryNames } from '../../i18n/clinical-names.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { recentTimeText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { connectionState } from '../../state/network.ts';
+import { chartPath, urgentAlerts, worklist } from '../../state/worklist.ts';
+import type { AlertView } from '../../worker/alerts/alert-view.ts';
+import type { ChartScan } from '../../worker/alerts/scan-chart.ts';
+import { patientNameText } from '../common/name-text.ts';
+import { AcknowledgeButton } from './acknowledge-button.tsx';
+import { Ago, alertValueText } from './alert-value.tsx';
+
+const nameOf = ({ person, patient }: ChartScan): string => patientNameText(person, patient);
+
+const charts = (): ChartScan[] => worklist.value?.charts ?? [];
+
+/** "None" is said only when every record was searched and the list is current. */
+function Nothing({ text }: { text: string }) {
+  const list = worklist.value;
+  if (list?.isStale === true || connectionState.value === 'lost') return null;
+  return list?.isWhole === true ? <p class="soft">{text}</p> : <Loading />;
+}
+
+export function UrgentPanel() {
+  const alerts = urgentAlerts.value;
+  const unchecked = charts().filter(({ isIncomplete }) => isIncomplete);
+  const isStale = worklist.value?.isStale === true || connectionState.value === 'lost';
+  return (
+    <div class={alerts.length > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
+      <Panel title={t('urgent.title')} icon="urgent">
+        {isStale ? <Notice tone="halt" text={t('urgent.stale')} /> : null}
+        {alerts.length === 0 && unchecked.length === 0 ? <Nothing text={t('urgent.none')} /> : null}
+        {alerts.length === 0 ? null : (
+          <List>
+            {alerts.map(({ chart, alert }) => (
+              <UrgentRow key={alert.id + alertValueText(alert)} chart={chart} alert={alert} />
+            ))}
+          </List>
+        )}
+        {unchecked.length === 0 ? null : (
+          <Notice tone="halt" text={t('urgent.unchecked', { names: listText(unchecked.map(nameOf)) })} />
+        )}
+      </Panel>
+    </div>
+  );
+}
+
+function UrgentRow({ chart, alert }: { chart: ChartScan; alert: AlertView }) {
+  const { id, records, timeMs, lastMs, isCorrected } = alert;
+  const value = alertValueText(alert);
+  const run = t('urgent.run', { count: records.length, time: recentTimeText(lastMs) });
+  return (
+    <ListRow
+      title={
+        <>
+          <LevelTag level="urgent" /> <Literal>{value}</Literal>
+        </>
+      }
+      to={`${chartPath(chart)}/records/${id}`}
+      time={<Ago atMs={timeMs} />}
+      detail={records.length > 1 ? run : undefined}
+      action={
+        <AcknowledgeButton
+          kind="primary"
+          patient={chart.patient}
+          records={records}
+          text={t('urgent.acknowledge')}
+          about={listText([nameOf(chart), value])}
+        />
+      }
+    >
+      <a href={chartPath(chart)}>
+        <Literal>{nameOf(chart)}</Literal>
+      </a>{' '}
+      {chart.grant === null ? null : <Tag>{t('urgent.covering')}</Tag>}
+      {isCorrected ? <Tag>{t('urgent.corrected')}</Tag> : null}
+    </ListRow>
+  );
+}
+
+export function SilentDevicesPanel() {
+  const all = charts().flatMap((chart) => chart.silent.map((device) => ({ chart, ...device })));
+  const rows = [...new Map(all.map((row) => [row.record, row])).values()];
+  return rows.length === 0 ? null : (
+    <div class="worklist">
+      <Panel title={t('urgent.silent.title')} icon="device">
+        <List>
+          {rows.map(({ chart, record, lastMs }) => (
+            <ListRow
+              key={record}
+              title={<Literal>{nameOf(chart)}</Literal>}
+              to={chartPath(chart)}
+              action={
+                <AcknowledgeButton
+                  patient={chart.patient}
+                  records={[record]}
+                  text={t('urgent.acknowledge')}
+                  about={nameOf(chart)}
+                />
+              }
+            >
+              {t('urgent.silent.since', { time: recentTimeText(lastMs) })}
+            </ListRow>
+          ))}
+        </List>
+      </Panel>
+    </div>
+  );
+}
+
+export function ReviewPanel() {
+  const rows = charts()
+    .flatMap((chart) => (chart.review === null ? [] : [{ chart, ...chart.review }]))
+    .toSorted((a, b) => b.newestMs - a.newestMs);
+  return (
+    <div class="worklist">
+      <Panel title={t('urgent.review.title')} icon="laboratory">
+        {rows.length === 0 ? (
+          <Nothing text={t('urgent.review.none')} />
+        ) : (
+          <List>
+            {rows.map(({ chart, records, categories, newestMs }) => (
+              <ListRow
+                key={chartPath(chart)}
+                title={<Literal>{nameOf(chart)}</Literal>}
+                to={chart.grant === null ? `${chartPath(chart)}/search?words=abnormal` : chartPath(chart)}
+                time={<Ago atMs={newestMs} />}
+                action={
+                  <AcknowledgeButton
+                    patient={chart.patient}
+                    records={records}
+                    text={t('urgent.review.done')}
+                    about={nameOf(chart)}
+                  />
+                }
+              >
+                <LevelTag level="out-of-range">
+                  {t('urgent.review.count', { count: records.length })}
+                </LevelTag>{' '}
+                <span class="soft">{categoryNames(categories)}</span>
+              </ListRow>
+            ))}
+          </List>
+        )}
+      </Panel>
+    </div>
+  );
+}
+
+export function AppointmentsPanel() {
+  const today = new Date().toDateString();
+  const rows = charts()
+    .flatMap((chart) =>
+      chart.appointments.map(({ what, start }) => ({ chart, what, startMs: Date.parse(start) })),
+    )
+    .filter(({ startMs }) => new Date(startMs).toDateString() === today)
+    .toSorted((a, b) => a.startMs - b.startMs);
+  return (
+    <Panel title={t('urgent.today.title')} icon="appointment">
+      {rows.length === 0 ? (
+        <Nothing text={t('urgent.today.none')} />
+      ) : (
+        <List>
+          {rows.map(({ chart, what, startMs }, i) => (
+            <ListRow
+              key={i}
+              title={<Literal>{nameOf(chart)}</Literal>}
+              to={chartPath(chart)}
+              time={recentTimeText(startMs)}
+            >
+              {formatPhrase(what)}
+            </ListRow>
+          ))}
+        </List>
+      )}
+    </Panel>
+  );
+}

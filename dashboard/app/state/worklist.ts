@@ -1,0 +1,49 @@
+import { computed, signal } from '@preact/signals';
+import type { ChartScan } from '../worker/alerts/scan-chart.ts';
+import type { Worklist } from '../worker/alerts/worklist.ts';
+import { call } from '../worker/rpc/call.ts';
+import { session } from './session.ts';
+
+/** The signed-in doctor's worklist. `isStale`: the last attempt to refresh it failed. */
+export const worklist = signal<(Worklist & { isStale?: true }) | undefined>(undefined);
+
+/** Every open alert with its chart, the newest first. Two shares of one patient list an alert once. */
+export const urgentAlerts = computed(() => {
+  const all = (worklist.value?.charts ?? []).flatMap((chart) =>
+    chart.alerts.map((alert) => ({ chart, alert })),
+  );
+  const distinct = new Map(all.map((one) => [JSON.stringify([one.alert.id, one.alert.read.value]), one]));
+  return [...distinct.values()].toSorted((a, b) => b.alert.lastMs - a.alert.lastMs);
+});
+
+export const chartPath = ({ patient, grant }: ChartScan): string =>
+  grant === null ? `/doctor/patients/${patient}` : `/doctor/shared/${grant}`;
+
+let running: Promise<void> | undefined;
+let isAskedAgain = false;
+
+/** One refresh runs at a time; a call during it brings one more afterwards, and resolves after that. */
+export function refreshWorklist(): Promise<void> {
+  isAskedAgain = true;
+  running ??= (async () => {
+    while (isAskedAgain) {
+      isAskedAgain = false;
+      await refreshOnce();
+    }
+  })().finally(() => (running = undefined));
+  return running;
+}
+
+async function refreshOnce(): Promise<void> {
+  const now = session.peek();
+  if (now.kind !== 'signed-in' || now.person.role !== 'doctor' || now.person.state !== 'active') return;
+  const show = (list: typeof worklist.value): void => {
+    if (session.peek() === now) worklist.value = list;
+  };
+  const onPart = (part: Worklist): void => show({ ...part, isWhole: worklist.peek()?.isWhole ?? false });
+  try {
+    show(await call('alerts.worklist', undefined, { onPart }));
+  } catch {
+    show({ charts: [], isWhole: false, ...worklist.peek(), isStale: true });
+  }
+}

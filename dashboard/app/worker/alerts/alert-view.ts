@@ -1,0 +1,30 @@
+import { toHex } from '#crypto';
+import type { Alert } from '#client/sdk';
+import { createRecordContext } from '#client/clinical';
+import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
+
+/** An alert as a page prints it. Ids are hex. */
+export interface AlertView {
+  /** The record with the worst value. */
+  id: string;
+  read: ResourceDisplayView;
+  timeMs: number;
+  /** All records of the run, and when the first and the last of them were written. */
+  records: string[];
+  firstMs: number;
+  lastMs: number;
+  /** The value has been corrected or withdrawn since. */
+  isCorrected: boolean;
+}
+
+export function alertView({ resource, timeMs, hit, hits }: Alert): AlertView {
+  return {
+    id: toHex(hit.recordId),
+    read: resourceDisplayView(resource, createRecordContext([resource], { nowMs: Date.now() })),
+    timeMs,
+    records: hits.map(({ recordId }) => toHex(recordId)),
+    firstMs: (hits[0] ?? hit).timeMs,
+    lastMs: (hits.at(-1) ?? hit).timeMs,
+    isCorrected: hit.amendedBy !== null,
+  };
+}

@@ -1,0 +1,125 @@
+import { toHex } from '#crypto';
+import { ALERT_AGE_MS_MAX, defaultLimits, type PatientLimits } from '#client/clinical';
+import { lookUpPeople, parseHexId } from '../directory.ts';
+import { requireInCharge } from '../record/chart-access.ts';
+import { requireWriteAccess } from '../record/resolve-access.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { alertView, type AlertView } from './alert-view.ts';
+import { getWorklist } from './worklist.ts';
+
+/** The patient sees for this long who acknowledged a value. */
+const SEEN_SHOWN_MS = 3 * 24 * 3_600_000;
+
+/** A doctor and when she was e-mailed, or acknowledged. */
+export interface DoctorAt {
+  id: string;
+  name: string;
+  timeMs: number;
+}
+
+export interface AlertEmails {
+  isOn: boolean;
+  /** She has turned them on or off at some time. */
+  isChosen: boolean;
+  hasDoctor: boolean;
+}
+
+/** A patient's recent alerts, and what has become of them. */
+export interface PatientAlerts extends AlertEmails {
+  alerts: (AlertView & { seenBy: DoctorAt | null })[];
+  /** The nodes were told of at least one of the open ones. */
+  isRaised: boolean;
+  mailed: DoctorAt[];
+}
+
+async function getAlertEmails(context: WorkerContext, input: { patient: string }): Promise<AlertEmails> {
+  const { client, patient, options } = await requireWriteAccess(context, input.patient);
+  const { isOn, isChosen, responders } = await client.alerts.notices(patient, options);
+  return { isOn, isChosen, hasDoctor: responders.length > 0 };
+}
+
+async function getPatientAlerts(context: WorkerContext, input: { patient: string }): Promise<PatientAlerts> {
+  const { client, patient, options } = await requireWriteAccess(context, input.patient);
+  const query = {
+    patient,
+    sinceMs: Date.now() - ALERT_AGE_MS_MAX,
+    acknowledgedSinceMs: Date.now() - SEEN_SHOWN_MS,
+  };
+  const [{ alerts }, notices] = await Promise.all([
+    client.alerts.list(query, options),
+    client.alerts.notices(patient, options),
+  ]);
+  const doctors = [...alerts.flatMap(({ acknowledgement }) => acknowledgement ?? []), ...notices.mailed];
+  const who = await lookUpPeople(
+    client,
+    doctors.map(({ doctor }) => doctor),
+    options,
+  );
+  const named = ({ doctor, timeMs }: (typeof doctors)[number]): DoctorAt => ({
+    id: toHex(doctor),
+    name: who(doctor).name,
+    timeMs,
+  });
+  return {
+    alerts: alerts
+      .filter(({ hit }) => hit.amendedBy === null)
+      .map((alert) => ({
+        ...alertView(alert),
+        seenBy: alert.acknowledgement && named(alert.acknowledgement),
+      })),
+    isOn: notices.isOn,
+    isChosen: notices.isChosen,
+    hasDoctor: notices.responders.length > 0,
+    isRaised: notices.open.length > 0,
+    mailed: notices.mailed.map(named),
+  };
+}
+
+export interface LimitsView {
+  /** For her age. */
+  defaults: PatientLimits;
+  own: PatientLimits;
+  silenceHours: number;
+  isAgeKnown: boolean;
+  /** Devices that have not been given the limits. */
+  unreached: number;
+}
+
+async function getLimits(context: WorkerContext, input: { patient: string }): Promise<LimitsView> {
+  const { client, patient, options } = await requireInCharge(context, input.patient);
+  const { limits, birthDate, silenceHours, unreached } = await client.alerts.limits(patient, options);
+  const defaults = defaultLimits(birthDate, Date.now());
+  return {
+    defaults,
+    own: limits,
+    silenceHours,
+    isAgeKnown: birthDate !== undefined,
+    unreached: unreached.length,
+  };
+}
+
+/** Urgent values: the doctor's worklist, what the patient sees of them, and her limits. */
+export const alertCalls = {
+  'alerts.worklist': getWorklist,
+  'alerts.acknowledge': async (context: WorkerContext, input: { patient: string; records: string[] }) => {
+    const { client, options } = callerOf(context);
+    await client.alerts.acknowledge(parseHexId(input.patient), input.records.map(parseHexId), options);
+    return true;
+  },
+  'chart.alerts': getPatientAlerts,
+  'alerts.emails': getAlertEmails,
+  'alerts.set-emails': async (context: WorkerContext, input: { patient: string; isOn: boolean }) => {
+    const { client, patient, options } = await requireWriteAccess(context, input.patient);
+    await client.alerts.setNotices(patient, input.isOn, options);
+    return true;
+  },
+  'alerts.limits': getLimits,
+  'alerts.set-limits': async (
+    context: WorkerContext,
+    input: { patient: string; limits: PatientLimits; silenceHours: number },
+  ) => {
+    const { client, patient, options } = await requireInCharge(context, input.patient);
+    const { height } = await client.alerts.setLimits(patient, input, options);
+    return { height };
+  },
+};

@@ -1,0 +1,144 @@
+/** Looks through one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
+import { fromHex, toHex, utf8 } from '#crypto';
+import type { Hit, OpenedRecord } from '#client/sdk';
+import { CATEGORIES, upcomingAppointments, type Phrase } from '#client/clinical';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
+import { buildDisplayContext } from '../record/resource-view.ts';
+import { alertView, type AlertView } from './alert-view.ts';
+
+const DAY_MS = 24 * 3_600_000;
+/** Results outside their range stay on the list this long, unless a doctor marks them as reviewed. */
+const REVIEW_MS = 7 * DAY_MS;
+/** A scan overlaps the one before by this much, since the browser's clock is not the ledger's. */
+const OVERLAP_MS = 2 * DAY_MS;
+
+/** A patient whom the doctor is in charge of, or covers under the share `grant`. Ids are hex. */
+export interface WatchedChart {
+  patient: string;
+  grant: string | null;
+  person: PatientIdentityView;
+}
+
+interface ChartWork {
+  alerts: AlertView[];
+  silent: { record: string; lastMs: number }[];
+  /** Records outside their range that are not urgent and that no doctor has reviewed. */
+  review: { records: string[]; categories: string[]; newestMs: number } | null;
+  /** Of today and tomorrow, and any later one of their months. */
+  appointments: { what: Phrase; start: string }[];
+  /** There may be more than was found. */
+  isIncomplete: boolean;
+  /** Nothing before this can be open, so the next scan starts here. */
+  sinceMs: number;
+  /** The scan holds until then if nothing is written. */
+  untilMs: number;
+}
+
+/** `token`: the record's change token when the scan began. */
+export type ChartScan = WatchedChart & ChartWork & { token: string };
+
+export const NO_WORK: ChartWork = {
+  alerts: [],
+  silent: [],
+  review: null,
+  appointments: [],
+  isIncomplete: false,
+  sinceMs: 0,
+  untilMs: 0,
+};
+
+export const hasWork = ({ alerts, silent, review, appointments, isIncomplete }: ChartWork): boolean =>
+  alerts.length + silent.length + appointments.length > 0 || review !== null || isIncomplete;
+
+/** The first scan of a record goes through all of it, so that an alert is found however old it is. */
+export async function scanChart(
+  access: ChartAccess,
+  { grant, person }: WatchedChart,
+  before: ChartScan | undefined,
+): Promise<ChartWork & Pick<WatchedChart, 'person'>> {
+  const { client, patient, options } = access;
+  const nowMs = Date.now();
+  const source = grant === null ? { patient } : { grant: fromHex(grant) };
+  const sinceMs = before?.sinceMs ?? 0;
+  const { alerts, complete } = await client.alerts.list({ ...source, sinceMs }, options);
+  const urgent = new Set(alerts.flatMap(({ hits }) => hits.map(({ recordId }) => toHex(recordId))));
+  const [{ silent, nextMs }, outside, appointments] = await Promise.all([
+    client.alerts.silentDevices(source, options),
+    unreviewed(access, grant, nowMs),
+    grant === null ? appointmentsAhead(access, nowMs) : [],
+  ]);
+  const review = outside.filter(({ recordId }) => !urgent.has(toHex(recordId)));
+  const work: ChartWork = {
+    alerts: alerts.map(alertView),
+    // Acknowledging the silence would acknowledge the urgent value in the same record, so that comes first.
+    silent: silent
+      .map(({ record, lastMs }) => ({ record: toHex(record), lastMs }))
+      .filter(({ record }) => !urgent.has(record)),
+    review:
+      review.length === 0
+        ? null
+        : {
+            records: review.map(({ recordId }) => toHex(recordId)),
+            categories: [...new Set(review.map(({ compartment }) => compartment.category))],
+            newestMs: review.reduce((newest, { timeMs }) => Math.max(newest, timeMs), 0),
+          },
+    appointments,
+    isIncomplete: !complete,
+    sinceMs: complete
+      ? Math.min(nowMs - OVERLAP_MS, ...alerts.map(({ hits }) => hits[0]?.timeMs ?? 0))
+      : sinceMs,
+    untilMs: Math.min(nextMs ?? Number.POSITIVE_INFINITY, nowMs + DAY_MS),
+  };
+  const isNamed = grant === null && hasWork(work);
+  return { ...work, person: isNamed ? await tryLoadPatientIdentity(access) : person };
+}
+
+async function unreviewed(
+  { client, patient, options }: ChartAccess,
+  grant: string | null,
+  nowMs: number,
+): Promise<Hit[]> {
+  const wanted = { keywords: 'flag:abnormal', sinceMs: nowMs - REVIEW_MS };
+  const { hits } =
+    grant === null
+      ? await client.records.search({ ...wanted, patient, categories: CATEGORIES }, options)
+      : await client.sharing.search({ ...wanted, grant: fromHex(grant) }, options);
+  // An import of years of results is not news.
+  const firstMonth = monthOf(nowMs - 31 * DAY_MS);
+  const recent = hits.filter(
+    ({ amendedBy, compartment }) => amendedBy === null && compartment.period >= firstMonth,
+  );
+  const seen = await client.alerts.acknowledgements(
+    recent.map(({ recordId }) => recordId),
+    options,
+  );
+  return recent.filter((_, i) => seen[i] === null);
+}
+
+const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+
+async function appointmentsAhead(
+  { client, patient, options }: ChartAccess,
+  nowMs: number,
+): Promise<ChartWork['appointments']> {
+  const months = [...new Set([nowMs - DAY_MS, nowMs + 2 * DAY_MS].map(monthOf))];
+  const wanted = {
+    patient,
+    categories: ['encounter'],
+    months,
+    keywords: 'type:Appointment',
+    isByPeople: true,
+  };
+  const hits = (await client.records.search(wanted, options)).hits.filter(
+    ({ amendedBy }) => amendedBy === null,
+  );
+  if (hits.length === 0) return [];
+  const read = (records: readonly OpenedRecord[]): Promise<Uint8Array> => {
+    const ahead = upcomingAppointments({ ...buildDisplayContext(records, undefined), nowMs: nowMs - DAY_MS });
+    const booked = ahead.filter(({ isOff }) => !isOff).map(({ what, start }) => ({ what, start }));
+    return Promise.resolve(utf8(JSON.stringify(booked)));
+  };
+  const digest = await client.records.digest(hits, read, options);
+  return JSON.parse(new TextDecoder().decode(digest)) as ChartWork['appointments'];
+}

@@ -1,0 +1,31 @@
+import { HEART_RATE, measure, OXYGEN_SATURATION, type VitalSign } from '#client/clinical';
+import { resourceRecord } from '#client/sdk';
+import { toHex } from '#crypto';
+import type { ScenarioContext } from './play-clinic.ts';
+
+const MINUTE_MS = 60_000;
+const [PATIENT, DOCTOR] = ['ove-lindqvist', 'alice-berg'];
+
+/** One patient has alert e-mails on and limits of his own. One of his alerts is acknowledged, and one is open. */
+export async function playAlerts({ cast, report, signal }: ScenarioContext): Promise<void> {
+  const patient = cast.id(PATIENT);
+  const [own, doctor] = [cast.client(PATIENT), cast.client(DOCTOR)];
+  const write = async (sign: VitalSign, value: number, minutesAgo: number) => {
+    const effective = new Date(Date.now() - minutesAgo * MINUTE_MS).toISOString();
+    const reading = measure(sign, { value }, { subject: `Patient/${toHex(patient)}`, effective });
+    return await own.records.upload({ patient, records: [resourceRecord(reading)] }, { signal });
+  };
+  await own.alerts.setNotices(patient, true, { signal });
+  const limits = { [HEART_RATE.code]: { low: 45, high: 120 } };
+  await cast.waitForHeight(
+    PATIENT,
+    (await doctor.alerts.setLimits(patient, { limits }, { signal })).height,
+    signal,
+  );
+  for (const { recordId, height } of await write(OXYGEN_SATURATION, 90, 300)) {
+    await cast.waitForHeight(DOCTOR, height, signal);
+    await doctor.alerts.acknowledge(patient, [recordId], { signal });
+  }
+  await write(HEART_RATE, 148, 4);
+  report('one urgent value waits for a doctor, and one has been acknowledged');
+}
