@@ -145,20 +145,16 @@ export function ResultForm(props: FormProps) {
           options={[none, ...unitsOf(test).map((value) => ({ value, label: unitText(value) }))]}
         />
       )}
-      <TextField
-        {...bind('low')}
-        label={t('entry.result.low')}
-        inputMode="decimal"
-        width="short"
-        isOptional
-      />
-      <TextField
-        {...bind('high')}
-        label={t('entry.result.high')}
-        inputMode="decimal"
-        width="short"
-        isOptional
-      />
+      {(['low', 'high'] as const).map((limit) => (
+        <TextField
+          key={limit}
+          {...bind(limit)}
+          label={t(`entry.result.${limit}`)}
+          inputMode="decimal"
+          width="short"
+          isOptional
+        />
+      ))}
       <SelectField
         name="flag"
         label={t('entry.result.flag')}

@@ -23,6 +23,9 @@ export function PatientSummarySheet({
         <span class="soft">{t('record.summary.later')}</span>
       </p>
       <KeyInformationSections sections={sections} />
+      {sections.some(({ section }) => section === 'contacts') ? null : (
+        <p class="soft">{t('record.summary.no-contacts')}</p>
+      )}
       {others.length === 0 ? null : (
         <Panel title={t('record.summary.others')}>
           <ul class="lines">
