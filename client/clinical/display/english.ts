@@ -298,7 +298,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'section.family': 'Family history',
   'section.contacts': 'Next of kin and contacts',
   'section.other': 'Rest of the record',
-  'section.appointments': 'Coming appointments',
+  'section.appointments': 'Upcoming appointments',
   'no-information': 'no information in these records',
   'none-known': 'none known',
   'no-date': 'no date',

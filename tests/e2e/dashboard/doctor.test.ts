@@ -108,22 +108,20 @@ const aliceAtWork = (): Promise<Page> => (herWindow ??= doctorAt('alice', 'north
 const next = (page: Page) => page.getByRole('button', { name: uiText('design.continue') }).click();
 
 describe('a doctor in charge', () => {
-  it('sees who has something outside the usual, without opening a finding', async () => {
+  it('sees and acknowledges an urgent result, and her worklist opens no other finding', async () => {
     const page = await aliceAtWork();
-    await page.getByRole('link', { name: 'KELLER, Maria' }).waitFor();
-    expect(
-      await page
-        .locator('.tag')
-        .getByText(/^\d+ records?$/)
-        .count(),
-    ).toBeGreaterThan(0);
+    const urgent = page.locator('.urgent-box');
+    await urgent
+      .getByText(/Potassium.*6\.1/)
+      .first()
+      .waitFor();
+    await urgent.getByRole('link', { name: 'KELLER, Maria' }).waitFor();
     const openedNow = async (): Promise<string[]> => {
       const { lines } = await maria.audit.whoHasSeen(maria.keys.id);
       return lines
         .filter(({ kind }) => kind === 'access.report')
         .flatMap(({ records }) => records.map(toHex));
     };
-    // Name and allergies were opened, and that is said, a moment later; the findings were not.
     await expect.poll(async () => (await openedNow()).length).toBeGreaterThan(0);
     const opened = await openedNow();
     const findings = await maria.records.search({
@@ -133,7 +131,14 @@ describe('a doctor in charge', () => {
       keywords: '*',
     });
     expect(findings.hits.length).toBeGreaterThan(30);
-    for (const { recordId } of findings.hits) expect(opened).not.toContain(toHex(recordId));
+    const seen = await maria.records.openAll(
+      findings.hits.filter(({ recordId }) => opened.includes(toHex(recordId))),
+    );
+    expect(seen.map(({ resource }) => JSON.parse(new TextDecoder().decode(resource)).id)).toEqual([
+      'potassium',
+    ]);
+    await urgent.getByRole('button', { name: uiText('urgent.acknowledge') }).click();
+    await page.getByText(uiText('urgent.none')).waitFor();
   });
 
   it('reads the record under a banner, searches with a proof, and writes a note that is found', async () => {

@@ -45,7 +45,7 @@ describe('the patient’s home', () => {
       .getByRole('region', { name: 'Allergies' })
       .getByText(/no information/i)
       .waitFor();
-    await page.locator('nav a[href="/patient/doctors"] .count').waitFor();
+    await page.locator('nav a[href="/patient/sharing"] .count').waitFor();
     expect(await page.locator('.proof-line').textContent()).toMatch(
       /block \d+ proves it, signed by [34] of 4/,
     );
@@ -76,7 +76,7 @@ describe('the patient’s home', () => {
     expect((await all.alice.care.patients(all.alice.keys.id))[0]?.hasKeys).toBe(false);
     await button('Accept: Alice Berg').click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('will be able to read everything in your record').waitFor();
+    await dialog.getByText(uiText('patient.doctors.accept.does')).waitFor();
     await dialog.getByRole('button', { name: uiText('patient.doctors.accept') }).click();
     await page.getByText(uiText('design.commit.agreed')).waitFor();
     expect((await all.alice.care.patients(all.alice.keys.id))[0]).toMatchObject({
@@ -123,7 +123,7 @@ describe('adding', () => {
     await page.locator('#file').setInputFiles({ name: 'dot.png', mimeType: 'image/png', buffer: PNG });
     await page.getByLabel(uiText('patient.document.name')).fill('Photo of a mole');
     await button(uiText('patient.document.add')).click();
-    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.document.open') }).click();
     await heading('Photo of a mole').waitFor();
     const picture = page.getByRole('img', { name: 'Photo of a mole' });
     expect(await picture.getAttribute('src')).toMatch(/^blob:/);
@@ -157,7 +157,7 @@ describe('adding', () => {
     // What is in it comes first, and nothing is stored by looking.
     await page.getByText(`We found ${CSV_ROWS} records in this file. Nothing has been saved yet.`).waitFor();
     await button(uiText('patient.import.start')).click();
-    const read = page.getByText(/bytes read and stored$/);
+    const read = page.getByText(/bytes imported$/);
     await read.first().waitFor();
     await button(uiText('patient.import.pause')).click();
     await page.getByText(uiText('patient.import.paused')).waitFor();
@@ -316,7 +316,7 @@ describe('precautions', () => {
     await open('/patient/emergency', 'Emergency access');
     await page.getByText(uiText('patient.emergency.off')).waitFor();
     await button(uiText('patient.emergency.prepare')).click();
-    await page.getByText(/3 of 4 institutions together can open the emergency summary/).waitFor();
+    await page.getByText(/It takes 3 of 4 institutions to open your summary/).waitFor();
     expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.threshold).toBe(3);
     const selection = { patient: all.maria.keys.id, categories: ['emergency'], months: ['all'] };
     const { hits } = await all.maria.records.search({ ...selection, keywords: 'summary:emergency' });

@@ -132,7 +132,7 @@ describe('what people type into a browser', () => {
     await page.locator('#file').setInputFiles({ name, mimeType: 'text/plain', buffer });
     await page.getByLabel(uiText('patient.document.name')).fill(typed.word('title'));
     await button(page, uiText('patient.document.add'));
-    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.document.open') }).click();
     await page.getByRole('heading', { level: 1, name: typed.word('title') }).waitFor();
     const { request } = await alice.sharing.requestAccess({
       patient: fromHex(patient),

@@ -55,7 +55,7 @@ function administratorWorkflow(): void {
       await navigateAndWait(page, `/administrator/approvals/${id('samir-nasser')}`);
       await keyboardUser(page).choose(uiText('administrator.decide.refuse'));
       await keyboardUser(page).press(uiText('administrator.decide.submit'));
-      await page.getByRole('link', { name: /Write why/ }).waitFor();
+      await page.getByRole('link', { name: /Enter a reason/ }).waitFor();
       await keyboardUser(page).type(uiText('administrator.decide.reason'), 'No contract yet.');
       await keyboardUser(page).press(uiText('administrator.decide.submit'));
       await page.getByText(uiText('administrator.decided.refused.text')).waitFor();

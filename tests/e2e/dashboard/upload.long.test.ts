@@ -90,7 +90,7 @@ describe('a document of 40 MB in the browser', () => {
     // 43 blocks of the file, headers, lists, a manifest: the 16 of the part that was committed did not come again.
     expect(fixture.blocksAt() - blocks).toBeLessThan(43);
     await page.context().unroute('**/api/v1/store');
-    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.document.open') }).click();
   });
 
   it('is named in the record, and is saved as it was', async () => {
@@ -132,7 +132,7 @@ describe('a document of 40 MB in the browser', () => {
       if (title.endsWith('lung')) break;
       const again = page.getByLabel(uiText('patient.upload.again'), { exact: true });
       await again.setInputFiles(other);
-      await page.getByText(/This is another file/).waitFor();
+      await page.getByText(/This is a different file/).waitFor();
       await again.setInputFiles(film);
       await page.getByText(uiText('patient.document.added')).waitFor();
     }

@@ -116,7 +116,7 @@ describe('a hostile text', () => {
       .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(XSS_CORPUS) });
     await page.getByLabel(uiText('patient.document.name')).fill(xssPayload('typed title'));
     await page.getByRole('button', { name: uiText('patient.document.add') }).click();
-    await page.getByRole('link', { name: uiText('patient.home.records') }).click();
+    await page.getByRole('link', { name: uiText('patient.document.open') }).click();
     await page.getByRole('heading', { level: 1, name: xssPayload('typed title') }).waitFor();
     await navigateInApp(page, '/patient/add');
     await page.getByRole('tab', { name: uiText('patient.add.import') }).click();

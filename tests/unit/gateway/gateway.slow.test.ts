@@ -141,9 +141,9 @@ describe('a search for a range of values', () => {
     await send(21, 118);
     const ran = ['segment', '2026-11-22'];
     expect(await found('8867-4=150..160')).toEqual([ran]);
-    // A segment says only roughly what it has: up to 155 is below 256 for it. Who opens it sees (`isInRange`).
+    // A segment has few keywords, and the flags of an urgent one leave room only for "below 512". `isInRange` is exact.
     expect(await found('8867-4>=200')).toEqual([ran]);
-    expect(await found('8867-4>=256')).toEqual([]);
+    expect(await found('8867-4>=512')).toEqual([]);
     fixture.pass(DAY_MS);
     gateway.compact();
     await sent(gateway);

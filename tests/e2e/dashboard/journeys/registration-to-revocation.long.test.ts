@@ -189,7 +189,7 @@ describe('from registration to the end of a delegation', () => {
     expect(await of(bob).locator('main').innerText()).not.toContain('148');
     await navigateAndWait(of(bob), '/doctor/shared');
     await of(bob)
-      .getByText(/^taken back$/)
+      .getByText(/^Stopped$/)
       .waitFor();
   });
 

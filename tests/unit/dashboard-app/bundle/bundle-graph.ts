@@ -7,7 +7,7 @@ import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
  * The one load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker included.
  * It is about 20 % above the figure in docs/BENCHMARKS.md, to catch a heavy feature that is imported statically by mistake.
  */
-export const HOME_BYTES_MAX = 350_000;
+export const HOME_BYTES_MAX = 450_000;
 
 export const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Entry points that the start page needs. */

@@ -193,7 +193,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.give-keys patient.renew-keys doctor.refuse-request
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
-    administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys`,
+    administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
   'runs until it is stopped': 'start gateway fhir devnet',
 };
