@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { decodeBlock } from '#consensus';
+import { decodeTransaction } from '#consensus/ledger';
 import {
   catchFhirError,
   createRouterCaller,
@@ -113,16 +115,17 @@ describe('writing through the FHIR server', () => {
     const bundle = laboratoryBundle(Array.from({ length: 70 }, (_, i) => 600 + i));
     const { network } = fixture;
     const wire = network.fetchOf();
-    let lastHeight = Number.POSITIVE_INFINITY;
+    const kindsSince = (height: number): string[] =>
+      network.chain
+        .slice(height)
+        .flatMap(({ block }) => decodeBlock(block).transactions)
+        .map((bytes) => decodeTransaction(bytes).transaction.kind);
+    const { height } = network;
     const dying: typeof fetch = async (input, init) => {
-      if (network.height > lastHeight) throw new TypeError('the process is gone');
+      if (kindsSince(height).includes('record.anchor')) throw new TypeError('the process is gone');
       return await wire(input, init);
     };
     const router = createTestRouter(network.clientOver(network.person('alice'), dying));
-    // What it opened is reported before, so that the next block is a part of the Bundle.
-    await createRouterCaller(router)('GET', 'Observation');
-    await router.close();
-    lastHeight = network.height;
     await expect(createRouterCaller(router)('POST', '', { body: bundle })).rejects.toMatchObject({
       code: 'unreachable',
     });
