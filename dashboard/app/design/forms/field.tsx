@@ -141,7 +141,8 @@ export function SelectField<V extends string>(
   props: FieldProps & {
     value: V;
     onChange: (value: V) => void;
-    options: readonly { value: V; label: string }[];
+    /** `isLiteral`: the label is a date or a name, which a browser must not translate. */
+    options: readonly { value: V; label: string; isLiteral?: boolean }[];
   },
 ) {
   return (
@@ -152,8 +153,8 @@ export function SelectField<V extends string>(
         value={props.value}
         onChange={(event) => props.onChange(event.currentTarget.value as V)}
       >
-        {props.options.map(({ value, label }) => (
-          <option key={value} value={value}>
+        {props.options.map(({ value, label, isLiteral }) => (
+          <option key={value} value={value} translate={isLiteral === true ? false : undefined}>
             {label}
           </option>
         ))}

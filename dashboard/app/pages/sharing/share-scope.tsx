@@ -1,7 +1,7 @@
 /** The scope of a share: the fields that adjust it, and the summary that states it. */
 import { Fragment } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { CheckboxesField, RadiosField, SelectField, type FieldError } from '../../design/index.ts';
+import { CheckboxesField, Literal, RadiosField, SelectField, type FieldError } from '../../design/index.ts';
 import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
 import { partialDateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -38,6 +38,7 @@ export function ShareScopeFields(props: {
   const months = recentMonthOptions(nowMs, MONTHS_OFFERED).map((value) => ({
     value,
     label: partialDateText(value),
+    isLiteral: true,
   }));
   return (
     <details ref={details}>
@@ -106,7 +107,6 @@ export function ShareSummary(props: { values: ShareValues; nowMs: number; isName
     [t('sharing.new.later.label'), t(isFollowing ? 'sharing.later.yes' : 'sharing.later.no')],
     [t('sharing.new.withheld'), categoryNames(withheld)],
     [t('sharing.new.purpose'), purposeName(purpose)],
-    [t('sharing.new.until'), partialDateText(until)],
   ];
   return (
     <dl class="share-summary">
@@ -116,6 +116,10 @@ export function ShareSummary(props: { values: ShareValues; nowMs: number; isName
           <dd>{value}</dd>
         </Fragment>
       ))}
+      <dt>{t('sharing.new.until')}</dt>
+      <dd>
+        <Literal>{partialDateText(until)}</Literal>
+      </dd>
     </dl>
   );
 }
