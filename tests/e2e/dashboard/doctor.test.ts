@@ -255,10 +255,10 @@ describe('a doctor in charge', () => {
     const receipt = await (await saving).path();
 
     // On paper: what was opened, the proof line, whose delegation and who read it; nothing that was not opened.
-    const sheet = bob.getByText(uiText('doctor.granted.sheet'));
+    const sheet = bob.locator('.print-only').getByText(uiText('doctor.granted.sheet'));
     expect(await sheet.isVisible()).toBe(false);
     await bob.emulateMedia({ media: 'print' });
-    expect(await sheet.innerText()).toMatch(/Alice Brunner.*north.*read by.*Okoye/s);
+    expect(await sheet.innerText()).toMatch(/Alice Brunner.*north.*viewed by.*Okoye/s);
     expect(await bob.getByText('6.1 mmol/L').first().isVisible()).toBe(true);
     expect(await bob.getByText(/^Block \d+$/).isVisible()).toBe(true);
     expect(await bob.getByText(uiText('doctor.opened.details')).isVisible()).toBe(false);
@@ -268,10 +268,10 @@ describe('a doctor in charge', () => {
     await stranger.goto('/verify');
     const name = 'receipt.json';
     const file = (buffer: Buffer) => ({ name, mimeType: 'application/json', buffer });
-    await stranger.getByLabel(uiText('record.file.title')).setInputFiles(file(readFileSync(receipt)));
-    await stranger.getByText('receipt.json holds').waitFor();
+    await stranger.getByLabel(uiText('public.verify.file')).setInputFiles(file(readFileSync(receipt)));
+    await stranger.getByText(uiText('public.verify.holds', { name })).waitFor();
     const changed = readFileSync(receipt, 'utf8').replace(/"height":(\d)/, '"height":9$1');
-    await stranger.getByLabel(uiText('record.file.title')).setInputFiles(file(Buffer.from(changed)));
+    await stranger.getByLabel(uiText('public.verify.file')).setInputFiles(file(Buffer.from(changed)));
     await stranger.getByText(uiText('public.verify.not')).waitFor();
     await context.close();
 

@@ -130,7 +130,7 @@ describe('adding', () => {
     expect(
       await picture.evaluate((image: HTMLImageElement) => image.decode().then(() => image.naturalWidth)),
     ).toBe(1);
-    const saved = await all.downloadsOf(() => button(uiText('patient.download.save')).click());
+    const saved = await all.downloadsOf(() => button(uiText('record.save')).click());
     expect(Buffer.from(saved.bytes).equals(PNG)).toBe(true);
     await page.getByRole('link', { name: uiText('record.node') }).click();
     await heading(uiText('record.node.title')).waitFor();
