@@ -39,7 +39,10 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
     records: { search: () => Promise.resolve({ hits: [] }), openAll: () => Promise.resolve([]) },
   };
   const context = {
-    signedIn: () => ({ client: { keys: { id: new Uint8Array(32) }, ...nobody } }),
+    signedIn: () => ({
+      person: { role: 'patient' },
+      client: { keys: { id: new Uint8Array(32) }, ...nobody },
+    }),
     signal: new AbortController().signal,
     progress: () => undefined,
   } as unknown as WorkerContext;
