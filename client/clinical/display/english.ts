@@ -337,6 +337,10 @@ export const ENGLISH_DISPLAY_MESSAGES = {
     other: '{count} entries about somebody else',
   },
   'omitted.unread-document': { one: '1 document not read', other: '{count} documents not read' },
+  'omitted.other-sections': {
+    one: 'other sections of 1 document',
+    other: 'other sections of {count} documents',
+  },
   'omitted.more-documents': { one: '1 more document', other: '{count} more documents' },
   'omitted.ended': { one: '1 ended entry', other: '{count} ended entries' },
   'omitted.earlier': { one: '1 earlier entry', other: '{count} earlier entries' },

@@ -86,17 +86,25 @@ export function documentSections(document: Resource, context: RecordContext): Do
   if (document.resourceType === 'List') return listSections(document, context);
   if (document.resourceType === 'Composition')
     return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
-  const sections = xmlAttachments(document)
-    .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
-    .flatMap((file) => (file === undefined ? [] : cdaSections(file)))
-    .flatMap(({ code, title, text }) => {
-      const section = sectionFor([code], title);
-      return section === undefined
-        ? []
-        : quoted(section, text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, '; '));
-    });
+  const sections = cdaSectionsOf(document, context).flatMap(({ code, title, text }) => {
+    const section = sectionFor([code], title);
+    return section === undefined
+      ? []
+      : quoted(section, text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, '; '));
+  });
   return sections.length === 0 ? undefined : sections;
 }
+
+/** Whether a CDA document has text in sections that summaries do not quote, such as results. No other record holds it. */
+export const hasUnquotedSections = (document: Resource, context: RecordContext): boolean =>
+  cdaSectionsOf(document, context).some(
+    ({ code, title, text }) => text !== '' && sectionFor([code], title) === undefined,
+  );
+
+const cdaSectionsOf = (document: Resource, context: RecordContext): CdaSection[] =>
+  xmlAttachments(document)
+    .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
+    .flatMap((file) => (file === undefined ? [] : cdaSections(file)));
 
 /** A list adds its reason for being empty, and the entries that the record does not hold. */
 function listSections(list: Resource, context: RecordContext): DocumentSection[] {

@@ -24,6 +24,7 @@ const OMISSION_REASONS = [
   'unreadable',
   'other-person',
   'unread-document',
+  'other-sections',
   'more-documents',
   'ended',
   'earlier',

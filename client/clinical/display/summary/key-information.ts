@@ -13,7 +13,7 @@ import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasKnownOwnModifiers } from '../status.ts';
 import { absenceStatement, type AbsenceStatement } from './absence.ts';
 import { buildAllergyList } from './allergy-list.ts';
-import { documentSections, isDocument } from './document-sections.ts';
+import { documentSections, hasUnquotedSections, isDocument } from './document-sections.ts';
 import {
   comparable,
   contentPhrase,
@@ -170,6 +170,8 @@ function collectDocument(entry: Entry, materials: Materials, context: RecordCont
     materials.other.omitted.push(omit(entry, display.about === null ? 'unread-document' : 'other-person'));
     return;
   }
+  if (display.about === null && hasUnquotedSections(resource, context))
+    materials.other.omitted.push(omit(entry, 'other-sections'));
   const source = joinPhrases([display.statement, dayPhrase(entry)]);
   const contained = new Map<KeyInformationSectionId, Phrase[]>();
   for (const part of sections) {

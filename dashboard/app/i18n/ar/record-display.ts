@@ -321,6 +321,7 @@ export const recordDisplayAr: DisplayMessages = {
   'omitted.unreadable': 'بنود لا يمكن قراءتها بأمان ({count})',
   'omitted.other-person': 'بنود عن شخص آخر ({count})',
   'omitted.unread-document': 'وثائق لم تُقرأ ({count})',
+  'omitted.other-sections': 'وثائق فيها أقسام أخرى ({count})',
   'omitted.more-documents': 'وثائق أخرى ({count})',
   'omitted.ended': 'بنود منتهية ({count})',
   'omitted.earlier': 'بنود أقدم ({count})',
