@@ -169,7 +169,10 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The patient has the maximum number of open erasure requests.',
     'Complete or cancel them first.',
   ],
-  'window-open': ['The person can still object.', 'Finish it when the time in finishFromMs has come.'],
+  'window-open': [
+    'The waiting period for objections is not over.',
+    'Finish it when the time in finishFromMs has come.',
+  ],
   'too-many-covers': ['The maximum number of doctors already cover for the patient.', 'End a cover first.'],
   'cover-unknown': ['This doctor does not cover for the patient now.', 'Nothing is needed: it may be over.'],
   'guardian-not-allowed': [
@@ -222,9 +225,19 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The change is stated for a height that has passed, or is too far ahead.',
     'State a height a little above the present one.',
   ],
-  'proposal-open': ['A proposal of your institution about this one is open.', 'Vote on that one.'],
+  'proposal-open': [
+    'Your institution already has such a proposal open, or too many.',
+    'Vote on the open one; "phr member list" shows it.',
+  ],
   'proposal-unknown': ['No proposal has this id.', 'Take the id from "phr member list".'],
-  'proposal-over': ['The proposal was decided, or its thirty days are over.', 'Propose it again if need be.'],
+  'proposal-over': [
+    'The proposal was decided or stopped, or its thirty days are over.',
+    'Propose it again if need be.',
+  ],
+  'votes-missing': [
+    'The proposal does not have enough votes yet.',
+    '"phr member list" shows whose votes are missing.',
+  ],
   'change-scheduled': [
     'Another change is settled and not yet in force: one at a time.',
     'Vote again when it is in force.',

@@ -26,6 +26,16 @@ export const PROPOSAL_AHEAD_HEIGHTS_MAX = 100_000;
  */
 export const RESHARE_WINDOW_MS = 30_000;
 export const ADMINISTRATORS_MAX = 16;
+/** Suspended administrators of one institution that the state lists; the oldest give way. */
+export const SUSPENDED_ADMINISTRATORS_MAX = 64;
+/** How long a member can object to new administrators, in block time from the proposal. */
+export const APPOINTMENT_WINDOW_MS = 7 * 24 * 3_600_000;
+/** The same for a new node key or address. It is shorter, because the member itself must agree and its node may be down. */
+export const NODE_UPDATE_WINDOW_MS = 24 * 3_600_000;
+/** Open updates of members that one institution has proposed. */
+export const OPEN_UPDATES_MAX = 4;
+/** Replaced node keys of one network. Each stays in the state, so that it cannot return. */
+export const NODE_KEY_CHANGES_MAX = 255;
 export const GENESIS_BYTES_MAX = 4 * 1024 * 1024;
 export const KEYRING_ENTRIES_MAX = 32;
 export const ANCHOR_RECORDS_MAX = 64;

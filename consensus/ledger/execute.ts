@@ -17,6 +17,7 @@ import { GUARDIANSHIP_RULES, requireGuardianIsReader } from './rules/guardianshi
 import { IDENTITY_RULES } from './rules/identity.ts';
 import { KEY_CHANGE_RULES } from './rules/key-change.ts';
 import { KEYRING_RULES } from './rules/keyring.ts';
+import { MEMBER_UPDATE_RULES } from './rules/member-update.ts';
 import { MEMBERSHIP_RULES } from './rules/membership.ts';
 import { MOVE_RULES } from './rules/move.ts';
 import { RESTART_RULES } from './rules/network-restart.ts';
@@ -70,6 +71,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...IDENTITY_RULES,
   ...KEY_CHANGE_RULES,
   ...KEYRING_RULES,
+  ...MEMBER_UPDATE_RULES,
   ...MEMBERSHIP_RULES,
   ...MOVE_RULES,
   ...PERSON_RULES,

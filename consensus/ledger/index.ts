@@ -85,6 +85,7 @@ export {
   membershipMajority,
   readSchedule,
   signAdmission,
+  signNodeKeyChange,
   thresholdAmong,
   validatorsAt,
   validatorsHashAt,
@@ -105,6 +106,7 @@ export {
   reshareThreshold,
 } from './resharing.ts';
 export { anchoredIn, storedHashOf, type StoredRecord } from './receipt.ts';
+export { tallyOf, type Tally } from './tally.ts';
 export { identityKeyBytes } from './rules/identity.ts';
 export type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
 export * from './schema/index.ts';

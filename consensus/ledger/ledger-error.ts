@@ -93,6 +93,7 @@ export const REFUSAL_CODES = [
   'proposal-open',
   'proposal-unknown',
   'proposal-over',
+  'votes-missing',
   'change-scheduled',
   'too-few-members',
   'too-many-members',

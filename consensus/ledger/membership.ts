@@ -1,4 +1,14 @@
-import { DOMAIN, encode, equalBytes, nodeIdOf, signTagged, verifyTagged, type Backend } from '#crypto';
+import {
+  DOMAIN,
+  encode,
+  equalBytes,
+  isSealPublicKey,
+  nodeIdOf,
+  signTagged,
+  verifyTagged,
+  type Backend,
+  type NodeKeys,
+} from '#crypto';
 import { quorum, validatorsHashOf, type ValidatorSet } from '../block.ts';
 import type { Genesis } from './genesis.ts';
 import { LedgerError } from './ledger-error.ts';
@@ -10,6 +20,7 @@ import {
   type Epoch,
   type Get,
   type InstitutionEntry,
+  type MemberChange,
   type Schedule,
 } from './schema/index.ts';
 import type { Given } from './shape.ts';
@@ -126,6 +137,42 @@ export function verifyAdmission(
 ): boolean {
   const bytes = admissionBytes(chainId, applicant);
   return verifyTagged(backend, DOMAIN.admission, bytes, signature, applicant.validatorKey);
+}
+
+type NewNodeKey = Omit<MemberChange<'node-key'>, 'kind' | 'signature'>;
+
+const nodeKeyChangeBytes = (chainId: Uint8Array, institution: Uint8Array, key: NewNodeKey): Uint8Array =>
+  encode([chainId, institution, key.validatorKey, key.sealKey, key.peerId, key.isLost]);
+
+/** Signs, with the new validator key, that these keys are meant for this member of this chain. */
+export function signNodeKeyChange(
+  backend: Backend,
+  chainId: Uint8Array,
+  { id, validator, seal }: NodeKeys,
+  { peerId, isLost }: Pick<NewNodeKey, 'peerId' | 'isLost'>,
+): MemberChange<'node-key'> {
+  const key = { validatorKey: validator.publicKey, sealKey: seal.publicKey, peerId, isLost };
+  const signature = signTagged(
+    backend,
+    DOMAIN.admission,
+    nodeKeyChangeBytes(chainId, id, key),
+    validator.secretKey,
+  );
+  return { kind: 'node-key', ...key, signature };
+}
+
+/** Also checks the seal key: if nothing could be sealed to it, nobody could make a grant. */
+export function verifyNodeKeyChange(
+  backend: Backend,
+  chainId: Uint8Array,
+  institution: Uint8Array,
+  change: MemberChange<'node-key'>,
+): boolean {
+  const bytes = nodeKeyChangeBytes(chainId, institution, change);
+  return (
+    isSealPublicKey(change.sealKey) &&
+    verifyTagged(backend, DOMAIN.admission, bytes, change.signature, change.validatorKey)
+  );
 }
 
 /** The applicant's own words in a proposal to admit it. */

@@ -5,6 +5,7 @@ import type { Genesis } from './genesis.ts';
 import { thresholdAmong } from './membership.ts';
 import {
   readDeal,
+  readFormerNodeKeys,
   readPerson,
   type Epoch,
   type Get,
@@ -45,16 +46,22 @@ export function isLive(get: Get, held: Held, timeMs: number): boolean {
   return !isOver && readPerson(get, held.patient)?.status !== 'revoked';
 }
 
-/** How many of the holders of a grant or deposit are among these members. */
-export function holdersAmong(held: Held, members: readonly { readonly id: Uint8Array }[]): number {
-  return held.shares.filter(({ node }) => members.some(({ id }) => equalBytes(id, node))).length;
+/** How many holders of a grant or deposit are among these members, and have not lost the key to their share. */
+export function holdersAmong(get: Get, held: Held, members: readonly { readonly id: Uint8Array }[]): number {
+  const lost = readFormerNodeKeys(get).filter(({ epoch, isLost }) => isLost && epoch > held.epoch);
+  const able = members.filter(({ id }) => !lost.some(({ institution }) => equalBytes(institution, id)));
+  return held.shares.filter(({ node }) => able.some(({ id }) => equalBytes(id, node))).length;
 }
 
-/** True while a grant or deposit opens something and its holders are others than the members of the epoch. */
+/** True while a grant or deposit opens something and its holders, or their keys, are not those of the epoch. */
 export function isReshareDue(get: Get, held: Held, epoch: Epoch, timeMs: number): boolean {
   if (!isLive(get, held, timeMs)) return false;
-  const { members } = epoch;
-  return held.shares.length !== members.length || holdersAmong(held, members) !== members.length;
+  const { members, number } = epoch;
+  return (
+    held.shares.length !== members.length ||
+    held.shares.some(({ node }) => !members.some(({ id }) => equalBytes(id, node))) ||
+    readFormerNodeKeys(get).some((key) => held.epoch < key.epoch && key.epoch <= number)
+  );
 }
 
 export function isSameDeals(a: readonly Uint8Array[], b: readonly Uint8Array[]): boolean {

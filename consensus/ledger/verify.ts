@@ -1,10 +1,16 @@
-import { equalBytes, personIdOf, verifyPublicKeys, type Backend } from '#crypto';
+import { concatBytes, equalBytes, personIdOf, verifyPublicKeys, type Backend } from '#crypto';
 import type { Facts, Refusal, RefusalCode } from './ledger-error.ts';
 import { verifyDeviceConsent, verifyKeyChange } from './key-change.ts';
-import { applicantOf, verifyAdmission } from './membership.ts';
+import { applicantOf, verifyAdmission, verifyNodeKeyChange } from './membership.ts';
 import { anchoredIn, receiptFault, storedHashOf } from './receipt.ts';
 import type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
-import type { Get, MembershipAdmitBody, RotateKeysBody } from './schema/index.ts';
+import {
+  readInstitution,
+  type Get,
+  type MembershipAdmitBody,
+  type MembershipUpdateBody,
+  type RotateKeysBody,
+} from './schema/index.ts';
 import { verifyTransactionSignature, type DecodedTransaction } from './transaction.ts';
 
 /** Remembers the key under which a transaction passed `verifyTransaction` on this node, while somebody has the very object. */
@@ -23,8 +29,8 @@ export class VerifiedCache implements VerifiedTransactions {
 
 /**
  * All that is true of a transaction whatever the state is, once the sender's key (32 bytes) is known: the signature,
- * proofs of possession of new keys, storage receipts (`get` gives the keys of institutions, which never change). A
- * sender's key may change, so the answer "good" is kept in `context.verified`, beside the key, and nothing is checked
+ * proofs of possession of new keys, storage receipts (`get` gives the keys of institutions). Keys may
+ * change, so the answer "good" is kept in `context.verified`, beside the keys of all signers, and nothing is checked
  * twice on one node. Gives the fault, or undefined.
  */
 export function verifyTransaction(
@@ -34,11 +40,20 @@ export function verifyTransaction(
   decoded: DecodedTransaction,
   senderKey: Uint8Array,
 ): Refusal | undefined {
-  if (context.verified?.has(decoded, senderKey) === true) return undefined;
+  const keys = signerKeys(get, decoded, senderKey);
+  if (context.verified?.has(decoded, keys) === true) return undefined;
   const fault = faultOf(backend, { chainId: context.chainId, get }, decoded, senderKey);
   if (fault !== undefined) return { ok: false, ...fault };
-  context.verified?.add(decoded, senderKey);
+  context.verified?.add(decoded, keys);
   return undefined;
+}
+
+function signerKeys(get: Get, { transaction }: DecodedTransaction, senderKey: Uint8Array): Uint8Array {
+  if (transaction.kind !== 'record.anchor') return senderKey;
+  const holders = transaction.body.receipts.flatMap(
+    ({ node }) => readInstitution(get, node)?.validatorKey ?? [],
+  );
+  return concatBytes(senderKey, ...holders);
 }
 
 function faultOf(
@@ -70,6 +85,8 @@ function faultOf(
     return receiptFault(backend, get, storedHashOf(chainId, patient, anchoredIn(transaction)), receipts);
   }
   if (transaction.kind === 'membership.admit') return admissionFault(backend, chainId, transaction.body);
+  if (transaction.kind === 'membership.update' && !areKeysProven(backend, chainId, transaction.body))
+    return { code: 'keys-invalid', facts: {} };
   return undefined;
 }
 
@@ -83,6 +100,15 @@ function newKeysFault(
 ): { code: RefusalCode; facts: Facts } | undefined {
   const isGood = verifyPublicKeys(backend, keys) && isMeant(backend, chainId, whose, keys, signature);
   return isGood ? undefined : { code: 'keys-invalid', facts: {} };
+}
+
+function areKeysProven(
+  backend: Backend,
+  chainId: Uint8Array,
+  { institution, change }: MembershipUpdateBody,
+): boolean {
+  if (change.kind === 'node-key') return verifyNodeKeyChange(backend, chainId, institution, change);
+  return change.kind === 'addresses' || change.appoint.every((keys) => verifyPublicKeys(backend, keys));
 }
 
 function admissionFault(

@@ -22,7 +22,6 @@ import {
   readCount,
   readDeal,
   readHeld,
-  readInstitution,
   readItem,
   readNonce,
   readReshared,
@@ -68,6 +67,7 @@ type Box = { readonly cid: CID; readonly bytes: Uint8Array };
 export interface ResharerInit {
   backend: Backend;
   keys: NodeKeys;
+  formerKeys?: readonly NodeKeys[];
   chainId: Uint8Array;
   genesis: Genesis;
   /** The newest committed block. */
@@ -84,7 +84,7 @@ export interface ResharerInit {
 }
 
 /**
- * Moves the shares of grants and deposits to the present members after an institution has joined or left (SCHEME 7), by itself: as
+ * Moves the shares of grants and deposits to the present members after an institution has joined, left or replaced its key (SCHEME 7), by itself: as
  * a holder it deals, as a member it says which deals it can use. All it goes by is the ledger, so it goes on after a
  * kill where the ledger stands.
  */
@@ -144,7 +144,7 @@ export class Resharer {
     if (head().timeMs > timeAt(fromHeight) + RESHARE_TIMEOUT_MS) return false;
     return [...this.#due.values()].some((id) => {
       const held = readHeld(this.#get, id);
-      return held !== undefined && holdersAmong(held, members) >= held.threshold;
+      return held !== undefined && holdersAmong(this.#get, held, members) >= held.threshold;
     });
   }
 
@@ -196,7 +196,7 @@ export class Resharer {
     this.#scan();
     const { keys, height, timeMs, state } = { ...this.#init, ...this.#init.head() };
     const epoch = this.#epoch();
-    if (!epoch.members.some(({ id }) => equalBytes(id, keys.id))) return;
+    if (!epoch.members.some(({ validatorKey }) => equalBytes(validatorKey, keys.validator.publicKey))) return;
     const bodies: Body[] = [];
     const boxes: Box[] = [];
     for (const [name, id] of [...this.#due].slice(0, LOOK_MAX)) {
@@ -313,8 +313,12 @@ export class Resharer {
     if (known !== undefined) return known;
     const { backend, keys, fetchBlock } = this.#init;
     const deal = readDeal(this.#get, id);
-    const at = this.#epoch().members.findIndex((member) => equalBytes(member.id, keys.id));
-    const [cid, dealer] = [deal?.boxes[at], deal && readInstitution(this.#get, deal.node)];
+    const { members } = this.#epoch();
+    const at = members.findIndex((member) => equalBytes(member.id, keys.id));
+    const [cid, dealer] = [
+      deal?.boxes[at],
+      deal && members.find((member) => equalBytes(member.id, deal.node)),
+    ];
     if (deal === undefined || cid === undefined || dealer === undefined) return false;
     let isGood = true;
     try {

@@ -1,5 +1,6 @@
 import {
   CryptoError,
+  equalBytes,
   joinDealtShares,
   openPart,
   openShares,
@@ -14,6 +15,7 @@ import {
   commitmentsOf,
   isGrant,
   lockOf,
+  readEpoch,
   readInstitution,
   readSignKeysAt,
   type Held,
@@ -27,6 +29,8 @@ const OPEN_MAX = 1024;
 export interface ShareStoreInit {
   backend: Backend;
   keys: NodeKeys;
+  /** Keys that `keys` replaced. They open the shares that have not been dealt again yet. */
+  formerKeys?: readonly NodeKeys[];
   state(): LedgerState;
   fetchBlock(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
 }
@@ -78,8 +82,22 @@ export class ShareStore {
     this.#open.delete(name);
   }
 
+  /** The validator key that a member had in the epoch of these shares. */
+  #keyOf(node: Uint8Array, { epoch }: Held): Uint8Array | undefined {
+    const members = readEpoch((key) => this.#init.state().get(key), epoch)?.members;
+    return members?.find(({ id }) => equalBytes(id, node))?.validatorKey;
+  }
+
+  /** This node's keys to which these shares were sealed. */
+  #keysFor(held: Held): NodeKeys {
+    const { keys, formerKeys = [] } = this.#init;
+    const then = this.#keyOf(keys.id, held);
+    return formerKeys.find(({ validator }) => then && equalBytes(validator.publicKey, then)) ?? keys;
+  }
+
   async #dealt(held: Held, signal: AbortSignal): Promise<HeldPart> {
-    const { backend, keys, state, fetchBlock } = this.#init;
+    const { backend, fetchBlock } = this.#init;
+    const keys = this.#keysFor(held);
     const boxes = held.shares.find(({ node }) => toHex(node) === toHex(keys.id))?.boxes ?? [];
     if (boxes.length !== held.dealers.length) throw new ProxyRefusal('no-share');
     const index = this.index();
@@ -91,9 +109,9 @@ export class ShareStore {
     try {
       const dealt = await Promise.all(
         held.dealers.map(async ({ node, index: from }, i) => {
-          const [cid, institution] = [boxes[i], readInstitution((key) => state().get(key), node)];
-          if (cid === undefined || institution === undefined) throw new ProxyRefusal('no-share');
-          const dealer = { id: node, index: from, signPublicKey: institution.validatorKey };
+          const [cid, signPublicKey] = [boxes[i], this.#keyOf(node, held)];
+          if (cid === undefined || signPublicKey === undefined) throw new ProxyRefusal('no-share');
+          const dealer = { id: node, index: from, signPublicKey };
           const box = await fetchBlock(cid, signal);
           return { from, ...openSubShares(backend, { owner, epoch, dealer, holder, count, lock, box }) };
         }),
@@ -126,7 +144,8 @@ export class ShareStore {
   }
 
   #openIssued(held: Held, signPublicKey: Uint8Array, box: Uint8Array): HeldPart {
-    const { backend, keys } = this.#init;
+    const { backend } = this.#init;
+    const keys = this.#keysFor(held);
     const [issuer, index] = [{ id: held.issuer, signPublicKey }, this.index()];
     return isGrant(held)
       ? {

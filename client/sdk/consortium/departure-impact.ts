@@ -47,8 +47,8 @@ export async function assessDeparture(
     for (const id of ids) {
       const held = readHeld(get, id);
       if (held === undefined || !isLive(get, held, timeMs)) continue;
-      const isLost = holdersAmong(held, epoch.members) < held.threshold;
-      if (isLost || holdersAmong(held, staying) >= held.threshold) continue;
+      const isLost = holdersAmong(get, held, epoch.members) < held.threshold;
+      if (isLost || holdersAmong(get, held, staying) >= held.threshold) continue;
       if (isReshareDue(get, held, epoch, timeMs)) found.waiting += 1;
       else found.needingAll += 1;
     }
@@ -67,7 +67,10 @@ async function readHeldSharings(
     options,
   );
   const ids = positions.flatMap((at) => readItem(items.get, 'held', CONSORTIUM, at) ?? []);
-  const own = await state.read([...ids.map(stateKeys.depositor), ...ids.map(stateKeys.grant)], options);
+  const own = await state.read(
+    [...ids.map(stateKeys.depositor), ...ids.map(stateKeys.grant), stateKeys.formerNodeKeys()],
+    options,
+  );
   const patients = ids.flatMap(
     (id) => own.get(stateKeys.depositor(id)) ?? readGrant(own.get, id)?.patient ?? [],
   );

@@ -150,7 +150,7 @@ export function verifyAccessProof(backend: Backend, genesis: Genesis, proof: Acc
   assertProof(grant.sharesHeight <= block.height, 'shares that others held');
   const capsules = capsulesOf(proof, body, grant, (id) => readRecord(get, id));
   const items = body.items.map((item, i) => ({ ...item, E: capsules[i] ?? new Uint8Array() }));
-  const holders = shareHoldersOf(genesis, grant, entries(joinedHolders(genesis, grant)));
+  const holders = shareHoldersOf(genesis, grant, entries(joinedHolders(genesis, grant)), history.changes);
   const converted = { chainId: transaction.chainId, grant, id: hash, height: block.height, items, holders };
   return { access: converted, block, provenAtHeight: state.height };
 }

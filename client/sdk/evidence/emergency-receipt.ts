@@ -238,7 +238,12 @@ function checkLedger(backend: Backend, history: ValidatorHistory, map: Readonly<
   );
   assertProof(equalBytes(sharing.id, emergency.sharing), 'the deposit');
   const joined = joinedHolders(history.genesis, sharing);
-  const holders = shareHoldersOf(history.genesis, sharing, entries(joined.map(stateKeys.institution)));
+  const holders = shareHoldersOf(
+    history.genesis,
+    sharing,
+    entries(joined.map(stateKeys.institution)),
+    history.changes,
+  );
   return { emergency, sharing, block: vouched.block, holders };
 }
 

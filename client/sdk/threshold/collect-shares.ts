@@ -108,7 +108,7 @@ export async function readHolders(
 ): Promise<{ holders: HolderInstitution[]; joined: Uint8Array[] }> {
   const joined = joinedHolders(genesis, shared);
   const { get } = await state.read(joined.map(stateKeys.institution), options);
-  return { holders: shareHoldersOf(genesis, shared, get), joined };
+  return { holders: shareHoldersOf(genesis, shared, get, state.changes), joined };
 }
 
 /**

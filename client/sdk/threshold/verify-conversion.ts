@@ -7,6 +7,7 @@ import {
   type Genesis,
   type Get,
   type Grant,
+  type SetChange,
 } from '#consensus/ledger';
 import { decodeProxyAnswer, verifyProxyAnswer, type UnverifiedProxyAnswer } from '#node/api';
 
@@ -128,10 +129,21 @@ export function joinedHolders(genesis: Genesis, grant: SharingHolders): Uint8Arr
     .filter((node) => !genesis.institutions.some(({ id }) => equalBytes(id, node)));
 }
 
-/** Every holder of a grant's shares; `get` shows those who joined. Whoever is unknown to both is left out. */
-export function shareHoldersOf(genesis: Genesis, grant: SharingHolders, get: Get): HolderInstitution[] {
+/**
+ * Every holder of a grant's shares; `get` shows those who joined. Whoever is unknown to both is left out. Each has its
+ * newest key among the verified `changes`.
+ */
+export function shareHoldersOf(
+  genesis: Genesis,
+  grant: SharingHolders,
+  get: Get,
+  changes: readonly SetChange[],
+): HolderInstitution[] {
   const first = nodesOf(genesis);
-  return grant.shares.flatMap(
-    ({ node }) => first.find(({ id }) => equalBytes(id, node)) ?? readInstitution(get, node) ?? [],
-  );
+  const validators = changes.flatMap((change) => change.validators);
+  return grant.shares.flatMap(({ node }) => {
+    const holder = first.find(({ id }) => equalBytes(id, node)) ?? readInstitution(get, node);
+    const newest = validators.findLast(({ id }) => equalBytes(id, node));
+    return holder ? { ...holder, validatorKey: newest?.publicKey ?? holder.validatorKey } : [];
+  });
 }

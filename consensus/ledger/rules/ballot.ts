@@ -1,8 +1,9 @@
 import { equalBytes } from '#crypto';
 import { PROPOSAL_AHEAD_HEIGHTS_MAX, PROPOSAL_LIFETIME_MS } from '../bounds.ts';
-import { epochAt, membershipMajority } from '../membership.ts';
-import type { Ballot, Voice } from '../schema/index.ts';
-import { isInOffice, require, type Run } from './rule.ts';
+import { epochAt } from '../membership.ts';
+import type { Ballot, MemberUpdate, Voice } from '../schema/index.ts';
+import { tallyOf } from '../tally.ts';
+import { require, type Run } from './rule.ts';
 
 /** What the members are asked, with the proposer's voice as the first. @throws Refused `height-wrong` */
 export function openBallot({ context, sender, hash: id }: Run, fromHeight: number): Ballot {
@@ -23,12 +24,12 @@ export function openBallot({ context, sender, hash: id }: Run, fromHeight: numbe
 }
 
 /** True when another proposal may take the place of this one. */
-export function isOver(ballot: Ballot | undefined, timeMs: number): boolean {
-  return ballot === undefined || ballot.status === 'decided' || ballot.openUntilMs <= timeMs;
+export function isOver(ballot: Ballot | MemberUpdate | undefined, timeMs: number): boolean {
+  return ballot === undefined || ballot.status !== 'open' || ballot.openUntilMs <= timeMs;
 }
 
 /** The voices with the sender's. @throws Refused `proposal-over` | `already-decided-by-sender` */
-export function voicesWith({ sender, context }: Run, ballot: Ballot): Voice[] {
+export function voicesWith({ sender, context }: Run, ballot: Ballot | MemberUpdate): Voice[] {
   const isOpen = ballot.status === 'open' && context.timeMs < ballot.openUntilMs;
   require(isOpen, 'proposal-over', { status: ballot.status });
   const already = ballot.voices.some(({ administrator }) => equalBytes(administrator, sender.id));
@@ -37,15 +38,7 @@ export function voicesWith({ sender, context }: Run, ballot: Ballot): Voice[] {
 }
 
 /** True when two administrators each of more than two thirds of the members have agreed. */
-export function isAgreed(run: Run, voices: readonly Voice[]): boolean {
+export function isAgreed(run: Run, voices: Voice[]): boolean {
   const { members } = epochAt(run.state.get, run.context.height);
-  return members.filter(({ id }) => agrees(run, id, voices)).length >= membershipMajority(members.length);
-}
-
-/** An institution agrees by two of its administrators who are active now: a voice ends with its owner's office. */
-function agrees(run: Run, institution: Uint8Array, voices: readonly Voice[]): boolean {
-  const active = voices.filter(
-    (voice) => equalBytes(voice.institution, institution) && isInOffice(run, voice.administrator),
-  );
-  return active.length >= 2;
+  return tallyOf(run.state.get, members, { voices }).missing === 0;
 }

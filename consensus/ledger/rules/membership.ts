@@ -1,5 +1,4 @@
 import { compareBytes, equalBytes, personIdOf, toHex } from '#crypto';
-import { quorum } from '../../block.ts';
 import { ADMISSION_LIFETIME_MS_MAX, INSTITUTIONS_MAX, MEMBERS_MIN, SEATS_MAX } from '../bounds.ts';
 import { applicantId, applicantOf, CHANGE_DELAY_HEIGHTS, epochAt, readSchedule } from '../membership.ts';
 import type { Overlay } from '../overlay.ts';
@@ -8,10 +7,10 @@ import {
   readApplicant,
   readCount,
   readInstitution,
+  readMemberUpdate,
   readPerson,
   readProposal,
   readProposalAbout,
-  readReshared,
   readRulesProposal,
   RULES,
   STATE,
@@ -22,18 +21,11 @@ import {
 } from '../schema/index.ts';
 import type { Given } from '../shape.ts';
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
+import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
+import { voteOnUpdate } from './member-update.ts';
 import { firstAdministrator, putPerson } from './person.ts';
 import { voteOnRules } from './rule-versions.ts';
-import {
-  allDistinct,
-  append,
-  includesId,
-  refuse,
-  require,
-  type Outcome,
-  type Rule,
-  type Run,
-} from './rule.ts';
+import { allDistinct, append, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /** Nobody's health is concerned: no patient, no audit line; the lists of proposals and institutions say it all. */
 const OUTCOME: Outcome = { patient: null, audit: null };
@@ -42,7 +34,7 @@ const OUTCOME: Outcome = { patient: null, audit: null };
 const proposeAdmission: Rule<'membership.admit'> = (run, { body }) => {
   const applicant = applicantOf(body);
   const institution = applicantId(applicant);
-  requireNewInstitution(run.state, institution);
+  requireNewInstitution(run, applicant);
   requireNewAdministrators(run.state, applicant);
   requireGood(run, applicant);
   propose(run, 'admit', institution, body.fromHeight);
@@ -65,6 +57,8 @@ const voteOnProposal: Rule<'membership.vote'> = (run, { body }) => {
   const { state } = run;
   const aboutRules = readRulesProposal(state.get, body.proposal);
   if (aboutRules !== undefined) return voteOnRules(run, aboutRules);
+  const update = readMemberUpdate(state.get, body.proposal);
+  if (update !== undefined) return voteOnUpdate(run, update);
   const proposal = readProposal(state.get, body.proposal);
   if (proposal === undefined) refuse('proposal-unknown', { proposal: toHex(body.proposal) });
   const voted: Proposal = { ...proposal, voices: voicesWith(run, proposal) };
@@ -116,7 +110,7 @@ function admitted(run: Run, proposal: Proposal, last: Epoch, fromHeight: number)
   const index = readCount(state.get, 'institutions', CONSORTIUM) + 1;
   const isFree = last.members.length < INSTITUTIONS_MAX && index <= SEATS_MAX;
   require(isFree, 'too-many-members', { members: last.members.length });
-  requireNewInstitution(state, proposal.institution);
+  requireNewInstitution(run, applicant);
   requireNewAdministrators(state, applicant);
   requireGood(run, applicant);
   const { administrators, expiresAtMs: _, ...shown } = applicant;
@@ -144,27 +138,10 @@ function removed(run: Run, proposal: Proposal, last: Epoch, untilHeight: number)
   return last.members.filter(({ id }) => !equalBytes(id, leaver.id));
 }
 
-function putEpoch(state: Overlay, epoch: Epoch, before: Epoch): void {
-  STATE.epoch.write(state, epoch.number, epoch);
-  STATE.schedule.write(state, { last: epoch, before });
-}
-
 /** Who began with four or more never falls below four; a smaller one (a trial) never below what it began with. */
 function requireEnough({ context }: Run, members: number): void {
   const least = Math.min(MEMBERS_MIN, context.genesis.institutions.length);
   require(members >= least, 'too-few-members', { least });
-}
-
-/**
- * Whoever leaves takes its shares along. What the present members hold outlives one of them; what members of an earlier
- * epoch hold may not. A quorum has an honest node in it that found nothing left to move.
- */
-function requireMoved({ state, rules }: Run, { number, members }: Epoch): void {
-  if (rules < RULES.sharesMoveFirst || number === 0) return;
-  const nodes = readReshared(state.get, number);
-  const said = members.filter(({ id }) => includesId(nodes, id)).length;
-  const needed = quorum(members.length);
-  require(said >= needed, 'shares-waiting', { said, needed });
 }
 
 function requireMember(members: readonly EpochMember[], institution: Uint8Array): void {
@@ -172,10 +149,12 @@ function requireMember(members: readonly EpochMember[], institution: Uint8Array)
   require(isMember, 'institution-not-member', { institution: toHex(institution) });
 }
 
-function requireNewInstitution({ get }: Overlay, institution: Uint8Array): void {
-  require(readInstitution(get, institution) === undefined, 'institution-known', {
+function requireNewInstitution(run: Run, applicant: Given<Applicant>): void {
+  const institution = applicantId(applicant);
+  require(readInstitution(run.state.get, institution) === undefined, 'institution-known', {
     institution: toHex(institution),
   });
+  if (run.rules >= RULES.memberUpdates) requireUnusedNodeKey(run, applicant);
 }
 
 /** What the applicant signed is neither over nor good for ever. */

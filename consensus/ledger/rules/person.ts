@@ -1,4 +1,5 @@
 import { equalBytes, personIdOf, toHex, type PublicKeys } from '#crypto';
+import { ADMINISTRATORS_MAX, SUSPENDED_ADMINISTRATORS_MAX } from '../bounds.ts';
 import { isMemberAt } from '../membership.ts';
 import {
   allDistinct,
@@ -17,10 +18,12 @@ import {
 import { approvalsNeeded } from '../approvals.ts';
 import type { Overlay } from '../overlay.ts';
 import {
+  readAdministratorChanges,
   readIdentified,
   readIdentifiers,
   readInstitution,
   readPerson,
+  RULES,
   STATE,
   type DecisionBody,
   type Person,
@@ -147,13 +150,16 @@ function addApproval(run: Run, person: Person, body: DecisionBody): Outcome {
   return decide(run, person, body, enough ? 'active' : person.status, approvals);
 }
 
-function decide(
-  { state, context }: Run,
+/** Sets a person's status, and keeps the lists of her institution in step. */
+export function decide(
+  { state, context, rules }: Run,
   person: Person,
-  body: DecisionBody,
+  body: Pick<DecisionBody, 'reason'>,
   status: PersonStatus,
   approvals: Uint8Array[],
 ): Outcome {
+  if (person.role === 'administrator' && rules >= RULES.memberUpdates)
+    noteAdministrator(state, person, status);
   const leaves = person.status === 'pending' && status !== 'pending' && person.pendingPosition !== null;
   if (leaves && person.pendingPosition !== null) closeApplication(state, person.home, person.pendingPosition);
   putPerson(state, {
@@ -165,6 +171,20 @@ function decide(
     pendingPosition: leaves ? null : person.pendingPosition,
   });
   return outcome(person, person.id);
+}
+
+function noteAdministrator(
+  state: Overlay,
+  { id, home, keys, status: before }: Person,
+  status: PersonStatus,
+): void {
+  if ((before === 'active') === (status === 'active')) return;
+  const { added, suspended } = readAdministratorChanges(state.get, home);
+  const others = suspended.filter((other) => !equalBytes(other, id));
+  STATE.administrators.write(state, home, {
+    added: before === 'pending' ? [...added, keys].slice(-ADMINISTRATORS_MAX) : added,
+    suspended: status === 'active' ? others : [...others, id].slice(-SUSPENDED_ADMINISTRATORS_MAX),
+  });
 }
 
 function closeApplication(state: Overlay, home: Uint8Array, position: number): void {

@@ -16,6 +16,7 @@ export * from './institution.ts';
 export * from './keyring.ts';
 export * from './kinds.ts';
 export * from './list.ts';
+export * from './member-update.ts';
 export * from './membership.ts';
 export * from './network-restart.ts';
 export * from './person.ts';

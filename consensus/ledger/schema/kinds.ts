@@ -8,6 +8,7 @@ import { EVIDENCE_KINDS } from './evidence.ts';
 import { GRANT_KINDS } from './grant.ts';
 import { INSTITUTION_KINDS } from './institution.ts';
 import { KEYRING_KINDS } from './keyring.ts';
+import { MEMBER_UPDATE_KINDS } from './member-update.ts';
 import { MEMBERSHIP_KINDS } from './membership.ts';
 import { RESTART_KINDS } from './network-restart.ts';
 import { PERSON_KINDS } from './person.ts';
@@ -32,6 +33,7 @@ const DECLARED = {
   ...ALERT_KINDS,
   ...EVIDENCE_KINDS,
   ...MEMBERSHIP_KINDS,
+  ...MEMBER_UPDATE_KINDS,
   ...RESHARING_KINDS,
   ...RULES_KINDS,
   ...RESTART_KINDS,

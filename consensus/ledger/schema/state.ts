@@ -9,6 +9,7 @@ import { EVIDENCE_STATE } from './evidence.ts';
 import { GRANT_STATE } from './grant.ts';
 import { INSTITUTION_STATE } from './institution.ts';
 import { KEYRING_STATE } from './keyring.ts';
+import { MEMBER_UPDATE_STATE } from './member-update.ts';
 import { MEMBERSHIP_STATE } from './membership.ts';
 import { RESTART_STATE } from './network-restart.ts';
 import { PERSON_STATE } from './person.ts';
@@ -33,6 +34,7 @@ export const STATE = {
   ...ALERT_STATE,
   ...EVIDENCE_STATE,
   ...MEMBERSHIP_STATE,
+  ...MEMBER_UPDATE_STATE,
   ...RESHARING_STATE,
   ...RULES_STATE,
   ...RESTART_STATE,

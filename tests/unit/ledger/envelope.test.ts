@@ -149,6 +149,7 @@ describe('the envelope of every transaction', () => {
       'erasure.cancel',
       'grant.revoke',
       'guardianship.end',
+      'membership.object',
       'network.restart',
       'person.suspend',
       'recovery.unshare',

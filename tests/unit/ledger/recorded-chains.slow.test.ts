@@ -66,9 +66,9 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: 'd22a7e12ef609666f2876cd0c11d0b13dd1bee7effa69a6ff71abc4edca92602',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 66 } },
-    refusals: 93,
+    root: 'e6b53d0cebbc012f7be0f0708eee6245ad23d5b51806037478ad10d7a002a538',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 69 } },
+    refusals: 102,
   },
   'rules-4-genesis.chain': {
     root: '5ee1b7bdc3628f9920735f5575b75d756ca7e301eda71746e04b8df30204b917',

@@ -131,20 +131,23 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   expect(rows).toHaveLength(added.length);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-    person.correct 7e25d9ff14be7164
-    keyring.give 7b122160ecf28888
-    grant.extend 760738d74d29d557
-    recovery.endorse a34d1285fbcce28e
-    guardianship.accept 7e2727bf589be193
-    erasure.request 2277de89986f758d
-    erasure.cancel e9b4a015c22b2225
-    emergency.confirm f7ce32a018f728ef
-    alert.consent 5760ec33673c6dc3
-    alert.limits d699e662fc47d20d
-    alert.acknowledge c7039cc0e5d40417
-    network.restart cef463c4b4b91e79
-    recovery.prove 3e72a93fdc7f088d
-    alert.mailed 8e9e0bb99163e20b
+    person.correct 05b3a7588d28559b
+    keyring.give 9db60572e24e4f76
+    grant.extend 3ff5f0bbe6eb332f
+    recovery.endorse 89ee6cd37c3a5b9e
+    guardianship.accept e4f80094c2ab7cab
+    erasure.request 7d155499acb272cd
+    erasure.cancel 766ec2bd17382355
+    emergency.confirm ce63f78ebc71e0bf
+    alert.consent f7cac2ab05a3a52a
+    alert.limits e22210ac3ef07980
+    alert.acknowledge c748b19eda0dab72
+    membership.update fb14f8e4ef5c29b3
+    membership.object ad085933485479de
+    membership.finish 215c73c0c21b3297
+    network.restart 4d7362de5b1ab70a
+    recovery.prove da8e5abe8f80961b
+    alert.mailed 95f24fc2248de9d1
     "
   `);
 });

@@ -2,7 +2,9 @@ import { grantIdOf } from '#crypto';
 import {
   readGuardianships,
   readSharing,
+  RULES,
   RULES_KNOWN,
+  rulesAt,
   type Bodies,
   type TransactionKind,
 } from '#consensus/ledger';
@@ -46,6 +48,8 @@ export interface MatrixFixture {
   emergencies: Record<Patient, { waiting: Uint8Array; over: Uint8Array }>;
   /** Open proposals to admit: made by another institution, and by this administrator itself. */
   proposals: Record<Patient, Uint8Array>;
+  /** Updates of each patient's home that are ready to be finished; unknown ids before version 4. */
+  updates: Record<Patient, Uint8Array>;
 }
 
 /** Recoveries whose window has passed, guardianships, cover and emergencies of both patients. */
@@ -83,6 +87,18 @@ function addCare(chain: Consortium): MatrixFixture['emergencies'] {
   };
 }
 
+const newAddress = (home: string): Bodies['membership.update'] => ({
+  institution: node(home).id,
+  change: { kind: 'addresses', addresses: ['/ip4/127.0.0.1/tcp/4002'] },
+});
+
+function agreeOnUpdate(chain: Consortium, home: string): Uint8Array {
+  if (rulesAt(chain.get, chain.height + 1) < RULES.memberUpdates) return id32('none');
+  const proposal = chain.must('south-admin-1', 'membership.update', newAddress(home));
+  chain.agree(proposal, 'north', 'east', 'south');
+  return proposal;
+}
+
 /** Both patients with everything that a kind can be about. */
 export function createMatrixFixture(chain = standardConsortium()): MatrixFixture {
   chain.admit('dan', 'doctor', 'east');
@@ -106,10 +122,11 @@ export function createMatrixFixture(chain = standardConsortium()): MatrixFixture
   const request = (patient: string, to: string): Uint8Array =>
     chain.must('rob', 'grant.request', { patient: person(patient).id, to: person(to).id, message: null });
   const requests = { maria: request('maria', 'alice'), tom: request('tom', 'dan') };
+  const updates = { maria: agreeOnUpdate(chain, 'north'), tom: agreeOnUpdate(chain, 'east') };
   const emergencies = addCare(chain);
   const fifth = chain.must('west-admin-1', 'membership.admit', chain.application('fifth'));
   const sixth = chain.must('north-admin-1', 'membership.admit', chain.application('sixth'));
-  return { requests, emergencies, proposals: { maria: fifth, tom: sixth }, chain };
+  return { requests, emergencies, proposals: { maria: fifth, tom: sixth }, updates, chain };
 }
 
 /**
@@ -147,7 +164,7 @@ export function bodyOf(
   kind: TransactionKind,
   sender: string,
   patient: Patient,
-  { requests, emergencies, proposals }: MatrixFixture,
+  { requests, emergencies, proposals, updates }: MatrixFixture,
 ) {
   const id = person(patient).id;
   const untilMs = chain.timeMs + DAY_MS;
@@ -244,6 +261,9 @@ export function bodyOf(
     'membership.admit': () => chain.application(`new friend of ${HOMES[patient]}`),
     'membership.remove': () => ({ institution: node('west').id, fromHeight: chain.height + 50 }),
     'membership.vote': () => ({ proposal: proposals[patient] }),
+    'membership.update': () => newAddress(HOMES[patient]),
+    'membership.object': () => ({ proposal: updates[patient] }),
+    'membership.finish': () => ({ proposal: updates[patient] }),
     'reshare.finish': () => ({ epoch: 1 }),
     'network.restart': () => ({
       term: 1,

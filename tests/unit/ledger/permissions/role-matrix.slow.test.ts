@@ -127,6 +127,9 @@ test('who may do what under version 1: towards the own patient / towards another
     membership.admit      unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     membership.remove     unknown       inactive      role          role          role          role          role          role          role          role          role          few           inactive
     membership.vote       unknown       inactive      role          role          role          role          role          role          role          role          role          + / again     inactive
+    membership.update     unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    membership.object     unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    membership.finish     unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     reshare.deal          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.confirm       unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.finish        unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
@@ -201,6 +204,9 @@ test('who may do what under the newest rules: towards the own patient / towards 
     membership.admit      unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     membership.remove     unknown       inactive      role          role          role          role          role          role          role          role          role          few           inactive
     membership.vote       unknown       inactive      role          role          role          role          role          role          role          role          role          + / again     inactive
+    membership.update     unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
+    membership.object     unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      role
+    membership.finish     unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     reshare.deal          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.confirm       unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.finish        unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive

@@ -127,6 +127,12 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'membership.admit': () => chain.application(`a friend of ${sender}`),
     'membership.remove': () => ({ institution: nobody, fromHeight: chain.height + 50 }),
     'membership.vote': () => ({ proposal: id32('none') }),
+    'membership.update': () => ({
+      institution: nobody,
+      change: { kind: 'addresses', addresses: ['/dns4/a'] },
+    }),
+    'membership.object': () => ({ proposal: id32('none') }),
+    'membership.finish': () => ({ proposal: id32('none') }),
     'reshare.finish': () => ({ epoch: 1 }),
     'network.restart': () => ({
       term: 1,
@@ -149,7 +155,12 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
 }
 
 /** What a suspended person may still send, from version 4 on. */
-const OBJECTIONS = new Set<TransactionKind>(['recovery.veto', 'guardianship.end', 'erasure.cancel']);
+const OBJECTIONS = new Set<TransactionKind>([
+  'membership.object',
+  'recovery.veto',
+  'guardianship.end',
+  'erasure.cancel',
+]);
 
 test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever the role', (rules) => {
   const chain = cast(rules);
@@ -258,6 +269,9 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     membership.admit      ok
     membership.remove     institution-not-member
     membership.vote       proposal-unknown
+    membership.update     rules-not-in-force
+    membership.object     rules-not-in-force
+    membership.finish     rules-not-in-force
     reshare.deal
     reshare.confirm
     reshare.finish
@@ -286,6 +300,9 @@ test('the answers towards nobody that differ under the newest rules', () => {
     alert.consent         person-unknown
     alert.limits          person-unknown
     alert.acknowledge     not-permitted
+    membership.update     institution-not-member
+    membership.object     proposal-unknown
+    membership.finish     proposal-unknown
     network.restart       ok
     "
   `);

@@ -158,6 +158,9 @@ test('who may do what towards a patient under version 1, in every state of hers'
     membership.admit | administrator | administrator | administrator | - | -
     membership.remove |  |  |  | - | -
     membership.vote | administrator | administrator | administrator | - | -
+    membership.update |  |  |  | - | -
+    membership.object |  |  |  | - | -
+    membership.finish |  |  |  | - | -
     reshare.deal |  |  |  | - | -
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -
@@ -232,6 +235,9 @@ test('who may do what towards a patient under the newest rules, in every state o
     membership.admit | administrator | administrator | administrator | - | -
     membership.remove |  |  |  | - | -
     membership.vote | administrator | administrator | administrator | - | -
+    membership.update | administrator | administrator | administrator | - | -
+    membership.object | administrator | administrator | administrator | - | -
+    membership.finish | administrator | administrator | administrator | - | -
     reshare.deal |  |  |  | - | -
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -

@@ -44,6 +44,8 @@ const VERSION_4_STEPS: typeof STEPS = [
   ['north-admin-1', 'recovery.endorse', 'tom'],
   ['north-admin-1', 'network.restart'],
   ['north-admin-1', 'person.correct'],
+  ['north-admin-1', 'membership.object'],
+  ['north-admin-1', 'membership.finish', 'tom'],
 ];
 
 /** Commits at least one transaction of every kind under the version in force. The members must be the four founders. */

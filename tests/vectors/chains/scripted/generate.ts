@@ -6,8 +6,8 @@
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
 import { quorum } from '#consensus';
-import { epochAt, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
-import { genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
+import { APPOINTMENT_WINDOW_MS, epochAt, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
+import { backend, genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { useCare } from './care.ts';
 import { useEveryKind } from './every-kind.ts';
 import { Recorder } from './recorder.ts';
@@ -59,6 +59,7 @@ if (version >= 3) fillProvisionalRecords(founded);
 // A vote that is decided after the proposed height takes effect a few blocks later. The chain ends before then.
 const late = { version: version + 1, fromHeight: founded.height + 4 };
 founded.agree(founded.must('north-admin-1', 'rules.propose', late), ...INSTITUTIONS);
+if (version >= 4) updateMember(upgraded);
 
 upgraded.save(`rules-${version}`);
 founded.save(`rules-${version}-genesis`);
@@ -68,6 +69,29 @@ function useVersionedRules(chain: Recorder): void {
   admitAndRemove(chain, `visitor-${chain.rules}`);
   useDeviceRecords(chain, `band-${chain.rules}`);
   if (version >= 4) useCare(chain);
+}
+
+/** A member gets a new administrator and a new node key. The chain must end before that key votes. */
+function updateMember(chain: Recorder): void {
+  const institution = node('west').id;
+  const changes: MemberChange[] = [
+    signNodeKeyChange(backend, chain.chainId, { ...node('new west'), id: institution }, { peerId: 'new', isLost: true }),
+    { kind: 'administrators', appoint: [person('successor').publicKeys], suspend: [person('west-admin-2').id] },
+  ];
+  const [key, appointment] = changes.map((change) => {
+    const proposal = chain.must('north-admin-1', 'membership.update', { institution, change });
+    const finish = () => chain.sign('west-admin-1', 'membership.finish', { proposal });
+    chain.expect('votes-missing', finish());
+    chain.agree(proposal, ...INSTITUTIONS);
+    chain.expect('window-open', finish());
+    return { proposal, finish };
+  });
+  chain.timeMs += APPOINTMENT_WINDOW_MS;
+  chain.expect('ok', appointment!.finish());
+  chain.must('successor', 'membership.vote', { proposal: key!.proposal });
+  chain.expect('shares-waiting', key!.finish());
+  chain.expect('ok', ...chain.members.map((name) => finishResharing(chain, name)));
+  chain.expect('ok', key!.finish());
 }
 
 function finishResharing(chain: Recorder, name: string): Uint8Array {
