@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import { encodeResource, objectsOf, parseResource, type Authored, type Resource } from '#client/clinical';
 import type { Profile } from './profile.ts';
 import type { PhrClient } from '../client.ts';
@@ -70,11 +70,28 @@ export async function updateOwner(client: OwnerWriterClient, options: CallOption
   const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit === undefined) return false;
   const bytes = await ownerFromApplication(client, patient, options);
-  if (bytes === undefined || equalBytes(bytes, (await client.records.open(hit, options)).resource))
-    return false;
-  const record = { ...resourceRecord(parseResource(bytes), { bytes, author: toHex(patient) }), amends: hit };
+  if (bytes === undefined) return false;
+  const stored = parseResource((await client.records.open(hit, options)).resource);
+  const corrected = withProfile(stored, parseResource(bytes));
+  if (JSON.stringify(corrected) === JSON.stringify(stored)) return false;
+  const record = { ...resourceRecord(corrected, { author: toHex(patient) }), amends: hit };
   await client.records.upload({ patient, records: [record] }, options);
   return true;
+}
+
+/** Replaces what a profile says, and keeps what a hospital has added: its numbers, other names, an address. */
+function withProfile(stored: Resource, { name, gender, birthDate, identifier }: Resource): Resource {
+  const numbers = [
+    ...objectsOf(identifier),
+    ...objectsOf(stored['identifier']).filter(({ system }) => system !== NUMBER_SYSTEM),
+  ];
+  return {
+    ...stored,
+    identifier: numbers.length === 0 ? undefined : numbers,
+    name: [...objectsOf(name), ...objectsOf(stored['name']).filter(({ use }) => use !== 'official')],
+    gender,
+    birthDate,
+  };
 }
 
 async function ownerFromApplication(
