@@ -26,7 +26,13 @@ export {
   type Authored,
   type AuthoredType,
 } from './fhir/encode-resource.ts';
-export { CONSENT_CATEGORY, consentOf, consentRecord, type GrantFacts } from './fhir/consent.ts';
+export {
+  CONSENT_CATEGORY,
+  consentOf,
+  consentRecord,
+  PERSON_SYSTEM,
+  type GrantFacts,
+} from './fhir/consent.ts';
 export { allergenNames, matchesAllergen } from './fhir/allergy-match.ts';
 export { chartEntryResource, type ChartEntry } from './fhir/chart-entry.ts';
 export { ANALYTES } from './laboratory/analyte-table.ts';
@@ -114,9 +120,10 @@ export {
   subjectPatientId,
   type FilePerson,
 } from './import/file-people.ts';
-export { parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
+export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
 export { readEntryOrigin } from './identity/entry-origin.ts';
-export { isGloballyUnique, referencesIn } from './identity/reference.ts';
+export { shareBirthDate } from './identity/people.ts';
+export { isGloballyUnique, parseReference, referencesIn } from './identity/reference.ts';
 export { compactJson } from './json-bytes.ts';
 export { previewResource } from './import/record-preview.ts';
 export { enteredInErrorCopy, isRetractedBy, retractedAmong, retractionIn } from './import/retraction.ts';

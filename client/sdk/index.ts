@@ -121,5 +121,5 @@ export type { SharedOpening } from './sharing/open-shared.ts';
 export type { GrantPart } from './sharing/received-grant.ts';
 export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { CallOptions, KnownValue, Progress } from './transport/call-options.ts';
-export { mapConcurrently } from './transport/concurrency.ts';
+export { mapConcurrently, SerialQueue } from './transport/concurrency.ts';
 export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';

@@ -12,6 +12,15 @@ import { chunks, uniqueIds } from '../collections.ts';
 /** As much of a hit as an audit line names. */
 export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
 
+/** What a server is about to tell one of its clients about a patient. */
+export interface Disclosure {
+  readonly patient: Uint8Array;
+  /** Empty if the answer only counts records or says that there are none. */
+  readonly records: readonly Uint8Array[];
+  /** Tells the server's clients apart. It stays in this process. */
+  readonly recipient: string;
+}
+
 /**
  * The audit lines for reading somebody else's record with one's own keys. A caller releases nothing before the method has
  * resolved: then the line is committed or, while the network cannot commit, in the durable `ReportQueue`.
@@ -33,6 +42,7 @@ export class AccessReports {
 
   /** @throws ClientError */
   async opened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
+    if (options.reports === 'on-disclosure') return;
     const foreign = records.filter(({ patient }) => !this.#isOwn(patient));
     const nowMs = this.#connection.clock.now();
     await this.#secure(reportsOf(foreign, 'open'), options);
@@ -48,8 +58,23 @@ export class AccessReports {
     await this.opened(due, options);
   }
 
+  /** See `Records.disclosed`. @throws ClientError */
+  async disclosed({ patient, records, recipient }: Disclosure, options: CallOptions): Promise<void> {
+    const isSearch = records.length === 0;
+    const nameOf = (id: Uint8Array): string => `${toHex(id)} ${recipient}`;
+    const due = (isSearch ? [patient] : records).filter((id) => !this.#isRecent(nameOf(id)));
+    if (this.#isOwn(patient) || due.length === 0) return;
+    const nowMs = this.#connection.clock.now();
+    await this.#secure(
+      buildAccessReports(patient, isSearch ? [] : due, isSearch ? 'search' : 'open'),
+      options,
+    );
+    this.#remember(due.map(nameOf), nowMs);
+  }
+
   /** One line an hour, without a keyword or a count, as for a delegate's searches. @throws ClientError */
   async searched(patient: Uint8Array, options: CallOptions): Promise<void> {
+    if (options.reports === 'on-disclosure') return;
     const name = toHex(patient);
     // If another search fails to write the line, for example because it was aborted, this one tries for itself.
     while (this.#searching.has(name)) await this.#searching.get(name)?.catch(() => undefined);

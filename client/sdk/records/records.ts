@@ -14,7 +14,12 @@ import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { keyringKeys } from '../keyring/loader.ts';
-import { AccessReports, buildAccessReports, type ReportedRecord } from '../audit/access-reports.ts';
+import {
+  AccessReports,
+  buildAccessReports,
+  type Disclosure,
+  type ReportedRecord,
+} from '../audit/access-reports.ts';
 import { namesAccount, withoutEqualContent, withoutNamedCopies } from './imported-record.ts';
 import { findNamedRecord, type NamedRecord, type RecordName } from './named-record.ts';
 import {
@@ -321,6 +326,15 @@ export class Records {
    */
   async reopened(records: readonly ReportedRecord[], options: CallOptions = {}): Promise<void> {
     await this.#reports.reopened(records, options);
+  }
+
+  /**
+   * For a server that reads with `reports: 'on-disclosure'`: await this before answering. It writes an audit line for the
+   * records that this recipient has not been given within the last hour.
+   * @throws ClientError as `openAll` does
+   */
+  async disclosed(disclosure: Disclosure, options: CallOptions = {}): Promise<void> {
+    await this.#reports.disclosed(disclosure, options);
   }
 
   /** The proven headers of hits, and what opens one of them. */

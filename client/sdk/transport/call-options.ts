@@ -23,11 +23,12 @@ export interface CallOptions {
    */
   readonly patienceMs?: number;
   /**
-   * A search or an opening of somebody else's record always waits for its audit line. `later` is for looking through many
+   * A search or an opening of somebody else's record waits for its audit line. `later` is for looking through many
    * patients: lines of other calls go first. `openings`: as `later`, and without a line for a search, for a list that counts
-   * what is new of each patient and opens none of it. Default: `now`.
+   * what is new of each patient and opens none of it. `on-disclosure`: no line now, for a server that decrypts records to
+   * index them and awaits `records.disclosed` before anything leaves it. Default: `now`.
    */
-  readonly reports?: 'now' | 'later' | 'openings';
+  readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
   /** Number of audit lines that are sent side by side. The default of 4 suits a browser. */
   readonly together?: number;
   /**
