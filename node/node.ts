@@ -189,6 +189,7 @@ class RunningNode implements PhrNode {
     directoryLists.wake();
     pendingUploads.start();
     repair.start();
+    this.#parts.charts.start();
     scrub.start();
     resharer.start();
     versions.start();
@@ -213,6 +214,7 @@ class RunningNode implements PhrNode {
     await resharer.stop();
     relay.stop();
     await driver.stop();
+    await this.#parts.charts.stop();
     await scrub.stop();
     await peerBackup.stop();
     await repair.stop();

@@ -112,7 +112,7 @@ export class RecordNumbering {
       else high = middle;
     }
     for (let number = low; number < this.#count && this.#heightOf(number) === height; number += 1) {
-      if (equalBytes(this.#idOf(number), id)) return number;
+      if (equalBytes(this.idOf(number), id)) return number;
     }
     return undefined;
   }
@@ -128,14 +128,14 @@ export class RecordNumbering {
 
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.#init.state().get(key);
 
-  #idOf(number: number): Uint8Array {
+  idOf(number: number): Uint8Array {
     return this.#init.store.get(NUMBERED, uint32(number)) ?? new Uint8Array(0);
   }
 
   #heightOf(number: number): number {
     // What a device has replaced since is not in the state: the next that is there was anchored no earlier.
     for (let at = number; at < this.#count; at += 1) {
-      const height = readRecord(this.#get, this.#idOf(at))?.height;
+      const height = readRecord(this.#get, this.idOf(at))?.height;
       if (height !== undefined) return height;
     }
     return Number.POSITIVE_INFINITY;

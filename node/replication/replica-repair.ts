@@ -45,7 +45,7 @@ export interface ReplicaRepairInit extends Omit<InventoryPollerInit, 'now' | 're
   /** All institutions that decide now, this one among them. */
   readonly members: () => readonly Uint8Array[];
   readonly connected: () => readonly Uint8Array[];
-  readonly numbering: Pick<RecordNumbering, 'count' | 'advance' | 'follow' | 'record' | 'numberOf'>;
+  readonly numbering: Pick<RecordNumbering, 'count' | 'advance' | 'follow' | 'record' | 'numberOf' | 'idOf'>;
   readonly rows: Pick<LedgerStore, 'get' | 'write' | 'writeSoon'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -136,6 +136,16 @@ export class ReplicaRepair {
   async stored(id: Uint8Array): Promise<void> {
     const number = this.#init.numbering.numberOf(id);
     if (number !== undefined && number < this.#own.through) await this.#own.look(number);
+  }
+
+  /** The ids of up to `limit` records that are not on this disk, from the number `from` on, and the number to go on with. */
+  absent(from: number, limit: number): { ids: Uint8Array[]; next: number } {
+    const { gone, held, through } = this.#own;
+    const ids: Uint8Array[] = [];
+    let next = from;
+    for (; next < through && ids.length < limit; next += 1)
+      if (!held.has(next) && !gone.has(next)) ids.push(this.#init.numbering.idOf(next));
+    return { ids, next };
   }
 
   /** A record was erased, or replaced by its device. */

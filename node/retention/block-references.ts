@@ -97,8 +97,9 @@ export class BlockReferences {
   }
 
   /** Owners that a person has now, some at a time; `release` makes them fewer. */
-  ownersBy(person: Uint8Array): Uint8Array[] {
-    return this.#store.range(OF_PERSON, person, OWNERS_MAX).map(([key]) => key.slice(ID_BYTES));
+  ownersBy(person: Uint8Array, after?: Uint8Array): Uint8Array[] {
+    const from = after === undefined ? person : concatBytes(person, after, Uint8Array.of(0));
+    return this.#store.range(OF_PERSON, person, OWNERS_MAX, from).map(([key]) => key.slice(ID_BYTES));
   }
 
   /** The blocks that go with `owner`, and as what. */

@@ -149,6 +149,12 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
   };
 }
 
+/** Whether no other member answers. A cut line shows here well before its connections time out. */
+const isCutOff = ({ validators }: NodeStatus): boolean =>
+  validators.every(({ self, connected, silence }) => self || !connected || silence === 'unresponsive');
+
+const lacksVotes = ({ quorum, voting = quorum }: NodeStatus): boolean => voting < quorum;
+
 type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere' | 'receipts'>;
 
 const storeCalls = (init: NodeServicesInit): StoreCalls => {
@@ -169,6 +175,9 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
       return addressed.map(({ cid }) => cid);
     },
     getBlock: async (cid, { signal }) => {
+      // A chart with gaps must not wait for a timeout at each member for each missing block.
+      if (!(await network.blocks.has(cid)) && isCutOff(init.status()))
+        throw new ServiceError('block-unavailable');
       try {
         const bytes = await network.blocks.get(cid, { signal });
         await init.retention.seen(cid);
@@ -283,7 +292,10 @@ async function submit(
   const isSpent = sent.nonce < readNonce(readsOf(init.application.state), sent.sender);
   const committed = isSpent ? init.store.findTransaction(hash) : undefined;
   if (committed !== undefined) return { hash, height: committed.height };
-  if (!init.quorumInReach()) throw new ServiceError('no-quorum', { transaction: toHex(hash) });
+  // A reader waits for this answer before a chart opens, and can queue the report instead.
+  const isFutileReport = sent.kind === 'access.report' && lacksVotes(init.status());
+  if (isFutileReport || !init.quorumInReach())
+    throw new ServiceError('no-quorum', { transaction: toHex(hash) });
   const attachments = attachmentsOf(sent);
   if (attachments.length > 0) await replicateAttachments(init, attachments, signal);
   // The wait begins before the transaction is in, or a quick block would be missed.

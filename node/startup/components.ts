@@ -11,6 +11,7 @@ import type { Network } from '../network/network.ts';
 import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
 import { Resharer } from '../proxy/resharer.ts';
 import { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
+import { ChartFetcher } from '../replication/chart-fetcher.ts';
 import { BlockReferences } from '../retention/block-references.ts';
 import { createConsensusDriver } from '../consensus/driver.ts';
 import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
@@ -77,6 +78,7 @@ export interface NodeComponents extends SyncComponents {
   readonly directoryLists: DirectoryLists;
   readonly pendingUploads: PendingUploads;
   readonly repair: ReplicaRepair;
+  readonly charts: ChartFetcher;
   readonly scrub: Scrub;
   readonly peerBackup: PeerBackup;
   readonly disk: DiskSpace;
@@ -165,6 +167,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     ...snapshotSync,
     pendingUploads,
     repair,
+    charts: openChartFetcher(core, { repair, retention }),
     scrub,
     peerBackup,
     proxy,
@@ -430,6 +433,33 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
   network.handle(REPAIR_PROTOCOL, (_from, bytes) => repair.answer(bytes), REPAIR_LIMITS);
   network.onPeer(() => repair.wake());
   return repair;
+}
+
+function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 'retention'>): ChartFetcher {
+  const { keys, clock, logger, application, blockstore, disk, gate, network, references } = core;
+  const charts = new ChartFetcher({
+    self: keys.id,
+    clock,
+    logger,
+    get: (key) => application.state.get(key),
+    isReady: () => network.connected().length > 0 && gate.isOpen() && parts.retention.settled(),
+    absent: (from, limit) => parts.repair.absent(from, limit),
+    ownersBy: (patient, after) => references.ownersBy(patient, after),
+    has: (cid) => blockstore.has(cid),
+    read: (cid) => blockstore.find(cid),
+    fetch: async (cid, signal) => {
+      await disk.require(0);
+      const bytes = await network.blocks.get(cid, { signal });
+      if (!(await blockstore.has(cid))) await blockstore.put(cid, bytes);
+      return bytes;
+    },
+    discard: async (cid) => {
+      if (!references.isLinked(cid.multihash.digest)) await blockstore.delete(cid);
+    },
+    stored: (recordId, header) => recordSignedReceipt(parts, [{ recordId, header }], clock),
+  });
+  application.onCommit((committed) => charts.committed(committed));
+  return charts;
 }
 
 /** Creates the scrub. It passes damaged records to replica repair and refetches other blocks. */

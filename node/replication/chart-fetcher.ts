@@ -1,0 +1,199 @@
+import { equalBytes, toHex, type CID } from '#crypto';
+import { inChargeOf, readPerson, readRecord, type Get, type TransactionKind } from '#consensus/ledger';
+import type { CommittedBlock } from '../ledger/ledger-application.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
+import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+import { bodyBlocks } from './record-dag.ts';
+import { BandwidthLimiter } from './repair-jobs.ts';
+
+const ROUND_MS = 1_000;
+/** All records that are not here are checked this often, which replaces copies that the disk has lost. */
+const SWEEP_MS = 3_600_000;
+const RETRY_MS = 10_000;
+const FETCH_TIMEOUT_MS = 30_000;
+const CONCURRENCY = 4;
+/** Records that one round takes from each source, so that a long history does not hold up new records. */
+const ROUND_RECORDS = 256;
+/** With more waiting patients than this, a sweep finds their records instead. */
+const PATIENTS_MAX = 10_000;
+
+/** Transactions after which another institution may be caring for the patient. */
+const CARE_CHANGE = /^(?:assignment\.|cover\.|guardianship\.|person\.receive)/;
+const changesCare = (kind: TransactionKind): boolean => CARE_CHANGE.test(kind);
+
+export interface ChartFetcherInit {
+  readonly self: Uint8Array;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly get: Get;
+  /** False while no member is in reach, or this node may not know of every erasure. */
+  isReady(): boolean;
+  /** See `ReplicaRepair.absent`. */
+  absent(from: number, limit: number): { ids: Uint8Array[]; next: number };
+  /** A page of the ids that keep blocks for a patient. Her records are among them. */
+  ownersBy(patient: Uint8Array, after: Uint8Array | undefined): Uint8Array[];
+  has(cid: CID): Promise<boolean>;
+  read(cid: CID): Promise<Uint8Array | undefined>;
+  /** Fetches a block from any member and stores it durably. */
+  fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
+  /** Deletes a block unless something on the ledger keeps it. */
+  discard(cid: CID): Promise<void>;
+  /** Tells retention and the inventory that blocks of a record have arrived. */
+  stored(recordId: Uint8Array, header: CID): Promise<void>;
+}
+
+/**
+ * Keeps a copy of every record of the patients that this institution cares for, so that their charts open while it is cut
+ * off. `AttachmentFetcher` brings the rest of a chart, such as keyrings and profiles, to every node.
+ *
+ * It stores no progress: a sweep after each start compares the ledger with the disk.
+ */
+export class ChartFetcher {
+  readonly #init: ChartFetcherInit;
+  readonly #task: BackgroundTask;
+  /** Patients whose older records are due, by hex id. */
+  readonly #patients = new Map<string, { readonly id: Uint8Array; readonly after?: Uint8Array }>();
+  /** The number of the first record that has never been checked. */
+  #next = 0;
+  /** The position of the running sweep. */
+  #sweep: number | undefined;
+  #sweepAtMs: number;
+  #retryMs = RETRY_MS;
+  #height: number | undefined;
+
+  constructor(init: ChartFetcherInit) {
+    this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
+    this.#sweepAtMs = init.clock.now() + SWEEP_MS;
+  }
+
+  start(): void {
+    this.#task.schedule(ROUND_MS, () => this.#round());
+  }
+
+  async stop(): Promise<void> {
+    await this.#task.stop();
+  }
+
+  committed({ block, events }: Pick<CommittedBlock, 'block' | 'events'>): void {
+    const { height } = block.header;
+    // A node that catches up skips blocks or does not execute them, and so sees no events.
+    if (height > (this.#height ?? 0) + 1 || events.length < block.transactions.length) this.#sweepWithin(0);
+    this.#height = height;
+    for (const { kind, patient } of events) {
+      if (patient === null || !changesCare(kind)) continue;
+      if (this.#patients.size < PATIENTS_MAX) this.#patients.set(toHex(patient), { id: patient });
+      else this.#sweepWithin(0);
+    }
+  }
+
+  #sweepWithin(delayMs: number): void {
+    this.#sweepAtMs = Math.min(this.#sweepAtMs, this.#init.clock.now() + delayMs);
+  }
+
+  async #round(): Promise<void> {
+    const { clock, isReady, logger } = this.#init;
+    let delayMs = ROUND_MS;
+    try {
+      if (isReady()) {
+        const budget = new BandwidthLimiter(clock);
+        const ids = [...this.#newRecords(), ...this.#olderRecords(), ...this.#sweptRecords()];
+        await this.#fetchAll(ids, budget);
+        if (ids.length > 0 || this.#patients.size > 0) delayMs = budget.spend(0);
+      }
+    } catch (error) {
+      if (this.#task.isStopped) return;
+      logger.warn({ code: errorCode(error) }, 'copies-wait');
+      this.#sweepWithin(this.#retryMs);
+    }
+    this.#task.schedule(delayMs, () => this.#round());
+  }
+
+  #newRecords(): Uint8Array[] {
+    const { ids, next } = this.#init.absent(this.#next, ROUND_RECORDS);
+    this.#next = next;
+    return ids;
+  }
+
+  /** A page of the first waiting patient, who then goes to the end of the queue. */
+  #olderRecords(): Uint8Array[] {
+    const [patient] = this.#patients.values();
+    if (patient === undefined) return [];
+    const { id } = patient;
+    this.#patients.delete(toHex(id));
+    const ids = this.#isCaredFor(id) ? this.#init.ownersBy(id, patient.after).slice(0, ROUND_RECORDS) : [];
+    const after = ids.at(-1);
+    if (after !== undefined) this.#patients.set(toHex(id), { id, after });
+    return ids;
+  }
+
+  #sweptRecords(): Uint8Array[] {
+    const { absent, clock } = this.#init;
+    if (this.#sweep === undefined) {
+      if (clock.now() < this.#sweepAtMs) return [];
+      this.#sweepAtMs = clock.now() + SWEEP_MS;
+      // A record that nobody has must not keep the node sweeping.
+      this.#retryMs = Math.min(2 * this.#retryMs, SWEEP_MS);
+    }
+    const { ids, next } = absent(this.#sweep ?? 0, ROUND_RECORDS);
+    this.#sweep = ids.length < ROUND_RECORDS ? undefined : next;
+    return ids;
+  }
+
+  /** Whether the patient, or one of her doctors or guardians, belongs to this institution. */
+  #isCaredFor(patient: Uint8Array): boolean {
+    const { clock, get, self } = this.#init;
+    return inChargeOf(get, patient, clock.now()).some((id) => {
+      const person = readPerson(get, id);
+      return person !== undefined && equalBytes(person.home, self);
+    });
+  }
+
+  /** Undefined for an erased record, and for an id that is not a record's. */
+  #retained(id: Uint8Array): { patient: Uint8Array; header: CID } | undefined {
+    const { get } = this.#init;
+    const record = readRecord(get, id);
+    const isKept = record?.erasedHeight === null && readPerson(get, record.patient)?.status !== 'revoked';
+    return isKept ? record : undefined;
+  }
+
+  /** One record that fails holds up no other. @throws the first failure */
+  async #fetchAll(ids: readonly Uint8Array[], budget: BandwidthLimiter): Promise<void> {
+    const step = createTimeSlicer(this.#init.clock);
+    const failures: unknown[] = [];
+    const open = new Map(ids.map((id) => [toHex(id), id])).values();
+    const worker = async (): Promise<void> => {
+      for (const id of open) {
+        await step();
+        if (this.#task.isStopped) return;
+        await this.#fetchRecord(id, budget).catch((error: unknown) => failures.push(error));
+      }
+    };
+    await Promise.all(Array.from({ length: CONCURRENCY }, worker));
+    if (failures.length > 0) throw failures[0];
+    if (budget.spent > 0) this.#retryMs = RETRY_MS;
+  }
+
+  async #fetchRecord(id: Uint8Array, budget: BandwidthLimiter): Promise<void> {
+    const { discard, fetch, has, read, stored } = this.#init;
+    const record = this.#retained(id);
+    if (record === undefined || !this.#isCaredFor(record.patient)) return;
+    const fetched: CID[] = [];
+    const bring = async (cid: CID): Promise<Uint8Array> => {
+      const bytes = await fetch(cid, this.#task.deadline(FETCH_TIMEOUT_MS));
+      fetched.push(cid);
+      const pauseMs = budget.spend(bytes.length);
+      if (pauseMs > 0) await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, pauseMs));
+      return bytes;
+    };
+    try {
+      const body = await bodyBlocks(record.header, async (cid) => (await read(cid)) ?? (await bring(cid)));
+      for (const cid of body ?? []) if (!(await has(cid))) await bring(cid);
+    } finally {
+      if (fetched.length > 0) await stored(id, record.header);
+      // An erasure during the fetch cannot have found the blocks that were still on their way.
+      if (this.#retained(id) === undefined) for (const cid of fetched) await discard(cid);
+    }
+  }
+}
