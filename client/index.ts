@@ -129,6 +129,8 @@ export {
   type HeightRange,
 } from './sdk/audit/audit-table.ts';
 export type { AuditByteSource } from './sdk/audit/cbor-stream.ts';
+export type { OfflineStore } from './sdk/offline/offline-store.ts';
+export type { OutboxEntry, OutboxInit, PendingEntry, SaveResult } from './sdk/offline/outbox.ts';
 export type { ReportStore } from './sdk/audit/report-queue.ts';
 export { verifyReceipt, type VerifiedReceipt } from './sdk/evidence/access-receipt.ts';
 export { verifyEmergencyReceipt, type VerifiedEmergency } from './sdk/evidence/emergency-receipt.ts';

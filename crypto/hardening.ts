@@ -1,4 +1,4 @@
-import { utf8 } from './bytes.ts';
+import { concatBytes, utf8 } from './bytes.ts';
 import type { Backend } from './backend/backend.ts';
 import { DOMAIN } from './domain-tags.ts';
 import { hash, kdf } from './hash.ts';
@@ -38,7 +38,41 @@ export function hardenedSecrets(
   evaluation: IdentityEvaluation,
   publicKey: Uint8Array,
 ): AccountSecrets {
-  const tags = identityTags([blinded], evaluation, publicKey);
-  const output = kdf(DOMAIN.accountHardening, tags[0] ?? new Uint8Array(), [utf8('box')], 64);
+  return secretsOfHardening(finishHardening(blinded, evaluation, publicKey));
+}
+
+/** One institution's public key, and its PRF's value for a passphrase: 32 bytes each (SCHEME 7). */
+export interface Hardening {
+  readonly publicKey: Uint8Array;
+  readonly tag: Uint8Array;
+}
+
+/**
+ * Verifies and unblinds an evaluation, giving a tag of 32 bytes (SCHEME 7).
+ * @throws CryptoError `evaluation-invalid` unless it was made with the key behind `publicKey`
+ */
+export function finishHardening(
+  blinded: BlindedIdentity,
+  evaluation: IdentityEvaluation,
+  publicKey: Uint8Array,
+): Hardening {
+  return { publicKey, tag: concatBytes(...identityTags([blinded], evaluation, publicKey)) };
+}
+
+/** Id and key, 32 bytes each, of the box that a hardening opens (SCHEME 7). Never throws. */
+export function secretsOfHardening({ tag }: Hardening): AccountSecrets {
+  const output = kdf(DOMAIN.accountHardening, tag, [utf8('box')], 64);
   return { lookup: output.slice(0, 32), key: output.slice(32) };
+}
+
+/**
+ * Masks the 32 bytes of a tag with its passphrase, or unmasks them (SCHEME 7). There is deliberately no salt: two devices
+ * with different masks of one tag would confirm a guess. Never throws.
+ */
+export function maskHardening(
+  { key }: Pick<AccountSecrets, 'key'>,
+  { publicKey, tag }: Hardening,
+): Hardening {
+  const mask = kdf(DOMAIN.accountHardening, key, [utf8('mask'), publicKey], tag.length);
+  return { publicKey, tag: mask.map((byte, i) => byte ^ Number(tag[i])) };
 }

@@ -29,6 +29,7 @@ import { Files } from './files/files.ts';
 import { Guardians } from './care/guardians.ts';
 import { Identities } from './people/identity-matching.ts';
 import { EmailSubscriptions } from './account/email-notifications.ts';
+import { Outbox } from './offline/outbox.ts';
 import { People } from './people/people.ts';
 import { Records } from './records/records.ts';
 import { IdempotentUploader } from './records/idempotent-uploader.ts';
@@ -140,6 +141,8 @@ export interface PhrClient {
   readonly identities: Methods<Identities>;
   /** Notifications by email. */
   readonly mail: Methods<EmailSubscriptions>;
+  /** Writes that wait on this device while the network cannot confirm them. */
+  readonly outbox: Methods<Outbox>;
   /** Registrations and the administrators' decisions on them. */
   readonly people: Methods<People>;
   /** Writing, searching and opening records as bytes. */
@@ -218,6 +221,7 @@ export function createClient(init: ConnectionInit): PhrClient {
     guardians: bindMethods(new Guardians(connection, keyrings)),
     identities: bindMethods(new Identities(connection)),
     mail: bindMethods(new EmailSubscriptions(connection)),
+    outbox: bindMethods(new Outbox(connection, limits, () => client)),
     people: bindMethods(new People(connection)),
     records: bindMethods(records),
     recoveries: bindMethods(new Recoveries(connection, keyrings)),

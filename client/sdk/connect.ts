@@ -16,7 +16,10 @@ type KeysOrUnlock =
 
 /** The argument of `connect`: the node, the genesis of its network, and either `unlock` or `keys`. */
 export type ConnectInit = KeysOrUnlock &
-  Pick<ConnectionInit, 'genesis' | 'vault' | 'members' | 'fetch' | 'reportStore' | 'writeName'> & {
+  Pick<
+    ConnectionInit,
+    'genesis' | 'vault' | 'members' | 'fetch' | 'offlineStore' | 'reportStore' | 'writeName'
+  > & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
     /** Default: `nobleBackend`, which runs everywhere. `phr-mesh/native` has a faster one for Node. */
@@ -37,10 +40,17 @@ export type ConnectInit = KeysOrUnlock &
  * @throws CryptoError `open-failed` if the credential opens no account
  */
 export async function connect(init: ConnectInit, options: CallOptions = {}): Promise<PhrClient> {
-  const { node: baseUrl, backend = nobleBackend, genesis, vault = emptyVault(), members } = init;
+  const {
+    node: baseUrl,
+    backend = nobleBackend,
+    genesis,
+    vault = emptyVault(),
+    members,
+    offlineStore,
+  } = init;
   const api = new NodeHttpClient(baseUrl, init.fetch);
   const { node: nodeId } = await api.get('/status', statusSchema, options, 'no-session');
-  const shared = { baseUrl, backend, fetch: init.fetch, vault, members, isNodeIdClaimed: true };
+  const shared = { baseUrl, backend, fetch: init.fetch, vault, members, offlineStore, isNodeIdClaimed: true };
   const accountNode = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const opened = init.keys ?? (await unlockAccount(accountNode, init.unlock, options));
   const keys = await withFormerKeys(accountNode, opened, options);

@@ -11,6 +11,7 @@ import { Session } from './transport/session.ts';
 import { TransactionSubmitter } from './ledger/submission.ts';
 import { emptyVault, type Vault } from './account/vault.ts';
 import type { KeyringCache } from './keyring/open-keyring.ts';
+import type { OfflineStore } from './offline/offline-store.ts';
 import type { ReportStore } from './audit/report-queue.ts';
 
 /** The argument of `createClient`. */
@@ -40,9 +41,12 @@ export interface ConnectionInit {
   /** Asked for with the first keyring of somebody else. */
   readonly keptKeyrings?: () => Promise<KeyringCache>;
   /**
-   * Lets a doctor or guardian read while the network cannot commit: audit lines wait here, and the program must call
-   * `Records.flushReports` at its start and from time to time. Without it, nothing opens before its line is committed.
+   * Lets work go on while the institution is cut off. Audit lines and the outbox wait here, and a passphrase that was used
+   * with this store works without another institution. Call `records.flushReports` and `outbox.flush` at every start and
+   * from time to time. Without a store, nobody else's record opens before its audit line is committed.
    */
+  readonly offlineStore?: OfflineStore | undefined;
+  /** A store for audit lines only. Default: `offlineStore`. */
   readonly reportStore?: ReportStore | undefined;
   /** The default of `writeName` in `care.acceptAssignment`. */
   readonly writeName?: boolean | undefined;
@@ -63,6 +67,7 @@ export class Connection {
   readonly clock: { now(): number };
   readonly matching: 'device' | 'questions';
   readonly keptKeyrings: ConnectionInit['keptKeyrings'];
+  readonly offlineStore: OfflineStore | undefined;
   readonly reportStore: ReportStore | undefined;
   readonly writeName: boolean;
   readonly api: NodeHttpClient;
@@ -87,7 +92,8 @@ export class Connection {
     this.clock = init.clock ?? { now: () => Date.now() };
     this.matching = init.matching ?? 'device';
     this.keptKeyrings = init.keptKeyrings;
-    this.reportStore = init.reportStore;
+    this.offlineStore = init.offlineStore;
+    this.reportStore = init.reportStore ?? init.offlineStore;
     this.writeName = init.writeName ?? false;
     this.#keys = init.keys;
     this.api = new NodeHttpClient(init.baseUrl, init.fetch);

@@ -11,8 +11,10 @@ import {
   wrapAccount,
   type AccountSecrets,
 } from '#crypto';
+import { secretsOfHardening } from '#crypto/hardening';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { rememberHardening } from './known-device.ts';
 import { hardenPassphrase } from './passphrase-hardening.ts';
 import {
   challengeSchema,
@@ -25,6 +27,7 @@ import {
 export interface NewCredential {
   readonly kind: WrapKind;
   readonly secrets: AccountSecrets;
+  /** For a passphrase, the account name. */
   readonly label: string;
   readonly labelKey: Uint8Array;
   /** What to wrap instead of the root and the account's id. */
@@ -44,8 +47,16 @@ export async function addCredential(
   const inner = contents
     ? sealAccountBox(secrets, contents)
     : wrapAccount(secrets, { root: keys.root, person: keys.id });
-  const wraps = kind === 'passphrase' ? await createHardenedWraps(connection, inner, secrets, options) : [];
-  wipe(secrets.key);
+  const { api, backend, chainId, nodeId, offlineStore } = connection;
+  const context = { api, backend, connect: () => connection };
+  const hardened =
+    kind === 'passphrase'
+      ? (await hardenPassphrase(context, secrets, { isNew: true }, options)).hardened
+      : [];
+  // The wrapped root once more under the evaluation of each institution that takes part in the passphrase.
+  const wraps = hardened
+    .map(secretsOfHardening)
+    .map((one) => ({ lookup: one.lookup, box: sealAccountBox(one, inner) }));
   // Passkeys and recovery codes cannot be guessed, so they need no hardening.
   const { lookup, box } = wraps[0] ?? { lookup: secrets.lookup, box: inner };
   const labelled = { lookup, key: labelKey };
@@ -58,21 +69,14 @@ export async function addCredential(
       ? {}
       : { doors: wraps.map((one) => ({ lookup: toHex(one.lookup), box: toBase64Url(one.box) })) }),
   };
-  await changeCredential(connection, '/wraps', json, options);
+  try {
+    await changeCredential(connection, '/wraps', json, options);
+    const account = { chainId, nodeId: fromHex(nodeId), offlineStore, name: label };
+    if (hardened[0] !== undefined) await rememberHardening(account, secrets, hardened[0]);
+  } finally {
+    wipe(secrets.key);
+  }
   return { lookup: json.lookup };
-}
-
-/** The wrapped root once more under the evaluation of each institution that takes part in the passphrase. */
-async function createHardenedWraps(
-  connection: Connection,
-  inner: Uint8Array,
-  secrets: AccountSecrets,
-  options: CallOptions,
-): Promise<{ lookup: Uint8Array; box: Uint8Array }[]> {
-  const { api, backend } = connection;
-  const context = { api, backend, connect: () => connection };
-  const { hardened } = await hardenPassphrase(context, secrets, { isNew: true }, options);
-  return hardened.map((one) => ({ lookup: one.lookup, box: sealAccountBox(one, inner) }));
 }
 
 /** Adds or removes a credential at the node, signed with the account's key. @throws ClientError */

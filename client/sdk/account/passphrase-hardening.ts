@@ -11,16 +11,16 @@ import {
   type AccountSecrets,
   type Backend,
 } from '#crypto';
-import { blindSecrets, hardenedSecrets } from '#crypto/hardening';
+import { blindSecrets, finishHardening, type Hardening } from '#crypto/hardening';
 import { ClientError, hardeningSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import { readRoster, type RosterEntry } from '../consortium/roster.ts';
 
-/** The secrets of a passphrase's hardened wraps, one for each other institution that evaluated it. */
+/** The hardenings of a passphrase, one for each other institution that evaluated it. */
 export interface HardenedSecrets {
-  readonly hardened: readonly [AccountSecrets, ...AccountSecrets[]];
+  readonly hardened: readonly [Hardening, ...Hardening[]];
   /** The node says that it has passphrases without hardened wraps. This may choose an error message and nothing else. */
   readonly hasFormer: boolean;
 }
@@ -71,14 +71,14 @@ export async function hardenPassphrase(
     if (!isIts) return [];
     try {
       const evaluation = { evaluated: [fromHex(one.evaluated)], proof: fromBase64Url(one.proof) };
-      return [hardenedSecrets(item, evaluation, publicKey)];
+      return [finishHardening(item, evaluation, publicKey)];
     } catch (error) {
       if (error instanceof CryptoError) return [];
       throw error;
     }
   });
   const [first, ...rest] = hardened.filter(
-    (candidate, i) => hardened.findIndex((one) => equalBytes(one.lookup, candidate.lookup)) === i,
+    (candidate, i) => hardened.findIndex((one) => equalBytes(one.tag, candidate.tag)) === i,
   );
   if (first === undefined) throw noOtherInstitution();
   return { hardened: [first, ...rest], hasFormer: answer.hasFormer };

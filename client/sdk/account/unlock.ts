@@ -18,12 +18,14 @@ import {
   type Backend,
   type PersonKeys,
 } from '#crypto';
+import { secretsOfHardening, type Hardening } from '#crypto/hardening';
 import { ClientError, genesisSchema, recoveredSchema, unlockedSchema } from '#node/api';
 import { Connection, type ConnectionInit } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { NodeHttpClient } from '../transport/http-client.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
-import { hardenPassphrase } from './passphrase-hardening.ts';
+import { recallHardening, rememberHardening } from './known-device.ts';
+import { hardenPassphrase, type HardenedSecrets } from './passphrase-hardening.ts';
 
 /** A credential that unlocks an account's keys. */
 export type Unlock =
@@ -34,7 +36,7 @@ export type Unlock =
 
 /** Where an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they do to a client. */
 export interface AccountNode
-  extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed'> {
+  extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed' | 'offlineStore'> {
   readonly baseUrl: string;
   readonly backend: Backend;
   readonly fetch?: typeof fetch | undefined;
@@ -78,7 +80,7 @@ export async function unlockAccount(
   try {
     const isTyped = unlock.kind === 'passphrase';
     const opened = isTyped
-      ? await unlockWithHardening(node, api, secrets, options)
+      ? await unlockWithHardening({ ...node, name: unlock.name }, api, secrets, options)
       : await unlockWithoutHardening(api, secrets, options);
     const { root, person } = opened;
     const keys = keysUnderId(derivePersonKeys(node.backend, root), person);
@@ -126,26 +128,46 @@ async function unlockWithoutHardening(
 
 /**
  * Opens the account with the hardened wrap of any institution that evaluated the passphrase.
- * @throws ClientError `unreachable` with `other-institutions` when none of them answers, and with `passphrase-upgrade` when
- * nothing opens while the node is still upgrading passphrases of an earlier release
+ * A known device needs none of them.
+ * @throws ClientError `unreachable`: with `other-institutions` when none answers, with `known-device` when none answers and
+ * this device knows another passphrase, and with `passphrase-upgrade` when nothing opens while the node is still upgrading
+ * passphrases of an earlier release
  */
 async function unlockWithHardening(
-  node: AccountNode,
+  node: AccountNode & { readonly name: string },
   api: NodeHttpClient,
   secrets: AccountSecrets,
   options: CallOptions,
 ): Promise<UnlockedRoot> {
   const context = { api, backend: node.backend, connect: () => connectionTo(node, api, options) };
-  const { hardened, hasFormer } = await hardenPassphrase(context, secrets, { isNew: false }, options);
-  for (const wrapSecrets of hardened) {
+  const open = async (hardening: Hardening): Promise<UnlockedRoot | undefined> => {
     try {
+      const wrapSecrets = secretsOfHardening(hardening);
       const { box, isFormer } = await fetchWrappedRoot(api, wrapSecrets, options);
       return { ...unwrapAccount(secrets, openAccountBox(wrapSecrets, box)), isFormer };
     } catch (error) {
-      if (!(error instanceof CryptoError)) throw error;
+      if (error instanceof CryptoError) return undefined;
+      throw error;
     }
+  };
+  let answer: HardenedSecrets;
+  try {
+    answer = await hardenPassphrase(context, secrets, { isNew: false }, options);
+  } catch (error) {
+    const isCutOff = error instanceof ClientError && error.facts['what'] === 'other-institutions';
+    const known = isCutOff ? await recallHardening(node, secrets) : undefined;
+    if (known === undefined) throw error;
+    const opened = await open(known);
+    if (opened === undefined) throw new ClientError('unreachable', { what: 'known-device' });
+    return opened;
   }
-  if (hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
+  for (const hardening of answer.hardened) {
+    const opened = await open(hardening);
+    if (opened === undefined) continue;
+    await rememberHardening(node, secrets, hardening);
+    return opened;
+  }
+  if (answer.hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
   throw new CryptoError('open-failed');
 }
 

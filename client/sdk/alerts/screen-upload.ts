@@ -48,6 +48,23 @@ export async function screenUpload(
   return { ...init, records: marked, ...(isUrgent && { isProvisional: false }) };
 }
 
+/** Whether an upload at `timeMs` would raise an alert. If the patient's limits cannot be read, an adult's defaults apply. */
+export async function hasUrgentValue(
+  store: LimitsStore,
+  { patient, records }: UploadInit,
+  timeMs: number,
+  options: CallOptions,
+): Promise<boolean> {
+  if (records.some(({ urgent = [] }) => urgent.length > 0)) return true;
+  const candidates = records.flatMap((record) => candidatesOf(record, timeMs));
+  if (candidates.length === 0) return false;
+  const limits = await store
+    .entry(patient, options)
+    .then((entry) => store.load(patient, entry, options))
+    .catch(() => ({ limits: {} }));
+  return urgentFindings(candidates, limits).length > 0;
+}
+
 function candidatesOf(record: QueuedRecord, nowMs: number): AlertCandidate[] {
   const { resource, month, urgent, labels, amends, mediaType = 'application/fhir+json' } = record;
   const isOld = month !== 'all' && month < new Date(nowMs - SCREENED_MS).toISOString().slice(0, 7);

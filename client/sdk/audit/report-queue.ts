@@ -1,17 +1,4 @@
-import {
-  decode,
-  DOMAIN,
-  draftKeys,
-  draftSlot,
-  encode,
-  equalBytes,
-  hash,
-  openDraft,
-  sealDraft,
-  toHex,
-  utf8,
-  type DraftKeys,
-} from '#crypto';
+import { equalBytes } from '#crypto';
 import {
   inChargeKeys,
   inChargeOf,
@@ -28,17 +15,10 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { AccessReport, ReportSender } from './report-sender.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 import { uniqueIds } from '../collections.ts';
+import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
 
-/** Storage that outlives the process or the tab. Names are lower-case hex, and entries are sealed. */
-export interface ReportStore {
-  /** The entries whose names begin with `prefix`. */
-  list(prefix: string): Promise<ReadonlyMap<string, Uint8Array>>;
-  /** Resolves only when the entry is durable, and rejects otherwise. */
-  put(name: string, box: Uint8Array): Promise<void>;
-  delete(name: string): Promise<void>;
-}
-
-const REPORT_BYTES_MAX = 4096;
+/** An `OfflineStore` that is used for audit lines only. */
+export type ReportStore = OfflineStore;
 
 /**
  * Audit lines that wait on this device until the network commits again. A line leaves the queue when it is committed or its
@@ -47,11 +27,13 @@ const REPORT_BYTES_MAX = 4096;
 export class ReportQueue {
   readonly #connection: Connection;
   readonly #sender: ReportSender;
+  readonly #lines: SealedTable<AccessReport>;
   readonly #flushes = new SerialQueue();
 
   constructor(connection: Connection, sender: ReportSender) {
     this.#connection = connection;
     this.#sender = sender;
+    this.#lines = new SealedTable(connection, { store: connection.reportStore, kind: 'audit line' });
   }
 
   /** Whether the rules in force take a line after the sender's right has ended. */
@@ -82,23 +64,18 @@ export class ReportQueue {
 
   /** @returns whether the lines are durable; false without a store, and when it fails */
   async add(reports: readonly AccessReport[]): Promise<boolean> {
-    const { clock, reportStore } = this.#connection;
-    if (reportStore === undefined) return false;
-    const keys = this.#keys();
-    const accessedAtMs = Math.floor(clock.now());
-    const written = await Promise.allSettled(
-      reports.map(async (report) => {
-        const name = this.#prefix() + crypto.randomUUID().replaceAll('-', '');
-        const plaintext = encode({ ...report, accessedAtMs });
-        await reportStore.put(name, sealDraft(keys, slotOf(keys, name), plaintext));
-      }),
+    const accessedAtMs = Math.floor(this.#connection.clock.now());
+    const written = await Promise.all(
+      reports.map((report) =>
+        this.#lines.put(crypto.randomUUID().replaceAll('-', ''), { ...report, accessedAtMs }),
+      ),
     );
-    return written.every(({ status }) => status === 'fulfilled');
+    return written.every(Boolean);
   }
 
   /** Number of records in the queued lines. A line that names none, or does not open, counts as one. */
   async size(): Promise<number> {
-    const reports = [...(await this.#list()).values()];
+    const reports = [...(await this.#lines.list()).values()];
     return reports.reduce((sum, report) => sum + Math.max(1, report?.records.length ?? 0), 0);
   }
 
@@ -112,7 +89,7 @@ export class ReportQueue {
   }
 
   async #flush(options: CallOptions): Promise<void> {
-    const queued = await this.#list();
+    const queued = await this.#lines.list();
     if (queued.size === 0) return;
     const isLate = await this.takesLateReports(options);
     const outcomes = await Promise.allSettled(
@@ -124,7 +101,7 @@ export class ReportQueue {
         } catch (error) {
           if (!(await this.isErased(report.patient, options))) throw error;
         }
-        await this.#connection.reportStore?.delete(name);
+        await this.#lines.delete(name);
       }),
     );
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
@@ -133,39 +110,5 @@ export class ReportQueue {
   /** Whether the patient is proven erased, and so has no audit list any more. */
   async isErased(patient: Uint8Array, options: CallOptions): Promise<boolean> {
     return (await this.#connection.state.entry(STATE.person, patient, options))?.status === 'revoked';
-  }
-
-  /** By name; undefined for a line that does not open. */
-  async #list(): Promise<Map<string, AccessReport | undefined>> {
-    const boxes = (await this.#connection.reportStore?.list(this.#prefix())) ?? [];
-    const open = (name: string, box: Uint8Array): AccessReport | undefined => {
-      const former = (this.#connection.keys.former ?? []).map(({ root, id }) => draftKeys(root, id));
-      return [this.#keys(), ...former].map((keys) => openQueuedReport(keys, name, box)).find(Boolean);
-    };
-    return new Map([...boxes].map(([name, box]) => [name, open(name, box)]));
-  }
-
-  /** Follows from the person's id, not from her keys: after a change of keys, older lines are still noticed. */
-  #prefix(): string {
-    const { chainId, keys } = this.#connection;
-    return toHex(hash(DOMAIN.draft, utf8('audit lines'), chainId, keys.id)).slice(0, 32);
-  }
-
-  /** @throws ClientError `no-keys` after a lock has overwritten the root: anybody could open what is sealed under zeros */
-  #keys(): DraftKeys {
-    const { root, id } = this.#connection.keys;
-    if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
-    return draftKeys(root, id);
-  }
-}
-
-const slotOf = (keys: DraftKeys, name: string): Uint8Array => draftSlot(keys, `audit line/${name}`);
-
-function openQueuedReport(keys: DraftKeys, name: string, box: Uint8Array): AccessReport | undefined {
-  try {
-    // Authenticated under this person's key, so `add` wrote it.
-    return decode(openDraft(keys, slotOf(keys, name), box), REPORT_BYTES_MAX) as AccessReport;
-  } catch {
-    return undefined;
   }
 }

@@ -26,6 +26,11 @@ const SHORT_BYTES = 64 * 1024;
 /** A sealed body of the largest content, with its padding and tags: an eighth more is plenty. */
 const BODY_OPENED_MAX = CONTENT_BYTES_MAX + CONTENT_BYTES_MAX / 8;
 
+export interface OpenOptions extends CallOptions {
+  /** Told of each record whose blocks the node cannot get, which is then left out. Without it, such a record fails the call. */
+  readonly onUnavailable?: (hit: Hit) => void;
+}
+
 export interface AnchoredHeader {
   readonly hit: Hit;
   readonly header: RecordHeader;
@@ -49,7 +54,7 @@ export interface OpenedRecord extends RecordContent {
 export async function fetchVerifiedHeaders(
   connection: Connection,
   hits: readonly Hit[],
-  options: CallOptions,
+  options: OpenOptions,
   keyOf: (hit: Hit) => OpeningKey | undefined = () => undefined,
 ): Promise<AnchoredHeader[]> {
   const keys = hits.flatMap(({ recordId, writer, patient }) => [
@@ -81,7 +86,7 @@ export async function openUnlessErased(
   connection: Connection,
   { hit, header }: Pick<AnchoredHeader, 'hit' | 'header'>,
   key: OpeningKey | OpenedSlot,
-  options: CallOptions,
+  options: OpenOptions,
 ): Promise<OpenedRecord | undefined> {
   const open = (): Promise<RecordContent> => openContent(connection, header, key, options);
   const content = await unlessErased(connection, hit, options, open);
@@ -95,7 +100,7 @@ export async function openUnlessErased(
 async function unlessErased<T>(
   connection: Connection,
   hit: Hit,
-  options: CallOptions,
+  options: OpenOptions,
   open: () => Promise<T>,
 ): Promise<T | undefined> {
   try {
@@ -106,8 +111,9 @@ async function unlessErased<T>(
       [stateKeys.record(hit.recordId), stateKeys.person(hit.patient)],
       options,
     );
-    if (!isErased(hit, get)) throw error;
-    connection.erased.add(toHex(hit.recordId));
+    if (isErased(hit, get)) connection.erased.add(toHex(hit.recordId));
+    else if (options.onUnavailable === undefined) throw error;
+    else options.onUnavailable(hit);
     return undefined;
   }
 }

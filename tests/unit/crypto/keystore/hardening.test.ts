@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { nobleBackend } from '#crypto';
-import { blindSecrets, deriveHardeningKeys, hardenedSecrets } from '#crypto/hardening';
+import { DOMAIN, kdf, nobleBackend, utf8 } from '#crypto';
+import { blindSecrets, deriveHardeningKeys, hardenedSecrets, maskHardening } from '#crypto/hardening';
 import { evaluateIdentities } from '#crypto/identity';
 
 it('a passphrase opens with one institution’s part alone, always the same and under any blind', () => {
@@ -15,4 +15,14 @@ it('a passphrase opens with one institution’s part alone, always the same and 
   expect(secretsOf(7)).toEqual(secrets);
   expect(secretsOf(8)).not.toEqual(secrets);
   expect(secretsOf(7, deriveHardeningKeys(new Uint8Array(32).fill(2)))).not.toEqual(secrets);
+});
+
+it('a device masks a hardening as the scheme says, and only its passphrase unmasks it', () => {
+  const filled = (byte: number) => new Uint8Array(32).fill(byte);
+  const hardening = { publicKey: filled(1), tag: filled(0x5a) };
+  const masked = maskHardening({ key: filled(2) }, hardening);
+  const mask = kdf(DOMAIN.accountHardening, filled(2), [utf8('mask'), filled(1)], 32);
+  expect(masked.tag).toEqual(mask.map((byte) => byte ^ 0x5a));
+  expect(maskHardening({ key: filled(2) }, masked)).toEqual(hardening);
+  expect(maskHardening({ key: filled(3) }, masked).tag).not.toEqual(hardening.tag);
 });

@@ -14,6 +14,7 @@ import { connect, createClient, unlockAccount, type PhrClient } from '#client/sd
 import { HARDENINGS_PER_HOUR, PassphraseHardener, signHostStatement } from '#node/services';
 import { FakeNetwork } from '../../sdk/support/fake-network.ts';
 import { fakeStatus, fetchUrl } from '../../sdk/support/fake-responses.ts';
+import { memoryReportStore } from '../../sdk/support/memory-report-store.ts';
 import { backend } from '../fake-services.ts';
 import { hardeningKeysOf as keysOf, HardeningServices } from '../hardening-services.ts';
 import { startTestDashboard, type TestDashboard } from '../harness.ts';
@@ -117,6 +118,27 @@ describe('a passphrase that other institutions take part in', () => {
     const door = hardenedSecrets(item, evaluation, keysOf(1).publicKey);
     expect(all).toContain(toHex(door.lookup));
     expect(openedBy(door)).toBeGreaterThan(0);
+  });
+
+  it('opens on a known device without the others, until the passphrase is removed', async () => {
+    const unlock = {
+      kind: 'passphrase',
+      name: 'night shift',
+      passphrase: 'four owls in the old barn',
+    } as const;
+    const { lookup } = await client().account.addPassphrase(unlock);
+    const offlineStore = memoryReportStore();
+    const open = (typed = {}) => unlockAccount({ ...place(), offlineStore }, { ...unlock, ...typed });
+    await open();
+    services.away = [1, 2, 3];
+    sent.length = 0;
+    expect((await open({ name: ' Night Shift' })).root).toEqual(maria.root);
+    await expect(open({ passphrase: 'five owls in the old barn' })).rejects.toThrow('known-device');
+    // The device could not tell the wrong guess from the right one, and the node saw neither's own lookup.
+    expect(sent.filter(({ path }) => path === '/unlock')).toHaveLength(2);
+    expect(isSent(toHex((await secretsFromPassphrase({ ...unlock, chainId, nodeId })).lookup))).toBe(false);
+    await client().account.removeWrap(lookup);
+    await expect(open()).rejects.toThrow('known-device');
   });
 
   it('is not given to a node that evaluates by itself in the name of others', async () => {

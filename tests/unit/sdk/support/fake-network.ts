@@ -172,6 +172,7 @@ export class FakeNetwork {
       ...(options.vault ? { vault: options.vault } : {}),
       ...(options.members === undefined ? {} : { members: options.members }),
       ...(options.matching === undefined ? {} : { matching: options.matching }),
+      offlineStore: options.offlineStore,
       reportStore: options.reportStore,
       clock: { now: options.now ?? (() => Math.max(this.timeMs, NETWORK_START_MS)) },
     });

@@ -75,6 +75,7 @@ export interface FakeClientOptions {
   members?: string;
   now?: () => number;
   matching?: 'device' | 'questions';
+  offlineStore?: ReportStore;
   reportStore?: ReportStore;
 }
 

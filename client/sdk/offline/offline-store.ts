@@ -1,0 +1,104 @@
+import {
+  decode,
+  DOMAIN,
+  DRAFT_BYTES_MAX,
+  draftKeys,
+  draftSlot,
+  encode,
+  hash,
+  openDraft,
+  sealDraft,
+  toHex,
+  utf8,
+  type DraftKeys,
+} from '#crypto';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+
+/**
+ * Storage that outlives the process or the tab. Names are lower-case hex, and entries are encrypted. Several people and
+ * processes may share one store.
+ */
+export interface OfflineStore {
+  /** The entries whose names begin with `prefix`. */
+  list(prefix: string): Promise<ReadonlyMap<string, Uint8Array>>;
+  /** Adds or replaces an entry. Resolves only when the entry is durable, and rejects otherwise. */
+  put(name: string, box: Uint8Array): Promise<void>;
+  delete(name: string): Promise<void>;
+}
+
+interface TableInit {
+  readonly store: OfflineStore | undefined;
+  /** What a row is, in the singular. It is part of the stored format. */
+  readonly kind: string;
+  /** Hex that precedes everybody's rows of this kind, so that they can be counted without keys. */
+  readonly tag?: string;
+}
+
+/** One person's rows of one kind in an `OfflineStore`, sealed under her root. Ids are hex. */
+export class SealedTable<Row> {
+  readonly #connection: Pick<Connection, 'chainId' | 'keys'>;
+  readonly #init: TableInit;
+
+  constructor(connection: Pick<Connection, 'chainId' | 'keys'>, init: TableInit) {
+    this.#connection = connection;
+    this.#init = init;
+  }
+
+  /** @returns whether the row is durable: false without a store, when the store fails, and above 256 KiB */
+  async put(id: string, row: Row): Promise<boolean> {
+    const { store } = this.#init;
+    if (store === undefined) return false;
+    const [keys, name, plaintext] = [this.keys(), this.#prefix() + id, encode(row)];
+    if (plaintext.length > DRAFT_BYTES_MAX) return false;
+    const box = sealDraft(keys, this.#slot(keys, name), plaintext);
+    try {
+      await store.put(name, box);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** All rows by id, or only the one named. A row that neither the present nor the former keys open is undefined. */
+  async list(id = ''): Promise<Map<string, Row | undefined>> {
+    const prefix = this.#prefix();
+    const boxes = (await this.#init.store?.list(prefix + id)) ?? [];
+    return new Map([...boxes].map(([name, box]) => [name.slice(prefix.length), this.#open(name, box)]));
+  }
+
+  async delete(id: string): Promise<void> {
+    await this.#init.store?.delete(this.#prefix() + id);
+  }
+
+  /** @throws ClientError `no-keys` after a lock has overwritten the root: anybody could open what is sealed under zeros */
+  keys(): DraftKeys {
+    const { root, id } = this.#connection.keys;
+    if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
+    return draftKeys(root, id);
+  }
+
+  #open(name: string, box: Uint8Array): Row | undefined {
+    const former = (this.#connection.keys.former ?? []).map(({ root, id }) => draftKeys(root, id));
+    for (const keys of [this.keys(), ...former]) {
+      try {
+        // Authenticated under this person's key, so `put` wrote it.
+        return decode(openDraft(keys, this.#slot(keys, name), box), DRAFT_BYTES_MAX) as Row;
+      } catch {
+        // Sealed under other keys, or damaged.
+      }
+    }
+    return undefined;
+  }
+
+  #slot(keys: DraftKeys, name: string): Uint8Array {
+    return draftSlot(keys, `${this.#init.kind}/${name}`);
+  }
+
+  /** Follows from the person's id, not from her keys: after a change of keys, older rows are still noticed. */
+  #prefix(): string {
+    const { chainId, keys } = this.#connection;
+    const { kind, tag = '' } = this.#init;
+    return tag + toHex(hash(DOMAIN.draft, utf8(`${kind}s`), chainId, keys.id)).slice(0, 32);
+  }
+}

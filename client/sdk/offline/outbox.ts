@@ -1,0 +1,267 @@
+import { CryptoError, draftSlot, recordIdOf, toHex } from '#crypto';
+import { faultBound } from '#consensus';
+import { ClientError, ledgerRefusalOf } from '#node/api';
+import type { LimitsStore } from '../alerts/limits-store.ts';
+import { hasUrgentValue } from '../alerts/screen-upload.ts';
+import type { PhrClient } from '../client.ts';
+import type { Connection } from '../connection.ts';
+import type { UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
+import { SealedTable, type OfflineStore } from './offline-store.ts';
+
+/** The argument of `outbox.save`. */
+export interface OutboxInit {
+  readonly patient: Uint8Array;
+  readonly records: readonly Omit<UploadRecord, 'nonce' | 'copyOf'>[];
+  /** An idempotency key. Of all calls with one key, writer and patient, only the first stores its records. */
+  readonly key?: string | undefined;
+}
+
+/** Records that are on this device only. Nobody else can see them, and they have raised no alert. */
+export interface PendingEntry {
+  readonly kind: 'pending';
+  readonly id: string;
+  readonly patient: Uint8Array;
+  readonly records: readonly UploadRecord[];
+  readonly createdAtMs: number;
+  /** It has a value beyond the patient's urgent limits. Tell the writer that nobody has been told. */
+  readonly isUrgent: boolean;
+  /** Why it cannot be stored, as a code of docs/ERRORS.md. Null while it only waits for the network. */
+  readonly refusal: string | null;
+}
+
+/** An entry is unreadable if it is damaged, or sealed under keys that its writer has lost. */
+export type OutboxEntry = PendingEntry | { readonly kind: 'unreadable'; readonly id: string };
+
+/** The result of `outbox.save`. Only `stored` may be shown as saved. */
+export type SaveResult = { readonly kind: 'stored'; readonly records: UploadedRecord[] } | PendingEntry;
+
+interface Row {
+  readonly patient: Uint8Array;
+  readonly records: readonly (UploadRecord & { readonly nonce: Uint8Array })[];
+  readonly createdAtMs: number;
+}
+
+/** "outbox" in hex. */
+const TAG = '6f7574626f78';
+const ID_LENGTH = 32;
+/** Refusals that only mean that the ledger changed during an attempt. */
+const RACE = /^(?:nonce-|kit-|receipt|record-exists|sequence-wrong|tag-taken|recipient-not-allowed|expired)/;
+const LASTING_CODES: ReadonlySet<string> = new Set([
+  'no-access',
+  'input-invalid',
+  'record-invalid',
+  'forbidden',
+]);
+
+/** Counts everybody's outbox entries in a store. It needs no keys. */
+export async function countOutboxEntries(store: OfflineStore): Promise<number> {
+  return (await store.list(TAG)).size;
+}
+
+/**
+ * Writes that survive an outage. An entry is sealed into `ConnectionInit.offlineStore` before it is sent, and leaves when
+ * the ledger proves its records or its writer discards it. Its record ids are fixed from the start and the ledger takes
+ * each id once, so any number of attempts by any number of processes store it once. Each attempt encrypts it for the
+ * patient anew, under her newest keys.
+ */
+export class Outbox {
+  readonly #connection: Connection;
+  readonly #limits: LimitsStore;
+  readonly #client: () => Pick<PhrClient, 'emergencies' | 'records' | 'status'>;
+  readonly #rows: SealedTable<Row>;
+  /** Separate from the rows, so that noting a refusal cannot bring back an entry that another process has discarded. */
+  readonly #refusals: SealedTable<string>;
+  /** Judged once, because reading a patient's limits is audited. */
+  readonly #urgency = new Map<string, boolean>();
+  readonly #sending = new SerialQueue();
+
+  constructor(connection: Connection, limits: LimitsStore, client: () => PhrClient) {
+    const store = connection.offlineStore;
+    this.#connection = connection;
+    this.#limits = limits;
+    this.#client = client;
+    this.#rows = new SealedTable(connection, { store, kind: 'outbox row', tag: TAG });
+    this.#refusals = new SealedTable(connection, { store, kind: 'outbox refusal' });
+  }
+
+  /**
+   * Stores records like `records.upload`, or leaves them in the outbox if the network does not confirm them. An aborted
+   * call may leave them there too. Without a working `offlineStore`, and above 256 KiB, it fails where `upload` would.
+   *
+   * @example
+   * const result = await client.outbox.save({ patient, records: [resourceRecord(note)] });
+   * if (result.kind === 'pending') console.log('Not yet confirmed');
+   * @throws ClientError if the records are refused; they do not stay in the outbox then
+   */
+  async save(init: OutboxInit, options: CallOptions = {}): Promise<SaveResult> {
+    throwIfAborted(options);
+    const { id, ...fresh } = this.#rowOf(init);
+    const earlier = (await this.#rows.list(id)).get(id);
+    const row = earlier ?? fresh;
+    const isDurable = earlier !== undefined || (await this.#rows.put(id, row));
+    if (!isDurable) return { kind: 'stored', records: await this.#store(row, options) };
+    try {
+      if (!(await this.#isStopped(options))) {
+        const records = await this.#sending.run(() => this.#store(row, options));
+        await this.discard(id);
+        return { kind: 'stored', records };
+      }
+    } catch (error) {
+      throwIfAborted(options);
+      if (refusalOf(error) !== undefined) {
+        if (earlier === undefined) await this.discard(id);
+        throw error;
+      }
+    }
+    return await this.#entryOf(id, row, null, options);
+  }
+
+  /** This person's entries, oldest first. It also works while the node is away. */
+  async list(options: CallOptions = {}): Promise<OutboxEntry[]> {
+    const refusals = await this.#refusals.list();
+    return await Promise.all(
+      (await this.#oldestFirst()).map(async ([id, row]): Promise<OutboxEntry> =>
+        row === undefined
+          ? { kind: 'unreadable', id }
+          : await this.#entryOf(id, row, refusals.get(id) ?? null, options),
+      ),
+    );
+  }
+
+  /**
+   * Sends the entries that wait, oldest first. Call it at every start and from time to time, and show what `list` still has.
+   * A refused entry stays, and is sent again only after `retry`.
+   * @returns the ids of the entries that are now stored
+   * @throws ClientError `aborted`
+   */
+  flush(options: CallOptions = {}): Promise<string[]> {
+    return this.#sending.run(async () => {
+      const refusals = await this.#refusals.list();
+      const waiting = (await this.#oldestFirst()).filter(
+        ([id, row]) => row && refusals.get(id) === undefined,
+      );
+      const stored: string[] = [];
+      for (const [id] of waiting) {
+        if (await this.#isStopped(options)) break;
+        // Its writer may have discarded it while the earlier ones were sent.
+        const row = (await this.#rows.list(id)).get(id);
+        if (row === undefined) continue;
+        try {
+          await this.#store(row, options);
+        } catch (error) {
+          throwIfAborted(options);
+          const refusal = refusalOf(error);
+          if (refusal !== undefined) await this.#refusals.put(id, refusal);
+          continue;
+        }
+        await this.discard(id);
+        stored.push(id);
+      }
+      return stored;
+    });
+  }
+
+  /** Lets the next `flush` send a refused entry again, for example after a new assignment. */
+  async retry(id: string): Promise<void> {
+    await this.#refusals.delete(checkId(id));
+  }
+
+  /** Deletes an entry from this device. If an earlier attempt reached the network, its records may still be stored. */
+  async discard(id: string): Promise<void> {
+    await this.#rows.delete(checkId(id));
+    await this.#refusals.delete(id);
+    this.#urgency.delete(id);
+  }
+
+  /** Nonces are public, so they come from the idempotency key through a PRF. */
+  #rowOf({ patient, records, key = crypto.randomUUID() }: OutboxInit): Row & { id: string } {
+    if (!(patient instanceof Uint8Array) || patient.length !== 32)
+      throw new ClientError('input-invalid', { what: 'patient must be an id of 32 bytes' });
+    if (records.length === 0 || !records.every(({ resource }) => resource instanceof Uint8Array))
+      throw new ClientError('input-invalid', { what: 'records' });
+    const keys = this.#rows.keys();
+    const derive = (part: number | 'id'): Uint8Array =>
+      draftSlot(keys, `outbox/${part}/${toHex(patient)}/${key}`);
+    return {
+      id: toHex(derive('id')).slice(0, ID_LENGTH),
+      patient,
+      records: records.map(({ resource, amends, ...rest }, i) => ({
+        // CBOR has no `undefined`.
+        ...(JSON.parse(JSON.stringify(rest)) as typeof rest),
+        ...(amends && { amends: { recordId: amends.recordId, header: amends.header } }),
+        resource,
+        nonce: derive(i),
+      })),
+      createdAtMs: Math.floor(this.#connection.clock.now()),
+    };
+  }
+
+  async #oldestFirst(): Promise<[string, Row | undefined][]> {
+    return [...(await this.#rows.list())].toSorted(
+      ([, a], [, b]) => (a?.createdAtMs ?? 0) - (b?.createdAtMs ?? 0),
+    );
+  }
+
+  async #entryOf(id: string, row: Row, refusal: string | null, options: CallOptions): Promise<PendingEntry> {
+    const isUrgent =
+      this.#urgency.get(id) ?? (await hasUrgentValue(this.#limits, row, row.createdAtMs, options));
+    throwIfAborted(options);
+    this.#urgency.set(id, isUrgent);
+    return { kind: 'pending', id, ...row, isUrgent, refusal };
+  }
+
+  /** Spares the writer the timeouts of an attempt that cannot succeed. */
+  async #isStopped(options: CallOptions): Promise<boolean> {
+    const status = await this.#client()
+      .status(options)
+      .catch(() => undefined);
+    throwIfAborted(options);
+    return status === undefined || status.condition === 'stopped';
+  }
+
+  /** Uploads the records that the ledger lacks, and resolves when it proves all of them. */
+  async #store({ patient, records }: Row, options: CallOptions): Promise<UploadedRecord[]> {
+    const { genesis, keys } = this.#connection;
+    const client = this.#client();
+    const ids = records.map(({ nonce }) => recordIdOf(patient, keys.id, nonce));
+    const before = await client.records.anchored(ids, options);
+    const missing = records.filter((_, i) => before[i] === undefined);
+    let failure: unknown = new ClientError('proof-invalid', { what: 'the record is not in the state' });
+    let uploaded: UploadedRecord[] = [];
+    try {
+      if (missing.length > 0) uploaded = await client.records.upload({ patient, records: missing }, options);
+    } catch (error) {
+      // Only the answer may be lost, or another process may have been faster.
+      failure = error;
+    }
+    const after = await client.records.anchored(ids, options);
+    // The ledger takes no anchor with fewer receipts.
+    const holders = uploaded[0]?.holders ?? faultBound(genesis.institutions.length) + 1;
+    const stored = ids.map((recordId, i) => {
+      const entry = after[i];
+      if (entry === undefined) throw failure;
+      return { recordId, header: entry.header, sequence: entry.sequence, height: entry.height, holders };
+    });
+    // An interrupted upload has not updated the emergency summary. If this fails too, the summary says that it is behind.
+    if (uploaded.length === 0) await client.emergencies.refresh(patient, options).catch(() => undefined);
+    return stored;
+  }
+}
+
+/** The code of an error that sending again will not cure. */
+function refusalOf(error: unknown): string | undefined {
+  if (error instanceof CryptoError) return error.code;
+  if (!(error instanceof ClientError)) return undefined;
+  const refusal = ledgerRefusalOf(error);
+  if (refusal !== undefined) return RACE.test(refusal) ? undefined : refusal;
+  const code = error.api?.code ?? error.code;
+  return LASTING_CODES.has(code) ? code : undefined;
+}
+
+function checkId(id: string): string {
+  if (id.length !== ID_LENGTH || !/^[0-9a-f]+$/.test(id))
+    throw new ClientError('input-invalid', { what: 'outbox id' });
+  return id;
+}
