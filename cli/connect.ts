@@ -20,6 +20,7 @@ import { readGenesisFile } from './membership/genesis-file.ts';
 import { obtainPassphrase } from './passphrase.ts';
 import { fetchNodeStatus } from './fetch-status.ts';
 import { readFirstLine, readSmallFile } from './files/small-file.ts';
+import { openOfflineDirectory } from './files/offline-directory.ts';
 import { loadNativeBackend } from './native-backend.ts';
 import { Options, type OptionValues } from './options.ts';
 
@@ -69,6 +70,11 @@ export const PERSON_OPTIONS = {
     group: SIGN_IN_GROUP,
   },
   '--passphrase-file <file>': { ...PASSPHRASE_FILE_OPTION, group: SIGN_IN_GROUP },
+  '--offline-dir <directory>': {
+    description: 'keeps what this machine needs to sign in, read and write while your institution is cut off',
+    env: 'PHR_OFFLINE_DIR',
+    group: SIGN_IN_GROUP,
+  },
   '--members <fingerprint>': { ...MEMBERS_OPTION, group: SIGN_IN_GROUP },
 };
 
@@ -84,7 +90,32 @@ export const retryTimeoutOption = (options: Options): number =>
  * belong now.
  * @throws UsageError, CryptoError `open-failed` for a wrong passphrase, ClientError `unreachable`
  */
-export async function connectPerson(
+export async function connectPerson(context: CommandContext, reportStore?: ReportStore): Promise<PhrClient> {
+  const client = await openPersonClient(context, reportStore);
+  if (context.options.text('offline-dir') !== undefined) await sendOfflineWork(client, context);
+  return client;
+}
+
+/** Sends what earlier commands left in `--offline-dir`, or says how old the node's view is. */
+async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promise<void> {
+  const options = { signal: io.signal };
+  const { condition, timeMs } = await client.status(options);
+  if (condition === 'stopped') {
+    io.err(
+      `Warning: the network is not confirming changes. Records are as of ${new Date(timeMs).toISOString()}.\n`,
+    );
+  } else {
+    await client.outbox.flush(options);
+    // What fails stays queued, and is counted below.
+    await client.records.flushReports(options).catch(() => undefined);
+  }
+  const left = (await client.outbox.list(options)).length + (await client.records.pendingReports());
+  if (left > 0)
+    io.err('Warning: entries or audit entries are waiting on this machine. Run "phr outbox send".\n');
+}
+
+/** Like `connectPerson`, but sends nothing. */
+export async function openPersonClient(
   { options, io }: CommandContext,
   reportStore?: ReportStore,
 ): Promise<PhrClient> {
@@ -97,9 +128,14 @@ export async function connectPerson(
   const opened = await unlock(backend);
   await fetchNodeIdAt(node, io.signal);
   const members = options.text('members');
+  const directory = options.path('offline-dir');
+  const offlineStore = directory === undefined ? undefined : openOfflineDirectory(directory);
   try {
     const open = (credential: UnlockedCredential): Promise<PhrClient> =>
-      connect({ node, genesis, backend, members, reportStore, ...credential }, { signal: io.signal });
+      connect(
+        { node, genesis, backend, members, offlineStore, reportStore, ...credential },
+        { signal: io.signal },
+      );
     const client = await open(opened);
     // A keystore holds only the root. After a change of keys that no longer gives the id, which the node knows.
     const isRenamed = options.text('keystore') !== undefined && (await isUnknown(client, io.signal));

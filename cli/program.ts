@@ -32,6 +32,7 @@ import { replaceKeysCommand } from './commands/replace-keys.ts';
 import { setupCommand } from './commands/setup/command.ts';
 import { startCommand, type StartNode } from './commands/start.ts';
 import { statusCommand } from './commands/status.ts';
+import { outboxCommand } from './commands/outbox.ts';
 import { uploadCommand } from './commands/upload.ts';
 
 /**
@@ -71,7 +72,15 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         emergencyCommand,
         auditCommand,
       ),
-      ...inGroup('Work with records:', importCommand, exportCommand, uploadCommand, openCommand, readCommand),
+      ...inGroup(
+        'Work with records:',
+        importCommand,
+        exportCommand,
+        uploadCommand,
+        openCommand,
+        readCommand,
+        outboxCommand,
+      ),
       ...inGroup('Connect other systems:', gatewayCommand, fhirCommand),
       ...inGroup(
         'Learn and get help:',

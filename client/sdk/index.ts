@@ -51,6 +51,10 @@ export {
 } from './audit/audit-table.ts';
 export { recordedBy, type NumberedAuditLine } from './audit/audit.ts';
 export type { AuditByteSource } from './audit/cbor-stream.ts';
+export { prepareResource } from './records/resources.ts';
+export type { OfflineStore } from './offline/offline-store.ts';
+export { countOutboxEntries, type OutboxEntry, type PendingEntry } from './offline/outbox.ts';
+export { isTransientError } from './transport/retry.ts';
 export type { ReportStore } from './audit/report-queue.ts';
 export {
   deviceAnswer,

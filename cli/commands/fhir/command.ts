@@ -6,7 +6,7 @@ import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCo
 import { obtainPassphrase } from '../../passphrase.ts';
 import { createPatientRegistration } from './patient-registration.ts';
 import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
-import { createAuditQueueDirectory } from './audit-queue.ts';
+import { openOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, readSmallFile, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { whenAborted } from '../../wait.ts';
@@ -58,10 +58,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
   const personAccount = async (): Promise<FhirAccount> => {
     const queue = options.path('audit-queue');
-    const client = await connectPerson(
-      args,
-      queue === undefined ? undefined : createAuditQueueDirectory(queue),
-    );
+    const client = await connectPerson(args, queue === undefined ? undefined : openOfflineDirectory(queue));
     return new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
   };
   const served =

@@ -27,6 +27,7 @@ import {
   openUnlessErased,
   type AnchoredHeader,
   type OpenedRecord,
+  type OpenOptions,
 } from './open-record.ts';
 import { search, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
 import { isWrittenSince, withGap } from '../search/search-gaps.ts';
@@ -282,7 +283,7 @@ export class Records {
 
   /**
    * Decrypts the records of these hits, leaving out erased ones. Somebody else's records are returned only after their
-   * audit line is committed, or queued in `ConnectionInit.reportStore`.
+   * audit line is committed, or queued in `ConnectionInit.offlineStore`.
    * @throws ClientError `no-access`, `proof-invalid`, `record-invalid`, and whatever keeps the line from being written
    */
   async openAll(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecord[]> {
@@ -299,6 +300,20 @@ export class Records {
       options,
     );
     return opened.filter((one) => one !== undefined);
+  }
+
+  /**
+   * Like `openAll`, but does not fail for records that the node cannot get, as when it is cut off. Tell the reader about
+   * `unavailable`: each hit has the category, month and writer of a record that is missing from the result.
+   */
+  async openAvailable(
+    hits: readonly Hit[],
+    options: CallOptions = {},
+  ): Promise<{ records: OpenedRecord[]; unavailable: Hit[] }> {
+    const missing = new Set<Hit>();
+    const tolerant: OpenOptions = { ...options, onUnavailable: (hit) => missing.add(hit) };
+    const records = await this.openAll(hits, tolerant);
+    return { records, unavailable: hits.filter((hit) => missing.has(hit)) };
   }
 
   /**
@@ -356,7 +371,7 @@ export class Records {
     return { kind: 'owner', compartment };
   }
 
-  /** Audit lines that wait in `ConnectionInit.reportStore`, in number of records; a search counts as one. */
+  /** Audit lines that wait in `ConnectionInit.offlineStore`, in number of records; a search counts as one. */
   async pendingReports(): Promise<number> {
     return await this.#reports.queue.size();
   }
@@ -380,7 +395,7 @@ export class Records {
   }
 
   /**
-   * Sends the audit lines that wait in `ConnectionInit.reportStore`, including those of earlier runs.
+   * Sends the audit lines that wait in `ConnectionInit.offlineStore`, including those of earlier runs.
    * @throws ClientError when a line is not committed; it stays in the store
    */
   async flushReports(options: CallOptions = {}): Promise<void> {
@@ -389,7 +404,7 @@ export class Records {
 
   /**
    * Says that something of a patient's record went to a printer: these records, or pages that show several when none
-   * is named. Nothing for one's own record. With a `reportStore` the line is stored first, and waits there if need be.
+   * is named. Nothing for one's own record. With an `offlineStore` the line is stored first, and waits there if need be.
    */
   async printed(
     patient: Uint8Array,

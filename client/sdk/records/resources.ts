@@ -18,7 +18,7 @@ import { withTextMatches } from '../search/document-text.ts';
 import type { Hit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { resourceRecord, tryParseResource } from './resource-record.ts';
-import { isLabel, type UploadedRecord } from './seal-and-upload.ts';
+import { isLabel, type UploadedRecord, type UploadRecord } from './seal-and-upload.ts';
 
 /** A FHIR R4 resource to write. The second form accepts the interfaces of FHIR type libraries. */
 export type ResourceInput = Resource | { readonly resourceType: string };
@@ -54,6 +54,8 @@ export interface ResourceSearchResult extends Pick<SearchResult, 'complete' | 'g
   readonly resources: readonly Resource[];
   /** The record of each resource, in the same order, with its id, writer and time. */
   readonly hits: readonly Hit[];
+  /** Matching records that the node cannot get now, as when it is cut off. Absent when there are none. */
+  readonly unavailable?: readonly Hit[];
 }
 
 type ResourceClient = Pick<PhrClient, 'keys' | 'people' | 'records' | 'sharing'>;
@@ -68,8 +70,19 @@ const invalid = (what: string): ClientError => new ClientError('input-invalid', 
 export async function createResource(
   client: ResourceClient,
   input: ResourceInput,
-  { patient: named, amends, ...options }: CreateResourceOptions = {},
+  options: CreateResourceOptions = {},
 ): Promise<UploadedRecord> {
+  const [uploaded] = await client.records.upload(await prepareResource(client, input, options), options);
+  if (uploaded === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
+  return uploaded;
+}
+
+/** Checks a resource and its patient, and makes the argument of `records.upload` or `outbox.save`. */
+export async function prepareResource(
+  client: ResourceClient,
+  input: ResourceInput,
+  { patient: named, amends, ...options }: CreateResourceOptions,
+): Promise<{ patient: Uint8Array; records: UploadRecord[] }> {
   const bytes = encodeInput(input);
   // Parsed again, so that a `Date` counts as the text that is stored.
   const resource = parseResource(bytes);
@@ -78,10 +91,7 @@ export async function createResource(
   const [, subject = toHex(patient)] = ACCOUNT_REFERENCE.exec(reference ?? '') ?? [];
   if (subject !== toHex(patient)) throw invalid('the resource refers to another patient');
   const record = resourceRecord(resource, { bytes, author: toHex(client.keys.id) });
-  const records = [{ ...record, ...(amends && { amends }) }];
-  const [uploaded] = await client.records.upload({ patient, records }, options);
-  if (uploaded === undefined) throw new ClientError('record-invalid', { what: 'nothing was written' });
-  return uploaded;
+  return { patient, records: [{ ...record, ...(amends && { amends }) }] };
 }
 
 /** See `PhrClient.searchResources`. */
@@ -102,10 +112,10 @@ export async function searchResources(
         )
       : await client.sharing.search({ ...filters, keywords, grant }, options);
   const hits = found.hits.filter(({ amendedBy }) => amendedBy === null);
-  const opened =
+  const { records: opened, unavailable } =
     grant === undefined || hits.length === 0
-      ? await client.records.openAll(hits, options)
-      : (await client.sharing.openShared({ grant, hits }, options)).records;
+      ? await client.records.openAvailable(hits, options)
+      : { ...(await client.sharing.openShared({ grant, hits }, options)), unavailable: [] };
   const fhir = opened.filter(({ mediaType }) => mediaType === 'application/fhir+json');
   const parsed = fhir.flatMap((record) => {
     const resource = tryParseResource({ resource: record.resource });
@@ -115,7 +125,8 @@ export async function searchResources(
   return {
     resources: matches.map(({ resource }) => resource),
     hits: matches.map(({ hit }) => hit),
-    complete: found.complete && parsed.length === fhir.length,
+    complete: found.complete && parsed.length === fhir.length && unavailable.length === 0,
+    ...(unavailable.length > 0 && { unavailable }),
     ...(found.gap && { gap: found.gap }),
   };
 }

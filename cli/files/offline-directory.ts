@@ -1,13 +1,14 @@
+import { randomUUID } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '#storage';
-import type { ReportStore } from '#client/sdk';
+import type { OfflineStore } from '#client/sdk';
 
 const PARTIAL = '.new';
 
-/** Keeps each queued audit line in a file of its own. Several accounts and processes may share the directory. */
-export function createAuditQueueDirectory(directory: string): ReportStore {
+/** Keeps each entry in a file of its own. Several accounts and processes may share the directory. */
+export function openOfflineDirectory(directory: string): OfflineStore {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   return {
     list: async (prefix) => {
@@ -26,7 +27,8 @@ export function createAuditQueueDirectory(directory: string): ReportStore {
       }
       return boxes;
     },
-    put: (name, box) => replaceFile(join(directory, name), join(directory, name + PARTIAL), box),
+    // A partial file that a crash left must not block the next write of that name.
+    put: (name, box) => replaceFile(join(directory, name), join(directory, randomUUID() + PARTIAL), box),
     delete: (name) => rm(join(directory, name), { force: true }),
   };
 }
