@@ -12,7 +12,7 @@ export const IDENTITY_LIMITS = {
 };
 /** Evaluations for one application, for good: three checks of two inputs. A guess more takes a registration more. */
 export const IDENTITY_EVALUATIONS_MAX = 6;
-/** Evaluations in a day for one doctor or auditor who looks for patients. */
+/** Evaluations in a day for one doctor or auditor who looks for patients, and for all corrections of one institution. */
 export const IDENTITY_SEARCHES_PER_DAY = 20;
 const DAY_MS = 24 * 3_600_000;
 /** Evaluations for one institution in an hour. */
@@ -53,9 +53,8 @@ export interface IdentityQuery {
 }
 
 /**
- * An institution's side of the oblivious PRF (SCHEME 9). It sees random points. It evaluates for an applicant
- * or patient of the institution that asks, a few times each, and for its doctors and auditors, a few times a day
- * each: nobody gets through a list of names.
+ * An institution's side of the oblivious PRF (SCHEME 9). It sees random points. Every evaluation counts against a small
+ * allowance, so nobody gets through a list of names.
  */
 export class IdentityOracle {
   readonly #init: IdentityOracleInit;
@@ -87,17 +86,17 @@ export class IdentityOracle {
   #admit(from: Uint8Array, { applicant, blinded }: IdentityQuery): void {
     const { clock, rows, state } = this.#init;
     const get: Get = (key) => state().get(key);
-    const isSeeker = maySearchPatientsAt(get, applicant, from);
-    if (!isSeeker && !isApplicantAt(get, applicant, from)) throw new IdentityRefusal('applicant-unknown');
-    const most = isSeeker ? IDENTITY_SEARCHES_PER_DAY : IDENTITY_EVALUATIONS_MAX;
-    // Of an application the count is for good.
-    const day = isSeeker ? uint32(Math.floor(clock.now() / DAY_MS)) : new Uint8Array(0);
-    const row = rows.get(ROW_NAMESPACE, applicant) ?? new Uint8Array(1);
+    const allowance = allowanceFor(get, applicant, from);
+    if (allowance === undefined) throw new IdentityRefusal('applicant-unknown');
+    const { owner, isDaily } = allowance;
+    const most = isDaily ? IDENTITY_SEARCHES_PER_DAY : IDENTITY_EVALUATIONS_MAX;
+    const day = isDaily ? uint32(Math.floor(clock.now() / DAY_MS)) : new Uint8Array(0);
+    const row = rows.get(ROW_NAMESPACE, owner) ?? new Uint8Array(1);
     const used = equalBytes(row.subarray(1), day) ? (row[0] ?? 0) : 0;
     const count = blinded.length;
     if (used + count > most || !this.#hours.take(toHex(from), count))
       throw new IdentityRefusal('limit-reached');
-    rows.put(ROW_NAMESPACE, applicant, concatBytes(Uint8Array.of(used + count), day));
+    rows.put(ROW_NAMESPACE, owner, concatBytes(Uint8Array.of(used + count), day));
   }
 
   #evaluate({ blinded }: IdentityQuery): IdentityEvaluation {
@@ -109,6 +108,22 @@ export class IdentityOracle {
       throw cause;
     }
   }
+}
+
+/**
+ * Whose allowance a question draws on. Corrections share one daily allowance of the institution: with one for each patient, a
+ * hospital would hold a stock of guesses that grows with its size and leaves no trace on the ledger.
+ */
+function allowanceFor(
+  get: Get,
+  about: Uint8Array,
+  institution: Uint8Array,
+): { owner: Uint8Array; isDaily: boolean } | undefined {
+  if (maySearchPatientsAt(get, about, institution)) return { owner: about, isDaily: true };
+  if (!isApplicantAt(get, about, institution)) return undefined;
+  const person = readPerson(get, about);
+  const isCorrection = person?.status === 'active' && equalBytes(person.home, institution);
+  return isCorrection ? { owner: institution, isDaily: true } : { owner: about, isDaily: false };
 }
 
 /** A patient who applies at this institution, asks it to be her home, or belongs to it and may need a correction. */

@@ -273,9 +273,6 @@ describe('guessing', () => {
       for (const other of [0, 2, 3]) expect(ask(other)).toEqual({ refused: 'applicant-unknown' });
     expect(ask(1)).toHaveProperty('evaluated');
     await administrators[1]!.people.approve(applicant);
-    // A correction draws on what is left of the same allowance.
-    for (let i = 1; i < IDENTITY_EVALUATIONS_MAX; i++) expect(ask(1)).toHaveProperty('evaluated');
-    expect(ask(1)).toEqual({ refused: 'limit-reached' });
     expect(ask(0)).toEqual({ refused: 'applicant-unknown' });
   });
 
