@@ -158,8 +158,13 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
 ] as const);
 const LINES_NAMED_MAX = 10;
 
-const linesText = (lines: readonly number[]): string =>
-  `line ${lines.slice(0, LINES_NAMED_MAX).join(', ')}${lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : ''}`;
+/** Several values may be left out of one line, as in a JSON file without line breaks. */
+function linesText(all: readonly number[]): string {
+  const lines = [...new Set(all)];
+  const more = lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : '';
+  const times = all.length > lines.length ? ` (${all.length} times)` : '';
+  return `line ${lines.slice(0, LINES_NAMED_MAX).join(', ')}${more}${times}`;
+}
 
 function leftOutText(code: RejectCode, lines: readonly number[]): string {
   if (code === 'deleted')

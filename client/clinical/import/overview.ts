@@ -1,4 +1,5 @@
 /** Summarises what a file contains, for review before it is imported. */
+import { vitalSignOfPart } from '../display/measurements/flags.ts';
 import { RecordsError, type RecordsErrorCode } from '../records-error.ts';
 import type { ImportFormat, ImportItem, RejectCode, RejectDetails } from './import-item.ts';
 import { previewDocument, type DocumentPreview, type ImportDocument } from './documents/import-document.ts';
@@ -7,7 +8,7 @@ import type { OpenedFile } from './open-records.ts';
 import { FilePeople, type FilePerson } from './file-people.ts';
 import type { JsonObject } from '../resource.ts';
 import { Readability } from './readability.ts';
-import { previewResource } from './record-preview.ts';
+import { previewResource, quantityUnit } from './record-preview.ts';
 
 /** Kinds of things that are listed by name; the rest is counted together. */
 const KINDS_MAX = 200;
@@ -91,8 +92,14 @@ export class ImportOverviewBuilder {
       this.#records += 1;
       this.people.add(item);
       this.#readability.add(item.resource);
-      const { what, unit, time, type } = previewResource(item.resource);
-      const name = unit === undefined ? type : what;
+      // A bound such as "< 2.22 mmol/L" is previewed as text, and is counted with the numbers of its kind.
+      const {
+        what,
+        time,
+        type,
+        unit = quantityUnit(item.resource['valueQuantity']),
+      } = previewResource(item.resource);
+      const name = unit === undefined && vitalSignOfPart(item.resource) === undefined ? type : what;
       const key = `${name}|${unit ?? ''}`;
       const kind = this.#kinds.get(key) ?? { what: name, ...(unit === undefined ? {} : { unit }), count: 0 };
       kind.count += 1;

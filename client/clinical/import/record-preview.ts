@@ -36,13 +36,16 @@ export function previewResource(resource: Resource): ResourcePreview {
   };
 }
 
+export const quantityUnit = (quantity: unknown): string | undefined =>
+  textOf(at(quantity, 'unit')) ?? textOf(at(quantity, 'code'));
+
 /** Value and unit of an Observation with one quantity, or with both pressures. */
 function measuredOf(resource: Resource): Pick<ResourcePreview, 'value' | 'unit'> | undefined {
   const quantityOf = (part: unknown) => {
     const quantity = at(part, 'valueQuantity');
     const value = numberOf(at(quantity, 'value'));
     if (!isObject(quantity) || value === undefined || quantity['comparator'] !== undefined) return undefined;
-    return { value, unit: textOf(quantity['unit']) ?? textOf(quantity['code']) ?? '' };
+    return { value, unit: quantityUnit(quantity) ?? '' };
   };
   const own = quantityOf(resource);
   if (own) return own;

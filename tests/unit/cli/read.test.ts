@@ -40,6 +40,24 @@ describe('phr read', () => {
     return file;
   };
 
+  it('names a line once, however much of it is left out', async () => {
+    const entry = [...bundle.entry, ...[1, 2, 3].map((id) => ({ resource: { id } }))];
+    const { err } = await phr(['read', saved('one-line.json', JSON.stringify({ ...bundle, entry }))]);
+    expect(err).toContain('line 1 (3 times)');
+  });
+
+  it('lists a sensor’s "Low" and "<40" as glucose in the dry run of an import', async () => {
+    const table = [
+      'Index,Timestamp (YYYY-MM-DDThh:mm:ss),Event Type,Glucose Value (mg/dL)',
+      '1,2026-12-01T08:00:00,EGV,95',
+      '2,2026-12-01T08:05:00,EGV,Low',
+      '3,2026-12-01T08:10:00,EGV,<40',
+    ].join('\n');
+    const { out } = await phr(['import', saved('sensor.csv', table), '--dry-run', '--zone', 'UTC']);
+    expect(out).toMatch(/glucose.* 2 {2}m/i);
+    expect(out).not.toContain('Observation');
+  });
+
   const text = JSON.stringify(bundle);
   it.each([
     ['as it is', text],

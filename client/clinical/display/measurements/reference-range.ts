@@ -64,18 +64,32 @@ function inValueUnit(
 
 const NUMBER = String.raw`[-+]?\d+(?:[.,'’]\d+| \d{3}(?!\d))*`;
 const RANGE_TEXT = new RegExp(
-  String.raw`^(?:(${NUMBER}) ?(?:[-–—]|to|bis) ?(${NUMBER})|([<>≤≥])=? ?(${NUMBER})) ?(.*)$`,
+  String.raw`^(?:(${NUMBER}) ?(?:[-–—]|to|bis|tot|à|a) ?(${NUMBER})|([<>≤≥])=? ?(${NUMBER})) ?(.*)$`,
 );
+/** Words that stand for `<` and `>` in English, German, French, Spanish, Italian and Dutch. */
+const UP_TO =
+  /^(up to|below|under|less than|max(\.|imum|imal)?|bis( zu)?|unter|kleiner( als)?|jusqu['’]à|inf[ée]rieure? à|hasta|menor (de|que|a)|fino a|tot) ?(?=[-+]?\d)/i;
+const AT_LEAST =
+  /^(at least|above|over|(more|greater) than|min(\.|imum|destens)?|ab|über|größer( als)?|sup[ée]rieure? à|mayor (de|que|a)|oltre|vanaf) ?(?=[-+]?\d)/i;
+/** In "bis 12 Jahre" or "over 18 years" the number is an age. */
+const AGE =
+  /^(y(ea)?rs?|months?|weeks?|days?|j|lj|jahren?|monaten?|wochen?|tagen?|ans?|mois|años?|meses|anni|mesi|jaar)\b/i;
 const RANGE_TEXT_LENGTH_MAX = 200;
 
-/** `3.5 - 5.0`, `< 14 ng/L` or `4,500-11,000`: each way to read it. */
+/** `3.5 - 5.0`, `< 14 ng/L`, `bis 1,2` or `4,500-11,000`: each way to read it. */
 function rangesInText(written: string, part: JsonObject): ReferenceRange[] {
   if (written.length > RANGE_TEXT_LENGTH_MAX) return [];
-  const text = written.replaceAll(/\s+/g, ' ').replaceAll('−', '-').trim();
+  const text = written
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll('−', '-')
+    .trim()
+    .replace(UP_TO, '<')
+    .replace(AT_LEAST, '>');
   const [, from, to, comparator = '', bound, rest = ''] = RANGE_TEXT.exec(text) ?? [];
   const unit = rest !== '' && parseLabUnit(rest) !== undefined ? rest : undefined;
   // More numbers mean more than one range.
   if (unit === undefined && /\d/.test(rest)) return [];
+  if (AGE.test(rest) && rest !== textOf(at(part, 'valueQuantity', 'unit'))) return [];
   const sides = bound === undefined ? [from, to] : /[<≤]/.test(comparator) ? [undefined, bound] : [bound];
   const readings = (['.', ','] as const).flatMap((mark): ReferenceRange[] => {
     const [low, high] = sides.map((side) => (side === undefined ? undefined : parseNumber(side, mark)));
