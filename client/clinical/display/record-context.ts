@@ -4,7 +4,8 @@ import { referenceKeyOf, referencesIn, resourceSubject } from '../identity/refer
 import { ReferenceResolver } from '../identity/resolver.ts';
 import { Subjects, type SubjectsInit } from '../identity/subjects.ts';
 import { findVersions } from '../identity/versions.ts';
-import { resourceTypeOf, type JsonObject, type Resource } from '../resource.ts';
+import { resourceTypeOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { patientLimitsIn, type PatientLimits } from '../vitals/urgent-limits.ts';
 
 export { isSamePerson } from '../identity/people.ts';
 export { resourceSubject } from '../identity/reference.ts';
@@ -25,6 +26,10 @@ export interface RecordContext {
   /** Whose record it is; null when no Patient in it says so. */
   readonly patient: Resource | null;
   readonly resources: readonly Resource[];
+  /** The patient's own urgent limits. */
+  readonly limits: PatientLimits;
+  /** The patient's date of birth, as a FHIR date. A reader may know it without having her Patient resource. */
+  readonly birthDate: string | undefined;
   /** Language of the reader, for names that come in several. */
   readonly language: string;
   readonly nowMs: number;
@@ -70,6 +75,8 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
   return {
     patient: subjects.patient,
     resources: all,
+    limits: patientLimitsIn(all),
+    birthDate: textOf(subjects.patient?.['birthDate']),
     language: init.language ?? 'en',
     nowMs: init.nowMs,
     resolve(reference, from) {

@@ -8,6 +8,7 @@ import { originOf } from '../identity/origin.ts';
 import { at, isObject, objectsOf, textOf, type Resource } from '../resource.ts';
 import { linkSummaryEntries } from './ips-entries.ts';
 import type { SummaryEntry } from './ips-composition.ts';
+import { isLimitsResource } from '../vitals/urgent-limits.ts';
 
 /** Findings that are read together. */
 const BATCH_SIZE = 512;
@@ -50,7 +51,12 @@ export class SummaryCollector<Name> {
       for (const key of new Set([id ?? [], idsNamedIn({ reference: originOf(resource).fullUrl })].flat()))
         this.#byId.set(key, [...(this.#byId.get(key) ?? []), place]);
       this.#subjects.push(WHOSE.has(resourceType) ? resource : this.#stubOf(resource));
-      if (WHOSE.has(resourceType) || isDocument(resource) || keyInformationSectionFor(resource))
+      if (
+        WHOSE.has(resourceType) ||
+        isDocument(resource) ||
+        isLimitsResource(resource) ||
+        keyInformationSectionFor(resource)
+      )
         this.#always.push(place);
       else if (FINDINGS.has(resourceType)) this.#findings.push(place);
     }

@@ -293,7 +293,7 @@ export function patientLimitsIn(resources: readonly unknown[]): PatientLimits {
   );
 }
 
-const isLimitsResource = (resource: unknown): boolean =>
+export const isLimitsResource = (resource: unknown): boolean =>
   at(resource, 'resourceType') === 'Goal' &&
   codingsOf(at(resource, 'description')).some(
     ({ system, code }) => system === LIMITS_CODING.system && code === LIMITS_CODING.code,

@@ -1,5 +1,13 @@
 import { expect, it } from 'vitest';
-import { encodeSummary, linkSummaryEntries, SummaryCollector, type Resource } from '#client/clinical';
+import {
+  encodeSummary,
+  HEART_RATE,
+  limitsResource,
+  measure,
+  linkSummaryEntries,
+  SummaryCollector,
+  type Resource,
+} from '#client/clinical';
 import { readBundleEntries, SYNTHEA_BUNDLES } from './synthea.ts';
 
 /**
@@ -219,4 +227,21 @@ it('a summary is about the patient of the record, links its entries and says wha
     medicationReference: { reference: find('Medication')?.fullUrl },
     _effectiveDateTime: { extension: [{ valueCode: 'unknown' }] },
   });
+});
+
+it('a summary marks a value by the patient’s own urgent limits', async () => {
+  const [subject, timeMs] = ['Patient/p', Date.UTC(2026, 10, 2)];
+  const unknown = { resourceType: 'Patient', id: 'p' };
+  const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
+  const textOf = async (...all: Resource[]): Promise<string> => {
+    const collector = new SummaryCollector<Resource>((one) => [one], timeMs);
+    for (const one of [unknown, ...all]) collector.add(one, [one]);
+    const record = await collector.record({ known: undefined, unknown, freshUrl });
+    const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: record.patient.fullUrl };
+    return new TextDecoder().decode(encodeSummary({ ...record, ...ids, timeMs }));
+  };
+  const pulse = measure(HEART_RATE, { value: 115 }, { subject, effective: '2026-11-01T08:00:00Z' });
+  const limits = limitsResource({ [HEART_RATE.code]: { low: null, high: 110 } }, { subject, timeMs });
+  expect(await textOf(pulse)).not.toMatch(/critical|urgent/i);
+  expect(await textOf(pulse, limits)).toMatch(/115[^<]*(critical|urgent)/i);
 });

@@ -74,7 +74,7 @@ export function seriesOf(
   }
   return [...series].map(([sign, unordered]) => {
     const readings = unordered.toSorted((a, b) => a.timeMs - b.timeMs);
-    const age = ageOf(context.patient?.['birthDate'], readings.at(-1)?.timeMs ?? context.nowMs);
+    const age = ageOf(context.birthDate, readings.at(-1)?.timeMs ?? context.nowMs);
     return { sign, usual: normalRangeForAge(sign, age?.years), readings };
   });
 }

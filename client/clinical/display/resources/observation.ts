@@ -2,7 +2,6 @@ import { analyteIn } from '../../laboratory/analytes.ts';
 import { at, isObject, objectsOf, resourceTypeOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
 import { decodeSamples, type TimedSample } from '../../vitals/sampled-data.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
-import { patientLimitsIn, type PatientLimits } from '../../vitals/urgent-limits.ts';
 import { BLOOD_PRESSURE_PANEL, DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
 import { bodySitePhrase, conceptCodes, conceptName, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
@@ -29,17 +28,14 @@ import { choiceText, notesPhrase, quantityUnitText, unitText } from '../datatype
 
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
 
-const limitsByContext = new WeakMap<RecordContext, PatientLimits>();
-
 /** The patient's sex, age on the day of the measurement, and own urgent limits. */
 export function demographicsAtMeasurement(resource: JsonObject, context: RecordContext): PatientDemographics {
-  const { patient, nowMs } = context;
-  const limits = limitsByContext.get(context) ?? patientLimitsIn(context.resources);
-  limitsByContext.set(context, limits);
-  if (patient === null) return { limits };
+  const { patient, birthDate, limits, nowMs } = context;
+  const sex = textOf(patient?.['gender']);
+  if (birthDate === undefined) return { sex, limits };
   const time = displayTimeAt(resource, OBSERVATION_TIME_MEMBERS, 'en');
-  const age = ageOf(patient['birthDate'], fhirDateStartMs(time?.start ?? time?.end) ?? nowMs);
-  return { sex: textOf(patient['gender']), years: age?.years, limits };
+  const age = ageOf(birthDate, fhirDateStartMs(time?.start ?? time?.end) ?? nowMs);
+  return { sex, years: age?.years, limits };
 }
 
 /** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */

@@ -6,6 +6,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
+import { MissingLimitsNotice } from '../alerts/missing-limits.tsx';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { ChartHeader } from './chart-header.tsx';
 import { LastNote } from './last-note.tsx';
@@ -52,6 +53,7 @@ export function PatientChart(props: {
         {(keyInformation) => (
           <>
             <GapNotice proof={keyInformation.proof} />
+            <MissingLimitsNotice chartRef={chart.chartRef} />
             <Tabs
               label={t('record.parts')}
               tabs={[

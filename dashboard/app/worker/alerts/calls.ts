@@ -2,7 +2,8 @@ import { toHex } from '#crypto';
 import { ALERT_AGE_MS_MAX, defaultLimits, type PatientLimits } from '#client/clinical';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
-import { requireWriteAccess } from '../record/resolve-access.ts';
+import { loadOwnLimits } from '../record/display-context.ts';
+import { requireReadAccess, requireWriteAccess, type ChartRef } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 import { getWorklist } from './worklist.ts';
@@ -114,6 +115,8 @@ export const alertCalls = {
     return true;
   },
   'alerts.limits': getLimits,
+  'alerts.limits-missing': async (context: WorkerContext, chartRef: ChartRef) =>
+    (await loadOwnLimits(await requireReadAccess(context, chartRef))) === undefined,
   'alerts.set-limits': async (
     context: WorkerContext,
     input: { patient: string; limits: PatientLimits; silenceHours: number },

@@ -15,7 +15,7 @@ import { saveForm, toUploadRecord, type WriteResult } from '../record/write-reco
 import { patientReference } from '../record/chart-access.ts';
 import { openedResource, replaceRecord } from './entries.ts';
 import { toHex, utf8 } from '#crypto';
-import { loadDisplayContext } from '../record/key-information.ts';
+import { loadDisplayContext } from '../record/display-context.ts';
 import { parseRecordResource } from '../record/resource-view.ts';
 
 /** `record`: the one that it changes; empty for a new one. */

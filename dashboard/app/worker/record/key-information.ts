@@ -15,7 +15,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { findAndOpenRecords, findHits, openedRecordCache, openHits } from './find-and-open.ts';
+import { findAndOpenRecords, findHits, openHits } from './find-and-open.ts';
 import type { ProofView } from './proof.ts';
 import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
 import { mapPerClient } from '../cache/per-client.ts';
@@ -75,20 +75,6 @@ export async function patientIdentity(
     .map((record) => parseRecordResource(record))
     .find((resource) => resource !== undefined && isOwner(resource, chart.patient));
   return inRecord ?? (await identityFromAccount(chart));
-}
-
-/** What one record is read with: everything of this patient that was opened in this sign-in. */
-export async function loadDisplayContext(
-  chart: ChartAccess,
-  records: readonly OpenedRecord[],
-): Promise<RecordContext> {
-  const { patient } = chart;
-  const byId = new Map(
-    [...openedRecordCache(chart)].filter(([, { hit }]) => equalBytes(hit.patient, patient)),
-  );
-  for (const record of records) byId.set(toHex(record.hit.recordId), record);
-  const all = [...byId.values()];
-  return buildDisplayContext(all, await patientIdentity(chart, all));
 }
 
 /** As far as the reader may open it. */

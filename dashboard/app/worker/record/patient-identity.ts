@@ -18,10 +18,14 @@ export interface PatientIdentityView {
 /** Looked up once in the life of a sign-in, by the headers of the records that say it. */
 const identities = mapPerClient<PatientIdentityView>();
 
-/** Who she is by her account, or without a record of that by all that her whole log has. */
-export async function loadPatientIdentity(chart: ChartAccess): Promise<PatientIdentityView> {
+/** Who she is by her account, or without a record of that by all that her whole log has. A first look does not wait for the log. */
+export async function loadPatientIdentity(
+  chart: ChartAccess,
+  { isFirstLook = false } = {},
+): Promise<PatientIdentityView> {
   const { client, patient, options } = chart;
   const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
+  if (hit === undefined && isFirstLook) return UNNAMED_PATIENT;
   const init = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
   const hits = hit === undefined ? (await findHits(chart, init)).hits : [hit];
   const people = identities(client);
@@ -46,9 +50,12 @@ export function identityBanner({ name, born }: PatientIdentityView): BannerView 
 export const UNNAMED_PATIENT: PatientIdentityView = { name: '', born: '' };
 
 /** A list must not fail for one patient whose record can not be read just now. */
-export async function tryLoadPatientIdentity(chart: ChartAccess): Promise<PatientIdentityView> {
+export async function tryLoadPatientIdentity(
+  chart: ChartAccess,
+  { isFirstLook = false } = {},
+): Promise<PatientIdentityView> {
   try {
-    return await loadPatientIdentity(chart);
+    return await loadPatientIdentity(chart, { isFirstLook });
   } catch (error) {
     if (error instanceof ClientError && !chart.options.signal.aborted) return UNNAMED_PATIENT;
     throw error;

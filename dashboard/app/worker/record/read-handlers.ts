@@ -3,10 +3,10 @@ import { seriesOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openHits, recentMonths } from './find-and-open.ts';
+import { loadDisplayContext } from './display-context.ts';
 import {
   asStaleView,
   identityOnlyView,
-  loadDisplayContext,
   loadKeyInformation,
   type KeyInformationView,
 } from './key-information.ts';

@@ -15,7 +15,8 @@ import {
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
-import { loadDisplayContext, loadKeyInformation } from './key-information.ts';
+import { loadDisplayContext } from './display-context.ts';
+import { loadKeyInformation } from './key-information.ts';
 import { searchProofView, type ProofView } from './proof.ts';
 import { parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
 import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
@@ -201,7 +202,7 @@ export async function newestRecordRows(
   const months = recentMonths(MONTHS, nowMs);
   const hits = found.hits.filter(({ compartment }) => months.includes(compartment.period)).slice(0, count);
   const records = await openExactMatches(chart, hits, keywords);
-  return recordRows(chart, records, await loadDisplayContext(chart, records));
+  return recordRows(chart, records, await loadDisplayContext(chart, records, { isFirstLook: true }));
 }
 
 /** Summarises a device's sampled measurements, which are shown as a plot instead of a row each. */

@@ -4,7 +4,8 @@ import { objectsOf, PERIOD_ALL, textOf, type JsonObject } from '#client/clinical
 import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords, recordById } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
-import { loadDisplayContext, loadKeyInformation, type BannerView } from './key-information.ts';
+import { loadDisplayContext } from './display-context.ts';
+import { loadKeyInformation, type BannerView } from './key-information.ts';
 import {
   buildDisplayContext,
   parseRecordJson,

@@ -57,6 +57,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['dora', 'doctor.waiting', NONE, 40, 5_500],
   ['then', 'doctor.home', NONE, 40, 160],
   ['then', 'alerts.worklist', NONE, 60, 700],
+  ['then', 'alerts.limits-missing', HERS, 10, 70],
   ['then', 'alerts.limits', HERS, 30, 160],
   ['then', 'doctor.patients', NONE, 30, 120],
   ['then', 'doctor.whose', HERS, 40, 240],

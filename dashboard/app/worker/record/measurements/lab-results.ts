@@ -14,7 +14,7 @@ import {
 import { toSeriesRecord } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
 import { findAndOpenRecords, recordById, type ChartQuery } from '../find-and-open.ts';
-import { loadDisplayContext } from '../key-information.ts';
+import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
 /** One result, in a number or in words. */

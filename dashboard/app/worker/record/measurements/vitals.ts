@@ -12,7 +12,7 @@ import {
   type Series,
 } from '#client/clinical';
 import { findAndOpenRecords, recentMonths } from '../find-and-open.ts';
-import { loadDisplayContext } from '../key-information.ts';
+import { loadDisplayContext } from '../display-context.ts';
 import { parseRecordResource } from '../resource-view.ts';
 import type { ChartAccess } from '../chart-access.ts';
 

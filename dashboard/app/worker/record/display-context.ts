@@ -1,0 +1,59 @@
+/** The context in which a chart's values are shown. A mark must not depend on which records happen to be open. */
+import { equalBytes, toHex } from '#crypto';
+import { readLimits, stateKeys } from '#consensus/ledger';
+import { ClientError, type OpenedRecord } from '#client/sdk';
+import { LIMITS_RECORD, patientLimitsIn, type PatientLimits, type RecordContext } from '#client/clinical';
+import type { ChartAccess } from './chart-access.ts';
+import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
+import { patientIdentity } from './key-information.ts';
+import { tryLoadPatientIdentity } from './patient-identity.ts';
+import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
+
+const TYPES_WITH_VALUES: ReadonlySet<string | undefined> = new Set(['Observation', 'DiagnosticReport']);
+
+/** Everything of this patient that was opened in this sign-in, with her age and urgent limits if `records` hold values. */
+export async function loadDisplayContext(
+  chart: ChartAccess,
+  records: readonly OpenedRecord[],
+  { isFirstLook = false } = {},
+): Promise<RecordContext> {
+  const { patient, share } = chart;
+  const byId = new Map(
+    [...openedRecordCache(chart)].filter(([, { hit }]) => equalBytes(hit.patient, patient)),
+  );
+  for (const record of records) byId.set(toHex(record.hit.recordId), record);
+  const all = [...byId.values()];
+  const context = buildDisplayContext(all, await patientIdentity(chart, all));
+  if (!records.some((record) => TYPES_WITH_VALUES.has(parseRecordResource(record)?.resourceType)))
+    return context;
+  const [limits = {}, person] = await Promise.all([
+    loadOwnLimits(chart),
+    context.patient === null
+      ? (share?.received.letter ?? tryLoadPatientIdentity(chart, { isFirstLook }))
+      : undefined,
+  ]);
+  return { ...context, limits, birthDate: person?.born || context.birthDate };
+}
+
+/** The limits in the record that the ledger names. Undefined if there is one and this reader cannot open it. */
+export async function loadOwnLimits(chart: ChartAccess): Promise<PatientLimits | undefined> {
+  const { client, patient, share, options } = chart;
+  const { get } = await client.read([stateKeys.limits(patient)], options);
+  const id = readLimits(get, patient)?.record ?? null;
+  if (id === null) return {};
+  try {
+    if (share === undefined) return (await client.alerts.writerLimits(patient, options)).limits;
+    const record = share.opened.get(toHex(id)) ?? (await openSharedLimits(chart, id));
+    return record && patientLimitsIn([parseRecordResource(record)]);
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
+    throw error;
+  }
+}
+
+async function openSharedLimits(chart: ChartAccess, id: Uint8Array): Promise<OpenedRecord | undefined> {
+  const { category, month, keyword } = LIMITS_RECORD;
+  const { hits } = await findHits(chart, { categories: [category], months: [month], keywords: [keyword] });
+  const named = hits.filter(({ recordId }) => equalBytes(recordId, id));
+  return (await openHits(chart, named))[0];
+}
