@@ -102,10 +102,10 @@ export class PbftCore<B> {
     this.#resumeRound();
   }
 
-  /** Forgets the votes and the lock of the old term: the members have given up whatever it decided at this height. */
+  /** Forgets the votes and the lock of the term that this node leaves. The driver decides when that is safe. */
   #onRestart(term: number): void {
     const { height, deciding } = this.#at;
-    if (!deciding && term > this.#at.term) this.#at = new Height(height, this.#rules, term);
+    if (!deciding && term !== this.#at.term) this.#at = new Height(height, this.#rules, term);
   }
 
   #onAbstain(on: boolean): void {

@@ -29,6 +29,8 @@ export class DoubleSignGuard {
   #silentThrough: number | 'unknown' = 0;
   #toRemember: number | undefined;
   #listened = 0;
+  /** Validators that have shown the block which the joined restart would abandon. */
+  readonly #overtakers = new Set<number>();
 
   constructor(init: DoubleSignGuardInit) {
     this.#init = init;
@@ -59,6 +61,11 @@ export class DoubleSignGuard {
     return this.#init.ports.application.head().height < this.#silentThrough ? this.#silentThrough : undefined;
   }
 
+  /** Whether others must not take their bound from this node's head. A pending restart says nothing about the old term. */
+  hasLostVotes(): boolean {
+    return this.silentThrough() !== undefined || this.#init.votes.isRestartPending;
+  }
+
   /** A peer repeats a vote that carries this node's signature. True when the node did not know of it. */
   recalled({ height, ...vote }: SignedVote): boolean {
     const { ports, votes } = this.#init;
@@ -84,12 +91,36 @@ export class DoubleSignGuard {
       ({ institution, journal }) =>
         equalBytes(institution, ports.identity.id) && votes.id !== undefined && equalBytes(journal, votes.id),
     );
+    this.#overtakers.clear();
     await votes.joinRestart(term, isApprovedHere);
     if (isApprovedHere) {
       this.#silentThrough = 0;
       this.#toRemember = undefined;
     }
     ports.logger.warn({ term, height: ports.application.head().height }, 'network-restarted');
+    return true;
+  }
+
+  /**
+   * Notes that a peer has a block of the old term right after this node's head. Such a validator never joins this restart.
+   * @returns whether the others are too few for a quorum, so that the restart has failed
+   */
+  overtakenBy(peer: number): boolean {
+    const { ports, validatorIndex, votes } = this.#init;
+    if (!votes.mayLeaveRestart || validatorIndex.indexAt(ports.application.head().height + 1, peer) < 0)
+      return false;
+    const { length: n } = validatorIndex.present();
+    return this.#overtakers.add(peer).size > n - quorum(n);
+  }
+
+  /** Leaves a failed restart, unless this node has voted to commit meanwhile, and says whether it did. */
+  async leaveRestart(): Promise<boolean> {
+    const { ports, votes } = this.#init;
+    if (!votes.mayLeaveRestart) return false;
+    await votes.leaveRestart();
+    this.#silentThrough = 'unknown';
+    this.#toRemember = undefined;
+    ports.logger.warn({ height: ports.application.head().height }, 'restart-overtaken');
     return true;
   }
 

@@ -72,6 +72,8 @@ class Driver implements ConsensusDriver {
   #isOutdated = false;
   #isRestartCheckDue = false;
   #ticksSinceCommit = 0;
+  /** Blocks of the old term, which this node takes once it has left the restart that they overtook. */
+  #overtaking: { readonly from: number; readonly blocks: readonly CertifiedBytes[] } | undefined;
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(ports: ConsensusPorts) {
@@ -195,6 +197,8 @@ class Driver implements ConsensusDriver {
         this.#stepWaiting();
         if (this.#doubleSignGuard.hasNews) await this.#doubleSignGuard.remember();
         if (this.#votes.isDirty) await this.#votes.sync();
+        if (this.#overtaking !== undefined)
+          await this.#leaveFailedRestart(this.#overtaking.from, this.#overtaking.blocks);
         if (this.#isRestartCheckDue && !this.#isDeciding()) await this.#joinAgreedRestart();
         const outward = this.#outbox;
         this.#outbox = [];
@@ -221,6 +225,14 @@ class Driver implements ConsensusDriver {
     const approvals = this.#ports.application.agreedRestart();
     if (approvals.length === 0 || !(await this.#doubleSignGuard.joinRestart(approvals))) return;
     this.#step({ kind: 'restart', term: this.#votes.term() });
+  }
+
+  async #leaveFailedRestart(from: number, blocks: readonly CertifiedBytes[]): Promise<void> {
+    this.#overtaking = undefined;
+    if (this.#isDeciding() || !(await this.#doubleSignGuard.leaveRestart())) return;
+    this.#step({ kind: 'abstain', on: true });
+    this.#step({ kind: 'restart', term: this.#votes.term() });
+    this.#takeRange(from, blocks);
   }
 
   /** This node's place and term at the height after its head. */
@@ -406,11 +418,11 @@ class Driver implements ConsensusDriver {
         this.#forks.compare(item, certified);
         continue;
       }
-      const next =
-        certified?.proposal.height === height + 1 &&
-        certified.proposal.parent === blockHashOf(hash) &&
-        termOf(certified.certificate.round) >= this.#votes.term();
-      if (certified === undefined || !next) {
+      const isChild =
+        certified?.proposal.height === height + 1 && certified.proposal.parent === blockHashOf(hash);
+      if (!isChild || termOf(certified.certificate.round) < this.#votes.term()) {
+        if (isChild && this.#doubleSignGuard.overtakenBy(from))
+          this.#overtaking = { from, blocks: blocks.slice(position) };
         this.#peers?.refuse(from, 'sync-refused');
         // A certified block on another parent than our head: the fork is at our height or below.
         const at = certified === undefined ? undefined : this.#forks.ask(from, height);

@@ -99,7 +99,7 @@ export class ConsensusPeers {
     const { heads, doubleSignGuard, ports, validatorIndex } = this.#init;
     if (validatorIndex.seatAt(ports.application.head().height + 1).self < 0) return;
     const height = doubleSignGuard.silentThrough();
-    this.send('all', { kind: 'head', statement: heads.own(), isSilent: height !== undefined });
+    this.send('all', { kind: 'head', statement: heads.own(), isSilent: doubleSignGuard.hasLostVotes() });
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
   }
 

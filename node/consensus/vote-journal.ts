@@ -134,12 +134,30 @@ export class VoteJournal {
     await this.#ports.journal.rewrite([this.#opening()]);
   }
 
-  /** Joins a restart from the current head for good, and drops the votes of the old term. */
+  /** Joins a restart from the current head, and drops the votes of the old term. */
   async joinRestart(term: number, endsSilence: boolean): Promise<void> {
     this.#restart = { term, height: this.#ports.application.head().height };
     this.#cast = new Map();
     if (endsSilence) this.#silentThrough = 0;
     await this.#ports.journal.rewrite([this.#opening()]);
+  }
+
+  /** Whether this node has joined a restart whose first block it does not have yet. */
+  get isRestartPending(): boolean {
+    return this.#restart.term > 0 && this.#restart.height === this.#ports.application.head().height;
+  }
+
+  /** Whether it can still leave that restart: no certificate of the new term can have its signature. */
+  get mayLeaveRestart(): boolean {
+    return this.isRestartPending && ![...this.#cast.values()].some(({ kind }) => kind === 'commit');
+  }
+
+  /** Starts over as if the journal had been lost, since joining dropped the votes of the old term. */
+  async leaveRestart(): Promise<void> {
+    this.#restart = { term: 0, height: 0 };
+    this.#cast = new Map();
+    this.#id = this.#ports.backend.random(32);
+    await this.staySilentThrough(HEIGHT_MAX);
   }
 
   /** After a commit nothing in the journal is needed any more; it is emptied when that is worth the two syncs. */

@@ -231,6 +231,33 @@ describe('after more disks are lost than the network tolerates', () => {
     site.expectSafe();
   });
 
+  test.each(seeds(600))(
+    'a restart that a returning member overtakes is given up for its newer blocks (seed %i)',
+    async (seed) => {
+      const site = new Site(4, seed);
+      const { cluster, all } = site;
+      await site.work();
+      const [late, ...others] = site.shuffled(all) as [number, ...number[]];
+      cluster.kill(late);
+      await site.restore(others);
+      const joined = others.slice(0, 2 - (seed % 2));
+      await site.deliver(site.agreement(others, 1), joined);
+      await cluster.run(2_000);
+      for (const index of joined) expect(cluster.node(index).driver!.status().term).toBe(1);
+
+      const newest = [...cluster.node(late).ledger.blocks];
+      await cluster.start(late);
+      await cluster.run(30_000);
+      // Votes that were on their way may complete one more block of the old term.
+      expect(cluster.heights()).toEqual(all.map(() => cluster.heights()[late]));
+      expect(await site.decides(all, 10_000)).toBe(false);
+      await site.deliver(site.agreement(others, 1), all);
+      expect(await site.decides(all)).toBe(true);
+      expect(cluster.node(joined[0]!).ledger.blocks[newest.length - 1]!.block).toEqual(newest.at(-1)!.block);
+      site.expectSafe();
+    },
+  );
+
   test.each([1, 8])(
     'a member that was away with newer blocks stops, and can rejoin (%i blocks later)',
     async (later) => {
