@@ -131,6 +131,7 @@ export {
 export type { AuditByteSource } from './sdk/audit/cbor-stream.ts';
 export type { OfflineStore } from './sdk/offline/offline-store.ts';
 export type { OutboxEntry, OutboxInit, PendingEntry, SaveResult } from './sdk/offline/outbox.ts';
+export type { LostRecord, RestartReport, RestartSpan, UndoneChange } from './sdk/restart/restarts.ts';
 export type { ReportStore } from './sdk/audit/report-queue.ts';
 export { verifyReceipt, type VerifiedReceipt } from './sdk/evidence/access-receipt.ts';
 export { verifyEmergencyReceipt, type VerifiedEmergency } from './sdk/evidence/emergency-receipt.ts';

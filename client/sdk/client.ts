@@ -12,7 +12,7 @@ import type { CallOptions } from './transport/call-options.ts';
 import { Profiles } from './people/profile.ts';
 import type { ProvenValues } from './ledger/proven-state.ts';
 import type { Submitted } from './ledger/submission.ts';
-import type { Vault } from './account/vault.ts';
+import { emptyVault, type Vault } from './account/vault.ts';
 import { Consults } from './sharing/consults.ts';
 import { Alerts } from './alerts/alerts.ts';
 import { LimitsStore } from './alerts/limits-store.ts';
@@ -34,6 +34,9 @@ import { People } from './people/people.ts';
 import { Records } from './records/records.ts';
 import { IdempotentUploader } from './records/idempotent-uploader.ts';
 import { Recoveries } from './account/recovery.ts';
+import { followRestarts } from './restart/follow-restarts.ts';
+import { Restarts } from './restart/restarts.ts';
+import { RevocationRepeater } from './restart/revocation-repeater.ts';
 import { Rotation } from './key-rotation/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
 import { Keyrings } from './keyring/keyring.ts';
@@ -149,6 +152,8 @@ export interface PhrClient {
   readonly records: Methods<Records>;
   /** Recovering an account whose keys are lost. */
   readonly recoveries: Methods<Recoveries>;
+  /** What went back when the network was restored after a disaster. */
+  readonly restarts: Methods<Restarts>;
   /** Replacing a person's keys. */
   readonly rotation: Methods<Rotation>;
   /** Requesting, granting and revoking access, and reading what was shared. */
@@ -164,7 +169,25 @@ type Methods<T> = Pick<T, keyof T>;
  * @throws LedgerError `genesis-malformed`, CryptoError `encoding` for a bad node id.
  */
 export function createClient(init: ConnectionInit): PhrClient {
-  const connection = new Connection(init);
+  const vault = init.vault ?? emptyVault();
+  return followRestarts((previous) => {
+    const core = createCore({ ...init, vault }, previous);
+    const { connection } = core;
+    const createOwnCore = (): ClientCore =>
+      createCore({ ...init, vault: { ...core.client.vault, keyrings: [] } }, connection);
+    if (connection.hasKeys) connection.repeater = new RevocationRepeater(connection.journal, createOwnCore);
+    return core;
+  });
+}
+
+/** A client for one term of the network, with its connection. */
+export interface ClientCore {
+  readonly client: PhrClient;
+  readonly connection: Connection;
+}
+
+function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
+  const connection = new Connection(init, previous);
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
   const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, () => client);
@@ -225,10 +248,11 @@ export function createClient(init: ConnectionInit): PhrClient {
     people: bindMethods(new People(connection)),
     records: bindMethods(records),
     recoveries: bindMethods(new Recoveries(connection, keyrings)),
+    restarts: new Restarts(connection),
     rotation: bindMethods(new Rotation(connection, accountAccess(init, connection))),
     sharing: bindMethods(sharing),
   };
-  return client;
+  return { client, connection };
 }
 
 /** The same node and vault for other keys. Kept keyrings are left out, because they are sealed under one root. */

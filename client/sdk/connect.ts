@@ -18,7 +18,7 @@ type KeysOrUnlock =
 export type ConnectInit = KeysOrUnlock &
   Pick<
     ConnectionInit,
-    'genesis' | 'vault' | 'members' | 'fetch' | 'offlineStore' | 'reportStore' | 'writeName'
+    'genesis' | 'vault' | 'members' | 'fetch' | 'offlineStore' | 'reportStore' | 'journalStore' | 'writeName'
   > & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
@@ -54,8 +54,8 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
   const accountNode = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const opened = init.keys ?? (await unlockAccount(accountNode, init.unlock, options));
   const keys = await withFormerKeys(accountNode, opened, options);
-  const { reportStore, writeName } = init;
-  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore, writeName });
+  const { reportStore, journalStore, writeName } = init;
+  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore, journalStore, writeName });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))
     throw new ClientError('not-found', { what: 'node' });

@@ -13,6 +13,8 @@ import { emptyVault, type Vault } from './account/vault.ts';
 import type { KeyringCache } from './keyring/open-keyring.ts';
 import type { OfflineStore } from './offline/offline-store.ts';
 import type { ReportStore } from './audit/report-queue.ts';
+import type { RevocationRepeater } from './restart/revocation-repeater.ts';
+import { vaultJournalStore, WriteJournal } from './restart/write-journal.ts';
 
 /** The argument of `createClient`. */
 export interface ConnectionInit {
@@ -48,6 +50,8 @@ export interface ConnectionInit {
   readonly offlineStore?: OfflineStore | undefined;
   /** A store for audit lines only. Default: `offlineStore`. */
   readonly reportStore?: ReportStore | undefined;
+  /** A store for the journal of acknowledged writes only; see `restarts.check`. Default: `offlineStore`, or else the vault. */
+  readonly journalStore?: OfflineStore | undefined;
   /** The default of `writeName` in `care.acceptAssignment`. */
   readonly writeName?: boolean | undefined;
 }
@@ -63,7 +67,6 @@ export class Connection {
   readonly nodeId: string;
   /** The host name that the node must sign to prove its id; undefined when the caller supplied the id. */
   readonly hostToProve: string | undefined;
-  readonly vault: Vault;
   readonly clock: { now(): number };
   readonly matching: 'device' | 'questions';
   readonly keptKeyrings: ConnectionInit['keptKeyrings'];
@@ -78,9 +81,16 @@ export class Connection {
   /** Ids (hex) of records that this client erased or found erased: a search does not name them again. */
   readonly erased = new Set<string>();
   readonly submission: TransactionSubmitter;
+  /** Nonces of uploads that got no answer, by a hash of their content. */
+  readonly unansweredNonces: Map<string, Uint8Array>;
+  /** Set by the client. Absent without keys, and on the repeater's own connection. */
+  repeater: RevocationRepeater | undefined;
+  readonly #journal: WriteJournal | undefined;
+  readonly #vault: Vault;
   readonly #keys: PersonKeys | undefined;
 
-  constructor(init: ConnectionInit) {
+  /** @param previous a connection of the same client, from which this one takes what a restart cannot outdate */
+  constructor(init: ConnectionInit, previous?: Connection) {
     this.signatures = new SignaturePreverifier(init.backend);
     this.backend = this.signatures.backend;
     this.genesisBytes = init.genesis;
@@ -88,7 +98,7 @@ export class Connection {
     this.chainId = chainIdOf(this.genesis);
     this.nodeId = init.nodeId;
     this.hostToProve = init.isNodeIdClaimed === true ? new URL(init.baseUrl).host : undefined;
-    this.vault = init.vault ?? emptyVault();
+    const vault = (this.#vault = init.vault ?? emptyVault());
     this.clock = init.clock ?? { now: () => Date.now() };
     this.matching = init.matching ?? 'device';
     this.keptKeyrings = init.keptKeyrings;
@@ -96,16 +106,39 @@ export class Connection {
     this.reportStore = init.reportStore ?? init.offlineStore;
     this.writeName = init.writeName ?? false;
     this.#keys = init.keys;
-    this.api = new NodeHttpClient(init.baseUrl, init.fetch);
+    this.api = previous?.api ?? new NodeHttpClient(init.baseUrl, init.fetch);
     this.session = new Session(this);
     this.api.onUnauthorized = (options) => this.session.renew(options);
-    this.evidence = new ClientEvidenceStore();
+    this.evidence = previous?.evidence ?? new ClientEvidenceStore();
+    this.unansweredNonces = previous?.unansweredNonces ?? new Map<string, Uint8Array>();
+    const store = init.journalStore ?? init.offlineStore ?? vaultJournalStore(vault);
+    this.#journal = init.keys && (previous?.journal ?? new WriteJournal(store, this.chainId, init.keys));
     const { members } = init;
-    const { api, backend, clock, evidence, genesis, signatures, vault } = this;
+    const { api, backend, clock, evidence, genesis, signatures } = this;
     const history = new MemberHistory({ api, signatures, genesis, vault, clock, members });
-    this.state = new ProvenState({ api, backend, genesis, evidence, history, vault });
+    this.state = new ProvenState({
+      api,
+      backend,
+      genesis,
+      evidence,
+      history,
+      vault,
+      afterRestart: async (term, options) => (await this.repeater?.attempt(term, options)) ?? false,
+    });
     this.blocks = new BlockClient(this.api, init.backend);
     this.submission = new TransactionSubmitter(this);
+  }
+
+  /** @throws ClientError `network-restarted`: calls from before a restart must not touch the keys of the new term */
+  get vault(): Vault {
+    if (this.state.isOutlived) throw new ClientError('network-restarted');
+    return this.#vault;
+  }
+
+  /** @throws ClientError `no-keys` */
+  get journal(): WriteJournal {
+    if (!this.#journal) throw new ClientError('no-keys');
+    return this.#journal;
   }
 
   get hasKeys(): boolean {

@@ -48,7 +48,7 @@ export interface VaultGrant {
 
 /**
  * The state that a device keeps between sessions. It is unencrypted, so store it only through `sealVault`. Everything
- * except `newestHeight`, `term`, `trust` and `grants` can be fetched again with the person's keys.
+ * except `newestHeight`, `term`, `trust`, `grants` and `journal` can be fetched again with the person's keys.
  */
 export interface Vault {
   version: 1;
@@ -59,6 +59,8 @@ export interface Vault {
   trust: MemberTrust | null;
   keyrings: VaultKeyring[];
   grants: VaultGrant[];
+  /** The sealed write journal of a client that has no store for it. */
+  journal?: Map<string, Uint8Array>;
 }
 
 /** The vault of a device that has not connected yet. */
@@ -97,6 +99,7 @@ const contextOf = (person: Uint8Array): Uint8Array =>
 function encodeVault(vault: Vault): Uint8Array {
   return encode({
     ...vault,
+    ...(vault.journal && { journal: [...vault.journal].map(([name, box]) => ({ name, box })) }),
     keyrings: vault.keyrings.map((keyring) => ({
       boxes: keyring.boxes,
       published: keyring.isPublished,
@@ -111,13 +114,14 @@ const expectTextList = (value: unknown, field: string): string[] =>
 function decodeVault(bytes: Uint8Array): Vault {
   const value = decode(bytes, VAULT_BYTES_MAX);
   // Vaults from before institutions could join have no `trust`.
-  const optional = (['trust', 'term'] as const).filter((name) => Object.hasOwn(value ?? {}, name));
+  const optional = (['trust', 'term', 'journal'] as const).filter((name) => Object.hasOwn(value ?? {}, name));
   const map = expectMap(value, ['version', 'newestHeight', ...optional, 'keyrings', 'grants'], 'vault');
   expectInteger(map.version, 1, 1, 'version');
   return {
     version: 1,
     newestHeight: expectInteger(map.newestHeight, 0, Number.MAX_SAFE_INTEGER, 'newestHeight'),
     ...(optional.includes('term') && { term: expectInteger(map.term, 1, TERM_MAX, 'term') }),
+    ...(optional.includes('journal') && { journal: parseJournal(map.journal) }),
     trust: optional.includes('trust') ? parseMemberTrust(map.trust) : null,
     keyrings: expectList(map.keyrings, 0, LIST_MAX, 'keyrings').map((value) => {
       const { boxes, published, contents } = expectMap(value, ['boxes', 'published', 'contents'], 'keyring');
@@ -139,6 +143,15 @@ function decodeVault(bytes: Uint8Array): Vault {
     }),
   };
 }
+
+const parseJournal = (value: unknown): Map<string, Uint8Array> =>
+  new Map(
+    expectList(value, 0, LIST_MAX, 'journal').map((entry) => {
+      const { name, box } = expectMap(entry, ['name', 'box'], 'journal');
+      if (!(box instanceof Uint8Array)) throw new CryptoError('encoding', 'journal');
+      return [expectText(name, 128, 'journal'), box];
+    }),
+  );
 
 function parseMemberTrust(value: unknown): MemberTrust | null {
   if (value === null) return null;

@@ -2,6 +2,7 @@ import { equalBytes, recordIdOf, toHex, webBodies } from '#crypto';
 import { epochAt, readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
+import { findUnavailable } from '../restart/lost-records.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import {
   digestParts,
@@ -223,9 +224,12 @@ export class FileUploadTask {
         this.#options,
       );
       this.#institutions = epochAt(get, height + 1).members.length;
+      const unavailable = await findUnavailable(this.#client.connection, ids, this.#options);
       for (const { number, named } of asked) {
         const found = named.map((one) => ({ ...one, entry: readRecord(get, one.recordId) }));
-        const alive = found.find(({ entry }) => entry?.erasedHeight === null);
+        const alive = found.find(
+          ({ entry, recordId }) => entry?.erasedHeight === null && !unavailable.has(toHex(recordId)),
+        );
         const [newest] = found;
         if (alive) locations.set(number, { ...alive, height: alive.entry?.height });
         else if (newest && newest.entry === undefined)

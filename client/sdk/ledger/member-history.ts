@@ -3,6 +3,7 @@ import type { SignatureCheck } from '#crypto/words';
 import {
   commitSignatures,
   decodeCertificate,
+  termOf,
   validatorsHashOf,
   type Header,
   type ValidatorSet,
@@ -72,6 +73,7 @@ export class MemberHistory {
    * @throws ClientError `proof-invalid`, `members-unconfirmed`
    */
   async verifiedHead(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<Header> {
+    if (this.#mayHaveLostChanges(certificate)) await this.#followRestart(header, certificate, options);
     if (this.#isBehindVault()) await this.#follow(options);
     await this.expect([{ header, certificate }]);
     try {
@@ -121,14 +123,61 @@ export class MemberHistory {
     return header;
   }
 
+  #mayHaveLostChanges(certificate: Uint8Array): boolean {
+    const { term = 0, trust } = this.#init.vault;
+    if (this.changes.length === 0 && (trust?.fromHeight ?? 1) === 1) return false;
+    try {
+      return termOf(decodeCertificate(certificate).round) > term;
+    } catch (cause) {
+      throw toProofError('certificate', cause);
+    }
+  }
+
+  /**
+   * A restart may have abandoned a change of the members. Former members could forge exactly that, so going back behind
+   * the members that this device knows always needs the `members` option.
+   */
+  async #followRestart(header: Uint8Array, certificate: Uint8Array, options: CallOptions): Promise<void> {
+    const { members, vault } = this.#init;
+    const history = await this.#fetchHistory(() => [], options);
+    let height: number;
+    try {
+      ({ height } = history.verifyHead(header, certificate));
+    } catch (cause) {
+      throw toProofError('certificate', cause);
+    }
+    const { trust } = vault;
+    if (trust === null || (containsTrustedSet(history, trust) && height >= trust.fromHeight)) {
+      this.#requireTrust(history);
+    } else {
+      const fingerprint = toHex(validatorsHashOf(history.setAt(height)));
+      if (members !== TRUST_NODE && members?.toLowerCase() !== fingerprint)
+        throw new ClientError('members-unconfirmed', {
+          what: 'a restart undid a change of members',
+          fingerprint,
+        });
+      vault.trust = null;
+    }
+    this.#history = history;
+  }
+
   /** All or nothing: a chain of changes that breaks, or does not pass what is known, leaves this history as it was. */
   async #follow(options: CallOptions): Promise<void> {
-    const { api, genesis, signatures, vault } = this.#init;
+    const { vault } = this.#init;
+    const history = await this.#fetchHistory(() => this.changes, options);
+    if (vault.trust !== null && !containsTrustedSet(history, vault.trust))
+      throw new ClientError('proof-invalid', { what: 'another history' });
+    this.#requireTrust(history);
+    this.#history = history;
+  }
+
+  /** @param known the changes that are verified when the answer arrives; one that contradicts them is refused */
+  async #fetchHistory(known: () => readonly SetChange[], options: CallOptions): Promise<ValidatorHistory> {
+    const { api, genesis, signatures } = this.#init;
     const answer = await api.get('/changes', setChangesSchema, options, 'no-session');
     const history = new ValidatorHistory(signatures.backend, genesis);
     try {
-      // What was verified before comes first: a change that contradicts it is refused.
-      for (const change of this.#history.changes) history.follow(change);
+      for (const change of known()) history.follow(change);
       for (const { header, certificate, validators } of answer.changes) {
         history.follow({
           header: fromBase64Url(header),
@@ -142,10 +191,7 @@ export class MemberHistory {
     } catch (cause) {
       throw toProofError('change of the members', cause);
     }
-    if (vault.trust !== null && !containsTrustedSet(history, vault.trust))
-      throw new ClientError('proof-invalid', { what: 'another history' });
-    this.#requireTrust(history);
-    this.#history = history;
+    return history;
   }
 
   #requireTrust(history: ValidatorHistory): void {

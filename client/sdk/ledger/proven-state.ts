@@ -10,10 +10,12 @@ import {
 import {
   genesisState,
   LedgerError,
+  readNetworkRestarts,
   stateKeys,
   verifyProof,
   type Genesis,
   type Get,
+  type NetworkRestart,
   type SetChange,
 } from '#consensus/ledger';
 import {
@@ -32,6 +34,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
+import { isAbandoned } from './position.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import type { Vault } from '../account/vault.ts';
 import { chunks } from '../collections.ts';
@@ -64,6 +67,8 @@ interface ProvenStateParts {
   readonly evidence: ClientEvidenceStore;
   readonly history: MemberHistory;
   readonly vault: Vault;
+  /** Awaited before an answer from a restarted network is used. Resolves to true when the answer may be outdated. */
+  readonly afterRestart: (term: number, options: CallOptions) => Promise<boolean>;
 }
 
 const getter =
@@ -86,12 +91,28 @@ export class ProvenState {
   readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
   #newestHeight: number;
   #forkedAt: number | undefined;
-  /** Set when the network restarted while this client was in use. */
-  #isOutlived = false;
+  #term: number;
+  #restarts: readonly NetworkRestart[] | undefined;
 
   constructor(parts: ProvenStateParts) {
     this.#parts = parts;
     this.#newestHeight = parts.vault.newestHeight;
+    this.#term = parts.vault.term ?? 0;
+  }
+
+  /** The term that everything verified here belongs to: 0 until the network's first restart. */
+  get term(): number {
+    return this.#term;
+  }
+
+  /** Whether the network has restarted since this state was first used. It then verifies nothing more. */
+  get isOutlived(): boolean {
+    return (this.#parts.vault.term ?? 0) > this.#term;
+  }
+
+  /** The network's restarts, oldest first (proven). */
+  async restarts(options: CallOptions): Promise<readonly NetworkRestart[]> {
+    return readNetworkRestarts((await this.read([stateKeys.networkRestarts()], options)).get);
   }
 
   /** The highest certified height seen; an older answer is refused. */
@@ -120,8 +141,8 @@ export class ProvenState {
     options: CallOptions,
     askedAtHeight = this.#newestHeight,
   ): Promise<Header> {
-    const header = await this.verifiedHead(headerBytes, certificate, options);
-    const isOfEarlierTerm = termOf(decodeCertificate(certificate).round) < (this.#parts.vault.term ?? 0);
+    const header = await this.#certifiedHead(headerBytes, certificate, options);
+    const isOfEarlierTerm = termOf(decodeCertificate(certificate).round) < this.#term;
     // A restart may have lowered the newest height since the question was asked.
     if (isOfEarlierTerm || header.height < Math.min(askedAtHeight, this.#newestHeight)) {
       throw new ClientError('stale-head', { height: header.height, newestHeight: askedAtHeight });
@@ -133,7 +154,13 @@ export class ProvenState {
   /** The newest head that the node shows, verified. It needs no session. @throws ClientError as `acceptHead` */
   async fetchHead(options: CallOptions): Promise<Header> {
     const answer = await this.#parts.api.get('/head', certifiedHeadSchema, options, 'no-session');
-    return await this.acceptHead(fromBase64Url(answer.header), fromBase64Url(answer.certificate), options);
+    const header = await this.acceptHead(
+      fromBase64Url(answer.header),
+      fromBase64Url(answer.certificate),
+      options,
+    );
+    if (this.#term > 0) await this.#parts.afterRestart(this.#term, options);
+    return header;
   }
 
   /** Takes in a node's proof that two blocks of one height are certified. @throws ClientError `ledger-forked`, or `proof-invalid` when it is none */
@@ -155,8 +182,25 @@ export class ProvenState {
     certificate: Uint8Array,
     options: CallOptions,
   ): Promise<Header> {
+    const header = await this.#certifiedHead(headerBytes, certificate, options);
+    if (this.#term === 0) return header;
+    const position = { term: termOf(decodeCertificate(certificate).round), height: header.height };
+    // An abandoned block keeps its certificate, and a node could show it in place of the block that replaced it.
+    if (
+      position.term < this.#term &&
+      isAbandoned(position, (this.#restarts ??= await this.restarts(options)))
+    )
+      throw new ClientError('proof-invalid', { what: 'an abandoned block', height: header.height });
+    return header;
+  }
+
+  async #certifiedHead(
+    headerBytes: Uint8Array,
+    certificate: Uint8Array,
+    options: CallOptions,
+  ): Promise<Header> {
     if (this.#forkedAt !== undefined) throw new ClientError('ledger-forked', { height: this.#forkedAt });
-    if (this.#isOutlived) throw new ClientError('network-restarted');
+    if (this.isOutlived) throw new ClientError('network-restarted');
     // Many answers rest on one head, also such as come together: the same bytes need no second look.
     const last = this.#last;
     if (last && equalBytes(last.header, headerBytes) && equalBytes(last.certificate, certificate)) {
@@ -180,14 +224,12 @@ export class ProvenState {
     const header = await this.#knownHead(headerBytes, certificate, options);
     const term = termOf(decodeCertificate(certificate).round);
     if (term > (this.#parts.vault.term ?? 0)) this.#enterTerm(term, header.height);
+    if (this.isOutlived) throw new ClientError('network-restarted');
+    // Blocks of different terms are no fork.
+    if (term < this.#term) return header;
     const head = { header: headerBytes, certificate, hash: hashHeader(header) };
     const known = this.#heads.get(header.height);
-    if (known && !equalBytes(known.hash, head.hash)) {
-      const isAbandoned = term < termOf(decodeCertificate(known.certificate).round);
-      if (isAbandoned)
-        throw new ClientError('stale-head', { height: header.height, newestHeight: this.#newestHeight });
-      return await this.#forked(known, head, options);
-    }
+    if (known && !equalBytes(known.hash, head.hash)) return await this.#forked(known, head, options);
     if (!known) this.#heads.set(header.height, head);
     const oldest = this.#heads.keys().next().value;
     if (this.#heads.size > HEADS_REMEMBERED && oldest !== undefined) this.#heads.delete(oldest);
@@ -196,18 +238,18 @@ export class ProvenState {
 
   /**
    * A certificate of a later term proves that the members restarted the network, which may have abandoned blocks that this
-   * device has seen. The vault forgets what came from the ledger. A client that is already in use has more caches, so it stops.
-   * @throws ClientError `network-restarted`
+   * device has seen. The vault forgets what came from the ledger. A connection in use has more caches, so it is outlived.
    */
   #enterTerm(term: number, height: number): void {
     const { vault } = this.#parts;
-    // In place, because a caller that is waiting for this very head may hold the keyring.
-    for (const keyring of vault.keyrings)
-      if (keyring.isPublished) Object.assign(keyring, { boxes: [], seeds: [], kits: [], devices: [] });
+    const isUnused = this.#heads.size === 0 && !this.isOutlived;
     vault.term = term;
     vault.newestHeight = this.#newestHeight = height;
-    this.#isOutlived = this.#heads.size > 0;
-    if (this.#isOutlived) throw new ClientError('network-restarted');
+    if (isUnused) this.#term = term;
+    else vault.keyrings = [];
+    // In place, because a caller that is waiting for this very head may hold the keyring.
+    for (const keyring of vault.keyrings)
+      Object.assign(keyring, { boxes: [], seeds: [], kits: [], devices: [], isPublished: true });
   }
 
   /** The certificate of a head that was verified here lately. */
@@ -278,6 +320,8 @@ export class ProvenState {
     const askedAtHeight = this.#newestHeight;
     const evidence = await this.#stateOf(keys, options);
     const header = await this.acceptHead(evidence.header, evidence.certificate, options, askedAtHeight);
+    if (this.#term > 0 && (await this.#parts.afterRestart(this.#term, options)))
+      return await this.readWithEvidence(keys, options);
     return { header, values: checkProof(header, evidence.proof, keys), evidence };
   }
 

@@ -13,6 +13,9 @@ import {
 import { ClientError, isLedgerRefusal, submittedSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { QueuedRecord } from '../records/seal-and-upload.ts';
+import { journalBody, journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
+import { isTransientError, withRetry } from '../transport/retry.ts';
 import { submitBatch } from './submit-batch.ts';
 import { fetchInclusionProof } from './inclusion-proof.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
@@ -35,19 +38,53 @@ export class TransactionSubmitter {
   readonly #queue = new SerialQueue();
   /** What was signed first under the nonces that are still to be used, as hex of its hash. */
   readonly #signed = new Map<number, string>();
+  #sentCount = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
+  }
+
+  /** Number of transactions that were sent, whatever became of them. */
+  get sentCount(): number {
+    return this.#sentCount;
   }
 
   /**
    * Resolves when the transaction is committed and the proven state shows that its nonce was used. What takes rights
    * away, and what is signed under a nonce that something else was signed under before, is shown in its block as well:
    * else a node that kept the first back could put that in and say that the second is there.
+   * @param records what an anchor stores, for the write journal
    * @throws ClientError `refused` with the ledger's reason, `contended`, `proof-invalid`.
    */
-  submit<K extends TransactionKind>(kind: K, body: Bodies[K], options: CallOptions = {}): Promise<Submitted> {
-    return this.#queue.run(() => this.#submitNow(kind, body, options));
+  async submit<K extends TransactionKind>(
+    kind: K,
+    body: Bodies[K],
+    options: CallOptions = {},
+    records?: readonly JournalRecord[],
+  ): Promise<Submitted> {
+    const submitted = await this.#queue.run(() => this.#submitNow(kind, body, options));
+    return await this.#acknowledge(kind, body, submitted, records);
+  }
+
+  /** Journals a record whose answer was lost, and which has been found on the ledger since. */
+  async acknowledgeFound(patient: Uint8Array, recordId: Uint8Array, record: QueuedRecord): Promise<void> {
+    const found = { hash: recordId, height: this.#connection.state.newestHeight };
+    await this.#acknowledge('record.anchor', { patient }, found, journalRecords(recordId, record));
+  }
+
+  /** Enters a committed transaction in the write journal, before its sender hears of it. */
+  async #acknowledge(
+    kind: TransactionKind,
+    sent: object,
+    submitted: Submitted,
+    records?: readonly JournalRecord[],
+  ): Promise<Submitted> {
+    const { clock, journal, keys, state } = this.#connection;
+    const body = journalBody(kind, sent, keys.id);
+    if (body === undefined || records?.length === 0) return submitted;
+    const place = { term: state.term, height: submitted.height, timeMs: Math.floor(clock.now()) };
+    await journal.add({ id: submitted.hash, kind, ...place, body, ...(records && { records }) });
+    return submitted;
   }
 
   /**
@@ -125,7 +162,8 @@ export class TransactionSubmitter {
     const { keys, state } = this.#connection;
     await this.#queue.drained();
     const { get, height } = await state.read([stateKeys.nonce(keys.id)], options);
-    return await this.send(this.#sign(kind, body, readNonce(get, keys.id), height), options);
+    const wire = this.#sign(kind, body, readNonce(get, keys.id), height);
+    return await this.#acknowledge(kind, body, await this.send(wire, options));
   }
 
   /** The first transaction of an id that the ledger does not know: nonce 0, and no session yet to read state with. */
@@ -136,7 +174,8 @@ export class TransactionSubmitter {
   ): Promise<Submitted> {
     const height = await headHeight(this.#connection.state, options);
     const wire = this.#sign('person.register', body, 0, height);
-    return await this.send(wire, options, { use: 'no-session', profile });
+    const submitted = await this.send(wire, options, { use: 'no-session', profile });
+    return await this.#acknowledge('person.register', body, submitted);
   }
 
   #sign<K extends TransactionKind>(kind: K, body: Bodies[K], nonce: number, height: number): Uint8Array {
@@ -158,13 +197,24 @@ export class TransactionSubmitter {
   ): Promise<Submitted> {
     const transaction = toBase64Url(wire);
     const json = init.profile ? { transaction, profile: toBase64Url(init.profile) } : { transaction };
-    const answer = await this.#connection.api.post('/transactions', json, submittedSchema, options, init.use);
+    const { api, state } = this.#connection;
+    const once = options.patienceMs === undefined ? options : { ...options, patienceMs: 0 };
+    let attempts = 0;
+    const post = async () => {
+      // An outage can end in a restart, and the transaction may rest on keys that went back with it.
+      if (attempts++ > 0) await headHeight(state, once);
+      return await api.post('/transactions', json, submittedSchema, once, init.use);
+    };
+    this.#sentCount += 1;
+    const answer = await withRetry(options, post, (error) => isTransientError(error) || isStaleHead(error));
     const hash = hashTransaction(wire);
     if (!equalBytes(hash, fromHex(answer.hash)))
       throw new ClientError('proof-invalid', { what: 'transaction hash' });
     return { hash, height: answer.height };
   }
 }
+
+const isStaleHead = (error: unknown): boolean => error instanceof ClientError && error.code === 'stale-head';
 
 /** The height of the verified head, for who has no session yet: a client that has seen nothing would sign what is void already. */
 async function headHeight(state: Connection['state'], options: CallOptions): Promise<number> {

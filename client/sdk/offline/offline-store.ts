@@ -62,9 +62,18 @@ export class SealedTable<Row> {
 
   /** All rows by id, or only the one named. A row that neither the present nor the former keys open is undefined. */
   async list(id = ''): Promise<Map<string, Row | undefined>> {
+    return new Map((await this.sealed(id)).map((row) => [row.id, row.open()]));
+  }
+
+  /** The rows whose ids begin with `start`, each decrypted only when it is asked for. */
+  async sealed(start: string): Promise<{ id: string; bytes: number; open: () => Row | undefined }[]> {
     const prefix = this.#prefix();
-    const boxes = (await this.#init.store?.list(prefix + id)) ?? [];
-    return new Map([...boxes].map(([name, box]) => [name.slice(prefix.length), this.#open(name, box)]));
+    const boxes = (await this.#init.store?.list(prefix + start)) ?? [];
+    return [...boxes].map(([name, box]) => ({
+      id: name.slice(prefix.length),
+      bytes: box.length,
+      open: () => this.#open(name, box),
+    }));
   }
 
   async delete(id: string): Promise<void> {

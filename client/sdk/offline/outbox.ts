@@ -244,6 +244,12 @@ export class Outbox {
       if (entry === undefined) throw failure;
       return { recordId, header: entry.header, sequence: entry.sequence, height: entry.height, holders };
     });
+    for (const record of records.filter((one) => uploaded.length === 0 || !missing.includes(one)))
+      await this.#connection.submission.acknowledgeFound(
+        patient,
+        recordIdOf(patient, keys.id, record.nonce),
+        record,
+      );
     // An interrupted upload has not updated the emergency summary. If this fails too, the summary says that it is behind.
     if (uploaded.length === 0) await client.emergencies.refresh(patient, options).catch(() => undefined);
     return stored;

@@ -4,6 +4,7 @@ import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger'
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
+import { findUnavailable } from '../restart/lost-records.ts';
 import type { RecordContent } from './content.ts';
 import { contentNonceOf } from './content-nonce.ts';
 import { earlierCompartments } from './earlier-filing.ts';
@@ -79,15 +80,22 @@ export async function findUnanchored(
   const writers = [own, ...listed.filter((id) => !equalBytes(id, own))];
   const idsOf = ({ nonce }: NonceSlot): Uint8Array[] =>
     writers.map((writer) => recordIdOf(patient, writer, nonce));
-  const keys = named.flatMap(({ slots }) => slots.flatMap(idsOf).map(stateKeys.record));
-  const { get } = await connection.state.read(keys, options);
+  const ids = named.flatMap(({ slots }) => slots.flatMap(idsOf));
+  const { get } = await connection.state.read(ids.map(stateKeys.record), options);
+  const unavailable = await findUnavailable(
+    connection,
+    ids.filter((id) => readRecord(get, id)),
+    options,
+  );
   const opened: Hit[] = [];
-  const [erased, twins]: [UploadRecord[], UploadRecord[]] = [[], []];
+  // `again`: records whose id is used up, and which get the nonce of the next attempt.
+  const [again, twins]: [UploadRecord[], UploadRecord[]] = [[], []];
   const left = await mapConcurrently(named, async ({ record, slots }) => {
     const [first] = slots;
     const anchors = findAnchors(slots, idsOf, get, own);
-    if (anchors === 'erased') erased.push(record);
+    if (anchors === 'erased' && isRestoring) again.push(record);
     if (first === undefined || anchors === 'erased') return undefined;
+    if (anchors.some(({ recordId }) => unavailable.has(toHex(recordId)))) return void again.push(record);
     const isOwn = anchors.some(({ writer }) => equalBytes(writer, own));
     if (isOwn && (isByServer || serverOf(record) === undefined)) return undefined;
     let isTwin = false;
@@ -113,7 +121,7 @@ export async function findUnanchored(
     findUnanchored(connection, keyrings, { ...init, records: some }, options, how);
   const more = [
     await next(isByServer ? [] : twins, { attempt: 0, isByServer: true }),
-    await next(isRestoring && attempt < ATTEMPTS_MAX ? erased : [], { attempt: attempt + 1, isByServer }),
+    await next(attempt < ATTEMPTS_MAX ? again : [], { attempt: attempt + 1, isByServer }),
   ];
   return {
     fresh: [...fresh.values(), ...more.flatMap((one) => one.fresh)],

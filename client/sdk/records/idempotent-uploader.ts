@@ -24,10 +24,11 @@ interface FingerprintedRecord {
 export class IdempotentUploader {
   readonly #connection: Connection;
   readonly #uploader: Uploader;
-  readonly #nonces = new Map<string, Uint8Array>();
+  readonly #nonces: Map<string, Uint8Array>;
 
   constructor(connection: Connection, keyrings: Keyrings) {
     this.#connection = connection;
+    this.#nonces = connection.unansweredNonces;
     this.#uploader = new Uploader(connection, keyrings);
   }
 
@@ -36,7 +37,10 @@ export class IdempotentUploader {
     const all = this.#addressed(init);
     const there = await this.#anchored(all, options);
     const left = all.filter((one) => !there.has(one)).map(({ record }) => record);
-    for (const one of there.values()) init.onUploaded?.(one);
+    for (const [{ record }, one] of there) {
+      await this.#connection.submission.acknowledgeFound(init.patient, one.recordId, record);
+      init.onUploaded?.(one);
+    }
     const fresh = left.length === 0 ? [] : await this.#uploader.upload({ ...init, records: left }, options);
     for (const { key } of all) if (key !== undefined) this.#nonces.delete(key);
     const next = fresh.values();

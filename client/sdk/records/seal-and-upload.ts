@@ -29,6 +29,7 @@ import type { Connection } from '../connection.ts';
 import { encodeContentPieces } from './content.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
@@ -133,6 +134,7 @@ interface PreparedRecord {
 interface SealedUpload {
   readonly recordId: Uint8Array;
   readonly anchored: AnchoredRecord;
+  readonly journalled: readonly JournalRecord[];
   readonly raisesNotice: boolean;
   readonly blocks: readonly StoredBlock[];
   readonly taken: readonly { kit: WriterKit; keyword: string; n: number }[];
@@ -318,6 +320,7 @@ export class Uploader {
         previous: record.amends?.recordId ?? null,
         tags,
       },
+      journalled: journalRecords(recordId, record),
       raisesNotice: record.raisesNotice === true,
       blocks: [...blocks, { codec: 'dag-cbor', bytes: header, cid: headerCid }],
       taken,
@@ -365,7 +368,8 @@ export class Uploader {
       ...(replaces.length > 0 ? { replaces } : {}),
       ...(urgent.length > 0 ? { urgent } : {}),
     };
-    const { height } = await this.#connection.submission.submit('record.anchor', body, options);
+    const journalled = sealed.flatMap((one) => one.journalled);
+    const { height } = await this.#connection.submission.submit('record.anchor', body, options, journalled);
     positions.replaces = [];
     for (const { taken } of sealed)
       for (const { kit, keyword, n } of taken) this.#counters.take(kit, keyword, n);

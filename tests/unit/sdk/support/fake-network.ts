@@ -24,6 +24,7 @@ import {
   hashHeader,
   lastCommitHashOf,
   quorum,
+  ROUNDS_PER_TERM,
   txRootOf,
   voteBytes,
   type CommitCertificate,
@@ -39,7 +40,9 @@ import {
   encodeGenesis,
   genesisState,
   headerVersionAt,
+  readNonce,
   readPerson,
+  signTransaction,
   RULES_KNOWN,
   validatorsAt,
   validatorsHashAt,
@@ -100,9 +103,10 @@ export class FakeNetwork {
   state: LedgerState;
   height = 0;
   timeMs = NETWORK_START_MS;
-  readonly recordLog = createRecordLog(this);
-  readonly tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
-  readonly directory: FakeDirectory;
+  term = 0;
+  recordLog = createRecordLog(this);
+  tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
+  directory: FakeDirectory;
   readonly identity: FakeIdentities;
   /** What the nodes say of a fork. */
   alarm: NodeStatus['fork'];
@@ -223,6 +227,37 @@ export class FakeNetwork {
     return undefined;
   }
 
+  /** Backs up ledger and blocks. The returned function restores them and restarts the network by agreement. */
+  backUp(): () => void {
+    const [{ state, height }, parent, blocks] = [this.view(), this.#parent, [...this.blocks]];
+    return () => {
+      [this.state, this.height, this.#parent] = [state, height, parent];
+      this.chain.length = this.heads.length = height;
+      this.blocks.clear();
+      for (const [cid, bytes] of blocks) this.blocks.set(cid, bytes);
+      this.recordLog = createRecordLog(this);
+      this.tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
+      this.directory = new FakeDirectory(this);
+      this.endSessions();
+      const body = { term: ++this.term, height, hash: parent.hash, journal: parent.hash };
+      const shared = {
+        version: 1,
+        chainId: this.chainId,
+        expiresAtHeight: height + 1,
+        kind: 'network.restart',
+        body,
+      } as const;
+      const approve = ({ id, sign }: PersonKeys): Uint8Array =>
+        signTransaction(
+          this.backend,
+          { ...shared, sender: id, nonce: readNonce(this.#get, id) },
+          sign.secretKey,
+        );
+      const refused = this.commit(this.administrators.map(([first]) => approve(first!)));
+      if (refused) throw new Error(refused.code);
+    };
+  }
+
   headerFor(height: number, time: number, stateRoot: Uint8Array, transactions: Uint8Array[]): Header {
     return {
       version: headerVersionAt(this.#get, height),
@@ -246,13 +281,14 @@ export class FakeNetwork {
     set: ValidatorSet = validatorsAt(this.#get, header.height),
   ): CommitCertificate {
     const blockHash = hashHeader(header);
-    const message = voteBytes(this.chainId, 'commit', header.height, 0, blockHash);
+    const round = this.term * ROUNDS_PER_TERM;
+    const message = voteBytes(this.chainId, 'commit', header.height, round, blockHash);
     const order = signers
       .map((keys) => ({ keys, index: set.findIndex(({ id }) => toHex(id) === toHex(keys.id)) }))
       .toSorted((a, b) => a.index - b.index);
     return {
       height: header.height,
-      round: 0,
+      round,
       blockHash,
       scheme: 1,
       bitmap: bitmapOf(

@@ -1,0 +1,90 @@
+/** What the write journal keeps of a committed transaction: enough to name it to its sender, or to repeat it. */
+import { grantIdOf } from '#crypto';
+import type { Bodies, TransactionKind } from '#consensus/ledger';
+import { previewResource, type Resource } from '#client/clinical';
+import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
+import type { Position } from '../ledger/position.ts';
+import type { QueuedRecord } from '../records/seal-and-upload.ts';
+
+export interface JournalRecord {
+  readonly recordId: Uint8Array;
+  readonly category?: string;
+  readonly month?: string;
+  /** What the record is, such as `Body weight`; absent unless it is a FHIR resource. */
+  readonly title?: string;
+  /** Set for a piece of a large file. */
+  readonly isFilePart?: true;
+}
+
+export interface JournalEntry extends Position {
+  /** The transaction's hash. */
+  readonly id: Uint8Array;
+  readonly kind: TransactionKind;
+  readonly timeMs: number;
+  /** The fields of the transaction that are listed in `KEPT_FIELDS`. */
+  readonly body: Readonly<Record<string, unknown>>;
+  readonly records?: readonly JournalRecord[];
+  /** Some of its records were missing at the last check. */
+  readonly hasLosses?: boolean;
+  /** A restart undid this revocation, and it is in force again. */
+  readonly isRepeated?: true;
+}
+
+/** Fields that name the other person in a transaction. */
+export const PERSON_FIELDS = ['doctor', 'delegate', 'guardian', 'person', 'recipient', 'device'] as const;
+const KEPT_FIELDS: ReadonlySet<string> = new Set([
+  ...PERSON_FIELDS,
+  'patient',
+  'doctors',
+  'grant',
+  'emergency',
+  'records',
+  'isOn',
+  'provisional',
+]);
+
+/** Kinds that clients send by themselves, and that nobody could be asked to enter again. */
+const AUTOMATIC_KINDS = /^(access\.|evidence\.|keyring\.update|grant\.extend|emergency\.confirm|network\.)/;
+
+const TITLE_LENGTH_MAX = 120;
+/** Larger resources are not parsed for a title. */
+const TITLED_BYTES_MAX = 1024 * 1024;
+
+/** The part of a transaction's body that is journalled; undefined when the transaction is not. */
+export function journalBody(
+  kind: TransactionKind,
+  body: object,
+  sender: Uint8Array,
+): JournalEntry['body'] | undefined {
+  if (AUTOMATIC_KINDS.test(kind) || 'renewsFor' in body) return undefined;
+  if (kind === 'grant.create') {
+    const { patient, delegate, nonce } = body as Bodies['grant.create'];
+    return { patient, delegate, grant: grantIdOf(sender, patient, nonce) };
+  }
+  const isKept = (name: string): boolean =>
+    KEPT_FIELDS.has(name) && !(kind === 'record.anchor' && name === 'records');
+  return Object.fromEntries(Object.entries(body).filter(([name]) => isKept(name)));
+}
+
+/** Empty for an emergency summary, which clients write again by themselves. */
+export function journalRecords(recordId: Uint8Array, record: QueuedRecord): JournalRecord[] {
+  const { category, month, resource } = record;
+  if (record.keywords.includes(SUMMARY_KEYWORD)) return [];
+  if (record.isUnlisted === true) return [{ recordId, category, month, isFilePart: true }];
+  const title =
+    resource instanceof Uint8Array && resource.length <= TITLED_BYTES_MAX ? titleOf(resource) : '';
+  return [{ recordId, category, month, ...(title !== '' && { title }) }];
+}
+
+function titleOf(bytes: Uint8Array): string {
+  try {
+    const resource = JSON.parse(new TextDecoder().decode(bytes)) as Partial<Resource>;
+    if (typeof resource.resourceType !== 'string') return '';
+    return previewResource(resource as Resource)
+      .what.slice(0, TITLE_LENGTH_MAX)
+      .toWellFormed();
+  } catch {
+    // A record need not be JSON or valid FHIR, and must be saved all the same.
+    return '';
+  }
+}

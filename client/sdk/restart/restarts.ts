@@ -1,0 +1,259 @@
+/** Tells a person what a restart by agreement has undone (docs/RECOVERY.md). */
+import { toHex } from '#crypto';
+import { STATE, type NetworkRestart, type TransactionKind } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { CertifiedBlocks } from '../ledger/certified-blocks.ts';
+import { uniqueIds } from '../collections.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
+import { isAbandoned, isLater, type Position } from '../ledger/position.ts';
+import { patientLogCacheFor } from '../search/record-log.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import { PERSON_FIELDS, type JournalEntry, type JournalRecord } from './journal-entry.ts';
+import { findLostRecords, findUnavailable, type LossReason } from './lost-records.ts';
+import { isOpposite } from './revocations.ts';
+import { JOURNAL_AGE_MS_MAX, type JournalRow, type WriteJournal } from './write-journal.ts';
+
+/** A restart, and the time that went back: whatever was saved between `sinceMs` and `timeMs` is undone. */
+export interface RestartSpan extends NetworkRestart {
+  /** Time of the last block that was kept. */
+  readonly sinceMs: number;
+}
+
+/** An acknowledged record that must be entered again. */
+export interface LostRecord extends JournalRecord {
+  readonly patient: Uint8Array;
+  readonly savedAtMs: number;
+  readonly reason: LossReason;
+}
+
+/** An acknowledged transaction, other than a record, that a restart has undone. */
+export interface UndoneChange {
+  readonly kind: TransactionKind;
+  readonly savedAtMs: number;
+  readonly patient: Uint8Array | undefined;
+  /** The doctor, delegate, guardian, device or account that it was about. */
+  readonly person: Uint8Array | undefined;
+}
+
+/** What restarts mean for one person on one device. */
+export interface RestartReport {
+  /** The term of the newest restart. */
+  readonly term: number;
+  /** Oldest first. Empty when the person's registration or new keys were undone, so that she cannot read the ledger. */
+  readonly restarts: readonly RestartSpan[];
+  readonly lostRecords: readonly LostRecord[];
+  /** Revocations and erasures that are in force again. */
+  readonly repeated: readonly UndoneChange[];
+  /** Changes that the person must make again if she still wants them, including revocations that were not repeated. */
+  readonly toRedo: readonly UndoneChange[];
+  /** True when this device saved more in that time than it can still name. */
+  readonly isTruncated: boolean;
+}
+
+export class Restarts {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /**
+   * Reports the restarts that have not been dismissed on this device, or undefined when there is none. The lists cover
+   * what was saved from this device. A restart that cost it nothing is reported for 90 days.
+   *
+   * With `all`, the report includes older and dismissed restarts. It also looks for missing copies of every record that
+   * this person wrote for herself or her patients, on any device, which downloads the first block of each.
+   *
+   * @example
+   * const report = await client.restarts.check();
+   * for (const { title, savedAtMs } of report?.lostRecords ?? []) console.log('Enter again:', title, new Date(savedAtMs));
+   * if (report) await client.restarts.dismiss(report);
+   */
+  async check(options: CallOptions & { readonly all?: boolean } = {}): Promise<RestartReport | undefined> {
+    const { clock, journal, keys, repeater, state } = this.#connection;
+    let restarts: readonly NetworkRestart[];
+    try {
+      restarts = await state.restarts(options);
+    } catch (error) {
+      const isUnknown = error instanceof ClientError && error.api?.code === 'unauthorized';
+      const report = isUnknown ? await this.#lockedOutReport(options) : undefined;
+      if (report === undefined) throw error;
+      return report;
+    }
+    const newest = restarts.at(-1);
+    if (newest === undefined) return undefined;
+    const dismissed = options.all === true ? 0 : (await journal.mark('dismissed')).term;
+    if (dismissed >= newest.term) return undefined;
+    await repeater?.run(newest.term, options);
+
+    const isUndone = (position: Position): boolean =>
+      position.term < newest.term && isAbandoned(position, restarts);
+    const { erased, ...changes } = await this.#undoneChanges(isUndone, options);
+    const lostRecords = (await this.#lostRecords(newest, isUndone, options)).filter(
+      ({ recordId }) => !erased.has(toHex(recordId)),
+    );
+    if (options.all === true) lostRecords.push(...(await this.#scan(lostRecords, options)));
+    const isAffected =
+      changes.isTruncated || lostRecords.length + changes.repeated.length + changes.toRedo.length > 0;
+    const self = await state.entry(STATE.person, keys.id, options);
+    const isRelevant = ({ height, timeMs }: NetworkRestart): boolean =>
+      clock.now() - timeMs < JOURNAL_AGE_MS_MAX && (self?.registeredHeight ?? 0) <= height;
+    const shown = restarts.filter(
+      (one) => one.term > dismissed && (isAffected || options.all === true || isRelevant(one)),
+    );
+    if (shown.length === 0) return undefined;
+    const spans = await mapConcurrently(shown, (restart) => this.#spanOf(restart, options));
+    return { term: newest.term, restarts: spans, lostRecords, ...changes };
+  }
+
+  /** Ends the reporting of these restarts on this device, and forgets what the report listed. */
+  async dismiss({ term }: Pick<RestartReport, 'term'>, options: CallOptions = {}): Promise<void> {
+    const { journal, repeater, state } = this.#connection;
+    const restarts = (await state.restarts(options)).filter((restart) => restart.term <= term);
+    const newest = restarts.at(-1);
+    if (newest?.term !== term) return;
+    await repeater?.run(term, options);
+    await journal.setMark('dismissed', newest);
+    await journal.setMark('pruned', { term: 0, height: 0 });
+    for (const row of await allRows(journal))
+      if (row.term < term && isAbandoned(row, restarts)) await journal.delete(row);
+  }
+
+  /** Says for each record why it is lost; undefined when it is there or erased. For programs that keep their own list. */
+  async findLost(
+    recordIds: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<(LossReason | undefined)[]> {
+    return await findLostRecords(this.#connection, recordIds, options);
+  }
+
+  /** The unavailable records in this person's lanes, apart from those that are known. */
+  async #scan(known: readonly LostRecord[], options: CallOptions): Promise<LostRecord[]> {
+    const connection = this.#connection;
+    const { id } = connection.keys;
+    const wards = await readCountedList(connection, 'wards-of', id, options);
+    const patients = await readCountedList(connection, 'patients-of', id, options);
+    const lost: LostRecord[] = [];
+    for (const patient of uniqueIds([id, ...wards, ...patients])) {
+      if ((await connection.state.entry(STATE.person, patient, options))?.status === 'revoked') continue;
+      const { records } = await patientLogCacheFor(connection).own(patient, options, async () => 0);
+      const missing = await findUnavailable(
+        connection,
+        records.map((record) => record.id),
+        options,
+      );
+      for (const { recordId } of known) missing.delete(toHex(recordId));
+      for (const { id: recordId, timeMs: savedAtMs } of records)
+        if (missing.has(toHex(recordId))) lost.push({ recordId, patient, savedAtMs, reason: 'unavailable' });
+    }
+    return lost;
+  }
+
+  async #spanOf(restart: NetworkRestart, options: CallOptions): Promise<RestartSpan> {
+    if (restart.height === 0) return { ...restart, sinceMs: this.#connection.genesis.timeMs };
+    const { header } = await new CertifiedBlocks(this.#connection).block(restart.height, options);
+    return { ...restart, sinceMs: header.time };
+  }
+
+  /** The first check after a restart looks for every journalled record, and later ones only for those that were missing. */
+  async #lostRecords(
+    newest: NetworkRestart,
+    isUndone: (position: Position) => boolean,
+    options: CallOptions,
+  ): Promise<LostRecord[]> {
+    const { journal } = this.#connection;
+    const isChecked = (await journal.mark('checked')).term >= newest.term;
+    const entries = opened(await journal.rows('records')).filter(
+      (entry) => entry.term < newest.term && (!isChecked || entry.hasLosses === true || isUndone(entry)),
+    );
+    const ids = entries.flatMap(({ records = [] }) => records.map(({ recordId }) => recordId));
+    const reasons = (await this.findLost(ids, options)).values();
+    const lost: LostRecord[] = [];
+    for (const entry of entries) {
+      // A provisional record also leaves the ledger when its device replaces it.
+      const mayBeReplaced = entry.body['provisional'] === true && !isUndone(entry);
+      const found = (entry.records ?? []).flatMap((record) => {
+        const reason = reasons.next().value;
+        // The record that describes a file is saved after its parts, and stands for them.
+        const isExplained = reason === 'undone' && (mayBeReplaced || record.isFilePart === true);
+        return reason === undefined || isExplained ? [] : lostRecord(entry, record, reason);
+      });
+      if (found.length > 0 && entry.hasLosses !== true && !isUndone(entry))
+        await journal.put({ ...entry, hasLosses: true });
+      lost.push(...found);
+    }
+    if (!isChecked) await journal.setMark('checked', newest);
+    // A record that was sent again may be in the journal twice.
+    return [...new Map(lost.map((one) => [toHex(one.recordId), one])).values()];
+  }
+
+  async #undoneChanges(isUndone: (position: Position) => boolean, options: CallOptions) {
+    const { journal, state } = this.#connection;
+    const revocations = opened((await journal.rows('revocations')).filter(isUndone));
+    // Nobody is asked to give again what she took away afterwards.
+    const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(
+      (change) => !revocations.some((one) => isLater(one, change) && isOpposite(one, change)),
+    );
+    const describe = (entries: readonly JournalEntry[]): Promise<UndoneChange[]> =>
+      mapConcurrently(
+        entries.toSorted((a, b) => a.timeMs - b.timeMs),
+        async (entry) => {
+          const id = idIn(entry.body['grant']);
+          const grant = id && (await state.entry(STATE.grant, id, options));
+          return undoneChange({ ...entry, body: { ...grant, ...entry.body } });
+        },
+      );
+    const isUnreadable = (await allRows(journal)).some((row) => isUndone(row) && row.open() === undefined);
+    return {
+      erased: new Set(revocations.flatMap(({ body }) => (body['records'] ?? []) as Uint8Array[]).map(toHex)),
+      repeated: await describe(revocations.filter(({ isRepeated }) => isRepeated)),
+      toRedo: await describe([...changes, ...revocations.filter(({ isRepeated }) => !isRepeated)]),
+      isTruncated: isUnreadable || isUndone(await journal.mark('pruned')),
+    };
+  }
+
+  /** The node does not know these keys. If a certified restart came after they were registered, all since then is undone. */
+  async #lockedOutReport(options: CallOptions): Promise<RestartReport | undefined> {
+    const { journal, state } = this.#connection;
+    await state.fetchHead(options);
+    const all = opened(await allRows(journal)).toSorted((a, b) => a.term - b.term || a.height - b.height);
+    const from = all.findLastIndex(({ kind }) => kind === 'person.register' || kind === 'person.rotate-keys');
+    if (from < 0 || all.some(({ term }) => term >= state.term)) return undefined;
+    if ((await journal.mark('checked')).term >= state.term) return undefined;
+    const entries = all.slice(from);
+    return {
+      term: state.term,
+      restarts: [],
+      lostRecords: entries.flatMap((entry) =>
+        (entry.records ?? []).map((one) => lostRecord(entry, one, 'undone')),
+      ),
+      repeated: [],
+      toRedo: entries.filter(({ records }) => records === undefined).map(undoneChange),
+      // What was saved just before the keys changed may be undone too.
+      isTruncated: from > 0,
+    };
+  }
+}
+
+const opened = (rows: readonly JournalRow[]): JournalEntry[] => rows.flatMap((row) => row.open() ?? []);
+
+const allRows = async (journal: WriteJournal): Promise<JournalRow[]> =>
+  (await Promise.all([journal.rows('records'), journal.rows('revocations'), journal.rows('changes')])).flat();
+
+const idIn = (value: unknown): Uint8Array | undefined => (value instanceof Uint8Array ? value : undefined);
+
+const lostRecord = (entry: JournalEntry, record: JournalRecord, reason: LossReason): LostRecord => ({
+  ...record,
+  patient: entry.body['patient'] as Uint8Array,
+  savedAtMs: entry.timeMs,
+  reason,
+});
+
+const undoneChange = ({ kind, timeMs, body }: JournalEntry): UndoneChange => ({
+  kind,
+  savedAtMs: timeMs,
+  patient: idIn(body['patient']),
+  person: PERSON_FIELDS.map((name) => idIn(body[name])).find(Boolean),
+});

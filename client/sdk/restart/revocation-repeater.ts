@@ -1,0 +1,118 @@
+import { STATE } from '#consensus/ledger';
+import { ClientError, ledgerRefusalOf } from '#node/api';
+import type { ClientCore } from '../client.ts';
+import { uniqueIds } from '../collections.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
+import { isAbandoned, isLater } from '../ledger/position.ts';
+import type { JournalEntry } from './journal-entry.ts';
+import { inspectRevocation, isOpposite } from './revocations.ts';
+import type { WriteJournal } from './write-journal.ts';
+
+/** Pause after a failed attempt, so that a network that cannot commit does not delay every read. */
+const RETRY_MS = 30_000;
+
+/** Sends again the revocations and erasures that a restart has undone. */
+export class RevocationRepeater {
+  readonly #journal: WriteJournal;
+  readonly #createCore: () => ClientCore;
+  readonly #queue = new SerialQueue();
+  #doneTerm = 0;
+  #retryAtMs = 0;
+
+  /** @param createCore makes a client with queues of its own, because the calls that wait for this hold theirs */
+  constructor(journal: WriteJournal, createCore: () => ClientCore) {
+    this.#journal = journal;
+    this.#createCore = createCore;
+  }
+
+  /** Runs once for each term. @returns whether the ledger may have changed meanwhile @throws when it must be run again */
+  async run(term: number, options: CallOptions): Promise<boolean> {
+    return await this.#queue.run(() => this.#runOnce(term, options));
+  }
+
+  /** Like `run`, on behalf of an unrelated call, which must not fail because of it. */
+  async attempt(term: number, { signal }: CallOptions): Promise<boolean> {
+    if (term <= this.#doneTerm) return false;
+    return await this.#queue.run(async () => {
+      if (performance.now() < this.#retryAtMs) return false;
+      try {
+        return await this.#runOnce(term, signal ? { signal } : {});
+      } catch {
+        if (signal?.aborted !== true) this.#retryAtMs = performance.now() + RETRY_MS;
+        return false;
+      }
+    });
+  }
+
+  async #runOnce(term: number, options: CallOptions): Promise<boolean> {
+    if (term <= this.#doneTerm) return true;
+    const earlier = (await this.#journal.rows('revocations'))
+      .flatMap((row) => (row.term < term ? (row.open() ?? []) : []))
+      .filter(({ isRepeated }) => !isRepeated);
+    if (earlier.length > 0) await this.#repeatAll(earlier, options);
+    this.#doneTerm = term;
+    return earlier.length > 0;
+  }
+
+  async #repeatAll(entries: readonly JournalEntry[], options: CallOptions): Promise<void> {
+    const core = this.#createCore();
+    const { connection, client } = core;
+    const restarts = await connection.state.restarts(options);
+    const changes = (await this.#journal.rows('changes')).flatMap((row) => row.open() ?? []);
+    const patients: Uint8Array[] = [];
+    for (const entry of entries.filter((one) => isAbandoned(one, restarts))) {
+      if (changes.some((change) => isLater(change, entry) && isOpposite(entry, change))) continue;
+      const keptHeight = restarts.find(({ term }) => term > entry.term)?.height ?? 0;
+      const inspect = () => inspectRevocation(entry, { connection, keptHeight, options });
+      const verdict = await inspect();
+      if (verdict === 'superseded') continue;
+      if (verdict !== 'in-force') {
+        patients.push(...(await patientsOf(core, entry, options)));
+        // A refusal is only the node's word. Another tab may have been faster, which the state shows.
+        if (!(await send(core, entry, verdict, options)) && (await inspect()) !== 'in-force') continue;
+      }
+      await this.#journal.put({ ...entry, isRepeated: true });
+    }
+    for (const patient of uniqueIds(patients)) {
+      try {
+        await client.care.renewKeys(patient, options);
+        await client.emergencies.refresh(patient, options);
+      } catch (error) {
+        // Not every sender has the patient's keys. Whoever writes next renews them first.
+        if (!(error instanceof ClientError)) throw error;
+      }
+    }
+  }
+}
+
+/** @returns false when it is refused */
+async function send(
+  { client }: ClientCore,
+  { kind }: JournalEntry,
+  body: object,
+  options: CallOptions,
+): Promise<boolean> {
+  try {
+    if (kind === 'person.erase')
+      await client.erasure.erasePerson((body as { patient: Uint8Array }).patient, options);
+    else await client.submit(kind, body as never, options);
+    return true;
+  } catch (error) {
+    const isForbidden = error instanceof ClientError && error.api?.code === 'forbidden';
+    if (!isForbidden && ledgerRefusalOf(error) === undefined) throw error;
+    return false;
+  }
+}
+
+/** The patient, if any, whose keys and emergency summary depend on this revocation. */
+async function patientsOf(
+  { connection: { keys, state } }: ClientCore,
+  { kind, body: { patient, grant } }: JournalEntry,
+  options: CallOptions,
+): Promise<Uint8Array[]> {
+  if (kind === 'device.revoke') return [keys.id];
+  if (grant instanceof Uint8Array)
+    return (await state.entries(STATE.grant, [grant], options)).map((found) => found.patient);
+  return patient instanceof Uint8Array ? [patient] : [];
+}

@@ -1,0 +1,180 @@
+/** The transactions that take access away or object to something, and how to tell from proven state whether one is in force. */
+import { equalBytes } from '#crypto';
+import {
+  readAssignment,
+  readCovers,
+  readErasureRequests,
+  readGuardianships,
+  STATE,
+  stateKeys,
+  type Bodies,
+  type TransactionKind,
+} from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
+import { isWrittenSince } from '../search/search-gaps.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { JournalEntry } from './journal-entry.ts';
+
+/** The body to send again; `in-force` when nothing is left to revoke; `superseded` when somebody has decided anew. */
+type Verdict<Body> = Body | 'in-force' | 'superseded';
+
+interface Inspection {
+  readonly connection: Connection;
+  /** The last block that the restart kept. Whatever is above it happened after the revocation. */
+  readonly keptHeight: number;
+  readonly options: CallOptions;
+}
+
+interface Revocation<Body> {
+  /** Kinds that give what this one takes away. */
+  readonly opposites: readonly TransactionKind[];
+  inspect(body: Body, inspection: Inspection): Promise<Verdict<Body>>;
+}
+
+/** @param heights the blocks in which the things to revoke were given */
+const verdictOn = <Body>(body: Body, heights: readonly number[], keptHeight: number): Verdict<Body> =>
+  heights.length === 0 ? 'in-force' : heights.some((height) => height > keptHeight) ? 'superseded' : body;
+
+const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } = {
+  'grant.revoke': {
+    opposites: ['grant.create'],
+    async inspect(body, { connection: { state }, options }) {
+      const grant = await state.entry(STATE.grant, body.grant, options);
+      return grant?.revokedHeight === null ? body : 'in-force';
+    },
+  },
+  'assignment.end': {
+    opposites: ['assignment.create', 'assignment.accept'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const { get } = await state.read([stateKeys.assignment(body.patient, body.doctor)], options);
+      const found = readAssignment(get, body.patient, body.doctor);
+      return verdictOn(body, found && found.status !== 'ended' ? [found.changedHeight] : [], keptHeight);
+    },
+  },
+  'cover.end': {
+    opposites: ['cover.create'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const { get, header } = await state.read([stateKeys.covers(body.patient)], options);
+      const heights = readCovers(get, body.patient)
+        .filter(({ doctor, untilMs }) => equalBytes(doctor, body.doctor) && untilMs > (header?.time ?? 0))
+        .map(({ height }) => height);
+      return verdictOn(body, heights, keptHeight);
+    },
+  },
+  'guardianship.end': {
+    opposites: ['guardianship.create', 'guardianship.confirm', 'guardianship.accept'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const { get } = await state.read([stateKeys.guardians(body.patient)], options);
+      const heights = readGuardianships(get, body.patient)
+        .filter(({ guardian, status }) => equalBytes(guardian, body.guardian) && status !== 'ended')
+        .map(({ changedHeight }) => changedHeight);
+      return verdictOn(body, heights, keptHeight);
+    },
+  },
+  'device.revoke': {
+    opposites: [],
+    async inspect(body, { connection: { state }, options }) {
+      return (await state.entry(STATE.person, body.device, options))?.status === 'active' ? body : 'in-force';
+    },
+  },
+  'person.suspend': {
+    opposites: ['person.approve', 'person.reinstate'],
+    async inspect({ person }, { connection: { state }, keptHeight, options }) {
+      const found = await state.entry(STATE.person, person, options);
+      const heights = found?.status === 'active' ? [found.decidedHeight ?? 0] : [];
+      // The sealed reason was lost with the disks.
+      return verdictOn({ person, reason: null }, heights, keptHeight);
+    },
+  },
+  'emergency.unshare': {
+    opposites: ['emergency.share'],
+    async inspect(body, { connection, keptHeight, options }) {
+      const deposit = await connection.state.entry(STATE.sharing, body.patient, options);
+      if (deposit?.endedHeight !== null) return 'in-force';
+      if (deposit.height <= keptHeight) return body;
+      // Clients renew a deposit by themselves, which is nobody's decision.
+      const { transactions } = await new CertifiedBlocks(connection).block(deposit.height, options);
+      const isRenewal = transactions
+        .map((wire) => decodeCertifiedTransaction(wire).transaction.body)
+        .some((sent) => 'renewsFor' in sent && equalBytes(sent.patient, body.patient));
+      return isRenewal ? body : 'superseded';
+    },
+  },
+  'emergency.end': {
+    opposites: ['emergency.request', 'emergency.countersign'],
+    async inspect(body, { connection: { state, clock }, options }) {
+      const found = await state.entry(STATE.emergency, body.emergency, options);
+      const isRunning = found?.endedHeight === null && (found.expiresAtMs ?? Infinity) > clock.now();
+      return isRunning ? body : 'in-force';
+    },
+  },
+  'recovery.unshare': {
+    opposites: ['recovery.share'],
+    async inspect(body, { connection: { state, keys }, keptHeight, options }) {
+      const deposit = await state.entry(STATE.recoverySharing, keys.id, options);
+      return verdictOn(body, deposit?.endedHeight === null ? [deposit.height] : [], keptHeight);
+    },
+  },
+  'recovery.veto': {
+    opposites: ['recovery.start'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const found = await state.entry(STATE.recovery, body.person, options);
+      if (found?.status === 'finished') return 'superseded';
+      return verdictOn(body, found?.status === 'open' ? [found.startedHeight] : [], keptHeight);
+    },
+  },
+  'alert.consent': {
+    opposites: ['alert.consent'],
+    async inspect(body, { connection: { state }, options }) {
+      return (await state.entry(STATE.notices, body.patient, options))?.isOn === true ? body : 'in-force';
+    },
+  },
+  'erasure.cancel': {
+    opposites: ['erasure.request'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const { get, header } = await state.read([stateKeys.erasureRequests(body.patient)], options);
+      const heights = readErasureRequests(get, body.patient, header?.time ?? 0).map(({ height }) => height);
+      return verdictOn(body, heights, keptHeight);
+    },
+  },
+  'record.erase': {
+    opposites: [],
+    async inspect({ patient, records }, { connection: { state }, keptHeight, options }) {
+      const found = await state.entries(STATE.record, records, options);
+      const left = found.filter(({ erasedHeight }) => erasedHeight === null);
+      // An imported record has the same id when it is imported again.
+      const kept = left.filter(({ height }) => height <= keptHeight).map(({ id }) => id);
+      if (kept.length > 0) return { patient, records: kept };
+      return left.length > 0 ? 'superseded' : 'in-force';
+    },
+  },
+  'person.erase': {
+    opposites: [],
+    async inspect(body, { connection, keptHeight, options }) {
+      const person = await connection.state.entry(STATE.person, body.patient, options);
+      if (person === undefined || person.status === 'revoked') return 'in-force';
+      // Nobody has agreed to erase what was written since.
+      return (await isWrittenSince(connection, body.patient, keptHeight + 1, options)) ? 'superseded' : body;
+    },
+  },
+};
+
+export const isRevocation = ({ kind, body }: JournalEntry): boolean =>
+  kind in REVOCATIONS && body['isOn'] !== true;
+
+export async function inspectRevocation(
+  { kind, body }: JournalEntry,
+  inspection: Inspection,
+): Promise<Verdict<object>> {
+  return await (REVOCATIONS[kind] as Revocation<object>).inspect(body, inspection);
+}
+
+/** Whether `change` gives the very thing that `revocation` takes away. */
+export function isOpposite(revocation: JournalEntry, change: JournalEntry): boolean {
+  if (REVOCATIONS[revocation.kind]?.opposites.includes(change.kind) !== true) return false;
+  const idsIn = (values: unknown[]): Uint8Array[] => values.flat().filter((one) => one instanceof Uint8Array);
+  // An emergency has the id of the transaction that created it.
+  const named = idsIn([change.id, ...Object.values(change.body)]);
+  return idsIn(Object.values(revocation.body)).every((id) => named.some((one) => equalBytes(one, id)));
+}

@@ -1,0 +1,340 @@
+import { describe, expect, it } from 'vitest';
+import { toHex, utf8 } from '#crypto';
+import { decodeCertificate, encodeCertificate, ROUNDS_PER_TERM } from '#consensus';
+import { signKeyChange, STATE, stateKeys } from '#consensus/ledger';
+import { deviceAnswer, openVault, sealVault, type PhrClient } from '#client/sdk';
+import {
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  registerAndApprove,
+  resourceTexts,
+  type Clinic,
+} from '../support/clinic.ts';
+import { admitFifthNode, fifthNode } from '../support/membership-changes.ts';
+import { memoryReportStore } from '../support/memory-report-store.ts';
+
+const DAY_MS = 86_400_000;
+const note = (text: string) => ({
+  resource: utf8(text),
+  category: 'laboratory',
+  month: NOVEMBER,
+  keywords: ['note'],
+});
+const write = async (client: PhrClient, text: string, patient = client.keys.id) =>
+  (await client.records.upload({ patient, records: [note(text)] }))[0]!;
+const kindsOf = (changes: readonly { kind: string }[] = []) => changes.map(({ kind }) => kind);
+
+async function read(client: PhrClient, patient = client.keys.id): Promise<string[]> {
+  const { hits, complete } = await client.records.search({
+    patient,
+    categories: ['laboratory'],
+    keywords: 'note',
+  });
+  expect(complete).toBe(true);
+  return resourceTexts(await client.records.openAll(hits));
+}
+
+async function share({ network, maria, bob }: Clinic): Promise<Uint8Array> {
+  const terms = { categories: ['laboratory'], months: [NOVEMBER], purpose: 'treatment' } as const;
+  const parties = { patient: maria.keys.id, delegate: bob.keys.id };
+  return (await maria.sharing.grant({ ...terms, ...parties, expiresAtMs: network.timeMs + DAY_MS })).grant;
+}
+
+describe('a client after a restart by agreement', () => {
+  it('goes on without the keys, counters and logs of the abandoned branch', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    await write(maria, 'kept');
+    const restore = network.backUp();
+    await maria.care.startGeneration(patient);
+    for (const client of [maria, alice]) {
+      await write(client, 'lost', patient);
+      await read(client, patient);
+    }
+    const { upload } = alice.records;
+    restore();
+    // Another device starts a generation of the same number, with other seeds.
+    await network.client(maria.keys).care.startGeneration(patient);
+    await Promise.all([upload({ patient, records: [note('new a')] }), write(maria, 'new m')]);
+    for (const client of [maria, alice, network.client(maria.keys)])
+      expect(await read(client, patient)).toEqual(['kept', 'new a', 'new m']);
+  });
+
+  it('does not anchor a record that it sealed under abandoned keys while it waited', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    const restore = network.backUp();
+    await maria.care.startGeneration(patient);
+    const waiting = network.clientOver(alice.keys, async (url, init) => {
+      if (network.term > 0 || !(url as string).endsWith('/transactions'))
+        return await network.fetchOf()(url, init);
+      restore();
+      await maria.care.startGeneration(patient);
+      throw new TypeError('connection lost');
+    });
+    const save = () => waiting.records.upload({ patient, records: [note('a')] }, { patienceMs: 60_000 });
+    expect(await failureCode(save())).toBe('network-restarted');
+    await save();
+    expect(await read(maria)).toEqual(['a']);
+  });
+
+  it('names lost records from a stored vault, until the report is dismissed', async () => {
+    const { network, maria } = await openClinic();
+    await write(maria, 'kept');
+    const stranded = await write(maria, 'in no backup');
+    network.blocks.delete(stranded.header.toString());
+    const [restore, sinceMs] = [network.backUp(), network.timeMs];
+    const { recordId } = await maria.createResource({ resourceType: 'Condition', code: { text: 'Asthma' } });
+    expect(await maria.restarts.check()).toBeUndefined();
+    expect(Buffer.concat([...maria.vault.journal!.values()]).includes('Asthma')).toBe(false);
+    const passphrase = 'a long passphrase';
+    const sealed = await sealVault(network.backend, { keys: maria.keys, vault: maria.vault, passphrase });
+    restore();
+
+    const { vault } = await openVault(network.backend, { sealed, passphrase });
+    const reopen = () => network.client(maria.keys, { vault }).restarts;
+    const report = await reopen().check();
+    expect(report).toMatchObject({
+      restarts: [{ sinceMs, timeMs: network.timeMs }],
+      lostRecords: [
+        { recordId: stranded.recordId, reason: 'unavailable' },
+        { recordId, reason: 'undone', title: 'Asthma', category: 'condition', patient: maria.keys.id },
+      ],
+      isTruncated: false,
+    });
+    expect(await reopen().check()).toEqual(report);
+    await reopen().dismiss(report!);
+    expect(await reopen().check()).toBeUndefined();
+
+    const { restarts: newDevice } = network.client(maria.keys);
+    expect(await newDevice.check()).toMatchObject({ restarts: report!.restarts, lostRecords: [] });
+    expect((await newDevice.check({ all: true }))?.lostRecords).toMatchObject([
+      { recordId: stranded.recordId },
+    ]);
+    expect(await (await registerAndApprove(network, 'newcomer', 'patient')).restarts.check()).toBeUndefined();
+  });
+
+  it('imports again, once, what is undone or has no copy left', async () => {
+    const { network, maria } = await openClinic();
+    const importing = (...texts: string[]) =>
+      maria.records.uploadOnce({ patient: maria.keys.id, records: texts.map(note) });
+    network.blocks.delete((await importing('kept', 'stranded')).uploaded[1]!.header.toString());
+    const restore = network.backUp();
+    await importing('undone');
+    restore();
+    expect((await importing('kept', 'stranded', 'undone')).anchored).toBe(1);
+    expect((await importing('kept', 'stranded', 'undone')).anchored).toBe(3);
+  });
+
+  it('repeats every kind of revocation with its first call, after a second restart too', async () => {
+    const clinic = await openClinic();
+    const { network, maria, alice, bob } = clinic;
+    const [administrator, second] = clinic.administrators as [PhrClient, PhrClient];
+    const [patient, untilMs] = [maria.keys.id, network.timeMs + 30 * DAY_MS];
+    const guardian = (await registerAndApprove(network, 'guardian', 'patient')).keys.id;
+    const { recordId } = await write(maria, 'erased');
+    const grant = await share(clinic);
+    const device = network.person('watch');
+    const plan = { categories: ['vital-signs'], months: [NOVEMBER] };
+    await maria.care.enrolDevice({
+      ...deviceAnswer(network.backend, { chainId: network.chainId, patient }, device),
+      ...plan,
+    });
+    await maria.emergencies.optIn({ patient });
+    const { emergency } = await bob.emergencies.request({
+      patient,
+      reason: 'ETREAT',
+      text: 'found at home',
+      lifetimeMs: DAY_MS,
+    });
+    await maria.guardians.cover({ patient, doctors: [bob.keys.id], untilMs });
+    await administrator.guardians.propose({ patient, guardian, untilMs });
+    await second.guardians.confirm(patient, guardian);
+    await maria.recoveries.deposit({ passphrase: null });
+    await maria.alerts.setNotices(patient, true);
+    await maria.erasure.request(patient, 'person');
+    const { publicKeys, sign } = network.person('thief');
+    const signature = signKeyChange(network.backend, network.chainId, patient, publicKeys, sign.secretKey);
+    await administrator.recoveries.start({ person: patient, keys: publicKeys, signature });
+    const restore = network.backUp();
+    const { height } = network;
+
+    await maria.recoveries.veto(patient);
+    await maria.erasure.cancel(patient);
+    await maria.emergencies.end(emergency);
+    await maria.emergencies.unshare(patient);
+    await maria.sharing.revoke(grant);
+    await maria.care.revokeDevice(device.id);
+    await maria.guardians.endCover(patient, bob.keys.id);
+    await maria.guardians.end(patient, guardian);
+    await maria.care.endAssignment(patient, alice.keys.id);
+    await maria.recoveries.withdrawDeposit();
+    await maria.alerts.setNotices(patient, false);
+    await maria.erasure.erase(patient, [recordId, (await write(maria, 'never wanted')).recordId]);
+    await administrator.people.suspend(guardian, 'a reason');
+    const get = (key: Uint8Array) => network.state.get(key);
+    const audited = () =>
+      Array.from({ length: 100 }, (_, i) => STATE.audit.read(get, patient, i)).flatMap((line) =>
+        line && line.height > height && line.kind !== 'keyring.update' ? line.kind : [],
+      );
+    const revocations = audited();
+    expect(new Set(revocations).size).toBe(12);
+
+    for (const _ of [1, 2]) {
+      restore();
+      expect(audited()).toEqual([]);
+      const serial = get(stateKeys.kits(patient));
+      await Promise.all([maria.head(), administrator.head()]);
+      expect(audited()).toEqual(revocations);
+      expect(get(stateKeys.kits(patient))).not.toEqual(serial);
+      expect(STATE.person.read(get, guardian)?.status).toBe('suspended');
+      const report = await maria.restarts.check();
+      expect(report).toMatchObject({ lostRecords: [], toRedo: [] });
+      expect(kindsOf(report?.repeated)).toEqual(revocations);
+      await maria.restarts.dismiss(report!);
+    }
+  });
+
+  it('names what it cannot repeat, and overrides no later decision', async () => {
+    const clinic = await openClinic();
+    const { network, maria, alice } = clinic;
+    const administrator = clinic.administrators[0]!;
+    const patient = maria.keys.id;
+    await maria.emergencies.optIn({ patient });
+    const restore = network.backUp();
+    await maria.care.endAssignment(patient, alice.keys.id);
+    await maria.emergencies.unshare(patient);
+    await maria.emergencies.optIn({ patient });
+    await maria.sharing.revoke(await share(clinic));
+    await share(clinic);
+    await maria.rotation.rotate(network.person('new keys'));
+    restore();
+    await administrator.care.endAssignment(patient, alice.keys.id);
+    await administrator.care.assign(patient, alice.keys.id);
+
+    const report = await maria.restarts.check();
+    expect(kindsOf(report?.repeated)).toEqual(['grant.revoke']);
+    expect(kindsOf(report?.toRedo)).toEqual([
+      'assignment.end',
+      'emergency.unshare',
+      'emergency.share',
+      'grant.create',
+      'person.rotate-keys',
+    ]);
+    expect(await maria.emergencies.deposit(patient)).toMatchObject({ endedHeight: null });
+  });
+
+  it('switches emergency access off although a doctor has renewed the deposit since', async () => {
+    const { network, maria, alice } = await openClinic();
+    const patient = maria.keys.id;
+    await maria.emergencies.optIn({ patient });
+    const restore = network.backUp();
+    await maria.emergencies.unshare(patient);
+    restore();
+    await alice.care.startGeneration(patient);
+    expect(await alice.emergencies.deposit(patient)).toMatchObject({ issuer: alice.keys.id });
+    expect(kindsOf((await maria.restarts.check())?.repeated)).toEqual(['emergency.unshare']);
+  });
+
+  it.each([
+    ['revoked', []],
+    ['active', ['written since']],
+  ])('leaves an erased account %s after the records %j', async (status, texts) => {
+    const { network, maria, alice } = await openClinic();
+    const restore = network.backUp();
+    await maria.erasure.erasePerson(maria.keys.id);
+    restore();
+    for (const text of texts) await write(alice, text, maria.keys.id);
+    await maria.head();
+    expect(await alice.people.find(maria.keys.id)).toMatchObject({ status });
+  });
+
+  it('tells somebody whose registration is undone', async () => {
+    const { network } = await openClinic();
+    const restore = network.backUp();
+    const newcomer = await registerAndApprove(network, 'newcomer', 'patient');
+    const { recordId } = await write(newcomer, 'lost');
+    restore();
+    expect(await newcomer.restarts.check()).toMatchObject({
+      lostRecords: [{ recordId }],
+      toRedo: [{ kind: 'person.register' }],
+    });
+  });
+
+  it('keeps a revocation that could not be sent, also when its store is full', async () => {
+    const clinic = await openClinic();
+    const { network } = clinic;
+    const maria = network.client(clinic.maria.keys, {
+      offlineStore: { ...memoryReportStore(), put: () => Promise.reject(new Error('full')) },
+    });
+    const grant = await share(clinic);
+    const restore = network.backUp();
+    await maria.sharing.revoke(grant);
+    restore();
+    network.tampering = { isStopped: true };
+    expect(await read(maria)).toEqual([]);
+    expect(await failureCode(maria.restarts.dismiss({ term: 1 }))).toBe('no-quorum');
+    network.tampering = {};
+    expect((await maria.restarts.check())?.repeated).toMatchObject([{ person: clinic.bob.keys.id }]);
+  });
+
+  it('bounds its journal by size and age, keeps revocations through a flood, and says when the list is cut', async () => {
+    const clinic = await openClinic();
+    const { network } = clinic;
+    const offlineStore = memoryReportStore();
+    const maria = () => network.client(clinic.maria.keys, { offlineStore });
+    await write(maria(), 'old');
+    network.timeMs += 91 * DAY_MS;
+    const [old] = offlineStore.boxes.keys();
+    const grant = await share(clinic);
+    const restore = network.backUp();
+    await maria().sharing.revoke(grant);
+    expect(offlineStore.boxes.has(old!)).toBe(false);
+    await write(maria(), 'pushed out');
+    const flood = `${[...offlineStore.boxes.keys()].at(-1)}0`;
+    offlineStore.boxes.set(flood, new Uint8Array(6 * 1024 * 1024));
+    const { recordId } = await write(maria(), 'listed');
+    expect(offlineStore.boxes.has(flood)).toBe(false);
+    restore();
+    expect(await maria().restarts.check()).toMatchObject({
+      isTruncated: true,
+      lostRecords: [{ recordId }],
+      repeated: [{ kind: 'grant.revoke' }],
+    });
+  });
+});
+
+describe('a lying node', () => {
+  it('can neither fake a restart, nor bring back abandoned blocks after a real one', async () => {
+    const { network, maria } = await openClinic();
+    const [restore, old] = [network.backUp(), network.heads.at(-1)!];
+    const { height } = await write(maria, 'a');
+    const [abandoned, abandonedHead] = [network.chain[height - 1]!, network.heads.at(-1)!];
+    const certificate = encodeCertificate({ ...decodeCertificate(old.certificate), round: ROUNDS_PER_TERM });
+    network.tampering = { head: () => ({ ...old, certificate }) };
+    expect(await failureCode(maria.head())).toBe('proof-invalid');
+    network.tampering = { head: () => old };
+    expect(await failureCode(maria.head())).toBe('stale-head');
+    expect(await maria.restarts.check()).toBeUndefined();
+
+    restore();
+    network.tampering = {};
+    await write(maria, 'b');
+    network.tampering = { head: () => abandonedHead, ledger: () => abandoned };
+    expect(await failureCode(maria.head())).toBe('stale-head');
+    await expect(maria.chain.block(height)).rejects.toMatchObject({ facts: { what: 'an abandoned block' } });
+  });
+
+  it('cannot lead a client back to former members without their fingerprint', async () => {
+    const clinic = await openClinic();
+    const { network, maria } = clinic;
+    const [restore, members] = [network.backUp(), toHex((await maria.head()).validatorsHash)];
+    await admitFifthNode(clinic, fifthNode(clinic));
+    await write(maria, 'a');
+    restore();
+    expect(await failureCode(maria.head())).toBe('members-unconfirmed');
+    const confirmed = network.client(maria.keys, { vault: maria.vault, members });
+    expect((await confirmed.restarts.check())?.lostRecords).toHaveLength(1);
+  });
+});
