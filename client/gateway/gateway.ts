@@ -74,6 +74,8 @@ export type EnrolmentEvent = { readonly enrolment: string } & (
   | { readonly kind: 'withdrawn'; readonly readings: number }
   /** It is forgotten. What it had not sent, nobody can send any more. */
   | { readonly kind: 'ended'; readonly givenUp: number }
+  /** The network was restored from backups, and so many readings are sent again. */
+  | { readonly kind: 'network-restarted'; readonly readings: number }
 );
 
 /** Of one enrolment, or of all together. */
@@ -136,7 +138,13 @@ export class Gateway {
       ...(fetch === undefined ? {} : { fetch }),
       ...(onAnchored === undefined ? {} : { onAnchored }),
     };
-    this.#laneOf = (enrolment) => new GatewayLane({ enrolment, ...shared });
+    this.#laneOf = (enrolment) =>
+      new GatewayLane({
+        enrolment,
+        ...shared,
+        onRestart: (readings) =>
+          this.#onEnrolment({ kind: 'network-restarted', enrolment: enrolment.name, readings }),
+      });
     this.#lanes = new Map(enrolments.map((enrolment) => [enrolment.name, this.#laneOf(enrolment)]));
     this.#dropKeyless(leftOut);
     this.#watch = this.#watchOf(init, first.genesis);

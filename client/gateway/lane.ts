@@ -10,6 +10,7 @@ import { FlushPolicy, type FlushPolicyInit } from './upload/flush-policy.ts';
 import { EnrolmentQueue, type QueuedObject } from './queue/queue.ts';
 import type { QueueDatabase } from './queue/database.ts';
 import type { FlaggedReading } from './intake/device-reading.ts';
+import { requeueLost } from './upload/restart-repair.ts';
 import { Segmenter } from './upload/segmenter.ts';
 import { QueueUploader } from './upload/uploader.ts';
 import { RunThrottle, urgentPeaks } from './upload/urgent-screen.ts';
@@ -32,6 +33,8 @@ export interface GatewayLaneInit extends FlushPolicyInit {
   readonly graceMs: number;
   readonly fetch?: typeof fetch;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
+  /** Called when a restart of the network was noticed, with the number of readings that are sent again. */
+  readonly onRestart: (readings: number) => void;
 }
 
 /**
@@ -57,6 +60,7 @@ export class GatewayLane {
   readonly #segmenter: Segmenter;
   readonly #sender: QueueUploader;
   readonly #clock: GatewayClock;
+  readonly #onRestart: GatewayLaneInit['onRestart'];
   /** Urgent readings for which a segment was cut. */
   readonly #hurried = new RunThrottle();
   #limits: WriterLimits = { limits: {} };
@@ -69,6 +73,7 @@ export class GatewayLane {
     this.#fingerprint = new EnrolmentFingerprint(enrolment.directory);
     this.#monotonic = init.monotonic;
     this.#clock = clock;
+    this.#onRestart = init.onRestart;
     this.#flushPolicy = new FlushPolicy(init);
     this.queue = new EnrolmentQueue(file, {
       name: enrolment.name,
@@ -94,6 +99,7 @@ export class GatewayLane {
       clock,
       patient: enrolment.patient,
       writer: enrolment.keys.id,
+      isRepairDue: () => this.#isRepairDue,
       limits: (signal) => this.#fetchLimits(signal),
       monotonic: init.monotonic,
       settle: () => this.#segmenter.settle(clock.now()),
@@ -183,6 +189,23 @@ export class GatewayLane {
 
   /** Sends a batch. @returns whether there may be more */
   async send(signal: AbortSignal): Promise<boolean> {
+    if (this.#isRepairDue) await this.#repair(signal);
     return await this.#sender.sendTurn(signal);
+  }
+
+  get #isRepairDue(): boolean {
+    const { term } = this.#client.vault;
+    return term !== undefined && term > (this.queue.number('repaired') ?? 0);
+  }
+
+  async #repair(signal: AbortSignal): Promise<void> {
+    const { queue } = this;
+    const { term = 0 } = this.#client.vault;
+    const readings = await requeueLost(
+      { queue, client: this.#client, patient: fromHex(this.patient) },
+      signal,
+    );
+    queue.transaction(() => queue.setNumber('repaired', term));
+    if (queue.anchoredObjects > 0) this.#onRestart(readings);
   }
 }

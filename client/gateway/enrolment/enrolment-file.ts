@@ -26,6 +26,7 @@ import {
   sealVault,
   type EnrolmentCode,
   type PhrClient,
+  type ReportStore,
   type Vault,
 } from '#client/sdk';
 import { z } from 'zod';
@@ -158,11 +159,15 @@ export function readEnrolmentFile(directory: string): z.infer<typeof enrolmentFi
   return enrolmentFileSchema.safeParse(jsonOf(readFileSync(file, 'utf8'))).data;
 }
 
+/** A gateway's queue already has what it sent, and a journal for each of its patients would only take memory. */
+const NO_JOURNAL: ReportStore = { list: async () => new Map(), put: async () => {}, delete: async () => {} };
+
 /** The gateway's own client: a device's. */
 export function createGatewayClient(
   enrolment: GatewayEnrolment,
   backend: Backend,
   fetchFunction?: typeof fetch,
+  journalStore = NO_JOURNAL,
 ): PhrClient {
   return createClient({
     baseUrl: enrolment.nodeUrl,
@@ -172,6 +177,7 @@ export function createGatewayClient(
     keys: enrolment.keys,
     vault: enrolment.vault,
     members: enrolment.members,
+    journalStore,
     fetch: fetchFunction,
   });
 }

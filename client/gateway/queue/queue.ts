@@ -21,6 +21,9 @@ export const QUEUE_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 const STATES = ['ready', 'sending', 'anchored', 'provisional', 'merged'] as const;
 export type QueuedObjectState = (typeof STATES)[number];
 
+/** `repaired`: the term up to which lost objects were queued again. */
+type LaneNumber = 'height' | 'term' | 'anchored' | 'repaired';
+
 export interface QueuedObject {
   readonly seq: number;
   readonly nonce: Uint8Array;
@@ -68,11 +71,11 @@ export class EnrolmentQueue {
     return this.#file.transaction(work);
   }
 
-  number(name: 'height' | 'term' | 'anchored'): number | undefined {
+  number(name: LaneNumber): number | undefined {
     return this.#file.number(`${this.lane}:${name}`);
   }
 
-  setNumber(name: 'height' | 'term' | 'anchored', value: number): void {
+  setNumber(name: LaneNumber, value: number): void {
     this.#file.setNumber(`${this.lane}:${name}`, value);
   }
 
@@ -279,6 +282,65 @@ export class EnrolmentQueue {
     for (const one of merged) this.#noteSent(one.object);
     this.#file.run('DELETE FROM objects WHERE covered = ?', seq);
     this.#file.run("DELETE FROM objects WHERE stream = ? AND kind = 'day' AND seq < ?", stream, seq);
+  }
+
+  /** The objects that the ledger acknowledged, without their readings. */
+  sent(): Pick<QueuedObject, 'seq' | 'recordId'>[] {
+    return this.#file
+      .all(
+        "SELECT seq, nonce FROM objects WHERE lane = ? AND state IN ('anchored', 'provisional')",
+        this.lane,
+      )
+      .map((row) => ({ seq: Number(row['seq']), recordId: this.#recordIdOf(bytesOf(row['nonce'])) }));
+  }
+
+  /** Sequence numbers of the day objects that wait. */
+  waitingDays(): number[] {
+    return this.#file
+      .all(
+        "SELECT seq FROM objects WHERE lane = ? AND kind = 'day' AND state IN ('ready', 'sending')",
+        this.lane,
+      )
+      .map((row) => Number(row['seq']));
+  }
+
+  at(seq: number): QueuedObject | undefined {
+    return this.#objects('SELECT * FROM objects WHERE seq = ?', seq)[0];
+  }
+
+  /** Within a transaction. */
+  markProvisional(seq: number): void {
+    this.#file.run("UPDATE objects SET state = 'provisional' WHERE seq = ?", seq);
+  }
+
+  /**
+   * Within a transaction: the network has lost this object. It waits again, unless another one has its readings.
+   * @param nonce makes it a new record that takes the place of the lost one
+   * @returns how many readings wait again
+   */
+  sendAgain(seq: number, nonce?: Uint8Array): number {
+    const [lost] = this.#objects('SELECT * FROM objects WHERE seq = ? AND coalesce(covered, 0) = 0', seq);
+    if (lost === undefined) return 0;
+    const { object, recordId, header } = lost;
+    // Not `ready`: such a segment may grow, while other objects may already name this id as covered.
+    this.#file.run(
+      "UPDATE objects SET state = 'sending', header = NULL, nonce = ? WHERE seq = ?",
+      nonce ?? lost.nonce,
+      seq,
+    );
+    const successor =
+      object.kind === 'day'
+        ? { amends: header && { recordId, header } }
+        : { covers: [...object.covers, recordId] };
+    if (nonce !== undefined) this.replace({ ...lost, nonce }, { ...object, ...successor });
+    if (object.kind === 'segment')
+      this.#file.run(
+        'UPDATE counters SET waiting = waiting + ? WHERE lane = ? AND source = ?',
+        object.samples.length,
+        this.lane,
+        this.#seal.pseudonym(object.stream.source),
+      );
+    return object.samples.length;
   }
 
   #noteSent({ samples, stream }: StreamObject, known = 0): void {

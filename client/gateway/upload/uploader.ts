@@ -24,6 +24,8 @@ export interface QueueUploaderInit {
   readonly writer: Uint8Array;
   /** Fetches the patient's limits as they are now. */
   readonly limits: (signal: AbortSignal) => Promise<WriterLimits>;
+  /** Whether the network has restarted since the queue was last compared with the ledger. */
+  readonly isRepairDue: () => boolean;
   readonly monotonic: () => number;
   /** Puts the readings of all provisional objects into ones that stay. */
   readonly settle: () => void;
@@ -75,6 +77,7 @@ export class QueueUploader {
     const canReplace = queue.isSettling && (await this.#canReplace(signal));
     if (queue.waiting(month, 1).length === 0) return false;
     const limits = await this.#init.limits(signal);
+    if (this.#init.isRepairDue()) return true;
     // Read now: while this side was waiting, what had not been begun may have grown.
     const unsent = bounded(queue.waiting(month, OBJECTS_MAX));
     if (unsent.length === 0) return false;

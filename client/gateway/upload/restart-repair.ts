@@ -1,0 +1,40 @@
+/** After a restart by agreement, queues again what the network has lost. The queue still has the readings of what it sent. */
+import { RECORD_NONCE_BYTES } from '#crypto';
+import { provisionalFrom, type PhrClient } from '#client/sdk';
+import type { EnrolmentQueue } from '../queue/queue.ts';
+
+/** @returns how many readings are sent again */
+export async function requeueLost(
+  { queue, client, patient }: { queue: EnrolmentQueue; client: PhrClient; patient: Uint8Array },
+  signal: AbortSignal,
+): Promise<number> {
+  const sent = queue.sent();
+  const ids = sent.map(({ recordId }) => recordId);
+  const reasons = await client.restarts.findLost(ids, { signal });
+  const entries = await client.records.anchored(ids, { signal });
+  const from = await provisionalFrom(client, { patient, writer: client.keys.id }, { signal });
+  let readings = 0;
+  queue.transaction(() => {
+    for (const [i, { seq }] of sent.entries()) {
+      const [reason, entry] = [reasons[i], entries[i]];
+      // The upload that made it permanent is undone.
+      if (from !== null && entry !== undefined && entry.sequence >= from) queue.markProvisional(seq);
+      if (reason === undefined) continue;
+      // The ledger takes an id once, so a record that is still listed there needs a new one.
+      const nonce = reason === 'unavailable' ? client.backend.random(RECORD_NONCE_BYTES) : undefined;
+      readings += queue.sendAgain(seq, nonce);
+    }
+  });
+  for (const seq of queue.waitingDays()) {
+    const day = queue.at(seq);
+    if (!day?.object.amends) continue;
+    const { covers, amends } = day.object;
+    const [previous] = await client.records.anchored([amends.recordId], { signal });
+    // A version cannot amend one that the ledger lacks. Covering it hides it just as well, should it be sent again.
+    if (previous === undefined)
+      queue.transaction(() =>
+        queue.replace(day, { ...day.object, covers: [...covers, amends.recordId], amends: null }),
+      );
+  }
+  return readings;
+}
