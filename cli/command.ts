@@ -22,6 +22,8 @@ export interface CliIo {
   readonly ask?: ((question: string) => Promise<string>) | undefined;
   /** Like `ask`, but hides what is typed. */
   readonly askSecret?: ((question: string) => Promise<string>) | undefined;
+  /** Where commands remember things between runs; without it they remember nothing. */
+  readonly stateDir?: string;
   /** The base of relative paths. */
   cwd: string;
   /** Aborted on SIGINT or SIGTERM. */

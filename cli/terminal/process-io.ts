@@ -1,3 +1,5 @@
+import { homedir } from 'node:os';
+import { join } from 'node:path';
 import process from 'node:process';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
@@ -24,9 +26,21 @@ export function createProcessIo(stop: AbortController): CliIo {
     hasColors: styleText('bold', 'x', { stream: stdout }) !== 'x',
     ask: isInteractive ? (question) => prompt(question, false, stop) : undefined,
     askSecret: isInteractive ? (question) => prompt(question, true, stop) : undefined,
+    stateDir: stateDirectory(),
     cwd: process.cwd(),
     signal: stop.signal,
   };
+}
+
+function stateDirectory(): string {
+  const { PHR_STATE_DIR: own = '', XDG_STATE_HOME: base = '' } = process.env;
+  if (own !== '') return own;
+  try {
+    return join(base === '' ? join(homedir(), '.local', 'state') : base, 'phr');
+  } catch {
+    // A container's user may have no home directory.
+    return join(process.cwd(), '.phr');
+  }
 }
 
 async function prompt(question: string, isHidden: boolean, stop: AbortController): Promise<string> {
