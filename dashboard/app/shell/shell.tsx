@@ -86,11 +86,11 @@ export function Shell() {
       <div class={isLocked ? 'app is-locked' : 'app'} inert={isLocked}>
         <Masthead menu={menu} />
         <NetworkBanner />
+        {isActive ? <UrgentBanner /> : null}
+        {isActive ? <AlertBanner /> : null}
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
-            {isActive ? <UrgentBanner /> : null}
-            {isActive ? <AlertBanner /> : null}
             {(role === 'doctor' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}

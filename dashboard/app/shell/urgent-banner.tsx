@@ -1,30 +1,29 @@
-import { Link, Notice } from '../design/index.ts';
+import { Link } from '../design/index.ts';
 import { t } from '../i18n/translate.ts';
 import { AcknowledgeButton } from '../pages/alerts/acknowledge-button.tsx';
 import { currentPath } from '../router/location.ts';
 import { WORKLIST_PATH } from '../state/tasks.ts';
 import { urgentAlerts } from '../state/worklist.ts';
+import { Banner } from './banner.tsx';
 
 /** Tells a doctor of open alerts on every other page. On the page of an urgent value she can acknowledge it. */
 export function UrgentBanner() {
   const [all, path] = [urgentAlerts.value, currentPath.value];
   if (all.length === 0 || path === WORKLIST_PATH) return null;
   const here = all.find(({ alert }) => path.endsWith(`/records/${alert.id}`));
-  const title = t('urgent.banner', { count: all.length });
+
   return (
-    <Notice tone="halt" title={title}>
-      <div class="actions">
-        {here === undefined ? null : (
-          <AcknowledgeButton
-            kind="primary"
-            patient={here.chart.patient}
-            records={here.alert.records}
-            text={t('urgent.acknowledge')}
-            about={t('urgent.banner.this')}
-          />
-        )}
-        <Link to={WORKLIST_PATH}>{t('urgent.banner.open')}</Link>
-      </div>
-    </Notice>
+    <Banner level="urgent" text={t('urgent.banner', { count: all.length })}>
+      {here === undefined ? null : (
+        <AcknowledgeButton
+          kind="primary"
+          patient={here.chart.patient}
+          records={here.alert.records}
+          text={t('urgent.acknowledge')}
+          about={t('urgent.banner.this')}
+        />
+      )}
+      <Link to={WORKLIST_PATH}>{t('urgent.banner.open')}</Link>
+    </Banner>
   );
 }

@@ -1,4 +1,5 @@
 import { computed, signal } from '@preact/signals';
+import type { Alert } from '../worker/account/alerts.ts';
 import { urgentAlerts } from './worklist.ts';
 
 /** The doctor's home, whose count is that of her open alerts. */
@@ -27,3 +28,6 @@ export const NOTIFY_STORAGE_KEY = 'phr-notify';
 
 /** The page of recoveries, guardianships and erasures to which the user can object. */
 export const ALERTS_PATH = '/account/alerts';
+
+/** The kind of each alert that is counted for that page. */
+export const alertKinds = signal<readonly Alert['kind'][]>([]);

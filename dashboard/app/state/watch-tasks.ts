@@ -1,7 +1,7 @@
 import { call } from '../worker/rpc/call.ts';
 import { consultRevision, recentBlocks } from './network.ts';
 import { session } from './session.ts';
-import { ALERTS_PATH, countedTasks, NOTIFY_STORAGE_KEY, tasksRevision } from './tasks.ts';
+import { alertKinds, ALERTS_PATH, countedTasks, NOTIFY_STORAGE_KEY, tasksRevision } from './tasks.ts';
 import { showNotification } from './notifications.ts';
 import { refreshWorklist, urgentAlerts, worklist } from './worklist.ts';
 
@@ -23,12 +23,13 @@ export async function refreshTaskCounts(): Promise<void> {
   // Each count can fail alone, and then keeps its last value: a record that does not open must not hide an alert.
   const [tasks, alerts] = await Promise.all([
     role === 'researcher' ? {} : call(`${role}.waiting`, undefined).catch(() => undefined),
-    call('account.alert-count', undefined).catch(() => undefined),
+    call('account.alert-kinds', undefined).catch(() => undefined),
   ]);
-  if ((tasks === undefined && !alerts) || session.peek() !== now || turn < taken) return;
+  if ((tasks === undefined && !alerts?.length) || session.peek() !== now || turn < taken) return;
   const last = person === now.person.id ? countedTasks.peek() : {};
-  const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts ?? last[ALERTS_PATH] ?? 0 };
+  const found = { ...(tasks ?? last), [ALERTS_PATH]: alerts?.length ?? last[ALERTS_PATH] ?? 0 };
   taken = turn;
+  if (alerts !== undefined) alertKinds.value = alerts;
   const [before, isFirst] = [countedTasks.peek(), person !== now.person.id];
   person = now.person.id;
   if (JSON.stringify(before) === JSON.stringify(found)) return;

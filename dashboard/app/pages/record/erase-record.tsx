@@ -6,7 +6,7 @@ import { ALERTS_PATH } from '../../state/tasks.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
 
-/** A patient erases a record at once. A guardian requests it, and completes it among the urgent notices after seven days. */
+/** A patient erases a record at once. A guardian requests it, and completes it among the security notices after seven days. */
 export function EraseRecord({
   chart: { reader, chartRef },
   record,

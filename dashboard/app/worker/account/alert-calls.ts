@@ -4,7 +4,7 @@ import { callOptions, transaction, type Caller, type WorkerContext } from '../rp
 import { parseHexId } from '../directory.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import { alertsOf, countAlerts, type Alert } from './alerts.ts';
+import { alertsOf, pendingAlertKinds, type Alert } from './alerts.ts';
 
 /** Ids and keys are hex; `person` is whom the decision is about. */
 export type Decision = { person: string } & (
@@ -17,7 +17,7 @@ export type Decision = { person: string } & (
 );
 
 export const alertCalls = {
-  'account.alert-count': countAlerts,
+  'account.alert-kinds': pendingAlertKinds,
   'account.alerts': async (context: WorkerContext) => {
     const alerts = await alertsOf(context);
     return { alerts, names: await namesIn(context, alerts) };

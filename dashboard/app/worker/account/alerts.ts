@@ -89,10 +89,12 @@ export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
 }
 
 /** The user's own erasure request is not urgent until it can be completed. */
-export async function countAlerts(context: WorkerContext): Promise<number> {
+export async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
   const { id } = context.signedIn().person;
   const alerts = await alertsOf(context);
-  return alerts.filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete).length;
+  return alerts
+    .filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete)
+    .map(({ kind }) => kind);
 }
 
 /** The user, and everybody for whom the user is or was a doctor or guardian. */

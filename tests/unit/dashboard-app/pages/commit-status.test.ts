@@ -133,7 +133,7 @@ const setOff = new Set(
 );
 /** What only asks, opens, or wipes keys, though a button sets it off. */
 const READING =
-  /^(?:account\.(?:alert-count|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|alerts\.worklist|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
+  /^(?:account\.(?:alert-kinds|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|alerts\.worklist|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
 
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;

@@ -18,7 +18,7 @@ import {
 } from '../../sdk/support/clinic.ts';
 
 const DAY_MS = 24 * 3_600_000;
-const { 'account.alerts': list, 'account.alert-count': count, 'account.decide': decide } = alertCalls;
+const { 'account.alerts': list, 'account.alert-kinds': kinds, 'account.decide': decide } = alertCalls;
 const alertsOf = async (who: WorkerContext) => (await list(who)).alerts;
 
 afterEach(() => vi.useRealTimers());
@@ -116,7 +116,7 @@ it('signing in gives a guardian no keys; the patient’s acceptance does', async
 
   await decide(her, { act: 'accept-guardian', person, guardian });
   expect(await scene.opened(gwen)).toBeGreaterThanOrEqual(5);
-  expect([await count(her), await count(scene.doctor)]).toEqual([0, 0]);
+  expect([await kinds(her), await kinds(scene.doctor)]).toEqual([[], []]);
 });
 
 it('offers only what the earlier rules allow', async () => {
@@ -195,9 +195,9 @@ it('shows a requested erasure to a dismissed doctor, who cancels it; an unoppose
   expect(await alertsOf(his)).toEqual([]);
 
   await decide(his, { act: 'request-erasure', person });
-  expect([await count(his), await alertsOf(his)]).toMatchObject([0, [{ mayComplete: false }]]);
+  expect([await kinds(his), await alertsOf(his)]).toMatchObject([[], [{ mayComplete: false }]]);
   scene.pass(8);
-  expect([await count(his), await alertsOf(his)]).toMatchObject([1, [{ mayComplete: true }]]);
+  expect([await kinds(his), await alertsOf(his)]).toMatchObject([['erasure'], [{ mayComplete: true }]]);
   await decide(his, { act: 'complete-erasure', person, records: null });
   expect(await one.people.find(id)).toMatchObject({ status: 'revoked' });
   expect(await alertsOf(his)).toEqual([]);
