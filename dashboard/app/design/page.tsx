@@ -4,17 +4,25 @@ import { Icon, type IconName } from './icon.tsx';
 /** One page: its name as the only first heading, what it is for in a sentence, what can be done, and the rest. */
 export function PageLayout(props: {
   title: string;
+  /** A link to the parent page, above the title. */
+  back?: { to: string; label: string };
   lead?: ComponentChildren;
   actions?: ComponentChildren;
   /** Runs over the whole width; one column of text otherwise. */
   isWide?: boolean;
   children?: ComponentChildren;
 }) {
-  const { title, lead, actions, isWide, children } = props;
+  const { title, back, lead, actions, isWide, children } = props;
   return (
     <div class={isWide === true ? 'page is-wide' : 'page'}>
       <header class="page-head">
         <div>
+          {back === undefined ? null : (
+            <a class="back no-print" href={back.to}>
+              <Icon name="back" />
+              {back.label}
+            </a>
+          )}
           <h1 tabIndex={-1}>{title}</h1>
           {lead === undefined ? null : <p class="lead">{lead}</p>}
         </div>

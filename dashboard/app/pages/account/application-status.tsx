@@ -36,23 +36,6 @@ export function Page() {
       title={t('account.application.title')}
       lead={t(isActive ? 'account.application.approved' : 'account.application.lead')}
     >
-      <CallResult state={application}>
-        {({ state, role, home, approvals, approvalsNeeded, person }) => (
-          <SummaryList
-            rows={[
-              { label: t('account.state'), value: <AccountStatusTag state={state} /> },
-              { label: t('account.role'), value: t(`shell.role.${role}`) },
-              { label: t('account.application.home'), value: <Literal>{home}</Literal> },
-              { label: t('account.application.registered'), value: t('account.application.received') },
-              {
-                label: t('account.application.approvals'),
-                value: t('account.application.of', { approvals, needed: approvalsNeeded }),
-              },
-              { label: t('account.number'), value: <CopyCode code={person} label={t('account.number')} /> },
-            ]}
-          />
-        )}
-      </CallResult>
       <ErrorMessage error={refresh.error} />
       {isActive ? (
         <Button isBusy={refresh.isRunning} onClick={() => void go()}>
@@ -66,6 +49,22 @@ export function Page() {
           </p>
         </Notice>
       )}
+      <CallResult state={application}>
+        {({ state, role, home, approvals, approvalsNeeded, person }) => (
+          <SummaryList
+            rows={[
+              { label: t('account.state'), value: <AccountStatusTag state={state} /> },
+              { label: t('account.role'), value: t(`shell.role.${role}`) },
+              { label: t('account.application.home'), value: <Literal>{home}</Literal> },
+              {
+                label: t('account.application.approvals'),
+                value: t('account.application.of', { approvals, needed: approvalsNeeded }),
+              },
+              { label: t('account.number'), value: <CopyCode code={person} label={t('account.number')} /> },
+            ]}
+          />
+        )}
+      </CallResult>
     </PageLayout>
   );
 }

@@ -27,62 +27,70 @@ export function Page() {
   const list = wraps.kind === 'ready' ? wraps.value : [];
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind).length;
   return (
-    <PageLayout title={t('account.title')} lead={t('account.lead')}>
-      <SummaryList
-        rows={[
-          { label: t('account.person'), value: <Literal>{person.name}</Literal> },
-          { label: t('account.role'), value: t(`shell.role.${person.role}`) },
-          {
-            label: t('account.state'),
-            value:
-              person.state === 'pending' ? (
-                <Link to="/account/application">{t('account.application.title')}</Link>
-              ) : (
-                <AccountStatusTag state={person.state} />
-              ),
-          },
-          {
-            label: t('account.name.label'),
-            value: name === '' ? t('design.unknown') : <Literal>{name}</Literal>,
-          },
-          {
-            label: t('account.number'),
-            value: <CopyCode code={person.id} label={t('account.number')} />,
-          },
-          { label: t('shell.language'), value: <LanguageSwitcher /> },
-        ]}
-      />
-      {person.role === 'patient' ? (
-        <Panel title={t('account.card')}>
-          <p>{t('account.card.text')}</p>
-          <Link to="/patient/card">{t('account.card.show')}</Link>
-        </Panel>
-      ) : null}
-      <Panel title={t('account.ways')}>
-        <CallResult state={wraps}>
-          {() => (
-            <ul class="numbered">
-              <li>{t('account.ways.passphrase', { count: count('passphrase') })}</li>
-              <li>
-                {count('passkey') === 0
-                  ? t('account.ways.passkeys.none')
-                  : t('account.ways.passkeys', { count: count('passkey') })}
-              </li>
-              <li>{t('account.ways.code')}</li>
-            </ul>
-          )}
-        </CallResult>
-      </Panel>
-      <BrowserNotifications />
-      {person.state === 'active' && person.role === 'patient' ? <AlertEmailsPanel /> : null}
-      {person.state === 'active' ? <EmailNotificationsPanel /> : null}
-      <LinkCards
-        links={SECTIONS.map(([to, section]) => ({
-          to,
-          label: t(`account.${section}.title`),
-          about: t(`account.${section}.about`),
-        }))}
-      />
+    <PageLayout title={t('account.title')} lead={t('account.lead')} isWide>
+      <div class="grid is-halves">
+        <div class="stack">
+          <Panel title={t('administrator.person.details')} icon="account">
+            <SummaryList
+              rows={[
+                { label: t('account.person'), value: <Literal>{person.name}</Literal> },
+                { label: t('account.role'), value: t(`shell.role.${person.role}`) },
+                {
+                  label: t('account.state'),
+                  value:
+                    person.state === 'pending' ? (
+                      <Link to="/account/application">{t('account.application.title')}</Link>
+                    ) : (
+                      <AccountStatusTag state={person.state} />
+                    ),
+                },
+                {
+                  label: t('account.name.label'),
+                  value: name === '' ? t('design.unknown') : <Literal>{name}</Literal>,
+                },
+                {
+                  label: t('account.number'),
+                  value: <CopyCode code={person.id} label={t('account.number')} />,
+                },
+                { label: t('shell.language'), value: <LanguageSwitcher /> },
+              ]}
+            />
+          </Panel>
+          {person.role === 'patient' ? (
+            <Panel title={t('account.card')}>
+              <p>{t('account.card.text')}</p>
+              <Link to="/patient/card">{t('account.card.show')}</Link>
+            </Panel>
+          ) : null}
+          <BrowserNotifications />
+          {person.state === 'active' && person.role === 'patient' ? <AlertEmailsPanel /> : null}
+          {person.state === 'active' ? <EmailNotificationsPanel /> : null}
+        </div>
+        <div class="stack">
+          <Panel title={t('account.ways')} icon="key">
+            <CallResult state={wraps}>
+              {() => (
+                <ul class="numbered">
+                  <li>{t('account.ways.passphrase', { count: count('passphrase') })}</li>
+                  <li>
+                    {count('passkey') === 0
+                      ? t('account.ways.passkeys.none')
+                      : t('account.ways.passkeys', { count: count('passkey') })}
+                  </li>
+                  <li>{t('account.ways.code')}</li>
+                </ul>
+              )}
+            </CallResult>
+          </Panel>
+          <LinkCards
+            links={SECTIONS.map(([to, section]) => ({
+              to,
+              label: t(`account.${section}.title`),
+              about: t(`account.${section}.about`),
+            }))}
+          />
+        </div>
+      </div>
     </PageLayout>
   );
 }

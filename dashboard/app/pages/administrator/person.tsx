@@ -40,28 +40,34 @@ export function Page({ parameters }: PageProps) {
     <PageLayout
       isWide
       title={personPageName(person) || t('administrator.person.title')}
-      lead={t('administrator.person.lead')}
+      back={{ to: '/administrator/people', label: t('administrator.person.back') }}
     >
       <CommitNotice height={height} />
       <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
           <>
-            <SummaryList rows={profileRows(detail)} />
-            {detail.mayCorrect ? <CorrectDetails detail={detail} onDone={onDone} /> : null}
             {detail.isUnfindable ? (
               <Notice tone="wait" {...titleAndText('administrator.person.unfindable')} />
             ) : null}
-            {detail.isOurs ? <AccountStatusActions detail={detail} onDone={onDone} /> : null}
-            <Care detail={detail} onDone={onDone} />
-            <Panel title={t('administrator.history.title')}>
-              <DecisionHistory history={detail.history} />
-            </Panel>
+            <div class="grid is-halves">
+              <Panel
+                title={t('administrator.person.details')}
+                icon="demographics"
+                actions={detail.mayCorrect ? <CorrectDetails detail={detail} onDone={onDone} /> : null}
+              >
+                <SummaryList rows={profileRows(detail)} />
+              </Panel>
+              <div class="stack">
+                <Care detail={detail} onDone={onDone} />
+                {detail.isOurs ? <AccountStatusActions detail={detail} onDone={onDone} /> : null}
+                <Panel title={t('administrator.history.title')}>
+                  <DecisionHistory history={detail.history} />
+                </Panel>
+              </div>
+            </div>
           </>
         )}
       </CallResult>
-      <p>
-        <Link to="/administrator/people">{t('administrator.person.back')}</Link>
-      </p>
     </PageLayout>
   );
 }
@@ -136,7 +142,9 @@ function Care({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
       title={t(role === 'patient' ? 'administrator.care.patient' : 'administrator.care.doctor')}
       actions={
         canAssign ? (
-          <Link to={`/administrator/people/${id}/assign`}>{t('administrator.assign.title')}</Link>
+          <Link kind="primary" to={`/administrator/people/${id}/assign`}>
+            {t('administrator.assign.title')}
+          </Link>
         ) : null
       }
     >

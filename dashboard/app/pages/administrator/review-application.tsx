@@ -40,6 +40,8 @@ export function Page({ parameters }: PageProps) {
     <PageLayout
       title={personPageName(person) || t('administrator.decide.title')}
       lead={t('administrator.decide.lead')}
+      back={{ to: '/administrator/approvals', label: t('administrator.decide.back') }}
+      isWide
     >
       <CallResult state={person} what={t('administrator.reading')}>
         {(detail) => (
@@ -49,22 +51,23 @@ export function Page({ parameters }: PageProps) {
                 <Decision id={id} decided={decided} role={detail.role} />
               </FocusOnMount>
             )}
-            <SummaryList rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
-            {decided === undefined ? (
-              <Application
-                detail={detail}
-                onDecided={(next) => {
-                  setDecided(next);
-                  person.reload();
-                }}
-              />
-            ) : null}
+            <div class="grid is-halves">
+              <Panel title={t('administrator.person.details')} icon="demographics">
+                <SummaryList rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
+              </Panel>
+              {decided === undefined ? (
+                <Application
+                  detail={detail}
+                  onDecided={(next) => {
+                    setDecided(next);
+                    person.reload();
+                  }}
+                />
+              ) : null}
+            </div>
           </>
         )}
       </CallResult>
-      <p>
-        <Link to="/administrator/approvals">{t('administrator.decide.back')}</Link>
-      </p>
     </PageLayout>
   );
 }
@@ -115,10 +118,10 @@ function Application(props: VoteProps) {
   const duplicateCheck = useDuplicateCheck(detail);
   const isPatient = detail.role === 'patient' && detail.state === 'pending';
   return (
-    <>
+    <div class="stack">
       {isPatient ? <DuplicateCheck duplicateCheck={duplicateCheck} /> : null}
       <VoteForm {...props} duplicateCheck={isPatient ? duplicateCheck : undefined} />
-    </>
+    </div>
   );
 }
 

@@ -1,14 +1,6 @@
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import {
-  ErrorMessage,
-  FocusOnMount,
-  FormWizard,
-  Literal,
-  Loading,
-  Notice,
-  PageLayout,
-} from '../../design/index.ts';
+import { ErrorMessage, FocusOnMount, FormWizard, Loading, Notice, PageLayout } from '../../design/index.ts';
 import { navigate } from '../../router/location.ts';
 import { session } from '../../state/session.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -102,7 +94,10 @@ function Questions({
   if (done !== undefined) return done;
   return (
     <FocusOnMount>
-      <PageLayout title={t(`public.register.${kind}.title`)} lead={t(`public.register.${kind}.lead`)}>
+      <PageLayout
+        title={t(`public.register.${kind}.title`)}
+        lead={t(`public.register.${kind}.lead`, { name: node.name })}
+      >
         <FormWizard
           steps={registrationSteps(kind)}
           {...beginning}
@@ -117,9 +112,6 @@ function Questions({
           beforeSubmit={() => <Notice text={t(`public.register.${kind}.who-sees`, { name: node.name })} />}
           outcome={<ActionStatus of={register} working={t('public.register.working')} />}
         />
-        <p class="soft">
-          {t('public.register.at')} <Literal>{node.name}</Literal>
-        </p>
       </PageLayout>
     </FocusOnMount>
   );
