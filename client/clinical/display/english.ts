@@ -336,7 +336,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
     one: '1 entry about somebody else',
     other: '{count} entries about somebody else',
   },
-  'omitted.unread-document': { one: '1 document not read', other: '{count} documents not read' },
+  'omitted.unread-document': { one: 'contents of 1 document', other: 'contents of {count} documents' },
   'omitted.other-sections': {
     one: 'other sections of 1 document',
     other: 'other sections of {count} documents',

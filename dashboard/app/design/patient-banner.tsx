@@ -13,7 +13,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
       {identity.length === 0 ? null : (
-        <p class={hasDied ? 'is-grave' : undefined}>{listText(identity.map(formatPhrase))}</p>
+        <p class={hasDied ? 'sentence is-grave' : 'sentence'}>{listText(identity.map(formatPhrase))}</p>
       )}
       {directives.map((directive, i) => (
         <p key={i} class="is-grave">
@@ -34,8 +34,10 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
           ) : (
             <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
           )}
-          {gap === null || allergies.length === 0 ? null : <dd>({t(`clinical.gap.rest.${gap}`)})</dd>}
-          {omittedAllergies === '' ? null : <dd>({formatPhrase(omittedAllergies)})</dd>}
+          {gap === null || allergies.length === 0 ? null : (
+            <dd class="soft small">({t(`clinical.gap.rest.${gap}`)})</dd>
+          )}
+          {omittedAllergies === '' ? null : <dd class="soft small">({formatPhrase(omittedAllergies)})</dd>}
         </div>
         {bloodGroup.length === 0 ? null : (
           <div>

@@ -2,8 +2,26 @@
 import type UPlot from 'uplot';
 import { LEVEL_URGENT, type PlotSeries } from './plot-series.ts';
 
-/** In CSS pixels. Of the marks within one cell of this size, only one is drawn. */
-const CELL = 8;
+/** The width of the largest mark, in CSS pixels. */
+const MARK_WIDTH = 16;
+
+export interface Mark {
+  x: number;
+  y: number;
+  level: number;
+  /** Negative for "less than", positive for "more than". */
+  bound: number;
+  /** Distance from the usual range: negative below it, positive above. */
+  excess: number;
+}
+
+/** Of the marks that crowd one column on one side of the usual range, keeps the most severe. */
+export function thinMarks(marks: readonly Mark[]): Mark[] {
+  const mildestFirst = marks.toSorted((a, b) => a.level - b.level || Math.abs(a.excess) - Math.abs(b.excess));
+  const cellOf = ({ x, excess, bound }: Mark): string =>
+    `${Math.round(x / MARK_WIDTH)} ${Math.sign(excess)} ${bound}`;
+  return [...new Map(mildestFirst.map((mark) => [cellOf(mark), mark])).values()];
+}
 
 /** Every single value is looked at, also where the line shows only each day's median. */
 export function drawMarks(
@@ -13,16 +31,19 @@ export function drawMarks(
 ): void {
   const [line] = lines;
   if (line?.levels === undefined) return;
-  const { values, levels, bounds } = line;
+  const { values, levels, bounds, reference } = line;
+  const middle = ((plot.scales['y']?.min ?? 0) + (plot.scales['y']?.max ?? 0)) / 2;
+  const { low, high } = reference ?? { low: middle, high: middle };
   const { ctx } = plot;
   const ratio = ctx.canvas.width / plot.width;
-  const cells = new Map<string, { x: number; y: number; level: number; bound: number }>();
+  const marks: Mark[] = [];
   for (const [i, level] of levels.entries()) {
     const bound = bounds?.[i] ?? 0;
     if (level === 0 && bound === 0) continue;
     const x = plot.valToPos((timesMs[i] ?? 0) / 1000, 'x', true) / ratio;
-    const y = plot.valToPos(values[i] ?? 0, 'y', true) / ratio;
-    cells.set(`${Math.round(x / CELL)} ${Math.round(y / CELL)} ${level} ${bound}`, { x, y, level, bound });
+    const value = values[i] ?? 0;
+    const y = plot.valToPos(value, 'y', true) / ratio;
+    marks.push({ x, y, level, bound, excess: Math.min(0, value - low) + Math.max(0, value - high) });
   }
   const [halt, danger, surface, text] = [
     color('--halt'),
@@ -38,7 +59,7 @@ export function drawMarks(
     textBaseline: 'middle',
   });
   // Urgent marks come last, on top.
-  for (const { x, y, level, bound } of [...cells.values()].toSorted((a, b) => a.level - b.level)) {
+  for (const { x, y, level, bound } of thinMarks(marks).toSorted((a, b) => a.level - b.level)) {
     const isUrgent = level === LEVEL_URGENT;
     ctx.fillStyle = isUrgent ? danger : halt;
     if (level !== 0) fillPolygon(ctx, x, y, isUrgent ? OCTAGON : TRIANGLE);
@@ -55,7 +76,7 @@ interface Polygon {
   readonly radius: number;
 }
 
-const TRIANGLE: Polygon = { corners: 3, radius: 6.5 };
+const TRIANGLE: Polygon = { corners: 3, radius: 5.5 };
 const OCTAGON: Polygon = { corners: 8, radius: 8 };
 
 /** A regular polygon that stands on one of its sides. */

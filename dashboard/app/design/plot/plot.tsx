@@ -25,7 +25,7 @@ type Canvas = ComponentType<PlotCanvasProps>;
 
 /** Heights in pixels for one, two, and more plots. */
 const HEIGHTS = [240, 150];
-const HEIGHT_MIN = 76;
+const HEIGHT_MIN = 88;
 
 /** Quantities over time, stacked on one time axis, and the same as tables. Dragging across one plot zooms all of them. */
 export function Plot({ series }: { series: readonly PlotSeries[] }) {

@@ -320,7 +320,7 @@ export const recordDisplayAr: DisplayMessages = {
   'not-shown': 'غير معروض: {counts}',
   'omitted.unreadable': 'بنود لا يمكن قراءتها بأمان ({count})',
   'omitted.other-person': 'بنود عن شخص آخر ({count})',
-  'omitted.unread-document': 'وثائق لم تُقرأ ({count})',
+  'omitted.unread-document': 'محتوى وثائق عددها {count}',
   'omitted.other-sections': 'وثائق فيها أقسام أخرى ({count})',
   'omitted.more-documents': 'وثائق أخرى ({count})',
   'omitted.ended': 'بنود منتهية ({count})',

@@ -1,9 +1,8 @@
-import { Link } from '../../design/index.ts';
+import { Link, MenuButton } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { AddMenu } from '../entry/add-menu.tsx';
-import { PrintButton } from '../record/receipts.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
 
@@ -21,13 +20,16 @@ export function Page({ parameters }: PageProps) {
       <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
         {t('doctor.patient.delegate')}
       </Link>
-      <Link to={`${chart.base}/limits`} kind="secondary" icon="urgent">
-        {t('urgent.limits.title')}
-      </Link>
-      <Link to={`/doctor/messages/${patient}`} kind="secondary" icon="message">
-        {t('record.message')}
-      </Link>
-      <PrintButton />
+      <MenuButton
+        kind="secondary"
+        items={[
+          { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` },
+          { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` },
+          { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
+        ]}
+      >
+        {t('record.more')}
+      </MenuButton>
       <AddMenu chart={chart} />
     </>
   );

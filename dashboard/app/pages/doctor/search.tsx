@@ -1,8 +1,7 @@
 import { PageLayout } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { t } from '../../i18n/translate.ts';
-import { BackLink } from '../record/back-link.tsx';
-import { chartLocation } from '../record/chart-location.ts';
+import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { RecordList } from '../record/record-list.tsx';
 
@@ -10,10 +9,14 @@ import { RecordList } from '../record/record-list.tsx';
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   return (
-    <PageLayout title={t('doctor.search.title')} lead={t('doctor.search.lead')} isWide>
+    <PageLayout
+      title={t('doctor.search.title')}
+      lead={t('doctor.search.lead')}
+      back={backToChart(chart)}
+      isWide
+    >
       <RecordBanner patient={chart.chartRef.patient} />
       <RecordList chart={chart} isSearch />
-      <BackLink chart={chart} />
     </PageLayout>
   );
 }

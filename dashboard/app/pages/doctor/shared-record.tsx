@@ -1,5 +1,5 @@
 import '../record/record.css';
-import { Literal, PageLayout, Panel, Time } from '../../design/index.ts';
+import { Literal, Panel, Time } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { SharedGrant } from '../../worker/doctor/shared-with-me.ts';
@@ -19,14 +19,13 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('doctor.shared-grant', { grant: parameters['grant'] ?? '' });
   const share = state.kind === 'ready' ? state.value : undefined;
   return (
-    <PageLayout
-      title={share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
-      lead={t('doctor.granted.lead')}
-      isWide
-      actions={share?.state === 'running' ? <PrintButton /> : undefined}
-    >
+    <div class="page is-wide">
+      {/* While the share runs, the chart's header names the patient. */}
+      <h1 tabIndex={-1} class={share?.state === 'running' ? 'hidden' : undefined}>
+        {share === undefined ? t('doctor.granted.title') : patientNameText(share.person, share.patient)}
+      </h1>
       <CallResult state={state}>{(ready) => <Share share={ready} />}</CallResult>
-    </PageLayout>
+    </div>
   );
 }
 
@@ -44,6 +43,7 @@ function Share({ share }: { share: SharedGrant }) {
           <PatientChart
             chart={chartLocation({ grant })}
             categories={categories}
+            actions={<PrintButton />}
             tabs={[{ id: 'advice', label, content: consultPanel }]}
           />
           <ShareReceipts grant={grant} />
@@ -62,7 +62,11 @@ function Share({ share }: { share: SharedGrant }) {
 function Terms({ share }: { share: SharedGrant }) {
   const { home, issuerContact, message, purpose, expiresAtMs, periods } = share;
   return (
-    <Panel title={t('doctor.granted.from', { name: issuerText(share), home })}>
+    <Panel
+      title={t('doctor.granted.from', { name: issuerText(share), home })}
+      icon="share"
+      actions={<span class="soft small">{t('doctor.granted.lead')}</span>}
+    >
       {message === '' ? null : (
         <p class="said">
           <Literal>{message}</Literal>

@@ -1,8 +1,10 @@
 import { useState, type Dispatch, type StateUpdater } from 'preact/hooks';
 import {
   bindFields,
+  Button,
   CheckboxesField,
   CommitStatus,
+  FocusOnMount,
   Link,
   Notice,
   PageLayout,
@@ -20,7 +22,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { AddDocument } from '../patient/add-document.tsx';
 import { AddMeasurement } from '../patient/add-measurement.tsx';
 import { ImportFile } from '../patient/import/import-file.tsx';
-import { chartLocation, chartPath, type ChartLocation } from '../record/chart-location.ts';
+import { backToChart, chartLocation, chartPath, type ChartLocation } from '../record/chart-location.ts';
 import { ENTRY_KINDS, type EntryKind } from './add-menu.tsx';
 import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import { BloodGroupForm, ContactForm, ResultForm, VaccinationForm } from './chart-entry-forms.tsx';
@@ -49,6 +51,7 @@ const CHART_ENTRY_FORMS = {
   'blood-group': BloodGroupForm,
   contact: ContactForm,
 };
+const ENTERED_ONCE: readonly EntryKind[] = ['no-allergies', 'blood-group'];
 const IN_SUMMARY: readonly EntryKind[] = [
   'allergy',
   'no-allergies',
@@ -70,7 +73,10 @@ export function Page({ parameters }: PageProps) {
   return (
     <PageLayout
       title={t(isNew ? `entry.${kind}.title` : 'entry.correct.title')}
-      lead={t(isNew ? 'entry.lead' : 'entry.correct.lead')}
+      {...(written === undefined && {
+        back: backToChart(chart),
+        lead: t(isNew ? 'entry.lead' : 'entry.correct.lead'),
+      })}
     >
       {chart.reader === 'patient' ? null : <RecordBanner patient={patient} />}
       {written === undefined ? (
@@ -80,16 +86,25 @@ export function Page({ parameters }: PageProps) {
           onWritten={setWritten}
         />
       ) : (
-        <div role="status">
-          <Notice tone="good" title={t('entry.done')}>
-            <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
-          </Notice>
-          {IN_SUMMARY.includes(kind) ? <MissedSummary patient={patient} /> : null}
-        </div>
+        <FocusOnMount>
+          <div class="stack">
+            <Notice tone="good" title={t('entry.done')}>
+              <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
+            </Notice>
+            {IN_SUMMARY.includes(kind) ? <MissedSummary patient={patient} /> : null}
+            <div class="actions">
+              <Link to={chartPath(chart)} kind="primary">
+                {t('entry.back')}
+              </Link>
+              {isNew && !ENTERED_ONCE.includes(kind) ? (
+                <Button kind="secondary" icon="add" onClick={() => setWritten(undefined)}>
+                  {t('entry.another')}
+                </Button>
+              ) : null}
+            </div>
+          </div>
+        </FocusOnMount>
       )}
-      <p>
-        <Link to={chartPath(chart)}>{t('entry.back')}</Link>
-      </p>
     </PageLayout>
   );
 }

@@ -1,4 +1,4 @@
-import { Link, Literal, Panel } from '../../design/index.ts';
+import { Link, Literal, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AppointmentView } from '../../worker/entry/appointments.ts';
 import { dateText, dayText, minuteText, partialDateText } from '../../i18n/format.ts';
@@ -27,9 +27,9 @@ export function UpcomingAppointments(props: {
   );
   if (state.value.length === 0)
     return (
-      <p class="soft">
-        {t(isComplete ? 'clinical.ahead.none' : 'clinical.ahead.unknown')} {add}
-      </p>
+      <Panel title={title} icon="appointment" actions={add}>
+        <p class="soft">{t(isComplete ? 'clinical.ahead.none' : 'clinical.ahead.unknown')}</p>
+      </Panel>
     );
   // What takes place stands before what was called off.
   const rows = state.value.toSorted((one, other) => Number(one.isOff) - Number(other.isOff));
@@ -60,7 +60,7 @@ function Appointment({ one, base }: { one: AppointmentView; base: string }) {
           <Literal>{when}</Literal>: {formatPhrase(what)}
         </Head>
       </a>
-      <span class="line-end">{formatPhrase(status)}</span>
+      <span class="line-end">{status === '' ? null : <Tag>{formatPhrase(status)}</Tag>}</span>
       <span class="line-facts">{formatPhrase(aside)}</span>
     </li>
   );

@@ -12,9 +12,9 @@ export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const isOwn = chart.reader === 'patient';
   const words = isOwn ? 'patient.records' : 'ties.guardian.ward';
-  const action = (
-    <Link to={isOwn ? '/patient/add' : '/patient/guardians'} kind="secondary">
-      {t(isOwn ? 'patient.home.add' : 'ties.guardian.ward.all')}
+  const action = isOwn ? undefined : (
+    <Link to="/patient/guardians" kind="secondary">
+      {t('ties.guardian.ward.all')}
     </Link>
   );
   return (
@@ -24,6 +24,9 @@ export function Page({ parameters }: PageProps) {
         chart={chart}
         actions={
           <>
+            <Link to={`${chart.base}/sharing/new`} kind="secondary" icon="share">
+              {t('doctor.patient.delegate')}
+            </Link>
             <PrintButton />
             <AddMenu chart={chart} />
           </>

@@ -1,3 +1,4 @@
+import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import type { ChartRef } from '../../worker/record/resolve-access.ts';
@@ -23,3 +24,6 @@ export function chartLocation({ patient = '', grant }: PageProps['parameters']):
 /** The chart's own page. */
 export const chartPath = ({ reader, base }: ChartLocation): string =>
   reader === 'patient' ? '/patient/records' : base;
+
+/** The `back` link of a page below the chart. */
+export const backToChart = (chart: ChartLocation) => ({ to: chartPath(chart), label: t('entry.back') });

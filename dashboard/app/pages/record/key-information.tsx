@@ -1,6 +1,6 @@
 import './key-information.css';
 import { useState } from 'preact/hooks';
-import { Button, Icon, Panel, type IconName } from '../../design/index.ts';
+import { Button, Icon, Link, Notice, Panel, type IconName } from '../../design/index.ts';
 import type { KeyInformationSectionView, MissingReason } from '../../worker/record/key-information.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -32,6 +32,13 @@ const rankOf = ({ section }: KeyInformationSectionView): number =>
 /** What may harm at the next contact. */
 const GRAVE: readonly string[] = ['directives', 'allergies', 'alerts', 'drugs-disputed'];
 
+/** The form that an empty section offers. */
+const ENTRY_FORMS = new Map([
+  ['allergies', 'allergy'],
+  ['drugs', 'drug'],
+  ['conditions', 'condition'],
+]);
+
 interface KeyInformationProps {
   sections: readonly KeyInformationSectionView[];
   /** Why there may be more. */
@@ -48,13 +55,13 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
   const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
   return (
     <div class="holds">
-      {gap === null || !isPart ? null : <p class="holds-gap">{t(`clinical.gap.rest.${gap}`)}</p>}
+      {names === '' ? null : <Notice tone="busy" text={t('record.unshared', { names })} />}
+      {gap === null || !isPart ? null : <p class="holds-gap soft small">{t(`clinical.gap.rest.${gap}`)}</p>}
       {sections
         .toSorted((a, b) => rankOf(a) - rankOf(b))
         .map((section) =>
           unshared.includes(section) ? null : <Section key={section.section} view={section} {...rest} />,
         )}
-      {names === '' ? null : <p class="holds-gap">{t('record.unshared', { names })}</p>}
     </div>
   );
 }
@@ -67,8 +74,17 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
   // Warnings and counts stay visible however long the list is; a gap replaces only the word that there is nothing.
   const remarks = lines.filter(({ isItem, kind }) => !isItem && (gap === null || kind !== 'absence'));
   const shown = isExpanded || isGrave || section === 'drugs' ? items.length : SHOWN_FIRST;
+  const title = formatPhrase({ word: `section.${section}` });
+  const form = ENTRY_FORMS.get(section);
+  // An empty section of a share has a gap, so only those who may write get the link.
+  const add =
+    base === undefined || form === undefined || gap !== null || items.length > 0 ? null : (
+      <Link to={`${base}/entries/${form}`} label={`${t('clinical.add')}: ${title}`}>
+        {t('clinical.add')}
+      </Link>
+    );
   return (
-    <Panel title={formatPhrase({ word: `section.${section}` })} icon={SECTION_ICONS.get(section) ?? 'other'}>
+    <Panel title={title} actions={add} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
       {items.length + remarks.length === 0 ? null : (
         <ul class="held" data-section={section} data-grave={isGrave && items.length > 0 ? '' : undefined}>
@@ -76,7 +92,7 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
             <li key={i} data-kind={kind} class={isItem && i >= shown ? 'print-only' : undefined}>
               {kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
               {record === '' || base === undefined ? (
-                formatPhrase(text)
+                <span class={isItem ? undefined : 'sentence'}>{formatPhrase(text)}</span>
               ) : (
                 <a href={`${base}/records/${record}`}>{formatPhrase(text)}</a>
               )}

@@ -29,8 +29,8 @@ import { ResourceTags, resourceTitleText } from './resource-row.tsx';
 import { EraseRecord } from './erase-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
-import { BackLink } from './back-link.tsx';
-import { chartLocation, type ChartLocation } from './chart-location.ts';
+import { ShareReceipts } from './receipts.tsx';
+import { backToChart, chartLocation, type ChartLocation } from './chart-location.ts';
 import { RecordAccessGuard } from './access-guard.tsx';
 import { StoredFileDownload } from './stored-file.tsx';
 import { referenceRangeText } from './measurements/reference-range.ts';
@@ -42,11 +42,11 @@ export function Page({ parameters }: PageProps) {
   const state = useCall('record.open', { ...chart.chartRef, record: parameters['id'] ?? '' });
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
-    <PageLayout title={title === '' ? t('record.title') : title} isWide>
+    <PageLayout title={title === '' ? t('record.title') : title} back={backToChart(chart)} isWide>
       <RecordAccessGuard state={state} chart={chart}>
         {(record) => <Opened record={record} chart={chart} />}
       </RecordAccessGuard>
-      <BackLink chart={chart} />
+      {chart.chartRef.grant === undefined ? null : <ShareReceipts grant={chart.chartRef.grant} />}
     </PageLayout>
   );
 }
@@ -68,28 +68,32 @@ function Opened({ record, chart }: { record: RecordView; chart: ChartLocation })
           )}
         </Notice>
       )}
+      {record.attachments.map((attachment, i) => (
+        <Attachment key={i} attachment={attachment} pageTitle={titleOf(record)} />
+      ))}
+      {record.file === null ? null : <StoredFileDownload file={record.file} />}
       <Panel>
         {read === null ? null : <Finding read={read} />}
         <SummaryList rows={rowsOf(record)} />
-        <ProofStatus {...record.proof} />
-        {chart.reader === 'colleague' ? null : (
-          <p class="no-print">
-            <Link to={`${base}/records/${record.id}/node`}>{t('record.node')}</Link>
-          </p>
-        )}
+        <div class="proof-row">
+          <ProofStatus {...record.proof} />
+          {chart.reader === 'colleague' ? null : (
+            <a class="small no-print" href={`${base}/records/${record.id}/node`}>
+              {t('record.node')}
+            </a>
+          )}
+        </div>
       </Panel>
       {read?.type === 'Observation' && read.struck === null ? (
         <Trend chart={chart} record={record.id} />
       ) : null}
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
-      {record.attachments.map((attachment, i) => (
-        <Attachment key={i} attachment={attachment} />
-      ))}
-      {record.file === null ? null : <StoredFileDownload file={record.file} />}
-      {read === null || read.struck !== null ? null : (
-        <RecordActions chart={chart} record={record.id} read={read} />
-      )}
-      <EraseRecord key={record.id} chart={chart} record={record.id} />
+      <div class="actions">
+        {read === null || read.struck !== null ? null : (
+          <RecordActions chart={chart} record={record.id} read={read} />
+        )}
+        <EraseRecord key={record.id} chart={chart} record={record.id} />
+      </div>
       <Technical record={record} />
     </>
   );
@@ -205,7 +209,13 @@ function Technical({ record }: { record: RecordView }) {
 }
 
 /** Shown from memory (`blob:`), with a type from our own list: a picture, text, or a PDF in a frame without rights. */
-function Attachment({ attachment }: { attachment: RecordView['attachments'][number] }) {
+function Attachment({
+  attachment,
+  pageTitle,
+}: {
+  attachment: RecordView['attachments'][number];
+  pageTitle: string;
+}) {
   const { mediaType, title, bytes } = attachment;
   const [url, setUrl] = useState<string>();
   useEffect(() => {
@@ -216,7 +226,7 @@ function Attachment({ attachment }: { attachment: RecordView['attachments'][numb
   const name = title === '' ? t('record.file') : title;
   const suffix = mediaType.split('/')[1] ?? 'bin';
   return (
-    <Panel title={name}>
+    <Panel {...(name !== pageTitle && { title: name })}>
       {url === undefined ? null : mediaType.startsWith('image/') ? (
         <img class="document-picture" src={url} alt={name} />
       ) : mediaType === 'text/plain' ? (

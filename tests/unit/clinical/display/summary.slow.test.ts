@@ -217,7 +217,7 @@ describe('a CDA document', () => {
   it('is counted as not read when its original is missing', async () => {
     const resources = (await letter()).filter(({ resourceType }) => resourceType !== 'Binary');
     for (const context of [contextOf(resources), throughIps(resources)])
-      expect(banner(context)).toContain('1 document not read');
+      expect(banner(context)).toContain('contents of 1 document');
   });
 
   it('gives its "none" a date, which a patient summary keeps', async () => {

@@ -15,8 +15,8 @@ import { measurementName } from '../../../i18n/clinical-names.ts';
 import { t } from '../../../i18n/translate.ts';
 import type { SeriesPage } from '../../../worker/record/measurements/series.ts';
 import { MeasurementPlots } from './measurement-plots.tsx';
-import { BackLink } from '../back-link.tsx';
-import { chartLocation } from '../chart-location.ts';
+import { ShareReceipts } from '../receipts.tsx';
+import { backToChart, chartLocation } from '../chart-location.ts';
 import { RecordAccessGuard } from '../access-guard.tsx';
 
 /** Days back from now; 0 for a whole life. */
@@ -39,6 +39,7 @@ export function Page({ parameters }: PageProps) {
   return (
     <PageLayout
       title={title}
+      back={backToChart(chart)}
       isWide
       actions={
         <Chips label={t('record.series.span')} choices={choices} value={period} onChange={setChosen} />
@@ -54,7 +55,7 @@ export function Page({ parameters }: PageProps) {
           />
         )}
       </RecordAccessGuard>
-      <BackLink chart={chart} />
+      {chart.chartRef.grant === undefined ? null : <ShareReceipts grant={chart.chartRef.grant} />}
     </PageLayout>
   );
 }

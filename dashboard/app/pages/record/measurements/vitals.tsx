@@ -1,6 +1,6 @@
 import '../record.css';
 import './vitals.css';
-import { Link, Literal, Panel, ResultFlags, Time } from '../../../design/index.ts';
+import { Icon, Link, Literal, Panel, ResultFlags, Time } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
@@ -42,10 +42,14 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         values={recent.values}
         usual={hasReferenceRange(code) ? usual : undefined}
       />
-      <span class="soft small">
-        <Time atMs={timeMs} />
-        {t('design.comma')}
-        {t(`record.origin.${origin}`)}
+      <span class="vital-time soft small">
+        <Time atMs={timeMs} />{' '}
+        {origin === 'sensed' ? (
+          <span title={t('record.origin.sensed')}>
+            <Icon name="device" />
+            <span class="hidden">{t('record.origin.sensed')}</span>
+          </span>
+        ) : null}
       </span>
       {doubted === 0 ? null : (
         <span class="soft small">{formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}</span>
