@@ -87,6 +87,14 @@ export function partialDateText(written: string): string {
   return written.length === 4 ? year : `${month}-${year}`;
 }
 
+/** `November 2026`, from `2026-11`; anything else stays as it is. */
+export function monthText(month: string): string {
+  const timeMs = Date.parse(month);
+  if (Number.isNaN(timeMs)) return month;
+  const tag = language.value === 'ar' ? 'ar-u-nu-latn-ca-gregory' : 'en-GB';
+  return new Date(timeMs).toLocaleDateString(tag, { month: 'long', year: 'numeric', timeZone: 'UTC' });
+}
+
 /** `22-Nov-2026 13:05`. Every page has one zone, which the footer names. */
 export function minuteText(timeMs: number, timeZone?: string): string {
   return `${dateText(timeMs, timeZone)} ${partsOf(timeMs, timeZone).clock}`;

@@ -19,7 +19,11 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
   newest.current = onFound;
   if (values === undefined)
     return (
-      <Button kind="quiet" onClick={() => setValues({ family: '', given: '', birthDate: '' })}>
+      <Button
+        kind="secondary"
+        icon="search"
+        onClick={() => setValues({ family: '', given: '', birthDate: '' })}
+      >
         {t('doctor.find.open')}
       </Button>
     );

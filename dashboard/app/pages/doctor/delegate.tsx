@@ -14,11 +14,12 @@ import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
+import type { ShareInput } from '../../worker/sharing/grant-share.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { patientNameText } from '../common/name-text.ts';
+import { patientNameText, personNameText } from '../common/name-text.ts';
 import { ShareForm } from '../sharing/share-form.tsx';
 
 export function Page() {
@@ -47,17 +48,25 @@ export function Page() {
 function DelegateForm(props: { recipients: readonly ShareRecipient[]; patients: readonly PatientRow[] }) {
   const { recipients, patients } = props;
   const delegate = useAction('doctor.delegate');
-  const [done, setDone] = useState<{ height: number; isOnRecord: boolean }>();
+  const [done, setDone] = useState<SharedProps>();
   const [chosen, setChosen] = useState('');
   const named = patients.find(({ id }) => id === new URLSearchParams(currentQuery.value).get('patient'));
   const patient = named?.id ?? chosen;
   if (done !== undefined) return <Shared {...done} />;
+  const share = async (input: ShareInput): Promise<void> => {
+    const result = await delegate.run({ ...input, patient });
+    const name = personNameText(
+      recipients.find(({ id }) => id === input.delegate)?.name ?? '',
+      input.delegate,
+    );
+    if (result !== undefined) setDone({ ...result, patient, name });
+  };
   return (
     <ShareForm
       sharer="doctor"
       recipients={recipients}
       patientErrors={fieldErrorIf(patient === '', 'patient', t('doctor.delegate.patient.missing'))}
-      onShare={(input) => void delegate.run({ ...input, patient }).then(setDone)}
+      onShare={(input) => void share(input)}
       isBusy={delegate.isRunning}
       status={<ActionStatus of={delegate} working={t('doctor.delegate.working')} />}
       cancelTo={named === undefined ? '/doctor/delegations' : `/doctor/patients/${named.id}`}
@@ -82,15 +91,28 @@ function DelegateForm(props: { recipients: readonly ShareRecipient[]; patients: 
   );
 }
 
-function Shared({ height, isOnRecord }: { height: number; isOnRecord: boolean }) {
+interface SharedProps {
+  height: number;
+  isOnRecord: boolean;
+  patient: string;
+  /** The recipient's name. */
+  name: string;
+}
+
+function Shared({ height, isOnRecord, patient, name }: SharedProps) {
   return (
     <FocusOnMount>
-      <Notice tone="good" title={t('doctor.delegate.done')}>
+      <Notice tone="good" title={t('doctor.delegate.done')} text={t('doctor.delegate.done.text', { name })}>
         <CommitStatus height={height} />
         {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
-        <p>
-          <Link to="/doctor/delegations">{t('doctor.delegations.title')}</Link>
-        </p>
+        <div class="actions">
+          <Link to={`/doctor/patients/${patient}`} kind="primary">
+            {t('entry.back')}
+          </Link>
+          <Link to="/doctor/delegations" kind="secondary">
+            {t('doctor.delegations.title')}
+          </Link>
+        </div>
       </Notice>
     </FocusOnMount>
   );

@@ -1,5 +1,6 @@
 import {
   EmptyState,
+  Icon,
   Link,
   List,
   ListRow,
@@ -31,13 +32,17 @@ export function Page() {
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>
       <UrgentPanel />
-      <SilentDevicesPanel />
-      <ReviewPanel />
       <div class="worklist-columns">
-        <Panel title={t('doctor.home.waiting')} icon="message">
-          <CallResult state={home}>{(view) => <Tasks view={view} />}</CallResult>
-        </Panel>
-        <AppointmentsPanel />
+        <div class="stack">
+          <SilentDevicesPanel />
+          <ReviewPanel />
+        </div>
+        <div class="stack">
+          <Panel title={t('doctor.home.waiting')} icon="message">
+            <CallResult state={home}>{(view) => <Tasks view={view} />}</CallResult>
+          </Panel>
+          <AppointmentsPanel />
+        </div>
       </div>
       <EmailHint />
       {home.kind === 'ready' ? <RecentActivity view={home.value} /> : null}
@@ -88,7 +93,7 @@ function Tasks({ view }: { view: DoctorHome }) {
   return (
     <List>
       {waiting.map(({ to, icon, text, count }) => (
-        <ListRow key={to} to={to} icon={icon} title={t(text, { count })} />
+        <ListRow key={to} to={to} icon={icon} title={t(text, { count })} action={<Icon name="next" />} />
       ))}
     </List>
   );

@@ -52,22 +52,27 @@ export function PatientPicker(props: {
         />
       ) : null}
       {patient !== '' || found.length === 0 ? null : (
-        <ul class="picks" aria-label={t('doctor.request.known')}>
-          {found.map(({ id, person }) => (
-            <li key={id}>
-              <Button
-                kind="secondary"
-                onClick={() => {
-                  setText(id);
-                  onChange(id);
-                }}
-              >
-                <Literal>{person.name}</Literal>
-                {person.born === '' ? null : <span class="soft"> {formatPhrase({ date: person.born })}</span>}
-              </Button>
-            </li>
-          ))}
-        </ul>
+        <div class="field">
+          <p class="hint">{t('doctor.request.known')}</p>
+          <ul class="picks" aria-label={t('doctor.request.known')}>
+            {found.map(({ id, person }) => (
+              <li key={id}>
+                <Button
+                  kind="secondary"
+                  onClick={() => {
+                    setText(id);
+                    onChange(id);
+                  }}
+                >
+                  <Literal>{person.name}</Literal>
+                  {person.born === '' ? null : (
+                    <span class="soft"> {formatPhrase({ date: person.born })}</span>
+                  )}
+                </Button>
+              </li>
+            ))}
+          </ul>
+        </div>
       )}
       <p aria-live="polite">{isStranger ? t('doctor.request.stranger') : null}</p>
       {patient !== '' ? null : (

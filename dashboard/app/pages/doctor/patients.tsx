@@ -3,6 +3,7 @@ import {
   Button,
   CommitNotice,
   EmptyState,
+  LevelTag,
   Link,
   Literal,
   Notice,
@@ -12,6 +13,7 @@ import {
   TextField,
 } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
+import { urgentAlerts } from '../../state/worklist.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { matchesName } from '../../i18n/name-match.ts';
@@ -100,11 +102,16 @@ function GiveKeys({ row, onDone }: { row: PatientRow; onDone: OnCommitted }) {
 
 function List({ patients }: { patients: readonly PatientRow[] }) {
   if (patients.length === 0) return <EmptyState title={t('doctor.patients.unfound')} />;
+  const isFormer = ({ state }: PatientRow): number => Number(state === 'ended');
+  const rows = patients.toSorted(
+    (a, b) => isFormer(a) - isFormer(b) || a.person.name.localeCompare(b.person.name),
+  );
+  const urgent = new Set(urgentAlerts.value.map(({ chart }) => chart.patient));
   return (
     <Table
       caption={t('doctor.patients.title')}
       isCaptionHidden
-      rows={patients}
+      rows={rows}
       keyOf={({ id }) => id}
       columns={[
         {
@@ -116,8 +123,8 @@ function List({ patients }: { patients: readonly PatientRow[] }) {
               <Link to={`/doctor/patients/${id}`}>
                 <Literal>{patientNameText(person, id)}</Literal>
               </Link>
-            ) : person.name === '' && state !== 'ended' ? (
-              t('doctor.patients.unnamed')
+            ) : person.name === '' ? (
+              t(state === 'ended' ? 'doctor.patients.former' : 'doctor.patients.unnamed')
             ) : (
               <Literal>{patientNameText(person, id)}</Literal>
             ),
@@ -130,10 +137,13 @@ function List({ patients }: { patients: readonly PatientRow[] }) {
         { label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
         {
           label: t('doctor.column.state'),
-          cell: ({ state }) => (
-            <Tag tone={state === 'in-charge' ? 'good' : state === 'ended' ? 'plain' : 'wait'}>
-              {t(`doctor.patients.${state}`)}
-            </Tag>
+          cell: ({ id, state }) => (
+            <>
+              <Tag tone={state === 'in-charge' ? 'good' : state === 'ended' ? 'plain' : 'wait'}>
+                {t(`doctor.patients.${state}`)}
+              </Tag>{' '}
+              {urgent.has(id) ? <LevelTag level="urgent" /> : null}
+            </>
           ),
         },
       ]}

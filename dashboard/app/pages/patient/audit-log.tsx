@@ -8,7 +8,7 @@ import {
   PageLayout,
   Panel,
   ProofStatus,
-  RadiosField,
+  Chips,
   Tag,
   Time,
 } from '../../design/index.ts';
@@ -34,8 +34,7 @@ export function Page() {
   const [filter, setFilter] = useState<Filter>('others');
   return (
     <PageLayout title={t('patient.accesses.title')} lead={t('patient.accesses.lead')} isWide>
-      <RadiosField<Filter>
-        name="filter"
+      <Chips<Filter>
         label={t('patient.accesses.filter')}
         value={filter}
         onChange={setFilter}

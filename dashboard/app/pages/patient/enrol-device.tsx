@@ -39,7 +39,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
   return (
     <Panel title={t('patient.devices.enrol')}>
       <CommitNotice height={height} what={t('patient.devices.added')} />
-      <h3>{t('patient.devices.step.1')}</h3>
+      {code === undefined ? <p>{t('patient.devices.intro')}</p> : <h3>{t('patient.devices.step.1')}</h3>}
       {code === undefined ? (
         <Button kind="secondary" isBusy={invite.isRunning} onClick={() => void ask()}>
           {t('patient.devices.invite')}

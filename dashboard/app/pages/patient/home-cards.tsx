@@ -1,5 +1,6 @@
 /** The cards of the patient's home page, loaded on demand. */
 import '../record/record.css';
+import './home.css';
 import { GapNotice, Icon, Link, List, ListRow, Literal, Panel, Time } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
@@ -26,7 +27,7 @@ export function HomeCards({ view }: { view: PatientHome }) {
       {/* A record that does not open is reported once. */}
       <CallResult state={keyInformation}>
         {({ banner: { gap }, sections }) => (
-          <div class="grid">
+          <div class="grid home-cards">
             <div class="stack">
               <CallResult state={latest}>
                 {({ vitals, results, proof }) => (

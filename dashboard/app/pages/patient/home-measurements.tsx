@@ -1,5 +1,5 @@
 /** The latest readings and test results on the patient's home page, in plain words. */
-import type { ResultFlag } from '#client/clinical';
+import type { Phrase, ResultFlag } from '#client/clinical';
 import { LevelTag, Link, List, ListRow, Literal, Panel, ResultFlags, Time } from '../../design/index.ts';
 import type { LabResultView } from '../../worker/record/measurements/lab-results.ts';
 import type { VitalView } from '../../worker/record/measurements/vitals.ts';
@@ -36,9 +36,8 @@ export function LatestReadings({
                   {doubted === 0 ? null : formatPhrase({ word: 'later-doubted', facts: { count: doubted } })}
                 </>
               }
-            >
-              <Literal>{formatPhrase(value)}</Literal> <PlainFlags flags={flags} />
-            </ListRow>
+              action={<Value value={value} flags={flags} />}
+            />
           ))}
         </List>
       )}
@@ -61,9 +60,8 @@ export function LatestResults(props: { results: readonly LabResultView[]; isComp
               title={<Literal>{formatPhrase(course.name ?? '') || t('clinical.untitled')}</Literal>}
               to={`/patient/records/${record}`}
               detail={`${formatPhrase(time)} ${formatPhrase(status)}`}
-            >
-              <Literal>{formatPhrase(value)}</Literal> <PlainFlags flags={flags} />
-            </ListRow>
+              action={<Value value={value} flags={flags} />}
+            />
           ))}
         </List>
       )}
@@ -73,6 +71,14 @@ export function LatestResults(props: { results: readonly LabResultView[]; isComp
         </Link>
       )}
     </Panel>
+  );
+}
+
+function Value({ value, flags }: { value: Phrase; flags: readonly ResultFlag[] }) {
+  return (
+    <span class="home-value">
+      <Literal>{formatPhrase(value)}</Literal> <PlainFlags flags={flags} />
+    </span>
   );
 }
 

@@ -1,6 +1,16 @@
 import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { Link, Loading, Notice, PageLayout, Panel, ProofStatus } from '../../design/index.ts';
+import {
+  Icon,
+  Link,
+  List,
+  ListRow,
+  Loading,
+  Notice,
+  PageLayout,
+  Panel,
+  ProofStatus,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { lastPerson } from '../../state/session.ts';
 import { taskCounts } from '../../state/tasks.ts';
@@ -61,11 +71,11 @@ function Tasks({ view }: { view: PatientHome }) {
   ).filter(([, , count]) => count > 0);
   return tasks.length === 0 ? null : (
     <Panel title={t('patient.home.waiting')} icon="administrative">
-      {tasks.map(([to, key, count]) => (
-        <p key={to}>
-          <a href={to}>{t(key, { count })}</a>
-        </p>
-      ))}
+      <List>
+        {tasks.map(([to, key, count]) => (
+          <ListRow key={to} to={to} title={t(key, { count })} action={<Icon name="next" />} />
+        ))}
+      </List>
     </Panel>
   );
 }

@@ -90,9 +90,16 @@ function Group(props: {
   return (
     <section class="stack" aria-label={props.title}>
       <h2>{props.title}</h2>
-      {props.grants.map((grant) => (
-        <GrantPanel key={grant.id} grant={grant} unread={props.unread[grant.id]} onRevoke={props.onRevoke} />
-      ))}
+      <div class="grid is-halves">
+        {props.grants.map((grant) => (
+          <GrantPanel
+            key={grant.id}
+            grant={grant}
+            unread={props.unread[grant.id]}
+            onRevoke={props.onRevoke}
+          />
+        ))}
+      </div>
     </section>
   );
 }

@@ -1,15 +1,15 @@
 import { categoryNames } from '../../i18n/clinical-names.ts';
-import { partialDateText } from '../../i18n/format.ts';
+import { monthText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 
 /** Of these a share for care has all that still holds, whatever its date: see `currentCompartments` where it is signed. */
 const WHOLE: ReadonlySet<string> = new Set(['allergy', 'condition', 'medication', 'immunization']);
 
-/** `Nov-2026 to Dec-2026`, of months as the ledger has them; empty when there is none. */
+/** `November 2026 to December 2026`, of months as the ledger has them; empty when there is none. */
 export function monthRangeText(months: readonly string[]): string {
   const dated = months.filter((month) => month !== 'all').toSorted();
-  const [first = '', last = ''] = [dated[0], dated.at(-1)].map((month) => partialDateText(month ?? ''));
+  const [first = '', last = ''] = [dated[0], dated.at(-1)].map((month) => monthText(month ?? ''));
   return first === last ? first : t('sharing.months', { first, last });
 }
 

@@ -3,7 +3,7 @@ import { Fragment } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { CheckboxesField, Literal, RadiosField, SelectField, type FieldError } from '../../design/index.ts';
 import { categoryName, categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { partialDateText } from '../../i18n/format.ts';
+import { monthText, partialDateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { sharePeriodText } from './share-period.ts';
@@ -37,7 +37,7 @@ export function ShareScopeFields(props: {
   }, [isOpen, errors]);
   const months = recentMonthOptions(nowMs, MONTHS_OFFERED).map((value) => ({
     value,
-    label: partialDateText(value),
+    label: monthText(value),
     isLiteral: true,
   }));
   return (
@@ -127,7 +127,7 @@ export function ShareSummary(props: { values: ShareValues; nowMs: number; isName
 function periodText(values: ShareValues, nowMs: number): string {
   const months = shareMonths(values);
   if (values.from !== FIRST_RECORD) return sharePeriodText({ ...values, months });
-  const range = t('sharing.months', { first: t('sharing.new.from.first'), last: partialDateText(values.to) });
+  const range = t('sharing.months', { first: t('sharing.new.from.first'), last: monthText(values.to) });
   // A range from the first record until now already holds every current entry.
   const categories = includesCurrentMonth(values, nowMs) ? [] : values.categories;
   return sharePeriodText({ ...values, months, categories }, range);

@@ -23,12 +23,16 @@ export interface PatientHome {
 }
 
 const AUDIT_SCAN_LIMIT = 50;
+/** Automatic key upkeep, which would crowd out what people did. The full history lists it. */
+const ROUTINE_KINDS: ReadonlySet<string> = new Set(['grant.extend', 'keyring.update']);
 
 export async function getPatientHome(context: WorkerContext): Promise<PatientHome> {
   const chart = ownChartAccess(context);
   const { client, options } = chart;
   const [found, audit] = await Promise.all([waitingFor(chart), loadAuditEntries(chart, AUDIT_SCAN_LIMIT)]);
-  const visits = groupIntoVisits(audit.rows.filter(({ isOwn }) => !isOwn)).slice(0, 5);
+  const visits = groupIntoVisits(
+    audit.rows.filter(({ isOwn, kind }) => !isOwn && !ROUTINE_KINDS.has(kind)),
+  ).slice(0, 5);
   return {
     proof: await proofAtHeight(client, audit.height, options),
     ...found,
