@@ -26,6 +26,8 @@ export interface WearableInit {
   /** First moment after the readings. */
   readonly endMs: number;
   readonly intervalMs: number;
+  /** How hard the wearer sometimes exercises, from 0 to 1 (the default, which reaches urgent heart rates). */
+  readonly effortMax?: number;
 }
 
 /** mulberry32: 32 bits of state, enough to draw plausible readings; never for keys. */
@@ -59,7 +61,7 @@ function readingAt(
   const noise = (): number => random() + random() + random() - 1.5;
   // Lowest at four in the morning, highest in the afternoon (UTC; the simulated person lives in Greenwich).
   const day = -Math.cos(((timeMs / 3_600_000 - 4) / 24) * 2 * Math.PI);
-  const effort = random() < 0.05 ? random() : 0;
+  const effort = random() < 0.05 ? random() * (init.effortMax ?? 1) : 0;
   const base = {
     resourceType: 'Observation',
     id: `w${(init.seed >>> 0).toString(16)}-${timeMs.toString(36)}-${index}`,

@@ -147,7 +147,7 @@ export function planClinic(plan: DevnetPlan, nowMs: number): ClinicPlan {
     emergencies: EMERGENCIES.map((emergency) => ({ ...emergency })),
     guardianships: [
       { patient: 'carlos-ferreira', guardian: 'grace-okafor', isConfirmed: true },
-      { patient: 'ove-lindqvist', guardian: 'amal-haddad', isConfirmed: false },
+      { patient: 'amal-haddad', guardian: 'luna-mccullough', isConfirmed: false },
     ],
     moves: [
       { patient: 'grace-okafor', to: 'north' },
@@ -200,8 +200,9 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
       patient: 'carlos-ferreira',
       issuer: 'carlos-ferreira',
       delegate: 'alice-berg',
-      categories: ['vital-signs', 'medication'],
-      months: [...months, 'all'],
+      categories: ['vital-signs', 'medication', 'allergy'],
+      // As on the pages, the months in which his current medicines began are included.
+      months: ['2022-03', '2023-03', ...months, 'all'],
       opens: 4,
     },
     {

@@ -55,6 +55,8 @@ function daySamples(name: string, dayMs: number): DayOfSign[] {
     startMs: dayMs,
     endMs: dayMs + DAY_MS,
     intervalMs: INTERVAL_MS,
+    // Gentle, so that the only urgent values are those that the scenario plans.
+    effortMax: 0.35,
   };
   for (const reading of simulateWearable(wearable)) {
     const timeMs = Date.parse(reading.effectiveDateTime);

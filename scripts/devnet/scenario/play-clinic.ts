@@ -92,6 +92,11 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
   report(
     `${plan.people.length} people have registered at ${new Set(everybody.map(({ home }) => home)).size} institutions`,
   );
+  await Promise.all(
+    plan.administrators.map(({ account, given, family }) =>
+      cast.client(account).people.correct(cast.id(account), { given, family }, { signal }),
+    ),
+  );
   // The keys by which institutions tell people apart, before one is asked.
   const firsts = new Map(plan.administrators.toReversed().map(({ home, account }) => [home, account]));
   await Promise.all(

@@ -72,7 +72,8 @@ function appointmentsOf(init: { patient: string; doctor: string; endMs: number }
     ...more,
   });
   return [
-    appointment('check', 'Check of the heart rate', [12, 570], {
+    appointment('call', 'ECG', [0, 960], {}),
+    appointment('check', 'Heart rate review', [12, 570], {
       patientInstruction: 'Bring the list of your medicines.',
     }),
     appointment('blood', 'Blood test', [5, 480], { status: 'cancelled' }),

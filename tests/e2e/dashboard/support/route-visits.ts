@@ -21,7 +21,7 @@ export interface RouteParameters {
 }
 
 const PATIENT = 'ove-lindqvist';
-/** Somebody has asked her. */
+/** She has a request to answer, and a guardian has been proposed for her. */
 const ASKED = 'amal-haddad';
 /** She acts for somebody else, and wishes to move to north. */
 const GUARDIAN = 'grace-okafor';
@@ -59,7 +59,6 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       '/account/passkeys',
       '/account/passphrase',
       '/account/recovery',
-      '/account/alerts',
       '/account/keys',
     ),
     ...by(PATIENT, '/patient/card', '/account/sessions', '/account/application', '/account/institution'),
@@ -86,7 +85,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/patients/:patient/entries/:kind', { who: DOCTOR, path: `${ward}/entries/condition` }],
     ['/patient/series/:code', { who: PATIENT, path: '/patient/series/8867-4' }],
     ['/patient/accesses/:position', { who: PATIENT, path: found.access }],
-    ...by(ASKED, '/patient/requests'),
+    ...by(ASKED, '/patient/requests', '/account/alerts'),
     ['/patient/requests/:id', { who: ASKED, path: found.request }],
     ...by(DOCTOR, '/doctor', '/doctor/patients', '/doctor/requests', '/doctor/requests/new'),
     ...by(DOCTOR, '/doctor/delegations', '/doctor/delegations/new', '/doctor/emergency', '/doctor/messages'),
