@@ -24,7 +24,7 @@ function administratorWorkflow(): void {
       await press(uiText('administrator.decide.submit'));
       await hear(uiText('design.commit.agreed'));
       await follow(uiText('administrator.slip.make'));
-      const slip = page.getByRole('region', { name: uiText('administrator.slip.make') });
+      const slip = page.getByRole('region', { name: uiText('administrator.slip.title') });
       await slip.waitFor();
       const text = await slip.innerText();
       expect(text).toContain('KELLER, Pia');
@@ -93,7 +93,7 @@ function assignmentWorkflow(): void {
     await page.getByRole('cell', { name: uiText('administrator.state.ended') }).waitFor();
     await navigateAndWait(page, '/administrator/emergencies');
     await page
-      .getByText(uiText('patient.accesses.administrator', { home: 'south' }))
+      .getByText(/Visser/i)
       .first()
       .waitFor();
   });
@@ -124,7 +124,7 @@ function invitationWorkflow(): void {
     await begin();
     await page.keyboard.insertText(`${card('pia-keller')}\nPia Keller`);
     await press(uiText('design.continue'));
-    await pressKeyOn(page.getByRole('link', { name: 'These lines hold no whole card: 2.' }));
+    await pressKeyOn(page.getByRole('link', { name: uiText('researcher.ask.cards.wrong', { lines: 2 }) }));
     await page.keyboard.press('Control+a');
     expect(
       await ask([card('pia-keller'), '7'.repeat(64), id('pia-keller'), card('johnnie-hermiston')].join('\n')),

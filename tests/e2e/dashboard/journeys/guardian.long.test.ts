@@ -91,14 +91,14 @@ describe('a guardian', () => {
     await navigateAndWait(hers, '/patient/guardians');
     const wards = hers.getByRole('region', { name: uiText('ties.guardian.wards') });
     await wards.getByText(uiText('ties.guardian.ward.keys')).waitFor();
-    expect(await wards.getByRole('link', { name: uiText('patient.home.records') }).count()).toBe(0);
+    expect(await wards.getByRole('link', { name: uiText('ties.guardian.ward.open') }).count()).toBe(0);
 
     await press(page, `${uiText('alerts.accept-guardian')}: ROTH, Gwen`);
     await press(page.getByRole('dialog'), uiText('alerts.accept-guardian.action'));
     await page.getByText(AGREED).waitFor();
     await navigateAndWait(hers, '/patient');
     await navigateAndWait(hers, '/patient/guardians');
-    await activate(wards.getByRole('link', { name: uiText('patient.home.records') }));
+    await activate(wards.getByRole('link', { name: uiText('ties.guardian.ward.open') }));
     await hers
       .getByRole('link', { name: /blood pressure/i })
       .first()

@@ -41,7 +41,7 @@ describe('from registration to the end of a delegation', () => {
     await first.getByText('09-Mar-1971').first().waitFor();
     await approveApplication(first, mariaId);
     await activate(first.getByRole('link', { name: uiText('administrator.slip.make') }));
-    const slip = first.getByRole('region', { name: uiText('administrator.slip.make') });
+    const slip = first.getByRole('region', { name: uiText('administrator.slip.title') });
     await slip.waitFor();
     expect(await slip.innerText()).toContain(mariaId);
     expect(await slip.innerText()).not.toContain(applied.code);
