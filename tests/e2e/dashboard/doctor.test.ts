@@ -400,6 +400,30 @@ describe('a doctor in charge', () => {
   });
 });
 
+describe('a second opinion', () => {
+  it('takes four clicks from the chart, and includes allergies, medicines and conditions', async () => {
+    const page = await doctorAt('alice', 'north');
+    await navigateInApp(page, `/doctor/patients/${patient}`);
+    await page.getByRole('link', { name: uiText('doctor.patient.delegate'), exact: true }).click();
+    // Two clicks: one opens the list, and one chooses.
+    await page
+      .getByLabel(uiText('sharing.new.who.label'))
+      .selectOption({ label: 'Bob Okoye (Cardiology, east)' });
+    expect(await page.getByLabel(uiText('sharing.preset.opinion')).isChecked()).toBe(true);
+    await page.getByRole('button', { name: uiText('sharing.new.submit') }).click();
+    await page.getByText(uiText('doctor.delegate.done.text', { name: 'Bob Okoye' })).waitFor();
+
+    await fixture.level();
+    const { sharing } = await fixture.client('bob', 'east');
+    const active = (await sharing.received()).filter(({ status }) => status === 'active');
+    const opened = await Promise.all(active.map(({ id }) => sharing.open(id)));
+    const categories = opened.flatMap(({ terms }) =>
+      terms.compartments.map(({ compartment }) => compartment.name.category),
+    );
+    expect(categories).toEqual(expect.arrayContaining(['allergy', 'medication', 'condition', 'laboratory']));
+  });
+});
+
 describe('over all of it', () => {
   it('and no page complained, or was refused anything by its own policy', () => {
     expect(fixture.complaints).toEqual([]);

@@ -214,7 +214,10 @@ describe('a form that was not sent', () => {
 
   it('is another person’s no more than any other secret, in the same browser', async () => {
     await page.getByRole('button', { name: uiText('shell.sign-out') }).click();
-    await page.getByRole('dialog').getByRole('heading', { name: 'One form is not sent yet' }).waitFor();
+    await page
+      .getByRole('dialog')
+      .getByRole('heading', { name: uiText('shell.drafts.title', { count: 1 }) })
+      .waitFor();
     // She is signed out before she answers.
     expect(await page.evaluate(() => localStorage.getItem('phr-session'))).toBeNull();
     await page.getByRole('button', { name: uiText('shell.drafts.keep') }).click();

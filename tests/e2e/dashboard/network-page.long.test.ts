@@ -233,7 +233,7 @@ describe('the live view', () => {
     await eventually(() => textOf(page, 'h1')).toBe('Page not found');
     await page.getByRole('link', { name: uiText('shell.not-found.home') }).press('Enter');
     await eventually(() => new URL(page.url()).pathname).toBe('/');
-    await eventually(() => textOf(page, 'h1')).not.toContain('no page at this address');
+    await eventually(() => textOf(page, 'h1')).toBe(uiText('public.start.title'));
     expect(await violations()).toEqual([]);
   });
 });

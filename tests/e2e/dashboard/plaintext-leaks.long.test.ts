@@ -99,7 +99,7 @@ describe('what people type into a browser', () => {
     await page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(PASSPHRASE);
     await page.getByLabel(uiText('public.passphrase.again')).fill(PASSPHRASE);
     await next(page);
-    await button(page, 'Apply');
+    await button(page, uiText('public.register.action'));
     await page.getByRole('heading', { level: 1, name: uiText('public.registered.title') }).waitFor();
     await page.getByLabel(uiText('public.sheet.kept')).check();
     await next(page);

@@ -68,10 +68,7 @@ function assignmentWorkflow(): void {
     const page = await fixture.inEnglish('north-admin-1');
     const { press, follow, choose, type, hear } = keyboardUser(page);
     await navigateAndWait(page, `/administrator/people/${id('pia-keller')}`);
-    // Who approved her is a first administrator, of whom the network knows no name.
-    expect(await page.getByRole('cell', { name: uiText('administrator.who.you'), exact: true }).count()).toBe(
-      1,
-    );
+    expect(await page.getByRole('cell', { name: /Dahl/i }).count()).toBe(1);
     await follow(uiText('administrator.assign.title'));
     const doctors = page.locator('.choice label');
     await doctors.first().waitFor();

@@ -169,6 +169,25 @@ describe('every route', () => {
     expect(printed).toBe(8);
   });
 
+  it('of a chart has allergies, medicines, vital signs and a result on the first screen, even below an urgent banner', async () => {
+    const page = await fixture.inEnglish('alice-berg');
+    await navigateAndWait(page, `/doctor/patients/${fixture.account('ove-lindqvist').id}`);
+    await page.locator('.banner[data-level=urgent]').waitFor();
+    for (const selector of [
+      '[data-section=allergies]',
+      '[data-section=drugs]',
+      '.vitals',
+      '.lab-results tbody tr',
+    ]) {
+      const bottom = await page
+        .locator(selector)
+        .first()
+        .evaluate((element) => element.getBoundingClientRect().bottom + scrollY);
+      expect(bottom, selector).toBeLessThan(800);
+    }
+    await navigateAndWait(page, '/recover');
+  });
+
   if (IS_LONG) describeRegistrationWorkflow(() => fixture);
 
   it('would be found out: axe objects to what is wrong on a phone and in the dark', async () => {

@@ -42,7 +42,7 @@ async function ask(page: Page): Promise<void> {
   await page.getByText('Only you and the administrators at').waitFor();
   await press(page, uiText('ties.moving.submit'));
   await page.getByText(AGREED).waitFor();
-  await page.getByRole('heading', { name: /You ask .*south.* to receive you/ }).waitFor();
+  await page.getByRole('heading', { name: uiText('ties.moving.waiting', { name: 'south' }) }).waitFor();
 }
 
 describe('a patient who moves', () => {

@@ -82,10 +82,7 @@ describe('a lost phone', () => {
     await navigateAndWait(page, '/patient/doctors');
     await press(page, 'Accept: Alice Brunner');
     await press(page.getByRole('dialog'), 'Accept');
-    await page
-      .getByText(/Agreed|agreed/)
-      .first()
-      .waitFor();
+    await page.getByText(uiText('design.commit.agreed')).waitFor();
     await navigateAndWait(page, '/account/recovery');
     await typeInto(
       page.getByLabel(uiText('account.recovery.code')),

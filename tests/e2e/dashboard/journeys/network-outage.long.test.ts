@@ -17,6 +17,7 @@ import { uiText } from '../support/ui-text.ts';
 
 /** Two of four nodes die while a doctor writes; and a doctor is suspended while her tab is open. */
 
+const PENDING = /^\d+ access(es)? ha(s|ve) not been added/;
 const TITLE = 'Telephone call';
 const TEXT = 'Palpitations in the evening, none at night. Slept well.';
 
@@ -102,7 +103,7 @@ describe('a network that stops while a form is filled', () => {
     await activate(reading.getByRole('tab', { name: uiText('record.timeline') }));
     await activate(reading.getByRole('link', { name: 'Spirometry' }));
     await reading.getByText('Spirometry').first().waitFor();
-    const notice = reading.getByText(/^Pending: \d+ access(es)? of yours/);
+    const notice = reading.getByText(PENDING);
     await notice.waitFor();
     // The worker that opened the record ends here: only the browser's storage has the line now.
     await reading.goto(new URL('/network', reading.url()).href);
@@ -115,7 +116,7 @@ describe('a network that stops while a form is filled', () => {
   it('takes the submission and the pending line after its return', async () => {
     await fixture.restart('south', 'west');
     await alice.getByText(uiText('shell.network.stopped')).waitFor({ state: 'detached' });
-    await reading.getByText(/^Pending:/).waitFor({ state: 'detached' });
+    await reading.getByText(PENDING).waitFor({ state: 'detached' });
     // Her node may be a block behind the one that took the line.
     await expect.poll(openedIds).toContain(spirometry);
     await press(alice, uiText('doctor.note.action'));
