@@ -11,13 +11,13 @@ describe('what a share covers', () => {
 
   it('names the months, and what goes along from before them', () => {
     const text = sharePeriodText({ ...share, purpose: 'TREAT' });
-    expect(text).toContain(t('sharing.months', { first: 'Nov-2026', last: 'Dec-2026' }));
+    expect(text).toContain(t('sharing.months', { first: 'November 2026', last: 'December 2026' }));
     expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
   });
 
   it('shows a colleague the gaps between its months', () => {
-    const run = t('sharing.months', { first: 'Dec-2026', last: 'Jan-2027' });
-    expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`Mar-2021, ${run}`);
+    const run = t('sharing.months', { first: 'December 2026', last: 'January 2027' });
+    expect(exactMonthsText(['2027-01', '2021-03', '2026-12'])).toBe(`March 2021, ${run}`);
   });
 
   it('has nothing from before when it is for research', () => {
