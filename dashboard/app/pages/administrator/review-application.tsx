@@ -51,7 +51,7 @@ export function Page({ parameters }: PageProps) {
                 <Decision id={id} decided={decided} role={detail.role} />
               </FocusOnMount>
             )}
-            <div class="grid is-halves">
+            <div class="grid">
               <Panel title={t('administrator.person.details')} icon="demographics">
                 <SummaryList rows={profileRows({ ...detail, state: decided?.state ?? detail.state })} />
               </Panel>
@@ -118,10 +118,10 @@ function Application(props: VoteProps) {
   const duplicateCheck = useDuplicateCheck(detail);
   const isPatient = detail.role === 'patient' && detail.state === 'pending';
   return (
-    <div class="stack">
+    <>
       {isPatient ? <DuplicateCheck duplicateCheck={duplicateCheck} /> : null}
       <VoteForm {...props} duplicateCheck={isPatient ? duplicateCheck : undefined} />
-    </div>
+    </>
   );
 }
 

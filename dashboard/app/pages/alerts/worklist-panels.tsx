@@ -127,7 +127,11 @@ export function ReviewPanel() {
                 key={chartPath(chart)}
                 title={<Literal>{nameOf(chart)}</Literal>}
                 to={chart.grant === null ? `${chartPath(chart)}/search?words=abnormal` : chartPath(chart)}
-                time={<Ago atMs={newestMs} />}
+                detail={
+                  <>
+                    {categoryNames(categories)} · <Ago atMs={newestMs} />
+                  </>
+                }
                 action={
                   <AcknowledgeButton
                     patient={chart.patient}
@@ -139,8 +143,7 @@ export function ReviewPanel() {
               >
                 <LevelTag level="out-of-range">
                   {t('urgent.review.count', { count: records.length })}
-                </LevelTag>{' '}
-                <span class="soft">{categoryNames(categories)}</span>
+                </LevelTag>
               </ListRow>
             ))}
           </List>

@@ -26,6 +26,9 @@ import {
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 
+/** The software writes these by itself, so they are no news to a doctor. */
+const UPKEEP_CATEGORIES: ReadonlySet<string> = new Set(['emergency', 'administrative']);
+
 /** The doctor's worklist, the most pressing first. */
 export function Page() {
   const home = useCall('doctor.home', undefined);
@@ -112,8 +115,12 @@ function RecentActivity({ view: { work, isLooking } }: { view: DoctorHome }) {
             to={`/doctor/patients/${id}`}
             title={<Literal>{patientNameText(person, id)}</Literal>}
             time={newestMs === null ? undefined : <Time atMs={newestMs} />}
+            detail={
+              fresh === 0
+                ? undefined
+                : categoryNames(categories.filter((name) => !UPKEEP_CATEGORIES.has(name)))
+            }
           >
-            {fresh === 0 ? null : <span class="soft">{categoryNames(categories)}</span>}{' '}
             {isIncomplete ? <Tag tone="busy">{t('design.gap')}</Tag> : null}
           </ListRow>
         ))}

@@ -6,6 +6,7 @@ import {
   Link,
   Notice,
   PageLayout,
+  Panel,
   RadiosField,
   TextArea,
   type FieldError,
@@ -39,14 +40,16 @@ export function Page() {
   }
   return (
     <PageLayout title={t('doctor.request.title')} lead={t('doctor.request.lead')}>
-      <PatientPicker
-        patient={patient}
-        onChange={(next) => {
-          setPatient(next);
-          setName('');
-        }}
-        naming={{ value: name, onInput: setName, hint: t('doctor.request.name.hint') }}
-      />
+      <Panel>
+        <PatientPicker
+          patient={patient}
+          onChange={(next) => {
+            setPatient(next);
+            setName('');
+          }}
+          naming={{ value: name, onInput: setName, hint: t('doctor.request.name.hint') }}
+        />
+      </Panel>
       {patient === '' ? null : <Asked key={patient} patient={patient} name={name} onSent={setHeight} />}
     </PageLayout>
   );

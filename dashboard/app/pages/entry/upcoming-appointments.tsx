@@ -1,4 +1,4 @@
-import { Link, Literal, Panel, Tag } from '../../design/index.ts';
+import { Link, Literal, Loading, Panel, Tag } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { AppointmentView } from '../../worker/entry/appointments.ts';
 import { dateText, dayText, minuteText, partialDateText } from '../../i18n/format.ts';
@@ -18,6 +18,7 @@ export function UpcomingAppointments(props: {
   const { patient = '', base, isComplete, isAlone = false } = props;
   const state = useCall('contact.appointments', { patient });
   if (state.kind === 'failed' && isAlone) return <CallResult state={state}>{() => null}</CallResult>;
+  if (state.kind === 'loading') return <Loading />;
   if (state.kind !== 'ready') return null;
   const title = formatPhrase({ word: 'section.appointments' });
   const add = (

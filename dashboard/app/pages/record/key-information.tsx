@@ -55,13 +55,13 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
   const names = listText(unshared.map(({ section }) => formatPhrase({ word: `section.${section}` })));
   return (
     <div class="holds">
-      {names === '' ? null : <Notice tone="busy" text={t('record.unshared', { names })} />}
       {gap === null || !isPart ? null : <p class="holds-gap soft small">{t(`clinical.gap.rest.${gap}`)}</p>}
       {sections
         .toSorted((a, b) => rankOf(a) - rankOf(b))
         .map((section) =>
           unshared.includes(section) ? null : <Section key={section.section} view={section} {...rest} />,
         )}
+      {names === '' ? null : <Notice tone="busy" text={t('record.unshared', { names })} />}
     </div>
   );
 }

@@ -151,6 +151,32 @@ describe('a pulse of 192 at night', () => {
     await urgentOn(page)
       .getByRole('link', { name: /155\/85/ })
       .waitFor();
+    const oxygen = urgentOn(page).getByRole('button', { name: /78/ });
+    await activate(oxygen);
+    await oxygen.waitFor({ state: 'detached' });
+    await page.context().close();
+  });
+
+  it('lists the wearable when it has sent nothing for half a day, until a doctor acknowledges that', async () => {
+    await Promise.all([patientPage.context().close(), coverPage.context().close()]);
+    const silenceMs = DAY_MS / 2 + 60_000;
+    time.nodes.pass(silenceMs);
+    const page = await time.window('north');
+    // The page's clock does not reach its worker.
+    page.on(
+      'worker',
+      (worker) =>
+        void worker.evaluate((aheadMs) => {
+          const { now } = Date;
+          Date.now = () => now() + aheadMs;
+        }, silenceMs),
+    );
+    await signInToHome(page, 'alice', 'doctor');
+    const silent = page.getByRole('region', { name: uiText('urgent.silent.title') });
+    await silent.getByRole('link', { name: 'KELLER, Maria' }).waitFor();
+    expect(await axeViolations(page)).toEqual([]);
+    await activate(silent.getByRole('button'));
+    await silent.waitFor({ state: 'detached' });
     expect(time.complaints).toEqual([]);
   });
 });

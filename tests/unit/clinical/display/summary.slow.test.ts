@@ -134,7 +134,7 @@ const countedIn = (text: string): number =>
   [...text.matchAll(/not shown: (.*)/g)]
     .flatMap(([, counts = '']) => counts.split(', '))
     .filter((count) => !/other results?$/.test(count))
-    .reduce((sum, count) => sum + Number.parseInt(count), 0);
+    .reduce((sum, count) => sum + Number(/\d+/.exec(count)?.[0]), 0);
 
 describe('the summaries of any record', () => {
   it('show or count every entry', () => {

@@ -161,7 +161,7 @@ describe('a form that writes', () => {
     }
     if (kind === 'page') {
       expect(text).toContain("navigate('/account/application'");
-      expect(source(rest)).toContain("t('account.application.lead'");
+      expect(source(rest)).toContain("'account.application.lead'");
       return;
     }
     if (kind === 'node' || kind === 'here') {

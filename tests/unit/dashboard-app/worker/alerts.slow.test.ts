@@ -132,15 +132,15 @@ it('tells the patient, her doctor and her guardian of a recovery, and each can s
   await scene.appoint(gwen);
   await decide(doctor, { act: 'vouch-guardian', person, guardian });
   const objectors = [her, doctor, benchWorkerContext(gwen, 'patient')];
-  const told = async () => await Promise.all([...objectors, benchWorkerContext(scene.bob)].map(count));
+  const told = async () => await Promise.all([...objectors, benchWorkerContext(scene.bob)].map(kinds));
   for (const who of objectors) {
     await scene.startRecovery();
     expect([await told(), scene.mailed()]).toEqual([
-      [1, 1, 1, 0],
+      [['recovery'], ['recovery'], ['recovery'], []],
       ['maria', 'gwen', 'alice'],
     ]);
     await decide(who, { act: 'stop-recovery', person });
-    expect([await told(), scene.mailed()]).toEqual([[0, 0, 0, 0], []]);
+    expect([await told(), scene.mailed()]).toEqual([[[], [], [], []], []]);
   }
 });
 
