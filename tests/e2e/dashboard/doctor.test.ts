@@ -415,7 +415,7 @@ describe('a second opinion', () => {
 
     await fixture.level();
     const { sharing } = await fixture.client('bob', 'east');
-    const active = (await sharing.received()).filter(({ status }) => status === 'active');
+    const active = (await sharing.received()).filter(({ revokedHeight }) => revokedHeight === null);
     const opened = await Promise.all(active.map(({ id }) => sharing.open(id)));
     const categories = opened.flatMap(({ terms }) =>
       terms.compartments.map(({ compartment }) => compartment.name.category),

@@ -288,7 +288,9 @@ describe('who has seen my data', () => {
     await line.waitFor();
     const item = page.getByRole('listitem').filter({ has: line });
     expect(await item.innerText()).toContain('recorded by the network');
-    const searched = page.getByRole('listitem').filter({ hasText: 'Bob Whitfield searched' });
+    const searched = page
+      .getByRole('listitem')
+      .filter({ hasText: uiText('patient.act.access.search', { name: 'Bob Whitfield' }) });
     expect(await searched.innerText()).toContain(uiText('patient.accesses.certainty.word'));
     await line.click();
     await heading(uiText('patient.line.title')).waitFor();
