@@ -97,9 +97,13 @@ export const withoutHeadingLabels = (display: ResourceDisplay): ResourceDisplay 
   ),
 });
 
+/** What an entry is about, with which its line begins. */
+export const entryHeadPhrase = (display: ResourceDisplay): Phrase =>
+  headPhrase(withoutHeadingLabels(display));
+
 /** Everything that an entry says, except its date. */
 export const contentPhrase = (display: ResourceDisplay): Phrase =>
-  joinPhrases([headPhrase(withoutHeadingLabels(display)), valuePhrase(display)], ': ');
+  joinPhrases([entryHeadPhrase(display), valuePhrase(display)], ': ');
 
 export const dayPhrase = ({ display }: Entry): Phrase => timePhrase(display.time, DAY_LENGTH);
 

@@ -20,6 +20,7 @@ import {
   DAY_LENGTH,
   dayPhrase,
   distinctPhrases,
+  entryHeadPhrase,
   entryTimeMs,
   newestFirst,
   omissionPhrase,
@@ -303,6 +304,8 @@ export interface KeyInformationLine {
   /** `entry` and `quote` are content; the others are about the section as a whole. */
   readonly kind: 'entry' | 'quote' | 'absence' | 'warning' | 'omitted';
   readonly text: Phrase;
+  /** The name of an entry, with its qualifiers. `text` usually begins with it. */
+  readonly head?: Phrase;
   /** The resource to open for details. */
   readonly resource?: Resource;
 }
@@ -319,7 +322,12 @@ export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
         resource: quote.resource,
       }));
   const lines: KeyInformationLine[] = [
-    ...items.map(({ text, resource }) => ({ kind: 'entry' as const, text, resource })),
+    ...items.map(({ text, display, resource }) => ({
+      kind: 'entry' as const,
+      text,
+      head: entryHeadPhrase(display),
+      resource,
+    })),
     ...quoteLines(false),
     { kind: 'absence', text: absence?.text ?? '' },
     { kind: 'omitted', text: omissionPhrase(omitted) },

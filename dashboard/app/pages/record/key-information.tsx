@@ -88,13 +88,17 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
       {items.length + remarks.length === 0 ? null : (
         <ul class="held" data-section={section} data-grave={isGrave && items.length > 0 ? '' : undefined}>
-          {[...items, ...remarks].map(({ kind, text, record, isItem }, i) => (
+          {[...items, ...remarks].map(({ kind, text, head, record, isItem }, i) => (
             <li key={i} data-kind={kind} class={isItem && i >= shown ? 'print-only' : undefined}>
               {kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}
               {record === '' || base === undefined ? (
-                <span class={isItem ? undefined : 'sentence'}>{formatPhrase(text)}</span>
+                <span class={isItem ? undefined : 'sentence'}>
+                  <LineText text={text} head={head} />
+                </span>
               ) : (
-                <a href={`${base}/records/${record}`}>{formatPhrase(text)}</a>
+                <a href={`${base}/records/${record}`}>
+                  <LineText text={text} head={head} />
+                </a>
               )}
             </li>
           ))}
@@ -106,5 +110,17 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
         </Button>
       )}
     </Panel>
+  );
+}
+
+/** Emphasises the name, so that a list of medicines can be scanned without reading every dose. */
+function LineText(line: Pick<KeyInformationSectionView['lines'][number], 'text' | 'head'>) {
+  const [text, head] = [formatPhrase(line.text), formatPhrase(line.head ?? '')];
+  if (head === '' || !text.startsWith(head)) return <>{text}</>;
+  return (
+    <>
+      <b>{head}</b>
+      {text.slice(head.length)}
+    </>
   );
 }

@@ -82,11 +82,13 @@ export function PatientChart(props: {
 function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformation: KeyInformationView }) {
   const { reader, chartRef, base } = chart;
   const { sections, banner, lastNote } = keyInformation;
+  // The header has the blood group; a card is only worth its room when there is more to say.
+  const cards = sections.filter(({ section, lines }) => section !== 'blood-group' || lines.length > 1);
   const isShared = reader === 'colleague';
   const latest = useCall('record.latest', chartRef);
   return (
     <div class="chart-columns">
-      <KeyInformationSections sections={sections} gap={banner.gap} base={base} />
+      <KeyInformationSections sections={cards} gap={banner.gap} base={base} />
       <div class="stack">
         <RecordAccessGuard state={latest} chart={chart}>
           {({ vitals, results, proof }) => {

@@ -34,7 +34,13 @@ export interface BannerView extends PatientBannerData {
 export interface KeyInformationSectionView {
   section: KeyInformationSectionId;
   /** `record`: id in hex; empty inside of a document. `isItem`: an entry or a quote, as opposed to a remark on the section. */
-  lines: { kind: KeyInformationLine['kind']; text: Phrase; record: string; isItem: boolean }[];
+  lines: {
+    kind: KeyInformationLine['kind'];
+    text: Phrase;
+    head?: Phrase | undefined;
+    record: string;
+    isItem: boolean;
+  }[];
   /** Why nothing stands here, when that does not mean that there is nothing. */
   gap: MissingReason | null;
 }
@@ -157,9 +163,10 @@ export function buildKeyInformationView(
     ),
     banner: { ...banner, gap, bloodGroup },
     sections: keyInformation.map((group) => {
-      const lines = sectionLines(group).map(({ kind, text, resource }) => ({
+      const lines = sectionLines(group).map(({ kind, text, head, resource }) => ({
         kind,
         text,
+        head,
         record: (resource && ids.get(resource)) ?? '',
         isItem: kind === 'entry' || kind === 'quote',
       }));

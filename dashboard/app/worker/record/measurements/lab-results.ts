@@ -58,7 +58,7 @@ export function labResultViews(
       const course = labResultPlot(series, nowMs);
       return series.current.map((result) => ({ ...valueView(result), course }));
     })
-    .toSorted((a, b) => urgency(b) - urgency(a) || b.timeMs - a.timeMs);
+    .toSorted((a, b) => urgency(b) - urgency(a) || b.timeMs - a.timeMs || b.flags.length - a.flags.length);
 }
 
 /** What one measurement is part of. */
