@@ -18,7 +18,14 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
   process.umask(0o077);
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const backend = await native.createNativeBackend();
-  const node = await createNode({ config, genesis, nodeRoot, backend, logger });
+  const node = await createNode({
+    config,
+    genesis,
+    nodeRoot,
+    backend,
+    logger,
+    onRestartNeeded: restartAtExit,
+  });
   const disk = new DiskSpace(config.dataDir);
   const monitor =
     config.monitor &&
@@ -63,6 +70,18 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
     },
   };
 };
+
+/**
+ * Runs the same command again under the same process id, however this run ends, unless the operator ended it. Windows has no
+ * `execve`, so there the service manager restarts the node.
+ */
+function restartAtExit(): void {
+  process.once('exit', () => {
+    if (ended.signal.aborted || process.platform === 'win32') return;
+    const { execPath, execArgv, argv, env } = process;
+    process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], env);
+  });
+}
 
 const ended = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());

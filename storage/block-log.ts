@@ -1,6 +1,9 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openJournal, type Journal, type JournalDisk, type JournalOptions } from './journal.ts';
+import type { Damage } from './damage.ts';
+import { JOURNAL_PAGE_BYTES, scanJournal } from './journal-format.ts';
+import { JOURNAL_FILE, openJournal, type Journal, type JournalDisk, type JournalOptions } from './journal.ts';
 import { StorageError } from './storage-error.ts';
 
 /** What one of the two logs may hold before its blocks are synced in their files and it is emptied. */
@@ -8,6 +11,7 @@ export const BLOCK_LOG_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Of that size, times this, who writes waits until there is room. */
 const FULL_TIMES_MAX = 4;
+const SLOT_NAMES = ['0', '1'];
 
 export interface BlockLogInit {
   readonly directory: string;
@@ -57,7 +61,7 @@ export class BlockLog {
    * @throws StorageError `read-failed`
    */
   static async open(init: BlockLogInit): Promise<BlockLog> {
-    const slots = ['0', '1'].map((name) => join(init.directory, name));
+    const slots = SLOT_NAMES.map((name) => join(init.directory, name));
     let damaged = 0;
     const opened: Slot[] = [];
     for (const [number, directory] of slots.entries()) {
@@ -170,6 +174,27 @@ export class BlockLog {
       slot.hasFailed = false;
     } else await slot.journal.rewrite([]);
     slot.names.clear();
+  }
+}
+
+/** Checks the logs of the closed block store under `directory` without changing them. */
+export function findBlockLogDamage(directory: string): Damage[] {
+  if (!existsSync(directory)) return [];
+  return SLOT_NAMES.flatMap((name): Damage[] => {
+    const file = join(directory, 'log', name, JOURNAL_FILE);
+    const place = existsSync(file) ? damagedPlace(readFileSync(file)) : 'missing';
+    return place === undefined ? [] : [{ part: 'records', file, place }];
+  });
+}
+
+function damagedPlace(log: Buffer): string | undefined {
+  try {
+    // A crash cuts a write between two pages.
+    const isCut = scanJournal(log).wholeBytes < log.length && log.length % JOURNAL_PAGE_BYTES !== 0;
+    return isCut ? `cut short at byte ${log.length}` : undefined;
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    return `entry at byte ${error.facts['offset']}`;
   }
 }
 

@@ -1,6 +1,16 @@
 import { hash } from 'node:crypto';
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
-import { basename } from 'node:path';
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readdirSync,
+  readSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
 import { InlineSyncBudget, withPreallocation } from './inline-sync.ts';
 import { GroupSync } from './group-sync.ts';
 
@@ -15,6 +25,18 @@ export interface ChainEntry {
 const HEADER_BYTES = 32;
 const SUM_AT = 16;
 
+/** Finds a ledger's chain file without its database. A crash may have left empty ones beside it. */
+export function findChainFile(directory: string): string | undefined {
+  return (existsSync(directory) ? readdirSync(directory) : [])
+    .filter((name) => /^chain-[0-9a-f]{16}\.log$/.test(name))
+    .map((name) => ({ file: join(directory, name), stats: statSync(join(directory, name)) }))
+    .filter(({ stats }) => stats.size > 0)
+    .toSorted((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)[0]?.file;
+}
+
+const sizeOf = ({ block, certificate, changes }: ChainEntry): number =>
+  HEADER_BYTES + block.length + certificate.length + changes.length;
+
 /**
  * Blocks one behind the other, each written once and never changed:
  *
@@ -27,6 +49,7 @@ const SUM_AT = 16;
  * last sync may be there in part after a crash: the first entry that can not be read ends the file, as in a write-ahead log.
  */
 export class ChainFile {
+  readonly path: string;
   readonly #fd: number;
   readonly #name: Buffer;
   readonly #sync: GroupSync;
@@ -38,6 +61,7 @@ export class ChainFile {
 
   /** @param flags of `open`: `wx+` makes the file, `r+` and `r` open it */
   constructor(file: string, flags: 'wx+' | 'r+' | 'r') {
+    this.path = file;
     this.#fd = openSync(file, flags, 0o600);
     this.#name = Buffer.from(basename(file));
     this.#sync = new GroupSync(file);
@@ -100,7 +124,18 @@ export class ChainFile {
       const entry = this.read(this.#end, next);
       if (entry === undefined) return found;
       found.set(next, this.#end);
-      this.#end += HEADER_BYTES + entry.block.length + entry.certificate.length + entry.changes.length;
+      this.#end += sizeOf(entry);
+    }
+  }
+
+  /** Every entry up to the first unreadable one. Heights jump where a snapshot was installed. */
+  *positions(): Generator<[height: number, position: number]> {
+    const height = Buffer.alloc(4);
+    for (let at = 0; this.#fill(height, at);) {
+      const entry = this.read(at, height.readUInt32BE());
+      if (entry === undefined) return;
+      yield [entry.height, at];
+      at += sizeOf(entry);
     }
   }
 

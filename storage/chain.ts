@@ -1,9 +1,12 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync, SQLOutputValue, StatementSync } from 'node:sqlite';
 import { ChainFile, type ChainEntry } from './chain-file.ts';
+import { DamageError } from './damage.ts';
 import { syncDirectoryNow } from './durable-file.ts';
-import { BLOCKS_PER_WRITE } from './ledger-schema.ts';
+import { BLOCKS_PER_WRITE, migrate } from './ledger-schema.ts';
+import { tableDamage, verifyRow, withChecksum, type CheckedTable, type Row } from './row-checksum.ts';
 import { STEP_BYTES } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -28,15 +31,18 @@ export class Chain {
     this.#database = database;
     this.#directory = dirname(file);
     this.#height = this.#highestRow();
-    const name = this.#prepare('SELECT name FROM chain_file').get()?.['name'];
+    const name = this.#row('chain_file', '')?.['name'];
+    const known = this.#row('positions', 'ORDER BY height DESC LIMIT 1');
+    if (name === undefined && known !== undefined) throw tableDamage(database, 'chain_file', 'no row');
     if (name === undefined) return;
-    this.#file = new ChainFile(join(this.#directory, String(name)), mode === 'write' ? 'r+' : 'r');
-    const known = this.#prepare('SELECT * FROM positions ORDER BY height DESC LIMIT 1').get();
+    const path = join(this.#directory, String(name));
+    if (!existsSync(path)) throw new DamageError({ part: 'chain', file: path, place: 'missing' });
+    this.#file = new ChainFile(path, mode === 'write' ? 'r+' : 'r');
     const from = known === undefined ? this.#height + 1 : Number(known['height']);
     this.#newest = this.#file.follow(Number(known?.['position'] ?? 0), from);
     if (known !== undefined && this.#newest.size === 0) {
       this.#file.close();
-      throw damaged(from);
+      throw this.#damaged(from, Number(known['position']));
     }
     const reached = from + this.#newest.size - 1;
     const hasSnapshot = this.#height > reached;
@@ -59,17 +65,15 @@ export class Chain {
   at(height: number): ChainEntry | undefined {
     const position = this.#newest.get(height) ?? this.#positionOf(height);
     if (position !== undefined) return this.#read(height, position);
-    const row = this.#prepare(
-      'SELECT block, certificate, rows FROM blocks LEFT JOIN changes USING (height) WHERE height = ?',
-    ).get(height);
-    return row === undefined
-      ? undefined
-      : {
-          height,
-          block: blobOf(row['block']),
-          certificate: blobOf(row['certificate']),
-          changes: row['rows'] === null ? new Uint8Array(0) : blobOf(row['rows']),
-        };
+    const row = this.#row('blocks', 'WHERE height = ?', height);
+    if (row === undefined) return undefined;
+    const changes = this.#row('changes', 'WHERE height = ?', height)?.['rows'] ?? new Uint8Array(0);
+    return {
+      height,
+      block: blobOf(row['block']),
+      certificate: blobOf(row['certificate']),
+      changes: blobOf(changes),
+    };
   }
 
   /** The blocks in the file above a height and above any installed snapshot, oldest first. */
@@ -77,7 +81,7 @@ export class Chain {
     const { last } = this.#prepare('SELECT coalesce(max(height), 0) AS last FROM blocks').get() ?? {};
     for (let height = Math.max(after, Number(last)) + 1; height <= this.#height; height += 1) {
       const entry = this.at(height);
-      if (entry === undefined) throw damaged(height);
+      if (entry === undefined) throw tableDamage(this.#database, 'positions', `row ${height}`);
       yield entry;
     }
   }
@@ -87,16 +91,19 @@ export class Chain {
     // A statement of its own: two may walk at a time.
     const changes = this.#database.prepare('SELECT * FROM changes WHERE height > ? ORDER BY height');
     for (const row of changes.iterate(height))
-      yield { height: Number(row['height']), changes: blobOf(row['rows']) };
+      yield {
+        height: Number(row['height']),
+        changes: blobOf(verifyRow(this.#database, 'changes', row)['rows']),
+      };
     for (const entry of this.inFile(height)) if (entry.changes.length > 0) yield entry;
   }
 
   /** Within a transaction of the caller: puts those blocks from elsewhere that the file does not have. */
   put(blocks: Iterable<Omit<ChainEntry, 'changes'>>): void {
-    const insert = this.#prepare('INSERT OR REPLACE INTO blocks VALUES (?, ?, ?)');
+    const insert = this.#prepare('INSERT OR REPLACE INTO blocks VALUES (?, ?, ?, ?)');
     for (const { height, block, certificate } of blocks) {
       if (!this.#newest.has(height) && this.#positionOf(height) === undefined)
-        insert.run(height, block, certificate);
+        insert.run(...withChecksum(height, block, certificate));
     }
   }
 
@@ -125,7 +132,9 @@ export class Chain {
   /** Within a transaction of the caller, after `syncNow`: writes the positions that the database does not have. */
   writePositions(): void {
     for (const [height, position] of this.#newest)
-      this.#prepare('INSERT OR REPLACE INTO positions VALUES (?, ?)').run(height, position);
+      this.#prepare('INSERT OR REPLACE INTO positions VALUES (?, ?, ?)').run(
+        ...withChecksum(height, position),
+      );
   }
 
   /** The transaction is there for good. */
@@ -138,18 +147,27 @@ export class Chain {
   }
 
   #highestRow(): number {
-    return Number(this.#prepare('SELECT max(height) AS height FROM blocks').get()?.['height']);
+    return Number(this.#row('blocks', 'ORDER BY height DESC LIMIT 1')?.['height'] ?? 0);
   }
 
   #positionOf(height: number): number | undefined {
-    const row = this.#prepare('SELECT position FROM positions WHERE height = ?').get(height);
+    const row = this.#row('positions', 'WHERE height = ?', height);
     return row === undefined ? undefined : Number(row['position']);
   }
 
   #read(height: number, position: number): ChainEntry {
     const entry = this.#file?.read(position, height);
-    if (entry === undefined) throw damaged(height);
+    if (entry === undefined) throw this.#damaged(height, position);
     return entry;
+  }
+
+  #damaged(height: number, position: number): DamageError {
+    const place = `block ${height}, at byte ${position}`;
+    return new DamageError({ part: 'chain', file: this.#file?.path ?? this.#directory, place });
+  }
+
+  #row(table: CheckedTable, clause: string, ...values: number[]): Row | undefined {
+    return verifyRow(this.#database, table, this.#prepare(`SELECT * FROM ${table} ${clause}`).get(...values));
   }
 
   /** The file is there before the database says so: after a crash between the two nobody asks for it. */
@@ -157,7 +175,7 @@ export class Chain {
     const name = `chain-${randomBytes(8).toString('hex')}.log`;
     const file = new ChainFile(join(this.#directory, name), 'wx+');
     syncDirectoryNow(this.#directory);
-    this.#prepare('INSERT INTO chain_file VALUES (?)').run(name);
+    this.#prepare('INSERT INTO chain_file VALUES (?, ?)').run(...withChecksum(name));
     return file;
   }
 
@@ -178,8 +196,8 @@ export function* importChainFile(
   from: string,
   stepBytes = STEP_BYTES,
 ): Generator<[height: number, last: number]> {
-  const hasFile = copy.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'chain_file'").get();
-  if (hasFile === undefined || copy.prepare('SELECT 1 FROM chain_file').get() === undefined) return;
+  migrate(copy);
+  if (copy.prepare('SELECT 1 FROM chain_file').get() === undefined) return;
   const highest = (table: string): number =>
     Number(copy.prepare(`SELECT max(height) AS height FROM ${table}`).get()?.['height']);
   const chain = new Chain(copy, from, 'read');
@@ -189,8 +207,8 @@ export function* importChainFile(
     const last = Math.min(chain.height, Math.max(known, highest('blocks')) + BLOCKS_PER_WRITE - 1);
     const next = copy.prepare('SELECT min(height) AS height FROM positions');
     const [block, changes, gone] = [
-      copy.prepare('INSERT INTO blocks VALUES (?, ?, ?)'),
-      copy.prepare('INSERT INTO changes VALUES (?, ?)'),
+      copy.prepare('INSERT INTO blocks VALUES (?, ?, ?, ?)'),
+      copy.prepare('INSERT INTO changes VALUES (?, ?, ?)'),
       copy.prepare('DELETE FROM positions WHERE height = ?'),
     ] as const;
     copy.exec('BEGIN');
@@ -198,10 +216,11 @@ export function* importChainFile(
       const height = Number(next.get()?.['height'] ?? reached + 1);
       if (height > last) break;
       const entry = chain.at(height);
-      if (entry === undefined || height > reached + 1) throw damaged(Math.min(height, reached + 1));
-      block.run(height, entry.block, entry.certificate);
+      if (entry === undefined || height > reached + 1)
+        throw tableDamage(copy, 'positions', `row ${Math.min(height, reached + 1)}`);
+      block.run(...withChecksum(height, entry.block, entry.certificate));
       // An installed snapshot already contains the changes of the blocks before it.
-      if (height > reached && entry.changes.length > 0) changes.run(height, entry.changes);
+      if (height > reached && entry.changes.length > 0) changes.run(...withChecksum(height, entry.changes));
       gone.run(height);
       reached = Math.max(reached, height);
       bytes += entry.block.length + entry.certificate.length + entry.changes.length;
@@ -217,8 +236,6 @@ export function* importChainFile(
     chain.close();
   }
 }
-
-const damaged = (height: number): StorageError => new StorageError('read-failed', { facts: { height } });
 
 function blobOf(value: SQLOutputValue | undefined): Uint8Array {
   if (value instanceof Uint8Array) return value;

@@ -21,6 +21,7 @@ import {
   type LoadedBlock,
 } from './block-file.ts';
 import { BlockLog } from './block-log.ts';
+import type { DamageListener } from './damage.ts';
 import { replaceFile, syncDirectory } from './durable-file.ts';
 import type { JournalDisk } from './journal.ts';
 import { KeyedQueue } from './keyed-queue.ts';
@@ -43,6 +44,13 @@ const FILE_NAME = /^[0-9a-f]{64}$/;
 type BlockSource = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 export interface BlockstoreOptions {
+  /**
+   * `read` changes nothing on the disk, so another process may have the store open. `archive` writes without the log, so that
+   * a reader finds every block after a crash. Default: `live`.
+   */
+  readonly mode?: 'live' | 'archive' | 'read';
+  /** Hears of each block that does not match its hash. */
+  readonly onDamage?: DamageListener;
   /** Whether a block, by the SHA-256 of its bytes, was erased: it is neither taken nor given any more. Default: none. */
   readonly isErased?: (digest: Uint8Array) => boolean;
   /** What the log asks of the disk; a test passes one that fails. */
@@ -78,12 +86,14 @@ export class DurableBlockstore extends BaseBlockstore {
   readonly #queue = new KeyedQueue();
   readonly #isErased: (digest: Uint8Array) => boolean;
   readonly #openLog: () => Promise<BlockLog>;
+  readonly #options: BlockstoreOptions;
   #log: BlockLog | undefined;
   #quarantined = 0;
 
   /** Use `openBlockstore`: it makes the directories and clears leftovers. `directory` must be absolute. */
   constructor(directory: string, options: BlockstoreOptions = {}) {
     super();
+    this.#options = options;
     this.#isErased = options.isErased ?? (() => false);
     this.#blocks = join(directory, 'blocks');
     this.#temporary = join(directory, 'temporary');
@@ -105,11 +115,18 @@ export class DurableBlockstore extends BaseBlockstore {
   }
 
   async open(): Promise<void> {
+    const { mode = 'live' } = this.#options;
+    if (mode === 'read') return;
     // Whatever lies here was never acknowledged.
     await rm(this.#temporary, { recursive: true, force: true });
     await mkdir(this.#temporary, { recursive: true });
     await mkdir(this.#quarantine, { recursive: true });
     await mkdir(this.#blocks, { recursive: true });
+    if (mode === 'live') await this.#replayLog();
+    await syncDirectory(resolve(this.#blocks, '..'));
+  }
+
+  async #replayLog(): Promise<void> {
     const log = await this.#openLog();
     this.#quarantined += log.damaged;
     log.replay((name, bytes) => {
@@ -117,13 +134,16 @@ export class DurableBlockstore extends BaseBlockstore {
         this.#place(name, bytes);
     });
     this.#log = log;
-    await syncDirectory(resolve(this.#blocks, '..'));
   }
 
   /** Waits for writes under way. */
   async close(): Promise<void> {
     await this.#queue.idle();
     await this.#log?.close();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
   }
 
   /** @throws StorageError `block-erased` | `block-mismatch` | `block-too-large` | `block-unsupported` | `disk-full` | `write-failed` */
@@ -226,6 +246,7 @@ export class DurableBlockstore extends BaseBlockstore {
 
   /** All blocks in no order, under raw CIDs: the codec is not kept. Blocks put meanwhile may or may not appear. */
   override async *getAll(options: ReadOptions = {}): AsyncGenerator<Pair> {
+    if (!existsSync(this.#blocks)) return;
     for await (const shard of await opendir(this.#blocks)) {
       if (!shard.isDirectory()) continue;
       for await (const file of await opendir(join(this.#blocks, shard.name))) {
@@ -313,6 +334,12 @@ export class DurableBlockstore extends BaseBlockstore {
   async #setAside(name: string): Promise<void> {
     // Looked at again inside the queue: a put may have repaired the file since it was read.
     if ((await this.#load(name)) !== 'damaged') return;
+    this.#options.onDamage?.({
+      part: 'records',
+      file: this.#path(name),
+      place: 'contents do not match the hash',
+    });
+    if (this.#options.mode === 'read') return;
     await rename(this.#path(name), join(this.#quarantine, name));
     this.#quarantined += 1;
   }
@@ -365,5 +392,6 @@ async function isThere(file: string): Promise<boolean> {
 
 /** The file that was begun is removed again: nothing half-written stays. */
 function isFull(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
+  if (!(error instanceof Error)) return false;
+  return ('code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')) || isFull(error.cause);
 }

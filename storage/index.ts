@@ -12,6 +12,18 @@ export {
   type BlockCount,
   type CopyOptions,
 } from './backup.ts';
+export { findBlockLogDamage } from './block-log.ts';
+export { findChainFile } from './chain-file.ts';
+export {
+  damageBehind,
+  DAMAGED_PARTS,
+  DamageError,
+  describeDamage,
+  type Damage,
+  type DamageListener,
+} from './damage.ts';
+export { openLedgerReader, verifyLedgerFiles, type LedgerReader } from './ledger-reader.ts';
+export { DAMAGED_DATABASE_FILE, rebuildLedgerDatabase } from './ledger-rebuild.ts';
 export { compactDatabase } from './compaction.ts';
 export { replaceFile, syncDirectoryNow } from './durable-file.ts';
 export { lockDirectory, lockHolderPid } from './directory-lock.ts';
@@ -33,7 +45,7 @@ export { openLedgerStore, type LedgerCommit, type LedgerStore, type StoredBlock 
 export { placement } from './placement.ts';
 export { isCopyComplete } from './row-copy.ts';
 export type { PrivateRow } from './row-log.ts';
-export { openStatePages, PAGES_FILE, type StatePages } from './state-pages.ts';
+export { openStatePages, PAGES_BYTES_MIN, PAGES_FILE, type StatePages } from './state-pages.ts';
 export type { StateRow } from './state-rows.ts';
 export { SubmissionLog } from './submission-log.ts';
 export {

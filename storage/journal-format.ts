@@ -22,7 +22,7 @@ export const GROUP_HEADER_BYTES = 32;
 const MAGIC = Buffer.from('PHRJ');
 const SUM_BYTES = 8;
 /** What systems write at once, however little of it has changed. */
-const PAGE_BYTES = 4096;
+export const JOURNAL_PAGE_BYTES = 4096;
 /** No record is so long. Not zeros: those say that a sector was never written. */
 const FILLING = 0xffffffff;
 /** Disks write sectors of at least this size whole; one never written reads as zeros in a fresh file. */
@@ -38,7 +38,7 @@ export interface JournalScan {
 /** One group as it goes to the disk at `position` of the file. @param sequence 1 for the first group of a file */
 export function encodeGroup(sequence: number, records: readonly Uint8Array[], position: number): Uint8Array {
   const bytes = records.reduce((sum, record) => sum + 4 + record.byteLength, GROUP_HEADER_BYTES);
-  const end = Math.ceil((position + bytes) / PAGE_BYTES) * PAGE_BYTES;
+  const end = Math.ceil((position + bytes) / JOURNAL_PAGE_BYTES) * JOURNAL_PAGE_BYTES;
   const group = Buffer.allocUnsafe(end - position).fill(0xff);
   const payloadBytes = group.byteLength - GROUP_HEADER_BYTES;
   let offset = GROUP_HEADER_BYTES;

@@ -24,7 +24,7 @@ export const JOURNAL_RECORD_BYTES_MAX = 32 * 1024 * 1024;
 /** Linux can write and sync in one call: one trip to another thread and back, not two. */
 const DSYNC = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
-const JOURNAL_FILE = 'journal.log';
+export const JOURNAL_FILE = 'journal.log';
 const REWRITE_FILE = 'journal.rewrite';
 
 /** What the journal asks of the disk; a test passes one that fails. */

@@ -1,4 +1,5 @@
 import type { DatabaseSync } from 'node:sqlite';
+import { CHECKED_TABLES, checksumOf } from './row-checksum.ts';
 import { StorageError } from './storage-error.ts';
 
 export const DATABASE_FILE = 'ledger.sqlite';
@@ -19,7 +20,7 @@ export const PAGE_BYTES = 1024;
 const REPAGED_BYTES_MAX = 1024 ** 3;
 
 /** Version of the tables below, kept in `PRAGMA user_version`; a store of another version is refused, not guessed at. */
-export const LEDGER_SCHEMA_VERSION = 4;
+export const LEDGER_SCHEMA_VERSION = 5;
 
 /** What the first release made. New rows of `state` and `transactions` lie elsewhere; those that are here stay. */
 const FIRST_SCHEMA = `
@@ -47,12 +48,30 @@ const THIRD_SCHEMA = `
   CREATE TABLE positions (height INTEGER PRIMARY KEY, position INTEGER NOT NULL) STRICT;
 `;
 
-/** Rows of a state as they are at one height. */
-export const stateTable = (name: string): string =>
-  `CREATE TABLE ${name} (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;`;
-
 /** A state of others gathers in `coming`; once it has taken the place of `state`, `base` has its height. */
-const SCHEMA = `${stateTable('coming')} CREATE TABLE base (height INTEGER NOT NULL) STRICT;`;
+const FOURTH_SCHEMA = `
+  CREATE TABLE coming (key BLOB PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
+  CREATE TABLE base (height INTEGER NOT NULL) STRICT;
+`;
+
+/** Adds checksums and row counts; see row-checksum.ts. */
+const FIFTH_SCHEMA = `
+  ${Object.entries(CHECKED_TABLES)
+    .map(
+      ([table, { columns }]) => `
+        ALTER TABLE ${table} ADD COLUMN checksum INTEGER;
+        UPDATE ${table} SET checksum = checksum_of(${columns.join(', ')});`,
+    )
+    .join('')}
+  CREATE TABLE row_counts (recent INTEGER NOT NULL, private INTEGER NOT NULL) STRICT;
+  INSERT INTO row_counts VALUES ((SELECT count(*) FROM recent), (SELECT count(*) FROM private));
+`;
+
+/** The statements that lead from each version to the next. */
+export const MIGRATIONS = [FIRST_SCHEMA, SECOND_SCHEMA, THIRD_SCHEMA, FOURTH_SCHEMA, FIFTH_SCHEMA];
+
+export const schemaVersionOf = (database: DatabaseSync): number =>
+  Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
 
 /** The first release had pages of 4096 bytes. All or nothing after any crash, and again at the next start when it did not go. */
 export function migratePageSize(database: DatabaseSync): void {
@@ -70,11 +89,12 @@ export function migratePageSize(database: DatabaseSync): void {
 }
 
 export function migrate(database: DatabaseSync): void {
-  const version = Number(database.prepare('PRAGMA user_version').get()?.['user_version']);
+  const version = schemaVersionOf(database);
   if (version === LEDGER_SCHEMA_VERSION) return;
   if (version < 0 || version > LEDGER_SCHEMA_VERSION)
     throw new StorageError('schema-unknown', { facts: { version, known: LEDGER_SCHEMA_VERSION } });
+  database.function('checksum_of', { varargs: true }, checksumOf);
   // One transaction, the version with it: a crash leaves either no tables or all.
-  const tables = [FIRST_SCHEMA, SECOND_SCHEMA, THIRD_SCHEMA, SCHEMA].slice(version).join('');
+  const tables = MIGRATIONS.slice(version).join('');
   database.exec(`BEGIN IMMEDIATE; ${tables} PRAGMA user_version = ${LEDGER_SCHEMA_VERSION}; COMMIT;`);
 }

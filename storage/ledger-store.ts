@@ -4,6 +4,7 @@ import { DatabaseSync, type SQLOutputValue, type StatementSync } from 'node:sqli
 import { Chain } from './chain.ts';
 import type { ChainEntry } from './chain-file.ts';
 import { Checkpoints } from './checkpoints.ts';
+import { asDatabaseDamage, DamageError, type DamageListener } from './damage.ts';
 import { StagedSnapshot } from './staged-snapshot.ts';
 import {
   BLOCKS_PER_WRITE,
@@ -15,10 +16,11 @@ import {
   PAGE_BYTES,
 } from './ledger-schema.ts';
 import { PrivateRows } from './private-rows.ts';
+import { verifyRow } from './row-checksum.ts';
 import { removeCopy } from './row-copy.ts';
 import { decodeRows, encodeRows, type PrivateRow } from './row-log.ts';
 import { GroupSync } from './group-sync.ts';
-import { openStatePages, type StatePages } from './state-pages.ts';
+import { openStatePages, PAGES_FILE, type StatePages } from './state-pages.ts';
 import { STATE_NAMESPACE, StateRows, type StateRow } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -66,7 +68,7 @@ export interface LedgerStore {
   readonly stateRows: StateRows;
   /** The state in pages, made from its rows and kept beside them: opened when first asked for, closed with the store. */
   pages(): StatePages;
-  /** Writes a row that is private to this node, in a namespace such as 'evidence'. */
+  /** Writes a row that is private to this node, in a namespace such as 'evidence'. See also node/ledger/local-rows.ts. */
   put(namespace: string, key: Uint8Array, value: Uint8Array): void;
   get(namespace: string, key: Uint8Array): Uint8Array | undefined;
   delete(namespace: string, key: Uint8Array): void;
@@ -103,8 +105,10 @@ export interface LedgerStore {
   close(): void;
 }
 
-/** Bounds that a test makes small. */
 export interface LedgerStoreInit {
+  /** Hears of damage before the call that met it throws. */
+  readonly onDamage?: DamageListener;
+  /** Bounds that a test makes small. */
   readonly rowLogBytesMax?: number;
   readonly logBytesMax?: number;
 }
@@ -121,11 +125,13 @@ class SqliteLedgerStore implements LedgerStore {
   readonly #statements = new Map<string, StatementSync>();
   /** The first release kept the places of transactions in a table, to which nothing is added any more. */
   readonly #hasFirstPlaces: boolean;
+  readonly #onDamage: DamageListener | undefined;
   #pages: StatePages | undefined;
   #open = true;
 
   constructor(database: DatabaseSync, file: string, init: LedgerStoreInit) {
     this.#directory = dirname(file);
+    this.#onDamage = init.onDamage;
     this.#database = database;
     this.#chain = new Chain(database, file);
     this.stateRows = new StateRows(database, this.#chain);
@@ -141,8 +147,7 @@ class SqliteLedgerStore implements LedgerStore {
   }
 
   head(): StoredBlock | undefined {
-    this.#assertOpen();
-    const head = this.#chain.at(this.#chain.height);
+    const head = this.#read(() => this.#chain.at(this.#chain.height));
     return head && { height: head.height, block: head.block, certificate: head.certificate };
   }
 
@@ -166,8 +171,7 @@ class SqliteLedgerStore implements LedgerStore {
   }
 
   blockAt(height: number): { block: Uint8Array; certificate: Uint8Array } | undefined {
-    this.#assertOpen();
-    const entry = this.#chain.at(height);
+    const entry = this.#read(() => this.#chain.at(height));
     return entry && { block: entry.block, certificate: entry.certificate };
   }
 
@@ -200,7 +204,13 @@ class SqliteLedgerStore implements LedgerStore {
       return { height: view.getUint32(0), index: view.getUint32(4) };
     }
     if (!this.#hasFirstPlaces) return undefined;
-    const row = this.#prepare('SELECT height, position FROM transactions WHERE hash = ?').get(hash);
+    const row = this.#read(() =>
+      verifyRow(
+        this.#database,
+        'transactions',
+        this.#prepare('SELECT * FROM transactions WHERE hash = ?').get(hash),
+      ),
+    );
     return row === undefined
       ? undefined
       : { height: integer(row['height']), index: integer(row['position']) };
@@ -208,7 +218,7 @@ class SqliteLedgerStore implements LedgerStore {
 
   pages(): StatePages {
     this.#assertOpen();
-    this.#pages ??= openStatePages(this.#directory);
+    this.#pages ??= openStatePages(this.#directory, PAGES_FILE, { onDamage: this.#onDamage });
     return this.#pages;
   }
 
@@ -246,8 +256,7 @@ class SqliteLedgerStore implements LedgerStore {
   }
 
   get(namespace: string, key: Uint8Array): Uint8Array | undefined {
-    this.#assertOpen();
-    return this.#rows.get(namespace, key);
+    return this.#read(() => this.#rows.get(namespace, key));
   }
 
   delete(namespace: string, key: Uint8Array): void {
@@ -259,8 +268,7 @@ class SqliteLedgerStore implements LedgerStore {
   }
 
   range(namespace: string, prefix: Uint8Array, limit: number, from = prefix): [Uint8Array, Uint8Array][] {
-    this.#assertOpen();
-    return this.#rows.range(namespace, prefix, limit, from);
+    return this.#read(() => this.#rows.range(namespace, prefix, limit, from));
   }
 
   scrub(): boolean {
@@ -303,6 +311,15 @@ class SqliteLedgerStore implements LedgerStore {
     }
   }
 
+  #read<T>(read: () => T): T {
+    this.#assertOpen();
+    try {
+      return read();
+    } catch (error) {
+      throw reported(error, this.#directory, this.#onDamage);
+    }
+  }
+
   /** All of it is on the disk when this returns, or nothing after any crash. */
   #write(change: () => void): void {
     this.#assertOpen();
@@ -340,7 +357,7 @@ class SqliteLedgerStore implements LedgerStore {
       this.#database.exec('COMMIT');
     } catch (error) {
       if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
-      throw new StorageError('write-failed', { cause: error });
+      throw new StorageError('write-failed', { cause: reported(error, this.#directory, this.#onDamage) });
     }
   }
 
@@ -387,8 +404,16 @@ export function openLedgerStore(directory: string, init: LedgerStoreInit = {}): 
     return new SqliteLedgerStore(database, file, init);
   } catch (error) {
     database.close();
-    throw error instanceof StorageError ? error : new StorageError('read-failed', { cause: error });
+    const cause = reported(error, directory, init.onDamage);
+    throw cause instanceof StorageError ? cause : new StorageError('read-failed', { cause });
   }
+}
+
+/** Tells the listener if an error means damage, and returns the error to throw. */
+function reported(cause: unknown, directory: string, onDamage: DamageListener | undefined): unknown {
+  const error = asDatabaseDamage(cause, join(directory, DATABASE_FILE));
+  if (error instanceof DamageError) onDamage?.(error.damage);
+  return error;
 }
 
 function integer(value: SQLOutputValue | undefined): number {

@@ -1,4 +1,5 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
+import { verifyRow, verifyRowCount, withChecksum, type Row } from './row-checksum.ts';
 import { decodeRows, encodeRows, estimateRowBytes, type PrivateRow } from './row-log.ts';
 import { SortedMap } from './sorted-map.ts';
 
@@ -48,19 +49,27 @@ export class PrivateRows {
   constructor(database: DatabaseSync, logBytesMax = ROW_LOG_BYTES_MAX) {
     this.#database = database;
     this.#logBytesMax = logBytesMax;
-    for (const row of database.prepare('SELECT rows FROM recent ORDER BY number').iterate()) {
-      const rows = decodeRows(row['rows'] as Uint8Array);
+    let entries = 0;
+    for (const row of database.prepare('SELECT * FROM recent ORDER BY number').iterate()) {
+      const rows = decodeRows(verifyRow(database, 'recent', row)['rows'] as Uint8Array);
+      entries += 1;
       this.#logBytes += estimateRowBytes(rows);
       for (const [namespace, key, value] of rows)
         this.#fresh.set(nameOf(namespace, key), value && textOf(value));
     }
+    verifyRowCount(database, 'recent', entries);
   }
 
   get(namespace: string, key: Uint8Array): Uint8Array | undefined {
     const fresh = this.#fresh.get(nameOf(namespace, key));
     if (fresh !== undefined) return fresh === null ? undefined : bytesOf(fresh);
-    const row = this.#prepare('SELECT value FROM private WHERE room = ? AND key = ?').get(namespace, key);
-    return row?.['value'] as Uint8Array | undefined;
+    const row = this.#prepare('SELECT * FROM private WHERE room = ? AND key = ?').get(namespace, key);
+    return row && this.#entryOf(row)[1];
+  }
+
+  #entryOf(row: Row): [key: Uint8Array, value: Uint8Array] {
+    const { key, value } = verifyRow(this.#database, 'private', row);
+    return [key as Uint8Array, value as Uint8Array];
   }
 
   /** As `LedgerStore.range`; a negative limit is none. */
@@ -74,22 +83,21 @@ export class PrivateRows {
   /** Those at their places in between the fresh ones, which stand for what is at theirs. */
   *#rowsFrom(namespace: string, prefix: Uint8Array, from: Uint8Array): Generator<[Uint8Array, Uint8Array]> {
     const [end, beginning] = [afterPrefix(prefix), nameOf(namespace, prefix)];
-    const sql = `SELECT key, value FROM private WHERE room = ? AND key >= ? ${end ? 'AND key < ?' : ''} ORDER BY key`;
+    const sql = `SELECT * FROM private WHERE room = ? AND key >= ? ${end ? 'AND key < ?' : ''} ORDER BY key`;
     const placed = this.#prepare(sql).iterate(...(end ? [namespace, from, end] : [namespace, from]));
     try {
       let next = placed.next();
       for (const [name, value] of this.#fresh.from(nameOf(namespace, from))) {
         if (!name.startsWith(beginning)) break;
         for (; !next.done; next = placed.next()) {
-          const [key, older] = [next.value['key'] as Uint8Array, next.value['value'] as Uint8Array];
+          const [key, older] = this.#entryOf(next.value);
           const olderName = nameOf(namespace, key);
           if (olderName > name) break;
           if (olderName < name) yield [key, older];
         }
         if (value !== null) yield [bytesOf(name.slice(namespace.length + 1)), bytesOf(value)];
       }
-      for (; !next.done; next = placed.next())
-        yield [next.value['key'] as Uint8Array, next.value['value'] as Uint8Array];
+      for (; !next.done; next = placed.next()) yield this.#entryOf(next.value);
     } finally {
       placed.return?.();
     }
@@ -126,7 +134,8 @@ export class PrivateRows {
     const encoded = encodeRows(rows);
     const pace = this.#logBytes > this.#logBytesMax ? DROPPED_WITH_EACH : 1;
     if (this.#moving?.areAllThere === true) this.#drop(this.#moving.through, pace * encoded.length);
-    this.#run('INSERT INTO recent (rows) VALUES (?)', encoded);
+    this.#run('INSERT INTO recent VALUES (?, ?, ?)', ...withChecksum(this.#lastNumber() + 1, encoded));
+    this.#run('UPDATE row_counts SET recent = recent + 1');
     this.#logBytes += estimateRowBytes(rows);
     if (this.#moving?.areAllThere === false)
       this.#move(this.#moving, PLACED_MIN + PLACED_WITH_EACH * rows.length);
@@ -163,10 +172,13 @@ export class PrivateRows {
     return isEmpty();
   }
 
+  #lastNumber(): number {
+    return Number(this.#prepare('SELECT max(number) AS last FROM recent').get()?.['last']);
+  }
+
   #begin(): Moving {
-    const { last } = this.#prepare('SELECT max(number) AS last FROM recent').get() ?? {};
     this.#logBytes = 0;
-    return { through: Number(last), name: '', areAllThere: false };
+    return { through: this.#lastNumber(), name: '', areAllThere: false };
   }
 
   /** Within the caller's transaction; undefined for a row that is at its place. */
@@ -191,13 +203,19 @@ export class PrivateRows {
       this.#moving = { through, name: row[0], areAllThere: false };
       break;
     }
+    let added = 0;
     for (const [name, value] of rows) {
       const end = name.indexOf(NAMESPACE_END);
       const [namespace, key] = [name.slice(0, end), bytesOf(name.slice(end + 1))];
-      if (value === null) this.#run('DELETE FROM private WHERE room = ? AND key = ?', namespace, key);
-      else this.#run('INSERT OR REPLACE INTO private VALUES (?, ?, ?)', namespace, key, bytesOf(value));
+      added -= this.#run('DELETE FROM private WHERE room = ? AND key = ?', namespace, key);
+      if (value !== null)
+        added += this.#run(
+          'INSERT INTO private VALUES (?, ?, ?, ?)',
+          ...withChecksum(namespace, key, bytesOf(value)),
+        );
       this.#change(name, undefined);
     }
+    this.#run('UPDATE row_counts SET private = private + ?', added);
   }
 
   /**
@@ -215,12 +233,14 @@ export class PrivateRows {
         return;
       }
       this.#run('DELETE FROM recent WHERE number = ?', Number(row['number']));
+      this.#run('UPDATE row_counts SET recent = recent - 1');
       this.#budgetBytes -= Number(row['bytes']);
     }
   }
 
-  #run(sql: string, ...values: (SQLInputValue | undefined)[]): void {
-    this.#prepare(sql).run(...(values as SQLInputValue[]));
+  /** Returns the number of rows changed. */
+  #run(sql: string, ...values: SQLInputValue[]): number {
+    return Number(this.#prepare(sql).run(...values).changes);
   }
 
   #prepare(sql: string): StatementSync {

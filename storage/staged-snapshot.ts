@@ -1,7 +1,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
-import { stateTable } from './ledger-schema.ts';
+import { withChecksum } from './row-checksum.ts';
 import { openStatePages, PAGES_FILE, type StatePages } from './state-pages.ts';
 import type { StateRow } from './state-rows.ts';
 
@@ -39,8 +39,8 @@ export class StagedSnapshot {
       this.#database
         .prepare(`DELETE FROM coming WHERE key >= ? ${to ? 'AND key < ?' : ''}`)
         .run(from, ...(to ? [to] : []));
-      const insert = this.#database.prepare('INSERT INTO coming VALUES (?, ?)');
-      for (const [key, value] of rows) insert.run(key, value);
+      const insert = this.#database.prepare('INSERT INTO coming VALUES (?, ?, ?)');
+      for (const [key, value] of rows) insert.run(...withChecksum(key, value));
     });
   }
 
@@ -70,9 +70,10 @@ export class StagedSnapshot {
 
   /** Within a transaction of the caller: the rows are the ledger's state at this height. */
   takeRows(height: number): void {
-    this.#dropping(`DROP TABLE state; ALTER TABLE coming RENAME TO state; ${stateTable('coming')}`);
+    this.#dropping(`DROP TABLE state; ALTER TABLE coming RENAME TO state;
+      CREATE TABLE coming (key BLOB PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER) STRICT, WITHOUT ROWID`);
     this.#database.exec('DELETE FROM base');
-    this.#database.prepare('INSERT INTO base VALUES (?)').run(height);
+    this.#database.prepare('INSERT INTO base VALUES (?, ?)').run(...withChecksum(height));
   }
 
   /** After that transaction, when the ledger's own pages are closed. Pages that a crash leaves behind their rows are made anew. */

@@ -2,6 +2,7 @@ import { closeSync, constants, fdatasync, fdatasyncSync, openSync, readSync, wri
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
+import { DamageError, type DamageListener } from './damage.ts';
 import { StorageError } from './storage-error.ts';
 
 export const PAGES_FILE = 'state.pages';
@@ -9,6 +10,8 @@ const FORMAT = 1;
 /** A page takes whole slots. The first two hold a head each, written in turn. */
 const SLOT_BYTES = 4096;
 const HEADS = 2;
+/** The size of a file that a node has used, at least. */
+export const PAGES_BYTES_MIN = HEADS * SLOT_BYTES;
 /** length (4) | CRC-32 (4), before the bytes of a page or head. */
 const FRAME_BYTES = 8;
 /** The number of a page is its first slot times this, plus how many it takes. */
@@ -29,6 +32,12 @@ interface Head {
 }
 const NOTHING: Head = { turn: 0, height: 0, free: 0, slots: HEADS, name: new Uint8Array(0) };
 
+interface StatePagesOptions {
+  readonly onDamage?: DamageListener | undefined;
+  /** For checks: damage is thrown, and the file is left as it is. */
+  readonly isReadOnly?: boolean;
+}
+
 export interface StateSave {
   /** Everything up to this block is in the state, and what the state is called. */
   readonly height: number;
@@ -45,6 +54,8 @@ export interface StateSave {
  */
 export class StatePages {
   readonly #file: number;
+  readonly #path: string;
+  readonly #options: StatePagesOptions;
   #head: Head;
   #slots: number;
   /** Free pages by how many slots they have. */
@@ -61,7 +72,9 @@ export class StatePages {
   #isDamaged = false;
   #isOpen = true;
 
-  constructor(file: number) {
+  constructor(file: number, path: string, options: StatePagesOptions) {
+    this.#path = path;
+    this.#options = options;
     this.#file = file;
     this.#head = this.#newestHead();
     this.#slots = this.#head.slots;
@@ -91,9 +104,19 @@ export class StatePages {
     this.#assertOpen();
     const page = this.#readSlots(Math.floor(number / SLOTS_MAX), number % SLOTS_MAX, mark);
     if (page !== undefined) return page;
+    throw this.#damaged(Math.floor(number / SLOTS_MAX));
+  }
+
+  #damaged(slot: number): DamageError {
+    const error = new DamageError({
+      part: 'state',
+      file: this.#path,
+      place: `page at byte ${slot * SLOT_BYTES}`,
+    });
     this.#isDamaged = true;
-    this.#clearHeads();
-    throw new StorageError('read-failed', { facts: { page: number } });
+    this.#options.onDamage?.(error.damage);
+    if (this.#options.isReadOnly !== true) this.#clearHeads();
+    return error;
   }
 
   /** Writes a page and gives its number. After a crash it is free unless it was saved. @throws StorageError `write-failed` */
@@ -199,7 +222,14 @@ export class StatePages {
   }
 
   #newestHead(): Head {
-    const heads = Array.from({ length: HEADS }, (_, slot) => decodeHead(this.#readSlots(slot, 1, OWN_MARK)));
+    const heads = Array.from({ length: HEADS }, (_, slot) => {
+      const head = this.#readSlots(slot, 1, OWN_MARK);
+      const frame = Buffer.alloc(FRAME_BYTES);
+      readSync(this.#file, frame, 0, FRAME_BYTES, slot * SLOT_BYTES);
+      // A head fits into one sector, so a crash does not tear it.
+      if (head === undefined && frame.some((byte) => byte !== 0)) throw this.#damaged(slot);
+      return decodeHead(head);
+    });
     return heads.reduce((newest, head) => (head.turn > newest.turn ? head : newest), NOTHING);
   }
 
@@ -251,14 +281,22 @@ export class StatePages {
 }
 
 /** Opens the pages in a directory that is there. */
-export function openStatePages(directory: string, name = PAGES_FILE): StatePages {
+export function openStatePages(
+  directory: string,
+  name = PAGES_FILE,
+  options: StatePagesOptions = {},
+): StatePages {
   const path = join(directory, name);
   const file = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
   try {
-    return new StatePages(file);
-  } catch {
-    // The list of free pages was damaged: `read` has emptied the file.
-    return new StatePages(file);
+    return new StatePages(file, path, options);
+  } catch (error) {
+    if (options.isReadOnly === true) {
+      closeSync(file);
+      throw error;
+    }
+    // A head or the list of free pages was damaged, so the file has been emptied.
+    return new StatePages(file, path, options);
   }
 }
 

@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import type { Chain } from './chain.ts';
+import { verifyRow } from './row-checksum.ts';
 import { decodeRows } from './row-log.ts';
 
 /** A row of the ledger's state: set, or removed with null. */
@@ -36,8 +37,11 @@ export class StateRows {
 
   /** The state at that height: the rows after a key, in order of key. */
   *base(after: Uint8Array): Generator<StateRow> {
-    const rows = this.#database.prepare('SELECT key, value FROM state WHERE key > ? ORDER BY key');
-    for (const row of rows.iterate(after)) yield [row['key'] as Uint8Array, row['value'] as Uint8Array];
+    const rows = this.#database.prepare('SELECT * FROM state WHERE key > ? ORDER BY key');
+    for (const row of rows.iterate(after)) {
+      const { key, value } = verifyRow(this.#database, 'state', row);
+      yield [key as Uint8Array, value as Uint8Array];
+    }
   }
 
   /**

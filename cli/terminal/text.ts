@@ -3,7 +3,7 @@ import type { CliIo, TextStyle } from '../command.ts';
 const COLUMNS_DEFAULT = 80;
 /** Longer lines are hard to read on any terminal. */
 const COLUMNS_MAX = 100;
-const STATE_STYLES = { ok: 'green', skipped: 'yellow', failed: 'red' } as const;
+const STATE_STYLES = { ok: 'green', skipped: 'yellow', warning: 'yellow', failed: 'red' } as const;
 
 /** Takes back the line that a progress display has drawn. */
 export const CLEAR_LINE = '\r\u001B[2K';

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, renameSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LostPart } from '#node/api';
 import { BlockReferences } from '../retention/block-references.ts';
-import { checkDatabaseIntegrity, hasBlockFile, openLedgerStore } from '#storage';
+import { checkDatabaseIntegrity, hasBlockFile, openLedgerStore, type DamageListener } from '#storage';
 import { dataLayout } from '../config.ts';
 
 /** Attachments are among the first blocks that a network has, and every node keeps all of them. */
@@ -54,9 +54,10 @@ export function estimateLostBlockFraction(dataDir: string): number {
  * Accounts that can not be read are put aside, so that the node begins a new file and gets from the others what was in them:
  * with the damaged one it would fail whoever signs in. To be asked before the accounts are opened.
  */
-export function quarantineDamagedAccounts(dataDir: string, nowMs: number): void {
+export function quarantineDamagedAccounts(dataDir: string, nowMs: number, onDamage?: DamageListener): void {
   const { accounts } = dataLayout(dataDir);
   if (!isFilled(accounts) || checkDatabaseIntegrity(accounts) === undefined) return;
+  onDamage?.({ part: 'accounts', file: accounts, place: 'database structure' });
   renameSync(dirname(accounts), join(dataDir, `accounts-damaged-${nowMs}`));
 }
 

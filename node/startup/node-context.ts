@@ -4,6 +4,7 @@ import { deriveIdentityKeys, type IdentityKeys } from '#crypto/identity';
 import { chainIdOf, decodeGenesis, nodesOf, type Genesis } from '#consensus/ledger';
 import { consumeUnusedKeyMarker } from '../node-key.ts';
 import type { Config } from '../config.ts';
+import { DamageLog } from '../monitoring/damage-log.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
 import { systemClock, type Clock } from '../runtime/clock.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -18,6 +19,8 @@ export interface NodeInit {
   backend: Backend;
   logger: Logger;
   clock?: Clock;
+  /** Called when the node is about to fail on damage that its next start repairs. */
+  onRestartNeeded?: () => void;
 }
 
 /** Who this node is, and who the others are. */
@@ -26,6 +29,7 @@ export interface NodeContext {
   readonly backend: Backend;
   readonly logger: Logger;
   readonly clock: Clock;
+  readonly damage: DamageLog;
   readonly genesisBytes: Uint8Array;
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
@@ -54,6 +58,7 @@ export function createNodeContext(init: NodeInit): NodeContext {
     backend,
     logger,
     clock,
+    damage: new DamageLog(config.dataDir, logger, () => clock.now()),
     genesisBytes: init.genesis,
     genesis,
     chainId: chainIdOf(genesis),

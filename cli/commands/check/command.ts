@@ -1,21 +1,34 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { deriveNodeKeys, equalBytes, toHex, type Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
 import {
   checkDatabaseIntegrity,
+  describeDamage,
   lockDirectory,
   openJournal,
   openLedgerStore,
   openStatePages,
   StorageError,
+  type Damage,
   type LedgerStore,
   type StoredBlock,
 } from '#storage';
 import { dataLayout, type Config } from '#node/config';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
+import { DamageLog } from '#node/monitoring/damage-log.ts';
+import { repairDerivedData } from '#node/startup/repair.ts';
 import { checkChain } from './chain.ts';
-import { CONFIG_OPTION, EXIT, JSON_OPTION, jsonLine, type Command, type ExitCode } from '../../command.ts';
+import { DAMAGE_REMEDIES, findDamage } from './damage.ts';
+import {
+  CONFIG_OPTION,
+  EXIT,
+  JSON_OPTION,
+  jsonLine,
+  UsageError,
+  type Command,
+  type ExitCode,
+} from '../../command.ts';
 import { diagnoseCertificate } from '../doctor/certificate.ts';
 import { DATA_LOSS_MESSAGES, lostBlocksMessage } from './data-loss-messages.ts';
 import { withProgress, type ProgressContext } from '../../terminal/progress.ts';
@@ -25,6 +38,7 @@ import { loadNativeBackend } from '../../native-backend.ts';
 
 /** Of the sealed blocks: fewer can have been on their way when the node stopped. */
 const MISSING_FRACTION_MAX = 0.05;
+const DAMAGE_SHOWN_MAX = 20;
 const CHECK_PAGES = /^check-\d+\.pages$/;
 
 export interface CheckFinding {
@@ -39,8 +53,9 @@ export interface CheckFinding {
     | 'blocks'
     | 'state'
     | 'accounts'
-    | 'records';
-  state: 'ok' | 'skipped' | 'failed';
+    | 'records'
+    | 'disk';
+  state: 'ok' | 'skipped' | 'warning' | 'failed';
   text: string;
 }
 
@@ -48,18 +63,26 @@ export const checkCommand: Command = {
   name: 'check',
   summary: "verify a stopped node's key, journal and ledger",
   description: `
-Verifies a stopped node and repairs nothing. It checks that the configuration, genesis and key belong together, that the
-TLS certificate is valid, that the journal is intact, that the chain runs from the genesis to a certified head, that a
-sample of blocks is certified, that the state matches the head, and that accounts and encrypted records are present.
+Verifies a stopped node. It checks that the configuration, genesis and key belong together, that the TLS certificate is
+valid, and that the journal, the chain, the indexes, the state pages and every encrypted block match their checksums. It
+also checks a sample of certificates, the state root, and that accounts and records are present. For each damaged file it
+names the place and the remedy.
 
 The state is rebuilt in a temporary file beside the ledger. If the check is interrupted, run it again to resume it.
 
 Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, or the
 certificate needs attention.`,
-  options: { ...CONFIG_OPTION, ...JSON_OPTION },
+  options: {
+    ...CONFIG_OPTION,
+    '--repair': 'discard damaged indexes and state pages, which the node then rebuilds from the chain',
+    ...JSON_OPTION,
+  },
   async run({ options, io }) {
     const [file, backend] = [options.requiredPath('config'), await loadNativeBackend()];
-    const findings = await withProgress(io, options.flag('json'), (work) => checkNode(file, backend, work));
+    const findings = await withProgress(io, options.flag('json'), async (work) => {
+      if (options.flag('repair')) await repair(readNodeStartInputs(file).config.dataDir, work);
+      return checkNode(file, backend, work);
+    });
     if (options.flag('json')) io.out(jsonLine(findings));
     else for (const finding of findings) printFinding(io, finding);
     return exitCodeForFindings(findings);
@@ -69,7 +92,21 @@ certificate needs attention.`,
 export function exitCodeForFindings(findings: readonly CheckFinding[]): ExitCode {
   // A node runs without browsers too, and it takes a renewed certificate while it runs.
   if (findings.some(({ part, state }) => state === 'failed' && part !== 'tls')) return EXIT.error;
-  return findings.some(({ state }) => state !== 'ok') ? EXIT.degraded : EXIT.ok;
+  return findings.some(({ state }) => state === 'failed' || state === 'skipped') ? EXIT.degraded : EXIT.ok;
+}
+
+async function repair(dataDir: string, work: ProgressContext): Promise<void> {
+  if (!existsSync(dataDir)) return;
+  if (process.getuid !== undefined && process.getuid() !== statSync(dataDir).uid)
+    throw new UsageError('run --repair as the user of the node, who must own the new files');
+  const release = lockDirectory(dataDir);
+  try {
+    const log = new DamageLog(dataDir);
+    for (const damage of await findDamage(dataDir, work)) if (damage.part !== 'records') log.report(damage);
+    if (log.isPending('indexes') || log.isPending('state')) repairDerivedData(dataDir, log);
+  } finally {
+    release();
+  }
 }
 
 /** @throws ConfigError, NodeKeyError, LedgerError when there is nothing to check */
@@ -121,8 +158,10 @@ async function checkFiles(
   work: ProgressContext,
 ): Promise<CheckFinding[]> {
   const layout = dataLayout(dataDir);
-  const ledger = await checkLedger(backend, layout.ledger, genesis, work);
-  const isReadable = ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
+  const damage = await findDamage(dataDir, work);
+  const isIntact = damage.every(({ part }) => part !== 'chain' && part !== 'indexes');
+  const ledger = isIntact ? await checkLedger(backend, layout.ledger, genesis, work) : [];
+  const isReadable = isIntact && ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
   const lost = isReadable ? detectDataLoss(dataDir) : [];
   const gone = lost.map((part): CheckFinding => {
     return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: DATA_LOSS_MESSAGES[part] };
@@ -133,7 +172,33 @@ async function checkFiles(
     gone.push({ part: 'records', state: 'failed', text });
   }
   const found = [await checkJournal(layout.journal), ...ledger, checkAccounts(layout.accounts)];
-  return [...found.filter(({ part }) => !gone.some((one) => one.part === part)), ...gone];
+  return [
+    ...found.filter(({ part }) => !gone.some((one) => one.part === part)),
+    ...gone,
+    ...diskFindings(dataDir, damage),
+  ];
+}
+
+function diskFindings(dataDir: string, damage: readonly Damage[]): CheckFinding[] {
+  const finding = (state: CheckFinding['state'], text: string): CheckFinding => ({
+    part: 'disk',
+    state,
+    text,
+  });
+  const shown = damage
+    .slice(0, DAMAGE_SHOWN_MAX)
+    .map((one) => finding('failed', `${describeDamage(one)}. ${DAMAGE_REMEDIES[one.part]}`));
+  if (damage.length > shown.length) shown.push(finding('failed', `${damage.length} damaged files in all`));
+  if (shown.length > 0) return shown;
+  const earlier = new DamageLog(dataDir)
+    .entries()
+    .map(({ file, place, foundAtMs }) =>
+      finding(
+        'warning',
+        `${file} was damaged on ${new Date(foundAtMs).toISOString()} (${place}). Check the disk.`,
+      ),
+    );
+  return [finding('ok', 'ledger, state pages and encrypted blocks match their checksums'), ...earlier];
 }
 
 function checkAccounts(file: string): CheckFinding {
@@ -145,7 +210,7 @@ function checkAccounts(file: string): CheckFinding {
         part: 'accounts',
         state: 'failed',
         text:
-          `damaged (${damage}). Start the node: it puts them aside, and the others give back the sealed copies that they keep. ` +
+          `${file} is damaged (${damage}). Start the node: it puts them aside, and the others give back the sealed copies that they keep. ` +
           'Records and recovery codes are safe.',
       };
 }
@@ -191,7 +256,11 @@ async function checkJournal(directory: string): Promise<CheckFinding> {
     }
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    return { part: 'journal', state: 'failed', text: `${error.code}: ${error.message}` };
+    const text =
+      error.code === 'journal-corrupt'
+        ? `${join(directory, 'journal.log')} is damaged (entry at byte ${error.facts['offset']}). Move the journal directory aside and start the node, which stays silent until it is past its earlier votes.`
+        : error.message;
+    return { part: 'journal', state: 'failed', text: `${error.code}: ${text}` };
   }
 }
 

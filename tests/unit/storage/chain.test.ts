@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sha256, uint32, utf8 } from '#crypto';
 import { copyLedger, openLedgerStore, readLedgerHead, type LedgerStore } from '#storage';
 import { ChainFile } from '../../../storage/chain-file.ts';
+import { MIGRATIONS } from '../../../storage/ledger-schema.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
 
@@ -169,11 +170,14 @@ describe('a ledger', () => {
 
   it('of the version before is taken over, with its blocks in the database', async () => {
     const directory = scratchDirectory();
-    await copyLedger(join(crashed().directory, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
+    const copy = join(scratchDirectory(), 'ledger.sqlite');
+    await copyLedger(join(crashed().directory, 'ledger.sqlite'), copy);
     const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
-    old.exec(
-      'DROP TABLE chain_file; DROP TABLE positions; DROP TABLE coming; DROP TABLE base; PRAGMA user_version = 2',
-    );
+    old.prepare('ATTACH ? AS copy').run(copy);
+    old.exec(`${MIGRATIONS.slice(0, 2).join('')} PRAGMA user_version = 2;
+      INSERT INTO blocks SELECT height, block, certificate FROM copy.blocks;
+      INSERT INTO changes SELECT height, rows FROM copy.changes;
+      INSERT INTO recent SELECT number, rows FROM copy.recent`);
     old.close();
     expectChain(directory, 20);
   });

@@ -4,6 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, it } from 'vitest';
 import { sha256, toHex, uint32, utf8 } from '#crypto';
 import { openLedgerStore, type LedgerStore } from '#storage';
+import { MIGRATIONS } from '../../../storage/ledger-schema.ts';
 import { scratchDirectory } from './scratch-directory.ts';
 import { storedStateRows } from './state-rows.ts';
 import { until } from '../../until.ts';
@@ -150,10 +151,8 @@ it('leaves nothing of what was deleted, wherever it lay, and all the rest', asyn
 
 it('opens what the first release wrote, whole', () => {
   const directory = scratchDirectory();
-  openLedgerStore(directory).close();
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
-  old.exec(`DROP TABLE recent; DROP TABLE changes; DROP TABLE chain_file; DROP TABLE positions;
-    DROP TABLE coming; DROP TABLE base; PRAGMA user_version = 1;
+  old.exec(`${MIGRATIONS[0]} PRAGMA user_version = 1;
     INSERT INTO blocks VALUES (1, x'01', x'02'); INSERT INTO transactions VALUES (x'0a', 1, 4);
     INSERT INTO state VALUES (x'aa', x'01'), (x'bb', x'02'), (x'cc', x'03');
     INSERT INTO private VALUES ('room', x'dd', x'04');

@@ -6,6 +6,7 @@ import { sha256, toHex, utf8 } from '#crypto';
 import { LedgerState, StoredStates, type StateChange } from '#consensus/ledger';
 import { StateStore } from '../../../../node/ledger/state-store.ts';
 import { copyLedger, openLedgerStore, type LedgerStore } from '#storage';
+import { withChecksum } from '../../../../storage/row-checksum.ts';
 import { scratchDirectory } from '../../storage/scratch-directory.ts';
 
 /** So small that pages are written with every block, a state takes several, and is too large for the memory after half of them. */
@@ -108,9 +109,9 @@ it('a store of the first release gets its pages, and goes on where it was killed
   await copyLedger(join(newer, 'ledger.sqlite'), join(directory, 'ledger.sqlite'));
   const old = new DatabaseSync(join(directory, 'ledger.sqlite'));
   old.exec(`DELETE FROM changes WHERE height < ${BLOCKS}`);
-  const insert = old.prepare('INSERT INTO state VALUES (?, ?)');
+  const insert = old.prepare('INSERT INTO state VALUES (?, ?, ?)');
   old.exec('BEGIN');
-  for (const row of stateAt(BLOCKS - 1).entries()) insert.run(...row);
+  for (const row of stateAt(BLOCKS - 1).entries()) insert.run(...withChecksum(...row));
   old.exec('COMMIT');
   old.close();
   const copies: string[] = [];

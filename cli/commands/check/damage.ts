@@ -1,0 +1,98 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { StoredStates } from '#consensus/ledger';
+import { dataLayout } from '#node/config';
+import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
+import { findDamagedFiles } from '#node/startup/repair.ts';
+import {
+  checkDatabaseIntegrity,
+  damageBehind,
+  DamageError,
+  DATABASE_FILE,
+  openBlockstore,
+  openLedgerStore,
+  openStatePages,
+  PAGES_FILE,
+  verifyLedgerFiles,
+  type Damage,
+  type DamageListener,
+} from '#storage';
+import type { ProgressContext } from '../../terminal/progress.ts';
+
+const REBUILD = 'Run "phr check --repair" and start the node, which rebuilds it from the chain.';
+
+export const DAMAGE_REMEDIES: Readonly<Record<Damage['part'], string>> = {
+  chain:
+    'With the node stopped, restore a backup or move the ledger directory aside, and keep the journal. The node then fetches the chain from the other members.',
+  indexes: REBUILD,
+  state: REBUILD,
+  records: 'Start the node, which replaces the file and fetches what it lacks from the other members.',
+  accounts: 'Start the node, which gets the accounts back from the other members.',
+};
+
+/** Verifies the checksums of a stopped node's ledger, state pages and encrypted blocks. */
+export async function findDamage(dataDir: string, work: ProgressContext): Promise<Damage[]> {
+  const { ledger, blocks } = dataLayout(dataDir);
+  const found = findDamagedFiles(dataDir);
+  const onDamage: DamageListener = (damage) => void found.push(damage);
+  const isUnchecked = (name: string): boolean =>
+    existsSync(join(ledger, name)) && !found.some(({ file }) => file === join(ledger, name));
+  for (const steps of [
+    isUnchecked(DATABASE_FILE) ? ledgerSteps(ledger) : [],
+    isUnchecked(PAGES_FILE) ? pageSteps(ledger) : [],
+    blockSteps(blocks, onDamage),
+  ]) {
+    const damage = await runSteps(steps, work);
+    if (damage) onDamage(damage);
+  }
+  return found;
+}
+
+/** Runs a verification, and returns the damage that ended it. */
+export async function runSteps(
+  steps: Iterable<string> | AsyncIterable<string>,
+  { signal, show }: ProgressContext,
+): Promise<Damage | undefined> {
+  const pause = createTimeSlicer(systemClock);
+  try {
+    for await (const step of steps) {
+      show?.(() => `checksums: ${step}`);
+      await pause();
+      signal?.throwIfAborted();
+    }
+    return undefined;
+  } catch (error) {
+    const damage = damageBehind(error);
+    if (damage === undefined) throw error;
+    return damage;
+  }
+}
+
+export function* ledgerSteps(directory: string): Generator<string> {
+  // The ledger of an earlier release gets its checksums here.
+  openLedgerStore(directory).close();
+  yield* verifyLedgerFiles(directory);
+  const file = join(directory, DATABASE_FILE);
+  if (checkDatabaseIntegrity(file) !== undefined)
+    throw new DamageError({ part: 'indexes', file, place: 'database structure' });
+}
+
+function* pageSteps(directory: string): Generator<string> {
+  const pages = openStatePages(directory, PAGES_FILE, { isReadOnly: true });
+  try {
+    let keys = 0;
+    for (const _ of new StoredStates(pages, pages.saved.name, 0).stored.entries())
+      yield `${(keys += 1)} keys of the state`;
+  } finally {
+    pages.close();
+  }
+}
+
+async function* blockSteps(directory: string, onDamage: DamageListener): AsyncGenerator<string> {
+  await using store = await openBlockstore(directory, { mode: 'read', onDamage });
+  let count = 0;
+  for await (const { cid } of store.getAll()) {
+    await store.find(cid);
+    yield `${(count += 1)} encrypted blocks`;
+  }
+}

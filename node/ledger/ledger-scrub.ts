@@ -1,0 +1,62 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { damageBehind, DAMAGED_DATABASE_FILE, verifyLedgerFiles } from '#storage';
+import type { DamageLog } from '../monitoring/damage-log.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
+import { sleep, startTimeSlice, type Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+
+/** The pause after each time slice, so that a pass takes a quarter of the processor at most. */
+const PAUSE_MS = 30;
+const REST_MS_MIN = 10 * 60_000;
+/** A large ledger rests this many times as long as its pass took. */
+const REST_FACTOR = 20;
+
+interface LedgerScrubInit {
+  readonly directory: string;
+  readonly damage: DamageLog;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Rereads the ledger's files after the start and then periodically. A lookup cannot notice a row whose key is damaged. */
+export class LedgerScrub {
+  readonly #init: LedgerScrubInit;
+  readonly #task: BackgroundTask;
+
+  constructor(init: LedgerScrubInit) {
+    this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
+  }
+
+  start(delayMs = 0): void {
+    this.#task.schedule(delayMs, () => this.#pass());
+  }
+
+  async stop(): Promise<void> {
+    await this.#task.stop();
+  }
+
+  async #pass(): Promise<void> {
+    const { directory, damage, clock, logger } = this.#init;
+    const beganMs = performance.now();
+    try {
+      let isOver = startTimeSlice();
+      for (const _ of verifyLedgerFiles(directory)) {
+        if (!isOver()) continue;
+        await sleep(clock, PAUSE_MS);
+        if (this.#task.isStopped) return;
+        isOver = startTimeSlice();
+      }
+      damage.repaired('chain');
+      // Erasure does not reach this copy, so it goes when its report expires.
+      if (damage.entries().every(({ part }) => part !== 'indexes'))
+        rmSync(join(directory, DAMAGED_DATABASE_FILE), { force: true });
+    } catch (error) {
+      const found = damageBehind(error);
+      if (found) damage.report(found);
+      else logger.warn({ code: errorCode(error) }, 'scrub-waits');
+    }
+    this.start(Math.max(REST_MS_MIN, REST_FACTOR * (performance.now() - beganMs)));
+  }
+}

@@ -1,0 +1,18 @@
+/**
+ * The namespaces of private rows that cannot be derived from the chain. A rebuild keeps only these, and a continuous backup
+ * keeps only these current. Add every new namespace of that kind here.
+ */
+export const LOCAL_NAMESPACES = [
+  'advice-boxes',
+  'advice-threads',
+  'alarms',
+  'erased-blocks',
+  'evidence',
+  'identity-evaluations',
+  'kept-for',
+  'promised-blocks',
+  'recovered-accounts',
+  'refusals',
+  'submissions',
+  'unfinished-blocks',
+] as const;

@@ -1,0 +1,67 @@
+import { existsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  damageBehind,
+  DATABASE_FILE,
+  findBlockLogDamage,
+  findChainFile,
+  openLedgerStore,
+  openStatePages,
+  PAGES_BYTES_MIN,
+  PAGES_FILE,
+  rebuildLedgerDatabase,
+  type Damage,
+} from '#storage';
+import { dataLayout } from '../config.ts';
+import { LOCAL_NAMESPACES } from '../ledger/local-rows.ts';
+import type { DamageLog } from '../monitoring/damage-log.ts';
+import { backfillStartRow } from '../sync/backfill.ts';
+
+/** Finds the damage that opening the stores would mend without a trace. */
+export function findDamagedFiles(dataDir: string): Damage[] {
+  const { ledger, blocks } = dataLayout(dataDir);
+  // Every release that writes a chain file also writes state pages and a block log.
+  if (findChainFile(ledger) === undefined) return [];
+  const found = findBlockLogDamage(blocks);
+  for (const [part, name, bytesMin] of [
+    ['indexes', DATABASE_FILE, 1],
+    ['state', PAGES_FILE, PAGES_BYTES_MIN],
+  ] as const) {
+    const file = join(ledger, name);
+    if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) < bytesMin)
+      found.push({ part, file, place: 'missing or cut short' });
+  }
+  return found;
+}
+
+/**
+ * Discards damaged derived data, which the node then derives from the chain again. The caller holds the directory lock.
+ * @throws DamageError if the chain itself is damaged
+ */
+export function repairDerivedData(dataDir: string, log: DamageLog): void {
+  const { ledger } = dataLayout(dataDir);
+  findDamagedFiles(dataDir).forEach(log.report);
+  if (existsSync(ledger)) {
+    try {
+      if (!log.isPending('indexes')) openLedgerStore(ledger, { onDamage: log.report }).close();
+    } catch (error) {
+      if (damageBehind(error)?.part !== 'indexes') throw error;
+    }
+    if (log.isPending('indexes')) rebuildIndexes(dataDir);
+    if (log.isPending('state')) {
+      const pages = openStatePages(ledger);
+      pages.clear();
+      pages.close();
+    }
+  }
+  log.repaired('indexes');
+  log.repaired('state');
+}
+
+function rebuildIndexes(dataDir: string): void {
+  rebuildLedgerDatabase(dataLayout(dataDir).ledger, {
+    keep: LOCAL_NAMESPACES,
+    // A backfill of the whole chain verifies the stored blocks, indexes their transactions and fetches any that are absent.
+    rowsAt: (height) => (height === 0 ? [] : [backfillStartRow({ get: () => undefined }, 0, height)]),
+  });
+}

@@ -1,0 +1,52 @@
+import { StorageError } from './storage-error.ts';
+
+/**
+ * What a damaged file held, which decides the remedy. `indexes` and `state` are rebuilt from the chain. The others come back
+ * only from other members or a backup.
+ */
+export const DAMAGED_PARTS = ['chain', 'indexes', 'state', 'records', 'accounts'] as const;
+
+/** Stored bytes that are not what was written. */
+export interface Damage {
+  readonly part: (typeof DAMAGED_PARTS)[number];
+  readonly file: string;
+  /** Where in the file, such as "block 12". Never a key or contents. */
+  readonly place: string;
+}
+
+export type DamageListener = (damage: Damage) => void;
+
+/** A `read-failed` that says what is damaged. */
+export class DamageError extends StorageError {
+  readonly damage: Damage;
+
+  constructor(damage: Damage, cause?: unknown) {
+    super('read-failed', { facts: { ...damage }, cause });
+    this.message = describeDamage(damage);
+    this.damage = damage;
+  }
+}
+
+export const describeDamage = ({ file, place }: Damage): string => `${file} is damaged (${place})`;
+
+/** The damage that caused an error, if any did. */
+export function damageBehind(error: unknown): Damage | undefined {
+  if (error instanceof DamageError) return error.damage;
+  return error instanceof Error ? damageBehind(error.cause) : undefined;
+}
+
+/**
+ * ERROR, CORRUPT, TOOBIG and NOTADB (https://www.sqlite.org/rescode.html). Our statements are constant, so a generic error
+ * such as "no such column" means a damaged schema.
+ */
+const SQLITE_DAMAGE_CODES = new Set([1, 11, 18, 26]);
+
+/** Turns SQLite's report of a malformed ledger database into a `DamageError`, and returns other errors unchanged. */
+export function asDatabaseDamage(error: unknown, file: string): unknown {
+  if (!(error instanceof Error)) return error;
+  const isMalformed = 'errcode' in error && SQLITE_DAMAGE_CODES.has(Number(error.errcode) & 0xff);
+  // node:sqlite throws this for an integer beyond 2^53, which we never store.
+  const isOutOfRange = 'code' in error && error.code === 'ERR_OUT_OF_RANGE';
+  if (!isMalformed && !isOutOfRange) return error;
+  return new DamageError({ part: 'indexes', file, place: 'database structure' }, error);
+}

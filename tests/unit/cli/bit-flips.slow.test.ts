@@ -1,0 +1,187 @@
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { linkOf, sha256, toHex, uint32 } from '#crypto';
+import { findChainFile, openBlockstore, openLedgerStore, type Damage } from '#storage';
+import { findDamage } from '../../../cli/commands/check/damage.ts';
+import { DirectoryLists } from '../../../node/indexes/directory-lists.ts';
+import { StateStore } from '../../../node/ledger/state-store.ts';
+import { DamageLog } from '../../../node/monitoring/damage-log.ts';
+import { systemClock } from '../../../node/runtime/clock.ts';
+import { repairDerivedData } from '../../../node/startup/repair.ts';
+import { fc } from '../../seeded.ts';
+import { byTier } from '../../tier.ts';
+import { register } from '../node/sync/sync-fixture.ts';
+import { silentLogger, TestChain } from '../node/test-chain.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+
+const [DATABASE, PAGES, BLOCK_LOG] = [
+  'ledger/ledger.sqlite',
+  'ledger/state.pages',
+  'blocks/log/0/journal.log',
+];
+const HEIGHT = 6;
+let original: string;
+let expected: ReturnType<typeof contentsOf>;
+
+function indexOf({ store, application }: TestChain): string[] {
+  const [height, decode] = [() => application.height, application.decode];
+  new DirectoryLists({ store, height, decode, clock: systemClock, logger: silentLogger }).newest();
+  return ['lines', 'ends', 'memory'].flatMap((name) => hexRows(store.list(`directory-${name}`)));
+}
+
+const hexRows = (rows: Iterable<readonly Uint8Array[]>): string[] =>
+  Array.from(rows, (row) => row.map(toHex).join());
+
+/** What a node that starts on this directory derives, and the rows that it cannot derive. */
+function contentsOf(dataDir: string) {
+  const chain = new TestChain(join(dataDir, 'ledger'));
+  const { store, application } = chain;
+  try {
+    const blocks = hexRows(Array.from({ length: HEIGHT }, (_, i) => [sha256(store.blockAt(i + 1)!.block)]));
+    const derived = { blocks, state: hexRows(application.state.entries()), index: indexOf(chain) };
+    return { derived, notes: hexRows(store.list('advice-boxes')) };
+  } finally {
+    store.close();
+  }
+}
+
+/** Half of the rows are placed and half are in the row log. */
+beforeEach(async () => {
+  original = scratchDirectory();
+  const chain = new TestChain(join(original, 'ledger'));
+  await using blocks = await openBlockstore(join(original, 'blocks'));
+  for (let i = 1; i <= HEIGHT; i += 1) {
+    await register(chain, `a${i}`);
+    indexOf(chain);
+    chain.store.put('advice-boxes', uint32(i), sha256(uint32(i)));
+    if (i === HEIGHT / 2) while (!chain.store.scrub());
+    await blocks.put(linkOf('raw', uint32(i)), uint32(i));
+  }
+  Array.from(new StateStore(chain).storeAll());
+  chain.store.close();
+  expected = contentsOf(original);
+});
+
+function damagedCopy(name: string, spoil: (file: string) => void): string {
+  const dataDir = scratchDirectory();
+  cpSync(original, dataDir, { recursive: true });
+  spoil(join(dataDir, name));
+  return dataDir;
+}
+
+const flip = (at: number, bit: number) => (file: string) => {
+  const bytes = readFileSync(file);
+  writeFileSync(file, bytes.with(at, bytes[at]! ^ (1 << bit)));
+};
+
+const execute = (sql: string) => (file: string) => {
+  using database = new DatabaseSync(file);
+  database.exec(sql);
+};
+
+/** Flips in the bytes that are in use: most of a small file is zeros. */
+function flipsIn(name: string) {
+  const bytes = readFileSync(join(original, name));
+  const used = [...bytes.keys()].filter((at) => bytes[at] !== 0 || bytes[at + 1] !== 0);
+  return fc.noShrink(
+    fc.noBias(
+      fc.tuple(
+        fc.nat(used.length - 1).map((i) => used[i]!),
+        fc.nat(7),
+      ),
+    ),
+  );
+}
+
+async function checkAndRepair(dataDir: string): Promise<Damage[]> {
+  const found = await findDamage(dataDir, {});
+  const log = new DamageLog(dataDir);
+  found.forEach(log.report);
+  repairDerivedData(dataDir, log);
+  await (await openBlockstore(join(dataDir, 'blocks'))).close();
+  return found;
+}
+
+describe('one flipped bit', () => {
+  it.each([
+    [DATABASE, byTier(30, 400)],
+    [PAGES, byTier(8, 100)],
+    [BLOCK_LOG, byTier(4, 50)],
+  ])('in %s is named and repaired, or changes nothing', { timeout: 900_000 }, async (name, numRuns) => {
+    let repairs = 0;
+    const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
+      const dataDir = damagedCopy(name, flip(at, bit));
+      const found = await checkAndRepair(dataDir);
+      // The database also has tables for parts of the chain, which are named but cannot be derived.
+      fc.pre(!found.some(({ place }) => /^table (?:blocks|changes|state|base),/.test(place)));
+      const contents = contentsOf(dataDir);
+      if (found.length === 0) {
+        expect(contents).toEqual(expected);
+        return;
+      }
+      repairs += 1;
+      expect(new DamageLog(dataDir).entries()).toContainEqual(
+        expect.objectContaining({ file: join(dataDir, name), isHandled: true }),
+      );
+      expect(contents.derived).toEqual(expected.derived);
+      expect(expected.notes).toEqual(expect.arrayContaining(contents.notes));
+      expect(await findDamage(dataDir, {})).toEqual([]);
+    });
+    await fc.assert(property, { numRuns });
+    expect(repairs).toBeGreaterThan(0);
+  });
+
+  it('in the chain is named with its block, and a rebuild never shortens the chain', async () => {
+    const name = join('ledger', basename(findChainFile(join(original, 'ledger'))!));
+    const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
+      const dataDir = damagedCopy(name, flip(at, bit));
+      const damage = { part: 'chain', file: join(dataDir, name), place: expect.stringMatching(/^block \d/) };
+      expect(await findDamage(dataDir, {})).toEqual([damage]);
+      const log = new DamageLog(dataDir);
+      log.report({ part: 'indexes', file: DATABASE, place: '' });
+      expect(() => repairDerivedData(dataDir, log)).toThrow(name);
+    });
+    await fc.assert(property, { numRuns: byTier(5, 100) });
+  });
+});
+
+it('names and repairs files that were cut, deleted or emptied', async () => {
+  expect(await findDamage(original, {})).toEqual([]);
+  const cut = (file: string): void => truncateSync(file, 9000);
+  for (const [name, spoil] of [
+    ...[DATABASE, PAGES, BLOCK_LOG].flatMap((file) => [[file, cut] as const, [file, rmSync] as const]),
+    [DATABASE, execute('DELETE FROM recent')],
+    [DATABASE, execute("DELETE FROM private WHERE room = 'directory-lines'")],
+    [DATABASE, execute('DELETE FROM positions WHERE height = 2')],
+  ] as const) {
+    const dataDir = damagedCopy(name, spoil);
+    expect(await checkAndRepair(dataDir)).toMatchObject([{ file: join(dataDir, name) }]);
+    expect(contentsOf(dataDir).derived).toEqual(expected.derived);
+  }
+});
+
+it('never returns a damaged row, and the next start rebuilds it and keeps the local rows', () => {
+  const dataDir = damagedCopy(
+    DATABASE,
+    execute("UPDATE private SET value = x'00' WHERE room = 'directory-lines'"),
+  );
+  const log = new DamageLog(dataDir);
+  const store = openLedgerStore(join(dataDir, 'ledger'), { onDamage: log.report });
+  expect(() => [...store.list('directory-lines')]).toThrow('table private, row directory-lines');
+  store.close();
+  expect(log.isRestartUseful).toBe(true);
+  repairDerivedData(dataDir, new DamageLog(dataDir));
+  expect(contentsOf(dataDir)).toEqual(expected);
+});
+
+it('stops restarting when the damage keeps coming back', () => {
+  const log = new DamageLog(scratchDirectory());
+  const restarts = Array.from({ length: 20 }, () => {
+    log.repaired('state');
+    log.report({ part: 'state', file: PAGES, place: '' });
+    return log.isRestartUseful;
+  });
+  expect(restarts.filter(Boolean)).toHaveLength(8);
+});
