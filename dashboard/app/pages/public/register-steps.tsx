@@ -3,6 +3,7 @@ import {
   DateField,
   fieldErrorIf,
   Literal,
+  Notice,
   RadiosField,
   TextArea,
   TextField,
@@ -104,6 +105,10 @@ const today = (): string => new Date().toISOString().slice(0, 10);
 const isBirthDate = (day: string): boolean =>
   /^\d{4}-\d{2}-\d{2}$/.test(day) && day >= '1880' && day <= today();
 
+const ADULT_AGE = 18;
+const isChild = (born: string): boolean =>
+  isBirthDate(born) && `${Number(born.slice(0, 4)) + ADULT_AGE}${born.slice(4)}` > today();
+
 const birthStep = (): WizardStep<RegistrationValues> => ({
   title: t('public.register.birth'),
   fields: ({ values, set }) => (
@@ -116,6 +121,7 @@ const birthStep = (): WizardStep<RegistrationValues> => ({
         min="1880-01-01"
         max={today()}
       />
+      {isChild(values.birthDate) ? <Notice text={t('public.register.child')} /> : null}
       <RadiosField
         name="sex"
         label={t('public.register.sex')}
