@@ -19,7 +19,7 @@ import { compressPng } from './screens/compress-png.ts';
 
 const PICTURE_BYTES_MAX = 120 * 1024;
 const SETTLED_TIMEOUT_MS = 120_000;
-const DESK = { width: 1280, height: 860 };
+const DESK = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
 /** A longer page is cut: a list shows nothing new further down. */
 const HEIGHT_MAX = 1700;
@@ -62,9 +62,14 @@ async function settle(page: Page, path: string): Promise<void> {
   );
   // A long answer is shown in parts.
   await page
-    .getByText(/still being read|Looking for what is new|^Loading$/i)
+    .getByText(/still loading|Checking for new records|^Loading/i)
     .first()
     .waitFor({ state: 'hidden', timeout: SETTLED_TIMEOUT_MS });
+}
+
+async function chooseLanguage(page: Page, language: string): Promise<void> {
+  await page.locator('.language select').first().selectOption(language);
+  await page.locator(`html[lang|=${language}]`).waitFor();
 }
 
 /** @throws Error when a page failed, or a picture is too large for a repository */
@@ -84,14 +89,17 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
   }
   if ((await page.locator('.failure').count()) > 0)
     throw new Error(`${shot.name}: ${await page.locator('.failure').first().innerText()}`);
+  if (shot.isArabic === true) await chooseLanguage(page, 'ar');
   const names: string[] = [];
   for (const size of [DESK, PHONE]) {
     await page.setViewportSize(size);
     // What is drawn is drawn anew for the new width, a moment later.
     await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
     await page.evaluate(() => scrollTo(0, 0));
-    const clip = { x: 0, y: 0, width: size.width, height: HEIGHT_MAX };
-    const picture = compressPng(await page.screenshot({ animations: 'disabled', fullPage: true, clip }));
+    // A window as tall as the page keeps a phone's bottom bar at the bottom of the picture.
+    const height = Math.min(HEIGHT_MAX, await page.evaluate(() => document.documentElement.scrollHeight));
+    await page.setViewportSize({ ...size, height });
+    const picture = compressPng(await page.screenshot({ animations: 'disabled' }));
     const name = `${shot.name}-${size.width}.png`;
     if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
     mkdirSync(dirname(join(OUT, name)), { recursive: true });
@@ -99,6 +107,7 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
     names.push(`${name} ${Math.ceil(picture.length / 1024)} kB`);
   }
   await page.setViewportSize(DESK);
+  if (shot.isArabic === true) await chooseLanguage(page, 'en');
   return names;
 }
 

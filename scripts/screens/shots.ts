@@ -9,6 +9,7 @@ export interface Screenshot {
   follow?: string;
   /** A button to press first, and the text to wait for afterwards. */
   press?: { button: string; until: string };
+  isArabic?: boolean;
 }
 
 type Target = string | Omit<Screenshot, 'name' | 'who'>;
@@ -56,6 +57,10 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     home: '/doctor',
     patients: '/doctor/patients',
     patient: '/doctor/patients/{ove-lindqvist}',
+    'patient-arabic': { path: '/doctor/patients/{ove-lindqvist}', isArabic: true },
+    trends: '/doctor/patients/{ove-lindqvist}/series/all',
+    limits: '/doctor/patients/{ove-lindqvist}/limits',
+    'new-share': '/doctor/delegations/new?patient={ove-lindqvist}',
     messages: '/doctor/messages',
     requests: '/doctor/requests',
     'new-request': '/doctor/requests/new',
