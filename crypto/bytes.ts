@@ -165,3 +165,8 @@ export function fromBase64Url(text: string): Uint8Array {
   if ((buffer & ((1 << bits) - 1)) !== 0) throw new CryptoError('encoding', 'base64url is not canonical');
   return bytes;
 }
+
+/** Bytewise xor of two arrays of equal length. */
+export function xorBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
+  return a.map((byte, i) => byte ^ (b[i] ?? 0));
+}

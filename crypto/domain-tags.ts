@@ -29,6 +29,15 @@ export const DOMAIN = {
   // sealed boxes
   box: tag('box'),
   boxSignature: tag('box-signature'),
+  // key generations
+  generation: tag('generation'),
+  generationScope: tag('generation-scope'),
+  generationSeed: tag('generation-seed'),
+  generationBack: tag('generation-back'),
+  generationSupplement: tag('generation-supplement'),
+  lockLabel: tag('lock-label'),
+  lockCoins: tag('lock-coins'),
+  lockInner: tag('lock-inner'),
   // compartments
   period: tag('period'),
   open: tag('open'),

@@ -61,6 +61,21 @@ export {
 export { CRYPTO_ERROR_CODES, CryptoError, type CryptoErrorCode } from './crypto-error.ts';
 export { DOMAIN, type DomainTag } from './domain-tags.ts';
 export { decode, encode } from './encoding.ts';
+export {
+  categorySeed,
+  commitGeneration,
+  fitsCommitment,
+  openBackLink,
+  scopeOfCategory,
+  scopeSecret,
+  sealBackLink,
+  type Generation,
+  type OpenGeneration,
+  type Scope,
+  type ScopedBytes,
+} from './generation/generation.ts';
+export { openKeyBox, sealKeyBox, verifyKeyBox } from './generation/key-box.ts';
+export { openSupplement, sealSupplement } from './generation/supplement.ts';
 export { openCondition, sealCondition, type ConditionKey, type GrantCondition } from './grant/condition.ts';
 export { createGrant, type CreateGrantInit, type GrantDraft } from './grant/create-grant.ts';
 export { checkRekey, grantIdOf, type Rekey } from './grant/delegation.ts';

@@ -38,6 +38,12 @@ export const OPEN_UPDATES_MAX = 4;
 export const NODE_KEY_CHANGES_MAX = 255;
 export const GENESIS_BYTES_MAX = 4 * 1024 * 1024;
 export const KEYRING_ENTRIES_MAX = 32;
+/** Boxes in one `keyring.start`: enough for the patient with all her doctors, covers and guardians, and 256 devices. */
+export const GENERATION_BOXES_MAX = 384;
+/** Earlier generations that one start links to. A chain with more breaks is repaired in several starts. */
+export const BACK_LINKS_MAX = 16;
+/** Supplements of one patient at a time. Every reader fetches them all. */
+export const SUPPLEMENTS_MAX = 8;
 export const ANCHOR_RECORDS_MAX = 64;
 export const RECORD_TAGS_MAX = 64;
 /** Provisional records of one lane, which one anchor has to name when it replaces them: 50 bytes each. */

@@ -12,6 +12,7 @@ import { DEVICE_RULES } from './rules/device.ts';
 import { EMERGENCY_RULES } from './rules/emergency.ts';
 import { ERASURE_RULES } from './rules/erasure.ts';
 import { EVIDENCE_RULES } from './rules/evidence.ts';
+import { GENERATION_RULES } from './rules/generation.ts';
 import { GRANT_RULES } from './rules/grant.ts';
 import { GUARDIANSHIP_RULES, requireGuardianIsReader } from './rules/guardianship.ts';
 import { IDENTITY_RULES } from './rules/identity.ts';
@@ -66,6 +67,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...EMERGENCY_RULES,
   ...ERASURE_RULES,
   ...EVIDENCE_RULES,
+  ...GENERATION_RULES,
   ...GRANT_RULES,
   ...GUARDIANSHIP_RULES,
   ...IDENTITY_RULES,

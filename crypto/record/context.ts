@@ -58,7 +58,3 @@ export function bodyKey(sigma: Uint8Array, context: Hash): { dek: Uint8Array; co
 export function slotHint(ixLane: Uint8Array, E: Uint8Array): Uint8Array {
   return prf(DOMAIN.slotHint, ixLane, E).slice(0, SLOT_HINT_BYTES);
 }
-
-export function xorBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
-  return a.map((byte, i) => byte ^ (b[i] ?? 0));
-}

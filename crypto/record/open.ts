@@ -1,11 +1,11 @@
 import type { CID } from 'multiformats/cid';
 import type { Backend } from '../backend/backend.ts';
-import { equalBytes } from '../bytes.ts';
+import { equalBytes, xorBytes } from '../bytes.ts';
 import { laneBodyKey, type Compartment, type DelegateCompartment } from '../compartment.ts';
 import { CryptoError } from '../crypto-error.ts';
 import { openBody, type BodyOptions } from './body.ts';
 import { paddedLength } from './body-layout.ts';
-import { bodyKey, capsuleScalar, recordContext, slotContext, slotMask, xorBytes } from './context.ts';
+import { bodyKey, capsuleScalar, recordContext, slotContext, slotMask } from './context.ts';
 import { slotCandidates, type OpenedSlot, type RecordHeader } from './header.ts';
 
 /** What a reader has: the opening scalar, or the group element that the proxies' conversions combine to. */

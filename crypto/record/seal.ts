@@ -1,6 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import type { Backend } from '../backend/backend.ts';
-import { concatBytes, equalBytes, wipe } from '../bytes.ts';
+import { concatBytes, equalBytes, wipe, xorBytes } from '../bytes.ts';
 import type { WriterKit } from '../compartment.ts';
 import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
@@ -8,15 +8,7 @@ import { kdf, type Hash } from '../hash.ts';
 import { linkOf } from '../link.ts';
 import { prove } from '../schnorr.ts';
 import { sealBody, type BodyBlock, type BodyOptions } from './body.ts';
-import {
-  bodyKey,
-  capsuleScalar,
-  recordContext,
-  slotContext,
-  slotHint,
-  slotMask,
-  xorBytes,
-} from './context.ts';
+import { bodyKey, capsuleScalar, recordContext, slotContext, slotHint, slotMask } from './context.ts';
 import { RECORD_SLOTS_MAX } from '../bounds.ts';
 import { proofContext, signHeader, type RecordSlot } from './header.ts';
 

@@ -36,7 +36,18 @@ export interface VaultKeyring extends KeyringContents {
   boxes: string[];
   /** False while seeds or plans exist only here: they are published before anything is sealed under them. */
   isPublished: boolean;
+  /** The seeds from `firstSerial` on are derived from these secrets. Not stored: every session opens them again. */
+  committed?: { firstSerial: number; secrets: Uint8Array[] } | undefined;
 }
+
+export const emptyKeyring = (patient: Uint8Array): VaultKeyring => ({
+  patient: Uint8Array.from(patient),
+  boxes: [],
+  seeds: [],
+  kits: [],
+  devices: [],
+  isPublished: true,
+});
 
 /** A grant that this person issued: the ledger knows only a commitment to what is in it. */
 export interface VaultGrant {
@@ -92,6 +103,8 @@ export type SealedVault = z.infer<typeof sealedVaultSchema>;
 
 const VAULT_BYTES_MAX = 16 * 1024 * 1024;
 const LIST_MAX = 10_000;
+/** Committed generations have no limit, so only the newest of their seeds are stored. Loading brings back the rest. */
+const DERIVED_SEEDS_MAX = 4096;
 
 const contextOf = (person: Uint8Array): Uint8Array =>
   hash(DOMAIN.keyring, new TextEncoder().encode('vault'), person);
@@ -103,7 +116,9 @@ function encodeVault(vault: Vault): Uint8Array {
     keyrings: vault.keyrings.map((keyring) => ({
       boxes: keyring.boxes,
       published: keyring.isPublished,
-      contents: encodeKeyringContents(keyring),
+      contents: encodeKeyringContents(
+        keyring.committed ? { ...keyring, seeds: keyring.seeds.slice(-DERIVED_SEEDS_MAX) } : keyring,
+      ),
     })),
   });
 }

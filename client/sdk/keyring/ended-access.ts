@@ -39,6 +39,11 @@ const ACCESS_END_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>(
   'device.revoke',
 ]);
 
+const SEALING_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+  'keyring.start',
+  'keyring.update',
+]);
+
 /** Lines that give a delegate keys of the generation in which they stand. */
 const KEY_GRANTING_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'grant.create',
@@ -111,7 +116,7 @@ async function newestGeneration(
     if (lines.length > LINES_MAX) return undefined;
     [next, page] = [from, STATE_KEYS_MAX - 1];
   }
-  const begin = lines.find(({ kind, height }) => kind === 'keyring.update' && height === sinceHeight);
+  const begin = lines.find(({ kind, height }) => SEALING_KINDS.has(kind) && height === sinceHeight);
   return { sinceHeight, sinceMs: begin?.timeMs ?? 0, lines };
 }
 
@@ -181,7 +186,7 @@ async function changesSince(
   const gone = distinct(
     lines.flatMap(({ kind, subject }) => (ACCESS_END_KINDS.has(kind) && subject ? [subject] : [])),
   );
-  const senders = distinct(lines.flatMap(({ kind, actor }) => (kind === 'keyring.update' ? [actor] : [])));
+  const senders = distinct(lines.flatMap(({ kind, actor }) => (SEALING_KINDS.has(kind) ? [actor] : [])));
   const grants = distinct(
     lines.flatMap(({ kind, grant }) => (KEY_GRANTING_KINDS.has(kind) && grant ? [grant] : [])),
   );

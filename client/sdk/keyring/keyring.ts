@@ -9,9 +9,13 @@ import {
   type WriterKit,
 } from '#crypto';
 import {
+  hasNeverHadKeys,
   KEYRING_PLACES,
+  readGenerations,
   readKitSerial,
   readPerson,
+  RULES,
+  rulesAt,
   stateKeys,
   type KeyringEntry,
   type Person,
@@ -23,9 +27,11 @@ import { findSeed, isWiped, newestSeed } from './merge-seeds.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import type { VaultKeyring } from '../account/vault.ts';
+import type { ProvenValues } from '../ledger/proven-state.ts';
+import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
+import { CommittedKeyring } from './committed-keyring.ts';
 import { hasEndedAccess } from './ended-access.ts';
-import { KeyringLoader, type KeyringStatus } from './loader.ts';
+import { keyringKeys, KeyringLoader, type KeyringStatus } from './loader.ts';
 import { findFirstKeyringBox } from './recipients.ts';
 import { NOT_A_READER, sealKeyring } from './seal-keyring.ts';
 
@@ -41,6 +47,8 @@ interface PublishInit {
   readonly renewed: boolean;
   /** People whom the user has chosen to make readers. Never filled by an automatic step. */
   readonly newReaders?: readonly Uint8Array[];
+  /** Categories that a new generation has besides the present ones. */
+  readonly categories?: readonly string[];
 }
 
 /** Brings something that depends on the newest generation up to date. It must be cheap when there is nothing to do. */
@@ -57,6 +65,9 @@ const UNLOADED: KeyringStatus = {
 /**
  * The sealed keyring (SCHEME 7): seeds for the patient and her custodians, writer kits for her devices, as X-Wing
  * boxes whose links are in the proven state. Kept in the vault, refreshed when the ledger names another box.
+ *
+ * Under version 4 of the rules every new generation is a committed secret, see `CommittedKeyring`. Until a patient's next
+ * generation, and under earlier rules, each box lists all her seeds.
  */
 export class Keyrings {
   readonly #connection: Connection;
@@ -65,6 +76,13 @@ export class Keyrings {
   readonly #loader: KeyringLoader;
   /** As of the last `load` or sealing, by patient (hex). */
   readonly #statuses = new Map<string, KeyringStatus>();
+  /** Of patients whose generations are committed, or whose first one will be. */
+  readonly #committed = new WeakMap<VaultKeyring, CommittedKeyring>();
+  /** The last load of each keyring. Loads take effect in the order of their calls, so keys never go back. */
+  readonly #loads = new WeakMap<VaultKeyring, Promise<unknown>>();
+  #isDevice: boolean | undefined;
+  /** Whether the rules in force have `keyring.start`. */
+  #canCommit = false;
   readonly #steps: RenewalStep[] = [];
   /** Patients (hex) whose steps are running. */
   readonly #stepping = new Set<string>();
@@ -98,14 +116,7 @@ export class Keyrings {
     const { keyrings } = this.#connection.vault;
     const found = keyrings.find((keyring) => equalBytes(keyring.patient, patient));
     if (found) return found;
-    const fresh: VaultKeyring = {
-      patient: Uint8Array.from(patient),
-      boxes: [],
-      seeds: [],
-      kits: [],
-      devices: [],
-      isPublished: true,
-    };
+    const fresh = emptyKeyring(patient);
     keyrings.push(fresh);
     return fresh;
   }
@@ -121,8 +132,53 @@ export class Keyrings {
     seal: SealKeyPair = this.#connection.keys.seal,
   ): Promise<VaultKeyring> {
     const mine = this.remembered(patient);
-    this.#statuses.set(toHex(patient), await this.#loader.load(mine, seal, options));
+    const { state, keys } = this.#connection;
+    if (equalBytes(patient, keys.id)) this.#isDevice = false;
+    const self = this.#isDevice === undefined ? [stateKeys.person(keys.id)] : [];
+    const before = this.#loads.get(mine);
+    const loaded = state.read([...keyringKeys(patient, keys.id), ...self], options).then(async (proven) => {
+      await before;
+      const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
+      if (role !== undefined) this.#isDevice = role === 'device';
+      this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
+      this.#statuses.set(toHex(patient), await this.#merge(mine, proven, seal, options));
+    });
+    this.#loads.set(
+      mine,
+      Promise.allSettled([before, loaded]).then(() => undefined),
+    );
+    await loaded;
     return mine;
+  }
+
+  async #merge(
+    mine: VaultKeyring,
+    proven: ProvenValues,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<KeyringStatus> {
+    const { patient } = mine;
+    const generations = this.#isDevice ? undefined : readGenerations(proven.get, patient);
+    // The vault was emptied, or a restart of the network took her first generation back.
+    if (mine.committed && (mine.seeds.length === 0 || (generations === undefined && mine.isPublished))) {
+      Object.assign(mine, emptyKeyring(patient), { committed: undefined });
+      this.#committed.delete(mine);
+    }
+    const isNew =
+      this.#canCommit &&
+      equalBytes(patient, this.#connection.keys.id) &&
+      hasNeverHadKeys(proven.get, patient);
+    if (generations === undefined && !isNew) {
+      this.#committed.delete(mine);
+      return await this.#loader.load(mine, proven, seal, options);
+    }
+    const committed = this.#committedOf(mine);
+    this.#committed.set(mine, committed);
+    return generations ? await committed.load(proven, generations, seal, options) : UNLOADED;
+  }
+
+  #committedOf(mine: VaultKeyring): CommittedKeyring {
+    return this.#committed.get(mine) ?? new CommittedKeyring(this.#connection, this.#loader, mine);
   }
 
   /** A person or device in the proven state. @throws ClientError `not-found` */
@@ -174,6 +230,8 @@ export class Keyrings {
   ensureSeeds(patient: Uint8Array, categories: readonly string[]): void {
     const mine = this.remembered(patient);
     const missing = categories.filter((category) => !newestSeed(mine.seeds, category));
+    const committed = this.#committed.get(mine);
+    if (committed && missing.length > 0) return committed.addCategories(missing);
     for (const category of missing) {
       const seed = { category, generation: 0, seed: this.#connection.backend.random(32) };
       this.#loader.drawn.add(seed);
@@ -208,7 +266,8 @@ export class Keyrings {
       await this.load(patient, options);
     }
     // The patient keeps her own copy of what others started, so that her next sign-in need not look through the blocks.
-    if (this.status(patient).isOwnBoxBehind) await this.publish(patient, { renewed: false }, options);
+    if (this.status(patient).isOwnBoxBehind || (await this.#committed.get(mine)?.needsResealing(options)))
+      await this.publish(patient, { renewed: false }, options);
     return mine;
   }
 
@@ -267,6 +326,23 @@ export class Keyrings {
     categories: readonly string[],
     options: CallOptions,
   ): Promise<Submitted | undefined> {
+    try {
+      return this.#startsCommitted(mine)
+        ? await this.#seal(mine, { renewed: true, categories }, options)
+        : await this.#renewSeeds(mine, categories, options);
+    } catch (error) {
+      if (isLedgerRefusal(error, ...CONFLICT_CODES)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Draws a seed for each category, as rules before version 4 require. */
+  async #renewSeeds(
+    mine: VaultKeyring,
+    categories: readonly string[],
+    options: CallOptions,
+  ): Promise<Submitted | undefined> {
+    this.#requireConfirmed(mine.patient);
     const all = new Set([...mine.seeds.map(({ category }) => category), ...categories]);
     const { serial, ledgerSerial } = this.status(mine.patient);
     // Numbers of generations that this client was not given are taken.
@@ -276,26 +352,21 @@ export class Keyrings {
       generation: (newestSeed(mine.seeds, category)?.generation ?? -step) + step,
       seed: this.#connection.backend.random(32),
     }));
-    try {
-      const submitted = await this.#seal(
-        { ...mine, seeds: [...mine.seeds, ...seeds] },
-        { renewed: true },
-        options,
-      );
-      const first = await findFirstKeyringBox(
-        this.#connection,
-        mine.patient,
-        this.kitSerial(mine.patient),
-        options,
-      );
-      if (first !== undefined && !mine.boxes.includes(first.box.toString()))
-        return await this.#follow(mine, first, options);
-      mine.seeds = [...mine.seeds, ...seeds];
-      return submitted;
-    } catch (error) {
-      if (isLedgerRefusal(error, ...CONFLICT_CODES)) return undefined;
-      throw error;
-    }
+    const submitted = await this.#sealSeeds(
+      { ...mine, seeds: [...mine.seeds, ...seeds] },
+      { renewed: true },
+      options,
+    );
+    const first = await findFirstKeyringBox(
+      this.#connection,
+      mine.patient,
+      this.kitSerial(mine.patient),
+      options,
+    );
+    if (first !== undefined && !mine.boxes.includes(first.box.toString()))
+      return await this.#follow(mine, first, options);
+    mine.seeds = [...mine.seeds, ...seeds];
+    return submitted;
   }
 
   /** Takes over the generation that was there first, and seals that where one's own was written over it. */
@@ -312,6 +383,8 @@ export class Keyrings {
   /** Replaces what a device is given kits for. No categories: it gets none any more. */
   planDevice(patient: Uint8Array, plan: DevicePlan): void {
     const mine = this.remembered(patient);
+    const committed = this.#committed.get(mine);
+    if (committed) return committed.planDevice(plan);
     const others = mine.devices.filter(({ device }) => !equalBytes(device, plan.device));
     mine.devices = plan.categories.length === 0 ? others : [...others, plan];
     mine.isPublished = false;
@@ -333,9 +406,12 @@ export class Keyrings {
 
   /** Draws seeds for a patient of whose keys nothing opens any more, under the next serial. */
   async restart(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    await this.load(patient, options).catch((error: unknown) => {
+      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+    });
     const { get } = await this.#connection.state.read([stateKeys.kits(patient)], options);
     this.#statuses.set(toHex(patient), { ...UNLOADED, ledgerSerial: readKitSerial(get, patient) });
-    this.ensureSeeds(patient, CATEGORIES);
+    if (!this.#canCommit) this.ensureSeeds(patient, CATEGORIES);
     return await this.publish(patient, { renewed: true }, options);
   }
 
@@ -359,10 +435,36 @@ export class Keyrings {
     return await this.publish(patient, { renewed: false, newReaders }, options);
   }
 
-  async #seal(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
+  async #seal(mine: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
+    const { renewed, newReaders = [], categories = [] } = init;
+    const { patient } = mine;
+    if (!newReaders.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
+    if (!(renewed ? this.#startsCommitted(mine) : this.#committed.has(mine)))
+      return await this.#sealSeeds(mine, init, options);
+    const committed = this.#committedOf(mine);
+    const isFirst = this.#committed.has(mine) && !committed.isOnLedger;
+    const { ledgerSerial } = this.status(patient);
+    const sealing = {
+      kitSerial: renewed && !isFirst ? ledgerSerial + 1 : ledgerSerial,
+      derive: (seed: GenerationSeed, period: string): Compartment => this.#derive(seed, period),
+      newReaders,
+    };
+    const submitted = await (renewed || isFirst
+      ? committed.start(sealing, categories, options)
+      : committed.reseal(sealing, options));
+    await this.load(patient, options);
+    return submitted;
+  }
+
+  /** Whether the next generation is a committed one. Its number must be above that of every earlier seed. */
+  #startsCommitted(mine: VaultKeyring): boolean {
+    const { ledgerSerial } = this.status(mine.patient);
+    return this.#canCommit && mine.seeds.every(({ generation }) => generation <= ledgerSerial);
+  }
+
+  async #sealSeeds(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
     const { renewed, newReaders = [] } = init;
     const { patient } = contents;
-    if (!newReaders.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
     const { serial, ledgerSerial } = this.status(patient);
     const kitSerial = renewed ? ledgerSerial + 1 : ledgerSerial;
     // Keys from an earlier assignment are handed back under the serial that they belong to.

@@ -1,22 +1,29 @@
-/** Loads a patient's keys from the boxes that the ledger names for this client, and judges whether they are safe to write with. */
+/**
+ * Loads the boxes that list their contents: a device's writer kits, and a person's seeds from before the patient's first
+ * committed generation. It also judges whether they are safe to write with.
+ */
 import { equalBytes, type SealKeyPair, type WriterKit } from '#crypto';
 import {
   inChargeKeys,
   inChargeOf,
   KEYRING_PLACES,
+  readGenerations,
   readKeyring,
   readKitSerial,
   readPerson,
   readRestartHeight,
   readSignKeysAt,
   recoveredKeys,
+  STATE,
   stateKeys,
   trustedSince,
   type KeyringEntry,
+  type KeyringPlace,
 } from '#consensus/ledger';
 import type { VaultKeyring } from '../account/vault.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
+import type { ProvenValues } from '../ledger/proven-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { BOX_UNOPENABLE, openKeyring } from './open-keyring.ts';
 import type { GenerationSeed } from './contents.ts';
@@ -37,14 +44,20 @@ export interface KeyringStatus {
   readonly isUnconfirmed: boolean;
 }
 
-/** The state keys that `KeyringLoader.load` reads first. */
+/** The state keys that loading a keyring reads first. */
 export const keyringKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] => [
   ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place)),
   stateKeys.kits(patient),
+  stateKeys.generations(patient),
+  stateKeys.rules(),
   stateKeys.keyringRestart(patient),
   ...recoveredKeys(patient),
   ...inChargeKeys(patient),
 ];
+
+interface BoxSource extends ProvenValues {
+  readonly entriesIn: (place: KeyringPlace) => (KeyringEntry | undefined)[];
+}
 
 /** A box whose contents are in the vault. */
 interface AcceptedBox {
@@ -73,18 +86,49 @@ export class KeyringLoader {
    * another place has one that opens.
    * @throws ClientError `record-invalid` when nothing opens
    */
-  async load(mine: VaultKeyring, seal: SealKeyPair, options: CallOptions): Promise<KeyringStatus> {
-    const { state, keys, genesis } = this.#connection;
+  async load(
+    mine: VaultKeyring,
+    proven: ProvenValues,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<KeyringStatus> {
+    const entriesIn = (place: KeyringPlace): (KeyringEntry | undefined)[] => [
+      readKeyring(proven.get, mine.patient, this.#connection.keys.id, place),
+    ];
+    return await this.#load(mine, { ...proven, entriesIn }, seal, options);
+  }
+
+  /** As `load`, for the boxes from before the first committed generation. Returns their newest serial. */
+  async loadEarlier(
+    mine: VaultKeyring,
+    proven: ProvenValues,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<number> {
+    const firstSerial = readGenerations(proven.get, mine.patient)?.firstSerial ?? 0;
+    const entriesIn = (place: KeyringPlace): (KeyringEntry | undefined)[] =>
+      [STATE.earlierKeyring, STATE.keyring]
+        .map(({ read }) => read(proven.get, mine.patient, this.#connection.keys.id, place))
+        .filter((entry) => (entry?.kitSerial ?? 0) < firstSerial);
+    return (await this.#load(mine, { ...proven, entriesIn }, seal, options)).serial;
+  }
+
+  async #load(
+    mine: VaultKeyring,
+    { get, header, entriesIn }: BoxSource,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<KeyringStatus> {
+    const { keys, genesis } = this.#connection;
     const { patient } = mine;
     const isPatient = equalBytes(patient, keys.id);
-    const { get, header } = await state.read(keyringKeys(patient, keys.id), options);
     const inCharge = inChargeOf(get, patient, header?.time ?? genesis.timeMs);
     const isByInCharge = ({ by }: KeyringEntry): boolean => inCharge.some((id) => equalBytes(id, by));
     const [ledgerSerial, restartHeight] = [readKitSerial(get, patient), readRestartHeight(get, patient)];
-    const boxes = KEYRING_PLACES.flatMap((place) => {
-      const entry = readKeyring(get, patient, keys.id, place);
-      return entry !== undefined && entry.height >= restartHeight ? { place, entry } : [];
-    });
+    const boxes = KEYRING_PLACES.flatMap((place) =>
+      entriesIn(place).flatMap((entry) => (entry && entry.height >= restartHeight ? { place, entry } : [])),
+    );
+    const through = (readGenerations(get, patient)?.firstSerial ?? ledgerSerial + 1) - 1;
     const isKnown = (entry: KeyringEntry): boolean =>
       seal === keys.seal &&
       mine.boxes.includes(linkOf(entry)) &&
@@ -100,7 +144,7 @@ export class KeyringLoader {
         continue;
       }
       if (place === 'custodian' && (isPatient || !isByInCharge(entry))) {
-        const serials = { after: serialOf(accepted), through: ledgerSerial, fromHeight: restartHeight };
+        const serials = { after: serialOf(accepted), through, fromHeight: restartHeight };
         accepted.push(...(await this.#takeFirstBoxes(mine, entry, { ...serials, seal }, options)));
       }
       const taken = await this.take(mine, entry, seal, options);

@@ -34,9 +34,22 @@ export const hasNewestSeeds = (seeds: readonly GenerationSeed[], known: readonly
     return newest !== undefined && offered !== undefined && equalBytes(newest.seed, offered.seed);
   });
 
+/** Whether a keyring that includes what somebody else sealed leaves room for many new generations. */
+export function hasRoomToGrow(merged: KeyringContents): boolean {
+  const generations = Map.groupBy(merged.seeds, ({ category }) => category);
+  return (
+    [...generations.values()].every(({ length }) => length <= FOREIGN_GENERATIONS_MAX) &&
+    generations.size <= FOREIGN_CATEGORIES_MAX &&
+    merged.seeds.length <= FOREIGN_SEEDS_MAX &&
+    encodeKeyringContents({ ...merged, kits: [] }).length <= FOREIGN_BYTES_MAX &&
+    // Nobody could tell these from keys that were overwritten.
+    !merged.seeds.some(({ seed }) => isWiped(seed))
+  );
+}
+
 /**
- * What somebody else seals must leave room for many new generations. It may name none beyond its serial either, or a
- * departing doctor could plant keys that outrank the generation that follows him.
+ * What somebody else seals must leave room to grow. It may name no generation beyond its serial either, or a departing
+ * doctor could plant keys that outrank the generation that follows him.
  * @throws ClientError `record-invalid`
  */
 export function assertSeedCapacity(
@@ -44,17 +57,7 @@ export function assertSeedCapacity(
   offered: readonly GenerationSeed[],
   serial: number,
 ): void {
-  const generations = Map.groupBy(merged.seeds, ({ category }) => category);
-  const isInOrder =
-    offered.every(({ generation }) => generation <= serial) &&
-    [...generations.values()].every(({ length }) => length <= FOREIGN_GENERATIONS_MAX);
-  const hasRoom =
-    generations.size <= FOREIGN_CATEGORIES_MAX &&
-    merged.seeds.length <= FOREIGN_SEEDS_MAX &&
-    encodeKeyringContents({ ...merged, kits: [] }).length <= FOREIGN_BYTES_MAX;
-  // Nobody could tell these from keys that were overwritten.
-  const isSound = !merged.seeds.some(({ seed }) => isWiped(seed));
-  if (!isInOrder || !hasRoom || !isSound)
+  if (offered.some(({ generation }) => generation > serial) || !hasRoomToGrow(merged))
     throw new ClientError('record-invalid', { what: 'keyring without room' });
 }
 

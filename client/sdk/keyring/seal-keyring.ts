@@ -1,6 +1,16 @@
-import { equalBytes, sealBox, writerKit, type CID, type Compartment, type WriterKit } from '#crypto';
-import { KEYRING_ENTRIES_MAX, type Person } from '#consensus/ledger';
+import {
+  equalBytes,
+  sealBox,
+  sealKeyBox,
+  writerKit,
+  type CID,
+  type Compartment,
+  type OpenGeneration,
+  type WriterKit,
+} from '#crypto';
+import { KEYRING_ENTRIES_MAX, type Bodies, type Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
+import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -19,7 +29,7 @@ import { readKeyringRecipients, type KeyringRecipient } from './recipients.ts';
 /** Fact of the error for a sender who is in charge but was not given the keys. */
 export const NOT_A_READER = 'not a reader';
 
-interface Sealing {
+export interface Sealing {
   readonly contents: KeyringContents;
   readonly kitSerial: number;
   /** The serial of the newest seeds, which a `keyring.give` names. */
@@ -27,6 +37,10 @@ interface Sealing {
   readonly derive: (seed: GenerationSeed, period: string) => Compartment;
   /** People whom the user has chosen to make readers. Nobody else who lacks the keys gets a box. */
   readonly newReaders: readonly Uint8Array[];
+  /** People get a key box with this secret in place of a list of seeds. */
+  readonly generation?: OpenGeneration | undefined;
+  /** Present when that generation is new. */
+  readonly start?: Pick<Bodies['keyring.start'], 'commitments' | 'backLinks' | 'supplement'>;
 }
 
 /**
@@ -40,7 +54,7 @@ export async function sealKeyring(
   options: CallOptions,
 ): Promise<{ submitted: Submitted; own: CID | undefined }> {
   const { keys, submission, blocks } = connection;
-  const { contents, kitSerial, giftSerial } = sealing;
+  const { contents, kitSerial, giftSerial, start } = sealing;
   const { patient } = contents;
   const recipients = selectRecipients(
     await readKeyringRecipients(connection, patient, options),
@@ -61,10 +75,12 @@ export async function sealKeyring(
     .filter((one) => !isGift(one))
     .map(({ person, box }) => ({ recipient: person.id, box }));
   let submitted: Submitted | undefined;
-  // The patient's own entry is in the first update. Anybody in charge can name more people than one update takes.
-  for (let i = 0; i < entries.length; i += KEYRING_ENTRIES_MAX) {
-    const body = { patient, entries: entries.slice(i, i + KEYRING_ENTRIES_MAX), kitSerial };
-    submitted = await submission.submit('keyring.update', body, options);
+  if (start) {
+    submitted = await submission.submit('keyring.start', { patient, kitSerial, entries, ...start }, options);
+  } else {
+    // The patient's own entry is in the first update. Anybody in charge can name more people than one update takes.
+    for (const some of chunks(entries, KEYRING_ENTRIES_MAX))
+      submitted = await submission.submit('keyring.update', { patient, entries: some, kitSerial }, options);
   }
   for (const { person, box } of boxes.filter(isGift)) {
     const body = {
@@ -112,7 +128,10 @@ function boxFor(
   const { patient, seeds, devices } = sealing.contents;
   const isDevice = role === 'device';
   // Overwritten when a session ended while this was on its way: nobody may find these in place of his keys.
-  if (seeds.some(({ seed }) => isWiped(seed))) throw new ClientError('no-keys');
+  const { generation } = sealing;
+  if (seeds.some(({ seed }) => isWiped(seed)) || (generation && isWiped(generation.secret)))
+    throw new ClientError('no-keys');
+  if (generation && !isDevice) return sealKeyBox(connection.backend, generation, { id, seal });
   const kits = isDevice ? kitsFor(connection, sealing, id) : [];
   if (isDevice && kits.length === 0) return undefined;
   const contents = { patient, seeds: isDevice ? [] : seeds, kits, devices: isDevice ? [] : devices };

@@ -13,6 +13,7 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { generationKeys } from '../keyring/generation-loader.ts';
 import { keyringKeys } from '../keyring/loader.ts';
 import {
   AccessReports,
@@ -210,11 +211,12 @@ export class Records {
       stateKeys.writers(patient),
       stateKeys.auditCount(patient),
     ]);
-    const { get } = await state.read(about, options);
+    const { get } = await state.read([stateKeys.person(keys.id), ...about], options);
     const lanes = patients.flatMap((patient) =>
       listWriters(get, patient).flatMap((writer) => laneStateKeys(patient, writer)),
     );
-    await state.read(lanes, options);
+    const generations = patients.flatMap((patient) => generationKeys(get, patient, keys.id));
+    await state.read([...lanes, ...generations], options);
   }
 
   /** See `findNamedRecord`: one record by its name, also of a life whose log would take long. */

@@ -1,7 +1,7 @@
 import type { CompartmentName } from '#crypto';
 import { bytesOfWords, indexKeysOf, LANE_KEY_WORDS } from '#crypto/words';
 import { ClientError } from '#node/api';
-import type { KeyringContents } from '../keyring/contents.ts';
+import type { VaultKeyring } from '../account/vault.ts';
 import { isWiped } from '../keyring/merge-seeds.ts';
 import type { SearchCompartment } from './search.ts';
 import type { SearchSeed } from './tag-match.ts';
@@ -11,17 +11,23 @@ import type { SearchSeed } from './tag-match.ts';
  * `serial`: that of the keyring which they are from. @throws ClientError `no-keys`
  */
 export function searchSeedsFor(
-  { seeds }: KeyringContents,
+  { seeds, committed }: VaultKeyring,
   categories: readonly string[],
   serial: number,
 ): SearchSeed[] {
   const wanted = seeds.filter(({ category }) => categories.includes(category));
   if (wanted.some(({ seed }) => isWiped(seed))) throw new ClientError('no-keys');
+  // A committed generation has the number of its serial. Before that, each category was counted from its own first seed.
+  const lastEarlier = Math.min(serial, (committed?.firstSerial ?? Infinity) - 1);
+  const isEarlier = (generation: number): boolean =>
+    committed === undefined || generation < committed.firstSerial;
   const newest = new Map<string, number>();
   for (const { category, generation } of wanted)
-    newest.set(category, Math.max(generation, newest.get(category) ?? 0));
+    if (isEarlier(generation)) newest.set(category, Math.max(generation, newest.get(category) ?? 0));
+  const lag = ({ category, generation }: SearchSeed): number =>
+    isEarlier(generation) ? lastEarlier - (newest.get(category) ?? 0) : 0;
   return wanted
-    .map((seed) => ({ ...seed, serial: serial - (newest.get(seed.category) ?? 0) + seed.generation }))
+    .map((seed) => ({ ...seed, serial: seed.generation + lag(seed) }))
     .toSorted((a, b) => b.generation - a.generation);
 }
 

@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { hasBoxSince, inChargeOf, needsGift } from '../readers.ts';
 import {
   readCustodians,
+  readGenerations,
   readKitSerial,
   readPerson,
   readRestartHeight,
@@ -30,6 +31,23 @@ import {
  * recipient sealed to himself, and no custodian over what the patient sealed.
  */
 const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
+  const { get } = run.state;
+  const { patient, entries, kitSerial = null } = body;
+  const wasReader = isReader(run, patient, run.sender.id);
+  const persons = requireRecipients(run, body);
+  if (readGenerations(get, patient) !== undefined) {
+    // From her first committed generation on, only `keyring.start` brings new keys.
+    require(wasReader, 'not-a-reader');
+    const current = readKitSerial(get, patient);
+    require(kitSerial === current, 'kit-serial-wrong', { current, given: kitSerial });
+  }
+  renewKits(run, body);
+  for (const entry of entries) storeBox(run, patient, entry, kitSerial);
+  return { patient, persons, audit: {} };
+};
+
+/** Checks who seals and to whom, and returns the recipients. A recovered patient who is no reader restarts. */
+export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   const { state, sender, context } = run;
   requirePatient(run, body.patient);
   requirePatientOrCustodian(run, body.patient);
@@ -45,18 +63,27 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
         !needsGift(state.get, body.patient, recipient, context.timeMs));
     require(isAllowed, 'recipient-not-allowed', { recipient: toHex(recipient) });
   }
-  renewKits(run, body);
-  for (const { recipient, box } of body.entries) {
-    const place = placeOf(sender.id, body.patient, recipient);
-    STATE.keyring.write(state, body.patient, recipient, place, {
-      box,
-      by: sender.id,
-      kitSerial: body.kitSerial ?? null,
-      height: context.height,
-    });
+  return recipients;
+}
+
+/** Puts a box into its place. Seeds from before the committed generations have no other proof, so their box is kept aside. */
+export function storeBox(
+  { state, sender, context, hash }: Run,
+  patient: Uint8Array,
+  { recipient, box }: KeyringBody['entries'][number],
+  kitSerial: number | null,
+): void {
+  const place = [patient, recipient, placeOf(sender.id, patient, recipient)] as const;
+  const generations = readGenerations(state.get, patient);
+  if (generations !== undefined) {
+    const present = STATE.keyring.read(state.get, ...place);
+    const isEarlier = present !== undefined && (present.kitSerial ?? 0) < generations.firstSerial;
+    if (isEarlier && STATE.earlierKeyring.read(state.get, ...place) === undefined)
+      STATE.earlierKeyring.write(state, ...place, present);
+    STATE.generations.write(state, patient, { ...generations, sealedBy: sender.id, sealedIn: hash });
   }
-  return { patient: body.patient, persons: recipients, audit: {} };
-};
+  STATE.keyring.write(state, ...place, { box, by: sender.id, kitSerial, height: context.height });
+}
 
 /**
  * A recovered patient begins with keys of her own when no reader is left to give her any. Earlier boxes and devices count
@@ -77,8 +104,8 @@ function restart(run: Run, { patient, entries }: KeyringBody): void {
  * during an earlier assignment and is assigned again.
  */
 const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
-  const { state, sender, context } = run;
-  const { patient, recipient, box, kitSerial } = body;
+  const { state, sender } = run;
+  const { patient, recipient, kitSerial } = body;
   requirePatient(run, patient);
   const isReturningDoctor =
     equalBytes(recipient, patient) &&
@@ -93,13 +120,7 @@ const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
   require(isAllowed, 'recipient-not-allowed', { recipient: toHex(recipient) });
   const current = readKitSerial(state.get, patient);
   require(kitSerial <= current, 'kit-serial-wrong', { current, given: kitSerial });
-  const place = placeOf(sender.id, patient, recipient);
-  STATE.keyring.write(state, patient, recipient, place, {
-    box,
-    by: sender.id,
-    kitSerial,
-    height: context.height,
-  });
+  storeBox(run, patient, body, kitSerial);
   return { patient, persons: [recipient], audit: { subject: recipient } };
 };
 
@@ -109,7 +130,7 @@ function placeOf(sender: Uint8Array, patient: Uint8Array, recipient: Uint8Array)
 }
 
 /** The serial stays, or goes up by one: nobody can use the numbers up. */
-function renewKits({ state, context }: Run, { patient, kitSerial }: KeyringBody): void {
+export function renewKits({ state, context }: Run, { patient, kitSerial }: KeyringBody): void {
   if (kitSerial === undefined) return;
   const current = readKitSerial(state.get, patient);
   require(kitSerial === current || kitSerial === current + 1, 'kit-serial-wrong', {

@@ -11,6 +11,7 @@ export * from './deposit.ts';
 export * from './emergency.ts';
 export * from './erasure.ts';
 export * from './evidence.ts';
+export * from './generation.ts';
 export * from './grant.ts';
 export * from './institution.ts';
 export * from './keyring.ts';

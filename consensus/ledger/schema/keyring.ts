@@ -40,14 +40,16 @@ export const KEYRING_KINDS = {
 };
 export type KeyringBody = BodyOf<(typeof KEYRING_KINDS)['keyring.update']>;
 
+const boxFields = { box: linkShape, by: idShape, kitSerial: orNull(countShape), height: heightShape };
+
 export const KEYRING_STATE = {
   /** Sealed keys for one recipient. Who seals has a place of his own, so that nobody replaces what others sealed. */
-  keyring: at<[patient: Id, recipient: Id, place: KeyringPlace]>('keyring', 3).holds(SMALL, {
-    box: linkShape,
-    by: idShape,
-    kitSerial: orNull(countShape),
-    height: heightShape,
-  }),
+  keyring: at<[patient: Id, recipient: Id, place: KeyringPlace]>('keyring', 3).holds(SMALL, boxFields),
+  /** The box of seeds that lay in this place before the patient's first committed generation replaced it. */
+  earlierKeyring: at<[patient: Id, recipient: Id, place: KeyringPlace]>('earlier-keyring', 3).holds(
+    SMALL,
+    boxFields,
+  ),
   /** See `readRestartHeight`. */
   keyringRestart: at<[patient: Id]>('keyring-restart', 1).holds(16, { height: heightShape }),
   kits: at<[patient: Id]>('kits', 1).holds(16, { serial: countShape }),

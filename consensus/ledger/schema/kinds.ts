@@ -5,6 +5,7 @@ import { DEPOSIT_KINDS } from './deposit.ts';
 import { EMERGENCY_KINDS } from './emergency.ts';
 import { ERASURE_KINDS } from './erasure.ts';
 import { EVIDENCE_KINDS } from './evidence.ts';
+import { GENERATION_KINDS } from './generation.ts';
 import { GRANT_KINDS } from './grant.ts';
 import { INSTITUTION_KINDS } from './institution.ts';
 import { KEYRING_KINDS } from './keyring.ts';
@@ -22,6 +23,7 @@ const DECLARED = {
   ...PERSON_KINDS,
   ...ASSIGNMENT_KINDS,
   ...KEYRING_KINDS,
+  ...GENERATION_KINDS,
   ...RECORD_KINDS,
   ...GRANT_KINDS,
   ...ACCOUNT_KINDS,

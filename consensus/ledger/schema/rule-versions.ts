@@ -25,6 +25,8 @@ export const RULES = {
   provisionalRecords: 3,
   /** Only readers seal a patient's keys, and a guardian or a recovered account becomes one only by `keyring.give`. */
   readers: 4,
+  /** A key generation is a secret with a commitment on the ledger, started by `keyring.start`. */
+  committedGenerations: 4,
   /** A guardianship and a guardian's erasure wait for objections, and a suspension silences nobody's objection. */
   objections: 4,
   /** A running grant is extended to later key generations by `grant.extend`. */

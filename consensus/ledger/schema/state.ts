@@ -6,6 +6,7 @@ import { DEPOSIT_STATE } from './deposit.ts';
 import { EMERGENCY_STATE } from './emergency.ts';
 import { ERASURE_STATE } from './erasure.ts';
 import { EVIDENCE_STATE } from './evidence.ts';
+import { GENERATION_STATE } from './generation.ts';
 import { GRANT_STATE } from './grant.ts';
 import { INSTITUTION_STATE } from './institution.ts';
 import { KEYRING_STATE } from './keyring.ts';
@@ -23,6 +24,7 @@ export const STATE = {
   ...PERSON_STATE,
   ...ASSIGNMENT_STATE,
   ...KEYRING_STATE,
+  ...GENERATION_STATE,
   ...RECORD_STATE,
   ...GRANT_STATE,
   ...ACCOUNT_STATE,

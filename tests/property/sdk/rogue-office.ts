@@ -3,6 +3,7 @@ import { deriveCompartment, derivePersonKeys, encode, sealBox, toHex, unsealBox 
 import { decodeBlock } from '#consensus';
 import { decodeTransaction, signKeyChange } from '#consensus/ledger';
 import { ClientError, deviceAnswer, keysUnderId } from '#client/sdk';
+import { seedsOpenedWith, startByHand } from '../../unit/sdk/support/generations.ts';
 import { keyringEntryContext } from '../../../client/sdk/keyring/open-keyring.ts';
 import { decodeKeyringContents } from '../../../client/sdk/keyring/contents.ts';
 import { NOVEMBER, openClinic, registerAndApprove, wearableReadings } from '../../unit/sdk/support/clinic.ts';
@@ -58,6 +59,7 @@ export async function openOffice() {
     controlled: [...puppets],
     honestRecords,
     plantedSeeds: [],
+    plantedSecrets: [],
     /** The names of the calls that succeeded. */
     done: new Set(),
   };
@@ -113,6 +115,11 @@ async function recover(office, person) {
 async function plant(office, sender, recipient, kitSerial, kind) {
   const { network, patient } = office;
   const { backend, chainId } = network;
+  if (kind === 'keyring.start') {
+    const { secret } = await startByHand(network, patient, sender, { to: [sender, recipient] });
+    office.plantedSecrets.push(secret);
+    return;
+  }
   const seeds = ['vital-signs', 'emergency'].map((category) => ({
     category,
     generation: kitSerial,
@@ -194,7 +201,7 @@ export const ATTACKS = {
     const { network, patient, honest } = office;
     const recipient = pick([honest.maria, honest.alice, honest.dana, honest.gwen], a);
     const serial = keyringTransactions(network).at(-1).body.kitSerial + (b % 2);
-    for (const kind of ['keyring.update', 'keyring.give'])
+    for (const kind of ['keyring.update', 'keyring.give', 'keyring.start'])
       await fromAll(office, 'plant', (by) => plant(office, by, recipient, serial, kind));
     await fromAll(office, 'write', (by) => by.records.upload({ patient, records: wearableReadings(1) }));
   },
@@ -256,10 +263,11 @@ const keyringTransactions = (network) =>
     .flatMap(({ block }) =>
       decodeBlock(block).transactions.map((wire) => decodeTransaction(wire).transaction),
     )
-    .filter(({ kind }) => kind.startsWith('keyring.'));
+    .filter(({ kind }) => kind.startsWith('keyring.') && kind !== 'keyring.supplement');
 
 /** The seeds in every box of the chain that a controlled key opens, whatever the SDK would make of that box. */
-function seedsInReach({ network, patient, controlled, plantedSeeds }) {
+async function seedsInReach({ network, patient, controlled, plantedSeeds, plantedSecrets }) {
+  const derived = await seedsOpenedWith(network, patient, controlled, plantedSecrets);
   const unsealed = keyringTransactions(network).flatMap(({ sender, body }) =>
     (body.entries ?? [body]).flatMap(({ recipient, box }) =>
       controlled.flatMap(({ keys }) => {
@@ -279,14 +287,16 @@ function seedsInReach({ network, patient, controlled, plantedSeeds }) {
       }),
     ),
   );
-  return [...new Map([...plantedSeeds, ...unsealed].map((one) => [toHex(one.seed), one])).values()];
+  return [
+    ...new Map([...plantedSeeds, ...unsealed, ...derived].map((one) => [toHex(one.seed), one])).values(),
+  ];
 }
 
 /** How many records of honest writers the administrators open, with seeds or through a share of a controlled account. */
 export async function exposedRecords(office) {
   const { network, honestRecords } = office;
   const periods = { 'vital-signs': NOVEMBER, emergency: 'all' };
-  const compartments = seedsInReach(office)
+  const compartments = (await seedsInReach(office))
     .filter(({ category }) => category in periods)
     .map(({ category, generation, seed }) =>
       deriveCompartment(network.backend, seed, { category, generation, period: periods[category] }),

@@ -21,6 +21,7 @@ import {
   encodeGenesis,
   genesisState,
   nodesOf,
+  hasNeverHadKeys,
   readKitSerial,
   readNextSequence,
   readNonce,
@@ -396,6 +397,14 @@ export class Consortium {
   keyring(patient: string, ...recipients: string[]): Bodies['keyring.update'] {
     const entries = recipients.map((name) => ({ recipient: person(name).id, box: link(`box of ${name}`) }));
     return { patient: person(patient).id, entries };
+  }
+
+  /** The patient's next committed generation, sealed to people by name. */
+  generation(patient: string, ...recipients: string[]): Bodies['keyring.start'] {
+    const { id } = person(patient);
+    const kitSerial = hasNeverHadKeys(this.get, id) ? 0 : readKitSerial(this.get, id) + 1;
+    const commitments = { full: id32(`full ${kitSerial}`), summary: id32(`summary ${kitSerial}`) };
+    return { ...this.keyring(patient, ...recipients), kitSerial, commitments, backLinks: [], supplement: null };
   }
 
   /** The patient's keys as a gift to an account that has the keys named `keys`. */

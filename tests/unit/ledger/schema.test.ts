@@ -58,6 +58,8 @@ test('whatever a transaction links is kept by all and goes with its patient, hea
       "person.correct: 1 of maria",
       "keyring.update: 1 of maria",
       "keyring.give: 1 of maria",
+      "keyring.start: 1 of maria",
+      "keyring.supplement: 1 of maria",
       "grant.request: 1 of maria",
       "grant.refuse: 1 of maria",
       "grant.create: 5 of maria",

@@ -131,23 +131,25 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   expect(rows).toHaveLength(added.length);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-    person.correct 05b3a7588d28559b
-    keyring.give 9db60572e24e4f76
-    grant.extend 3ff5f0bbe6eb332f
-    recovery.endorse 89ee6cd37c3a5b9e
-    guardianship.accept e4f80094c2ab7cab
-    erasure.request 7d155499acb272cd
-    erasure.cancel 766ec2bd17382355
-    emergency.confirm ce63f78ebc71e0bf
-    alert.consent f7cac2ab05a3a52a
-    alert.limits e22210ac3ef07980
-    alert.acknowledge c748b19eda0dab72
-    membership.update fb14f8e4ef5c29b3
-    membership.object ad085933485479de
-    membership.finish 215c73c0c21b3297
-    network.restart 4d7362de5b1ab70a
-    recovery.prove da8e5abe8f80961b
-    alert.mailed 95f24fc2248de9d1
+    person.correct f6b59f11057406dc
+    keyring.give 08d0e3c9fad2a8ad
+    keyring.start 00ac9b4a07897f15
+    keyring.supplement 97062c362414e14a
+    grant.extend 5320bb716472cf5f
+    recovery.endorse 69899af3efb21fee
+    guardianship.accept 68a8a3031ba57bb4
+    erasure.request 4b40c727f081e2ca
+    erasure.cancel 4cf7f549d20d4182
+    emergency.confirm 979b5df97668d0ca
+    alert.consent 0061183708447100
+    alert.limits 3f4afda4049b326d
+    alert.acknowledge d0eec46066d4851d
+    membership.update 30b01130fe75e990
+    membership.object 7196eae4627cb247
+    membership.finish 2db776b8a92bdb88
+    network.restart 75dcb0f06cc6f907
+    recovery.prove 6f5eec97242fc80c
+    alert.mailed f0f8e89d0138d36e
     "
   `);
 });

@@ -97,6 +97,7 @@ export class AccountState {
       wipeKeys(keys);
       for (const keyring of this.#signedIn?.client.vault.keyrings ?? []) {
         for (const { seed } of keyring.seeds) wipe(seed);
+        wipe(...(keyring.committed?.secrets ?? []));
       }
     }
     this.#signedIn = undefined;

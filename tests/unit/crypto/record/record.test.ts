@@ -1,3 +1,4 @@
+import { xorBytes } from '../../../../crypto/bytes.ts';
 import { describe, expect, it } from 'vitest';
 import {
   BODY_BLOCK_BYTES_MAX,
@@ -30,7 +31,6 @@ import {
   slotContext,
   slotHint,
   slotMask,
-  xorBytes,
 } from '../../../../crypto/record/context.ts';
 import {
   alice,

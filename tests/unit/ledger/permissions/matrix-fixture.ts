@@ -2,6 +2,8 @@ import { grantIdOf } from '#crypto';
 import {
   readGuardianships,
   readSharing,
+  readGenerations,
+  readKitSerial,
   RULES,
   RULES_KNOWN,
   rulesAt,
@@ -138,7 +140,7 @@ export function addVersion4(played: MatrixFixture): MatrixFixture {
   for (const patient of ['maria', 'tom'] as const) {
     const { id } = person(patient);
     const [home, doctor] = [HOMES[patient], `suspended doctor of ${patient}`];
-    chain.must(patient, 'keyring.update', chain.keyring(patient, patient, CUSTODIAN[patient]));
+    chain.must(patient, 'keyring.start', chain.generation(patient, patient, CUSTODIAN[patient]));
     chain.must(patient, 'grant.create', chain.runningGrant(patient, 'bob', RUNNING_NONCE, 2));
     chain.must(patient, 'erasure.request', { patient: id, records: null });
     chain.admit(doctor, 'doctor', home);
@@ -193,7 +195,10 @@ export function bodyOf(
     'keyring.update': () => ({
       patient: id,
       entries: [{ recipient: id, box: chain.grant(patient, 'bob').terms }],
+      ...(readGenerations(chain.get, id) && { kitSerial: readKitSerial(chain.get, id) }),
     }),
+    'keyring.start': () => chain.generation(patient, patient),
+    'keyring.supplement': () => ({ patient: id, kitSerial: 0, supplement: { block: link('supplement'), after: 0 } }),
     'keyring.give': () => chain.gift(patient, 'dora'),
     'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'record.anchor': () => chain.anchor(sender, patient, { 'a new record': ['new'] }),

@@ -80,6 +80,8 @@ test('who may do what under version 1: towards the own patient / towards another
     assignment.end        unknown       inactive      + / no        + / no        role          + / no        no            no            no            role          role          + / home      inactive
     keyring.update        unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
     keyring.give          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    keyring.start         unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    keyring.supplement    unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     record.anchor         unknown       inactive      + / no        + / no        + / patient   + / no        +             no            no            role          role          role          inactive
     record.erase          unknown       inactive      + / no        + / no        role          role          role          role          role          role          role          role          inactive
     grant.request         unknown       inactive      role          role          role          +             +             +             +             +             role          role          inactive
@@ -157,6 +159,8 @@ test('who may do what under the newest rules: towards the own patient / towards 
     assignment.end        unknown       inactive      + / no        keys / no     role          + / no        no            no            no            role          role          + / home      inactive
     keyring.update        unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     keyring.give          unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
+    keyring.start         unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
+    keyring.supplement    unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     record.anchor         unknown       inactive      + / no        keys / no     + / patient   + / no        +             no            no            role          role          role          inactive
     record.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
     grant.request         unknown       inactive      role          role          role          +             +             +             +             +             role          role          inactive

@@ -72,6 +72,8 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'keyring.update': () => ({ patient: nobody, entries: [{ recipient: nobody, box: link('box') }] }),
     'record.anchor': () => chain.anchor(sender, 'nobody at all', { 'a record of nobody': [] }),
     'person.erase': () => ({ patient: nobody }),
+    'keyring.start': () => ({ ...chain.generation('maria', 'maria'), patient: nobody }),
+    'keyring.supplement': () => ({ patient: nobody, kitSerial: 0, supplement: { block: link('box'), after: 0 } }),
     'keyring.give': () => ({
       patient: nobody,
       recipient: nobody,
@@ -222,6 +224,8 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     assignment.end        assignment-unknown
     keyring.update        person-unknown
     keyring.give          rules-not-in-force
+    keyring.start         rules-not-in-force
+    keyring.supplement    rules-not-in-force
     record.anchor         person-unknown
     record.erase          person-unknown
     grant.request         person-unknown
@@ -288,6 +292,8 @@ test('the answers towards nobody that differ under the newest rules', () => {
     "
     person.correct        person-unknown
     keyring.give          person-unknown
+    keyring.start         person-unknown
+    keyring.supplement    person-unknown
     grant.extend          person-unknown
     recovery.endorse      person-unknown
     recovery.prove        recovery-unknown

@@ -111,6 +111,8 @@ test('who may do what towards a patient under version 1, in every state of hers'
     assignment.end | patient guardian custodian administrator | guardian custodian administrator | guardian custodian administrator |  |
     keyring.update | patient guardian custodian cover |  |  |  |
     keyring.give |  |  |  |  |
+    keyring.start |  |  |  |  |
+    keyring.supplement |  |  |  |  |
     record.anchor | patient guardian device custodian cover |  |  |  |
     record.erase | patient guardian |  |  |  |
     grant.request | custodian cover doctor delegate researcher |  |  |  |
@@ -188,6 +190,8 @@ test('who may do what towards a patient under the newest rules, in every state o
     assignment.end | patient custodian administrator | custodian administrator | custodian administrator |  |
     keyring.update | patient custodian |  |  |  |
     keyring.give | patient custodian |  |  |  |
+    keyring.start | patient custodian |  |  |  |
+    keyring.supplement | patient custodian |  |  |  |
     record.anchor | patient device custodian cover |  |  |  |
     record.erase | patient |  |  |  |
     grant.request | custodian cover doctor delegate researcher |  |  |  |

@@ -4,6 +4,7 @@ import {
   failureCode,
   NOVEMBER,
   openClinic,
+  openClinicWithSeedLists,
   registerAndApprove,
   selectAllRecords,
   wearableReadings,
@@ -44,7 +45,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
   it.each(['maria', 'alice'])(
     'cannot take away the records that %s wrote under her generation',
     async (writer) => {
-      const clinic = await openClinic(rules);
+      const clinic = await openClinicWithSeedLists(rules);
       const { network, maria, alice, administrators } = clinic;
       const patient = maria.keys.id;
       await alice.care.startGeneration(patient);
@@ -56,7 +57,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
   );
 
   it('cannot hide that she wrote under keys that she gave to nobody', async () => {
-    const clinic = await openClinic(rules);
+    const clinic = await openClinicWithSeedLists(rules);
     const { maria, alice, administrators } = clinic;
     const patient = maria.keys.id;
     await maria.records.upload({ patient, records: wearableReadings(1) });
@@ -71,7 +72,7 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
   it.each(['maria', 'alice'])(
     'reads nothing with keys that he planted on %s while he covered',
     async (victim) => {
-      const clinic = await openClinic(rules);
+      const clinic = await openClinicWithSeedLists(rules);
       const { network, maria, alice, bob } = clinic;
       const patient = maria.keys.id;
       await alice.guardians.cover({ patient, doctors: [bob.keys.id], untilMs: network.timeMs + DAY_MS });

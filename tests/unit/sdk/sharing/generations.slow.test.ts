@@ -316,7 +316,7 @@ describe('keys that a doctor in charge made for the time after her', () => {
 
 describe('boxes of keys', () => {
   it('have one length, whether access was withdrawn once or four times', async () => {
-    const { network, maria } = await openClinic();
+    const { network, maria } = await openClinic(3);
     const lengths = new Set<number>();
     for (let i = 0; i < 4; i++) {
       await maria.care.startGeneration(maria.keys.id);

@@ -5,6 +5,7 @@ import {
   failureCode,
   NOVEMBER,
   openClinic,
+  openClinicWithSeedLists,
   registerAndApprove,
   resourceTexts,
   wearableReadings,
@@ -14,7 +15,7 @@ import {
 describe('a custodian who seals false keys', () => {
   let clinic: Clinic;
   beforeEach(async () => {
-    clinic = await openClinic();
+    clinic = await openClinicWithSeedLists();
   });
 
   /** Alice seals a keyring with these contents to the patient. */

@@ -51,6 +51,26 @@ export async function openClinic(rules = RULES_KNOWN): Promise<Clinic> {
   return { network, maria, alice, bob, administrators };
 }
 
+/** The members vote the newest rules in. */
+export async function adoptNewestRules(network: FakeNetwork): Promise<void> {
+  const voters = network.administrators
+    .slice(0, 3)
+    .flatMap((pair, node) => pair.map((keys) => network.client(keys, { node })));
+  const { hash } = await voters[0].submit('rules.propose', {
+    version: RULES_KNOWN,
+    fromHeight: network.height + 2,
+  });
+  for (const voter of voters.slice(1)) await voter.submit('membership.vote', { proposal: hash });
+  network.commit([]);
+}
+
+/** As `openClinic`, for a Maria whose boxes still list her seeds, as before her first committed generation. */
+export async function openClinicWithSeedLists(rules = RULES_KNOWN): Promise<Clinic> {
+  const clinic = await openClinic(3);
+  if (rules > 3) await adoptNewestRules(clinic.network);
+  return clinic;
+}
+
 /** Wearable readings of one day, ready for upload. */
 export function wearableReadings(count: number, startMs = Date.UTC(2026, 10, 22), seed = 1): UploadRecord[] {
   const init = { seed, subject: 'Patient/1', startMs, endMs: startMs + count * 60_000, intervalMs: 60_000 };

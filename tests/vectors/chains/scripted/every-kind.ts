@@ -37,6 +37,7 @@ const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?
 const VERSION_4_STEPS: typeof STEPS = [
   ['maria', 'guardianship.accept'],
   ['alice', 'keyring.give'],
+  ['alice', 'keyring.supplement'],
   ['alice', 'grant.extend'],
   ['alice', 'emergency.confirm'],
   ['gwen', 'erasure.request'],

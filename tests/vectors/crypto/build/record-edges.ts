@@ -1,7 +1,8 @@
 import { decode, DOMAIN, encode, kdf, linkOf, nobleBackend, prf, signTagged, toHex, utf8 } from '#crypto';
 import { sealBody } from '../../../../crypto/record/body.ts';
 import { createChunkCipher } from '../../../../crypto/record/chunk-cipher.ts';
-import { bodyKey, recordContext, slotContext, slotMask, xorBytes } from '../../../../crypto/record/context.ts';
+import { bodyKey, recordContext, slotContext, slotMask } from '../../../../crypto/record/context.ts';
+import { xorBytes } from '../../../../crypto/bytes.ts';
 import { decodeRecordHeader } from '../../../../crypto/record/header.ts';
 import { bytesOf } from '../../../unit/crypto/fixtures.ts';
 import { hexOf, plusOrder, textHex, type CaseList } from './case-list.ts';

@@ -1,0 +1,354 @@
+/**
+ * One patient's keys under version 4 of the rules, where each generation is a committed secret (SCHEME 11). This class derives
+ * the seeds into the vault, so everything that seals, searches or shares sees the same list as with the earlier boxes.
+ */
+import {
+  categorySeed,
+  commitGeneration,
+  encode,
+  equalBytes,
+  sealBackLink,
+  toHex,
+  type OpenGeneration,
+  type SealKeyPair,
+} from '#crypto';
+import {
+  BACK_LINKS_MAX,
+  readKeyring,
+  readKitSerial,
+  readRestartHeight,
+  trustedSince,
+  type Bodies,
+  type Generations,
+  type Get,
+} from '#consensus/ledger';
+import { CATEGORIES } from '#client/clinical';
+import { ClientError } from '#node/api';
+import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
+import type { Connection } from '../connection.ts';
+import type { ProvenValues } from '../ledger/proven-state.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { hasBoxForEveryReader } from './box-audit.ts';
+import type { DevicePlan, GenerationSeed } from './contents.ts';
+import { isSoundChain } from './generation-chain.ts';
+import {
+  generationKeys,
+  isUnavailable,
+  loadGenerations,
+  type LoadedGenerations,
+} from './generation-loader.ts';
+import type { KeyringLoader, KeyringStatus } from './loader.ts';
+import { isWiped } from './merge-seeds.ts';
+import { isIdentityUnconfirmed } from './recipients.ts';
+import { sealKeyring, type Sealing } from './seal-keyring.ts';
+import {
+  distinctPlans,
+  distinctSeeds,
+  encryptSupplement,
+  mergeSupplements,
+  type Supplement,
+} from './supplements.ts';
+
+type SealingInit = Pick<Sealing, 'kitSerial' | 'derive' | 'newReaders'>;
+type Secret = Pick<OpenGeneration, 'serial' | 'secret'>;
+
+const STANDARD: ReadonlySet<string> = new Set<string>(CATEGORIES);
+
+function seedsOf({ serial, secret }: Secret, categories: Iterable<string>): GenerationSeed[] {
+  // Anybody could derive the seeds of a secret that was wiped at sign-out.
+  if (isWiped(secret)) throw new ClientError('no-keys');
+  return Array.from(categories, (category) => ({
+    category,
+    generation: serial,
+    seed: categorySeed(secret, category),
+  }));
+}
+
+/** The oldest seed of each label, which is any category beyond the standard ones. */
+function firstSeedsOfLabels(seeds: readonly GenerationSeed[]): GenerationSeed[] {
+  const labels = seeds.filter(({ category }) => !STANDARD.has(category));
+  const newestFirst = labels.toSorted((a, b) => b.generation - a.generation);
+  return [...new Map(newestFirst.map((seed) => [seed.category, seed])).values()];
+}
+
+export class CommittedKeyring {
+  readonly #connection: Connection;
+  readonly #boxLoader: KeyringLoader;
+  readonly #mine: VaultKeyring;
+  /** What this reader's own boxes from before the first generation hold, and their newest serial. */
+  #earlier: VaultKeyring;
+  #earlierSerial = 0;
+  #loaded: LoadedGenerations | undefined;
+  #supplied: Supplement = { seeds: [], devices: [] };
+  #restartHeight = 0;
+  /** The hash of the last sealing whose boxes this client has checked. */
+  #audited: Uint8Array | undefined;
+  /** The secret that a new patient's first generation will have. Imports need its seeds before they write. */
+  #draft: Uint8Array | undefined;
+  /** The generation that this client started last, so that it need not open its own box. */
+  #started: Secret | undefined;
+  /** Labels and plans that no supplement has yet. */
+  readonly #newLabels = new Set<string>();
+  readonly #newPlans = new Map<string, DevicePlan>();
+
+  constructor(connection: Connection, boxLoader: KeyringLoader, mine: VaultKeyring) {
+    this.#connection = connection;
+    this.#boxLoader = boxLoader;
+    this.#mine = mine;
+    this.#earlier = emptyKeyring(mine.patient);
+  }
+
+  /** False until a committed generation has been loaded. */
+  get isOnLedger(): boolean {
+    return this.#loaded !== undefined;
+  }
+
+  /**
+   * Brings the vault in line with the state that `proven` shows, which must cover `keyringKeys`.
+   * @throws ClientError `record-invalid` when there are boxes and none opens
+   */
+  async load(
+    proven: ProvenValues,
+    generations: Generations,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<KeyringStatus> {
+    const { keys } = this.#connection;
+    const { patient } = this.#mine;
+    const { get } = proven;
+    const last = this.#loaded;
+    const isCurrent =
+      last !== undefined &&
+      equalBytes(last.generations.sealedIn, generations.sealedIn) &&
+      last.generations.supplementCount === generations.supplementCount &&
+      !last.faults.some(isUnavailable) &&
+      seal === keys.seal;
+    const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);
+    const hasKeys = this.#mine.seeds.length > 0;
+    const fault = loaded.faults.find(isUnavailable) ?? loaded.faults[0];
+    if (!hasKeys && fault !== undefined) throw fault;
+
+    const serial = loaded.held.at(-1)?.serial ?? this.#earlierSerial;
+    const isPatient = equalBytes(patient, keys.id);
+    const own = readKeyring(get, patient, keys.id, 'own');
+    // Keys that are handed back to her stem from a restart that somebody else may have made.
+    const isInherited = isPatient && (own?.height ?? 0) < trustedSince(get, patient);
+    return {
+      serial,
+      ledgerSerial: readKitSerial(get, patient),
+      isSuspect: hasKeys && (isInherited || !isSoundChain(loaded)),
+      isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
+      isUnconfirmed: hasKeys && isIdentityUnconfirmed(get, patient, keys.id),
+    };
+  }
+
+  async #reload(
+    proven: ProvenValues,
+    generations: Generations,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<LoadedGenerations> {
+    const { state, keys } = this.#connection;
+    const { patient } = this.#mine;
+    const more = await state.read(generationKeys(proven.get, patient, keys.id), options);
+    const get: Get = (key) => (more.values.has(toHex(key)) ? more : proven).get(key);
+    const restartHeight = readRestartHeight(get, patient);
+    if (restartHeight !== this.#restartHeight) {
+      // Whoever restarted may not be the patient, so no repair may link earlier keys to the new ones.
+      [this.#loaded, this.#started, this.#earlier] = [undefined, undefined, emptyKeyring(patient)];
+      this.#restartHeight = restartHeight;
+    }
+    const remembered = [...(this.#loaded?.held ?? []), ...(this.#started ? [this.#started] : [])];
+    const known = new Map(remembered.map(({ serial, secret }) => [serial, secret]));
+    const [opened, faults] = await Promise.all([
+      loadGenerations(this.#connection, { patient, generations, get, seal, known }, options),
+      generations.firstSerial > 0 ? this.#loadEarlierBoxes({ ...proven, get }, seal, options) : [],
+    ]);
+    this.#loaded = { ...opened, faults: [...opened.faults, ...faults] };
+    this.#supplied = mergeSupplements(patient, opened.supplements, this.#earlier.devices);
+    this.#draft = undefined;
+    this.#updateVault();
+    return this.#loaded;
+  }
+
+  /** Earlier seeds have no commitments, so a reader keeps reading her own boxes of them. Returns what went wrong. */
+  async #loadEarlierBoxes(
+    proven: ProvenValues,
+    seal: SealKeyPair,
+    options: CallOptions,
+  ): Promise<ClientError[]> {
+    try {
+      this.#earlierSerial = await this.#boxLoader.loadEarlier(this.#earlier, proven, seal, options);
+      return [];
+    } catch (error) {
+      if (error instanceof ClientError && (error.code === 'record-invalid' || isUnavailable(error)))
+        return [error];
+      throw error;
+    }
+  }
+
+  /** Derives the vault's seeds and plans from what was loaded and what waits to be published. */
+  #updateVault(): void {
+    const firstSerial = this.#loaded?.generations.firstSerial ?? 0;
+    const secrets: readonly Secret[] =
+      this.#loaded?.held ?? (this.#draft ? [{ serial: 0, secret: this.#draft }] : []);
+    const newestSerial = secrets.at(-1)?.serial ?? firstSerial - 1;
+    const given = distinctSeeds([...this.#earlier.seeds, ...this.#supplied.seeds]).filter(
+      ({ generation }) => generation <= newestSerial,
+    );
+    const labels = firstSeedsOfLabels(given);
+    for (const { category } of labels) this.#newLabels.delete(category);
+    const derived = secrets.flatMap((secret) =>
+      seedsOf(secret, [
+        ...STANDARD,
+        ...labels.flatMap(({ category, generation }) => (generation <= secret.serial ? category : [])),
+        ...(secret.serial === newestSerial ? this.#newLabels : []),
+      ]),
+    );
+    const supplied = this.#supplied.devices;
+    for (const [name, plan] of this.#newPlans)
+      if (equalBytes(encode(distinctPlans([...supplied, plan])), encode(supplied)))
+        this.#newPlans.delete(name);
+    Object.assign(this.#mine, {
+      seeds: [...given.filter(({ generation }) => generation < firstSerial), ...derived],
+      devices: distinctPlans([...supplied, ...this.#newPlans.values()]),
+      boxes: [],
+      committed: { firstSerial, secrets: secrets.map(({ secret }) => secret) },
+      isPublished: this.#loaded !== undefined && this.#newLabels.size + this.#newPlans.size === 0,
+    } satisfies Partial<VaultKeyring>);
+  }
+
+  /** Gives these categories a seed in the newest generation, which is drafted if the patient has none yet. */
+  addCategories(categories: readonly string[]): void {
+    if (this.#loaded === undefined) this.#draft ??= this.#connection.backend.random(32);
+    for (const category of categories) if (!STANDARD.has(category)) this.#newLabels.add(category);
+    this.#updateVault();
+  }
+
+  planDevice(plan: DevicePlan): void {
+    this.#newPlans.set(toHex(plan.device), plan);
+    this.#updateVault();
+  }
+
+  /** Whether another reader lacks a box or an earlier seed that `reseal` would provide. */
+  async needsResealing(options: CallOptions): Promise<boolean> {
+    const newest = this.#loaded?.held.at(-1);
+    if (this.#loaded === undefined || newest === undefined) return false;
+    if (this.#hasUnsharedSeeds()) return true;
+    const { sealedBy, sealedIn } = this.#loaded.generations;
+    if (
+      equalBytes(sealedBy, this.#connection.keys.id) ||
+      (this.#audited && equalBytes(this.#audited, sealedIn))
+    )
+      return false;
+    if (!(await hasBoxForEveryReader(this.#connection, newest, options))) return true;
+    this.#audited = sealedIn;
+    return false;
+  }
+
+  #earlierSeeds(): GenerationSeed[] {
+    return this.#earlier.seeds.filter(
+      ({ generation }) => generation < (this.#loaded?.generations.firstSerial ?? 0),
+    );
+  }
+
+  /** The patient insists that her seeds are the ones in use. Others offer theirs once, so that two cannot argue for ever. */
+  #hasUnsharedSeeds(): boolean {
+    const isPatient = equalBytes(this.#mine.patient, this.#connection.keys.id);
+    const textOf = ({ category, generation, seed }: GenerationSeed): string =>
+      `${category}/${generation}/${toHex(seed)}`;
+    const supplements = isPatient ? [this.#supplied] : (this.#loaded?.supplements ?? []);
+    const shared = new Set(supplements.flatMap(({ seeds }) => seeds.map(textOf)));
+    return this.#earlierSeeds().some((seed) => !shared.has(textOf(seed)));
+  }
+
+  /**
+   * Starts the generation `init.kitSerial`. The first one takes over the seeds and plans that the vault holds. The caller
+   * loads again afterwards.
+   */
+  async start(init: SealingInit, categories: readonly string[], options: CallOptions): Promise<Submitted> {
+    const { backend, chainId, keys } = this.#connection;
+    const { patient, seeds: present, devices } = this.#mine;
+    // A refused attempt may have left a box for somebody who is no longer a reader, so no secret is tried twice.
+    const secret = this.#draft ?? backend.random(32);
+    this.#draft = undefined;
+    const name = { chainId, patient, serial: init.kitSerial };
+    const generation = { ...name, starter: keys.id, commitments: commitGeneration(name, secret), secret };
+    const known = new Set([...STANDARD, ...present.map(({ category }) => category)]);
+    const seeds = seedsOf(generation, new Set([...known, ...categories]));
+    const isMigration = this.#loaded === undefined && init.kitSerial > 0;
+    const unlinked = this.#loaded?.unlinked.slice(0, BACK_LINKS_MAX) ?? [];
+    if (present.some(({ seed }) => isWiped(seed))) throw new ClientError('no-keys');
+    const backLinks = unlinked.map((earlier) => sealBackLink(generation, earlier));
+    const supplement =
+      isMigration || seeds.length > known.size || this.#needsSupplement()
+        ? await this.#storeSupplement(
+            generation,
+            isMigration ? present : this.#earlierSeeds(),
+            [...present, ...seeds],
+            options,
+          )
+        : null;
+    const { submitted } = await sealKeyring(
+      this.#connection,
+      {
+        ...init,
+        giftSerial: init.kitSerial,
+        contents: { patient, seeds, devices, kits: [] },
+        generation,
+        start: { commitments: generation.commitments, backLinks, supplement },
+      },
+      options,
+    );
+    this.#started = generation;
+    return submitted;
+  }
+
+  /** Seals the newest secret that this client has to all readers again, with kits for the devices. The caller loads again. */
+  async reseal(init: SealingInit, options: CallOptions): Promise<Submitted> {
+    const { patient, seeds } = this.#mine;
+    const contents = { ...this.#mine };
+    const generation = this.#loaded?.held.at(-1);
+    if (seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    if (generation?.serial === init.kitSerial && this.#needsSupplement()) {
+      const supplement = await this.#storeSupplement(generation, this.#earlierSeeds(), seeds, options);
+      await this.#connection.submission.submit(
+        'keyring.supplement',
+        { patient, kitSerial: init.kitSerial, supplement },
+        options,
+      );
+    }
+    const giftSerial = generation?.serial ?? this.#earlierSerial;
+    return (await sealKeyring(this.#connection, { ...init, giftSerial, contents, generation }, options))
+      .submitted;
+  }
+
+  #needsSupplement(): boolean {
+    return this.#newLabels.size + this.#newPlans.size > 0 || this.#hasUnsharedSeeds();
+  }
+
+  async #storeSupplement(
+    generation: OpenGeneration,
+    earlierSeeds: readonly GenerationSeed[],
+    allSeeds: readonly GenerationSeed[],
+    options: CallOptions,
+  ): Promise<Bodies['keyring.supplement']['supplement']> {
+    const { backend, blocks, keys } = this.#connection;
+    if (isWiped(generation.secret)) throw new ClientError('no-keys');
+    const isOwn = ({ author }: { author: Uint8Array }): boolean => equalBytes(author, keys.id);
+    const own = this.#loaded?.supplements.filter(isOwn) ?? [];
+    const outage = this.#loaded?.faults.find(isUnavailable);
+    // The new supplement replaces the author's last one, which must not be lost because its block is out of reach.
+    if (outage && own.length < (this.#loaded?.generations.supplements.filter(isOwn).length ?? 0))
+      throw outage;
+    const seeds = distinctSeeds([
+      ...earlierSeeds,
+      ...(own.at(-1)?.seeds ?? []),
+      ...firstSeedsOfLabels(allSeeds),
+    ]);
+    const after = this.#loaded?.generations.supplementCount ?? 0;
+    const bytes = encryptSupplement(backend, generation, { seeds, devices: this.#mine.devices });
+    return { block: await blocks.putRaw(bytes, options), after };
+  }
+}

@@ -1,0 +1,62 @@
+/** Opens a patient's generations from the newest to the oldest: by back links where they hold, else by the reader's boxes. */
+import {
+  equalBytes,
+  fitsCommitment,
+  openBackLink,
+  scopeSecret,
+  type Generation,
+  type OpenGeneration,
+  type ScopedBytes,
+} from '#crypto';
+import type { GenerationEntry } from '#consensus/ledger';
+import { isWiped } from './merge-seeds.ts';
+
+export type LedgerGeneration = Generation & GenerationEntry;
+export type HeldGeneration = OpenGeneration & GenerationEntry;
+
+export interface GenerationChain {
+  /** The generations that this reader can open, oldest first. */
+  readonly held: readonly HeldGeneration[];
+  /** Those of them that no later one links to in both scopes, newest first. An unbroken chain has only its newest. */
+  readonly unlinked: readonly HeldGeneration[];
+}
+
+/**
+ * @param generations oldest first
+ * @param known secrets that were opened before, by serial; they are checked again
+ * @param openOwnBox called only for a generation that neither `known` nor a link opens
+ */
+export async function openGenerationChain(
+  generations: readonly LedgerGeneration[],
+  known: ReadonlyMap<number, Uint8Array>,
+  openOwnBox: (generation: LedgerGeneration) => Promise<Uint8Array | undefined>,
+): Promise<GenerationChain> {
+  const claims = new Map<number, ScopedBytes[]>();
+  const held: HeldGeneration[] = [];
+  const unlinked: HeldGeneration[] = [];
+  for (const generation of generations.toReversed()) {
+    // A secret of zeros could not be told from one that was wiped at sign-out.
+    const fits = (secret: Uint8Array | undefined): secret is Uint8Array =>
+      secret !== undefined && !isWiped(secret) && fitsCommitment(generation, 'full', secret);
+    const links = (claims.get(generation.serial) ?? []).filter(({ full }) => fits(full));
+    const secret =
+      [known.get(generation.serial), links[0]?.full].find(fits) ?? (await openOwnBox(generation));
+    if (!fits(secret)) continue;
+    const opened = { ...generation, secret };
+    held.push(opened);
+    if (!links.some(({ summary }) => equalBytes(summary, scopeSecret(secret, 'summary'))))
+      unlinked.push(opened);
+    for (const link of generation.backLinks)
+      claims.set(link.serial, [...(claims.get(link.serial) ?? []), openBackLink(opened, link)]);
+  }
+  return { held: held.toReversed(), unlinked };
+}
+
+/** Whether the newest generation that is held gives every scope what this reader has. */
+export function isSoundChain({ unlinked: [newest, ...others] }: GenerationChain): boolean {
+  return (
+    newest !== undefined &&
+    others.length === 0 &&
+    fitsCommitment(newest, 'summary', scopeSecret(newest.secret, 'summary'))
+  );
+}

@@ -1,0 +1,130 @@
+/** Reads a patient's committed generations and supplements from the ledger, and opens them for this client. */
+import { equalBytes, fitsCommitment, openKeyBox, toHex, type CID, type SealKeyPair } from '#crypto';
+import {
+  KEYRING_PLACES,
+  readGeneration,
+  readGenerations,
+  readKeyringEntries,
+  readKitSerial,
+  readRestartHeight,
+  stateKeys,
+  type Generations,
+  type Get,
+} from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { openGenerationChain, type GenerationChain, type LedgerGeneration } from './generation-chain.ts';
+import { BOX_UNOPENABLE } from './open-keyring.ts';
+import { decryptSupplement, type AuthoredSupplement } from './supplements.ts';
+
+export interface LoadedGenerations extends GenerationChain {
+  readonly generations: Generations;
+  readonly supplements: readonly AuthoredSupplement[];
+  /** Why a box or a supplement could not be used. */
+  readonly faults: readonly ClientError[];
+}
+
+interface LoadInit {
+  readonly patient: Uint8Array;
+  readonly generations: Generations;
+  /** Proves `keyringKeys` and `generationKeys`. */
+  readonly get: Get;
+  readonly seal: SealKeyPair;
+  /** Secrets that this client has already, by serial. */
+  readonly known: ReadonlyMap<number, Uint8Array>;
+}
+
+function serialsOf(get: Get, patient: Uint8Array, { firstSerial }: Generations): number[] {
+  return Array.from({ length: readKitSerial(get, patient) - firstSerial + 1 }, (_, i) => firstSerial + i);
+}
+
+/** The state keys that loading reads after `keyringKeys`, which `get` proves. */
+export function generationKeys(get: Get, patient: Uint8Array, holder: Uint8Array): Uint8Array[] {
+  const generations = readGenerations(get, patient);
+  if (generations === undefined) return [];
+  return [
+    ...serialsOf(get, patient, generations).map((serial) => stateKeys.generation(patient, serial)),
+    ...(generations.firstSerial > 0 ? KEYRING_PLACES : []).map((place) =>
+      stateKeys.earlierKeyring(patient, holder, place),
+    ),
+  ];
+}
+
+/** The boxes of one generation for one reader: later ones first, then the starter's. Boxes from before a restart do not count. */
+export function boxLinks(get: Get, generation: LedgerGeneration, reader: Uint8Array): CID[] {
+  const { patient, serial, entries, height } = generation;
+  const boxes = [
+    ...readKeyringEntries(get, patient, reader).filter(({ kitSerial }) => kitSerial === serial),
+    ...entries.flatMap(({ recipient, box }) => (equalBytes(recipient, reader) ? { box, height } : [])),
+  ];
+  const counted = boxes.filter((box) => box.height >= readRestartHeight(get, patient));
+  return [...new Map(counted.map(({ box }) => [box.toString(), box])).values()];
+}
+
+export const isUnavailable = (error: unknown): error is ClientError =>
+  error instanceof ClientError && error.api?.code === 'block-unavailable';
+
+/** A block, or the error that says that no node in reach has it. A sender can link a block that was never stored. */
+export const fetchIfStored = (
+  { blocks }: Connection,
+  link: CID,
+  options: CallOptions,
+): Promise<Uint8Array | ClientError> =>
+  blocks.get(link, options).catch((error: unknown) => {
+    if (isUnavailable(error)) return error;
+    throw error;
+  });
+
+export async function loadGenerations(
+  connection: Connection,
+  { patient, generations, get, seal, known }: LoadInit,
+  options: CallOptions,
+): Promise<LoadedGenerations> {
+  const { chainId, keys } = connection;
+  const faults: ClientError[] = [];
+  // A doctor's device keeps what it opened, because she has hundreds of patients.
+  const cache = equalBytes(patient, keys.id) ? undefined : await connection.keptKeyrings?.();
+
+  const openOwnBox = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
+    const name = `generation/${toHex(generation.commitments.full)}`;
+    const links = boxLinks(get, generation, keys.id);
+    const kept = links.length > 0 ? await cache?.get(name) : undefined;
+    if (kept !== undefined && fitsCommitment(generation, 'full', kept)) return kept;
+    for (const link of links) {
+      const box = await fetchIfStored(connection, link, options);
+      const secret =
+        box instanceof ClientError ? undefined : await openKeyBox(generation, { id: keys.id, seal }, box);
+      if (secret !== undefined) {
+        void cache?.keep(name, secret.slice());
+        return secret;
+      }
+      faults.push(
+        box instanceof ClientError ? box : new ClientError('record-invalid', { what: BOX_UNOPENABLE }),
+      );
+    }
+    return undefined;
+  };
+  const all = serialsOf(get, patient, generations).flatMap((serial) => {
+    const entry = readGeneration(get, patient, serial);
+    return entry ? { ...entry, chainId, patient, serial } : [];
+  });
+  const chain = await openGenerationChain(all, known, openOwnBox);
+
+  const supplements = await Promise.all(
+    generations.supplements.map(async ({ author, serial, block: link }): Promise<AuthoredSupplement[]> => {
+      const generation = chain.held.find((one) => one.serial === serial);
+      if (generation === undefined) return [];
+      const kept = await cache?.get(link.toString());
+      const block = kept ?? (await fetchIfStored(connection, link, options));
+      if (block instanceof ClientError) {
+        faults.push(block);
+        return [];
+      }
+      if (kept === undefined) void cache?.keep(link.toString(), block);
+      const supplement = decryptSupplement(generation, block);
+      return supplement ? [{ ...supplement, author }] : [];
+    }),
+  );
+  return { ...chain, generations, supplements: supplements.flat(), faults };
+}

@@ -1,0 +1,77 @@
+/** Starts a key generation, and keeps its supplements. Readers check what the boxes hold; the ledger checks who gets one. */
+import { equalBytes } from '#crypto';
+import { SUPPLEMENTS_MAX } from '../bounds.ts';
+import { hasNeverHadKeys, readGenerations, readKitSerial, STATE, type Bodies } from '../schema/index.ts';
+import { renewKits, requireRecipients, storeBox } from './keyring.ts';
+import { require, requirePatient, requireReader, type Rule, type Run } from './rule.ts';
+
+/** Of two starts under one serial, the first counts and the second is refused. */
+const startGeneration: Rule<'keyring.start'> = (run, { body }) => {
+  const { state, sender, context, hash } = run;
+  const { patient, kitSerial, commitments, backLinks, entries, supplement } = body;
+  const persons = requireRecipients(run, body);
+  const current = readKitSerial(state.get, patient);
+  const isNext = kitSerial === current + 1 || (kitSerial === 0 && hasNeverHadKeys(state.get, patient));
+  const generations = readGenerations(state.get, patient) ?? {
+    firstSerial: kitSerial,
+    supplements: [],
+    supplementCount: 0,
+    sealedBy: sender.id,
+    sealedIn: hash,
+  };
+  const isLinkedBack = backLinks.every(
+    ({ serial }) => generations.firstSerial <= serial && serial < kitSerial,
+  );
+  require(isNext && isLinkedBack, 'kit-serial-wrong', { current, given: kitSerial });
+  renewKits(run, body);
+  STATE.generations.write(state, patient, generations);
+  STATE.generation.write(state, patient, kitSerial, {
+    starter: sender.id,
+    height: context.height,
+    commitments,
+    backLinks,
+    entries,
+  });
+  for (const entry of entries) storeBox(run, patient, entry, kitSerial);
+  if (supplement !== null) storeSupplement(run, { patient, kitSerial, supplement });
+  return { patient, persons, audit: {} };
+};
+
+const addSupplement: Rule<'keyring.supplement'> = (run, { body }) => {
+  requirePatient(run, body.patient);
+  requireReader(run, body.patient);
+  storeSupplement(run, body);
+  return { patient: body.patient, audit: {} };
+};
+
+/**
+ * A supplement replaces its author's previous one. The one that took over the patient's earlier seeds stays for good. When
+ * the list is full, the oldest other one that is not the patient's makes room.
+ */
+function storeSupplement(
+  { state, sender }: Run,
+  { patient, kitSerial, supplement }: Bodies['keyring.supplement'],
+): void {
+  const generations = readGenerations(state.get, patient);
+  const current = readKitSerial(state.get, patient);
+  const isNext = generations?.supplementCount === supplement.after && kitSerial === current;
+  require(isNext, 'kit-serial-wrong', { current, given: kitSerial });
+  const permanent = generations.firstSerial > 0 ? 1 : 0;
+  const kept = generations.supplements.filter(
+    ({ author }, i) => i < permanent || !equalBytes(author, sender.id),
+  );
+  if (kept.length === SUPPLEMENTS_MAX) {
+    const oldest = kept.findIndex(({ author }, i) => i >= permanent && !equalBytes(author, patient));
+    kept.splice(oldest, 1);
+  }
+  STATE.generations.write(state, patient, {
+    ...generations,
+    supplements: [...kept, { author: sender.id, serial: kitSerial, block: supplement.block }],
+    supplementCount: supplement.after + 1,
+  });
+}
+
+export const GENERATION_RULES = {
+  'keyring.start': startGeneration,
+  'keyring.supplement': addSupplement,
+};

@@ -1,0 +1,72 @@
+/** A patient's key generations as committed secrets (SCHEME 11), and the supplements that go with them. */
+import { BACK_LINKS_MAX, GENERATION_BOXES_MAX, SUPPLEMENTS_MAX } from '../bounds.ts';
+import { idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import { countShape, SMALL, heightShape, type Id } from './field.ts';
+import { readKeyringEntries, readKitSerial } from './keyring.ts';
+import { itsPatient, kind } from './kind.ts';
+import { RULES } from './rule-versions.ts';
+
+const scopedFields = { full: idShape, summary: idShape };
+const generationFields = {
+  commitments: objectShape(scopedFields),
+  backLinks: listShape(objectShape({ serial: countShape, ...scopedFields }), 0, BACK_LINKS_MAX),
+  /** A key box for each person, and sealed writer kits for each device. */
+  entries: listShape(objectShape({ recipient: idShape, box: linkShape }), 1, GENERATION_BOXES_MAX),
+};
+/** `after` is the number of supplements that the sender knew of, so that nobody replaces one unseen. */
+const supplementShape = objectShape({ block: linkShape, after: countShape });
+
+export const GENERATION_KINDS = {
+  'keyring.start': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.committedGenerations,
+    body: {
+      patient: idShape,
+      kitSerial: countShape,
+      ...generationFields,
+      supplement: orNull(supplementShape),
+    },
+    about: itsPatient,
+  }),
+  'keyring.supplement': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.committedGenerations,
+    body: { patient: idShape, kitSerial: countShape, supplement: supplementShape },
+    about: itsPatient,
+  }),
+};
+
+export const GENERATION_STATE = {
+  /** Absent until the patient's first `keyring.start`. The newest serial is that of her kits. */
+  generations: at<[patient: Id]>('generations', 1).holds(SMALL, {
+    firstSerial: countShape,
+    /** Oldest first. */
+    supplements: listShape(
+      objectShape({ author: idShape, serial: countShape, block: linkShape }),
+      0,
+      SUPPLEMENTS_MAX,
+    ),
+    /** Supplements ever sent. */
+    supplementCount: countShape,
+    /** Who sealed boxes last, and the hash of that transaction. */
+    sealedBy: idShape,
+    sealedIn: idShape,
+  }),
+  /** Written once and never changed, so nobody can take back a box or a link. */
+  generation: at<[patient: Id, serial: number]>('generation', 2).holds(SMALL + 128 * GENERATION_BOXES_MAX, {
+    starter: idShape,
+    height: heightShape,
+    ...generationFields,
+  }),
+};
+export type Generations = EntryOf<typeof GENERATION_STATE.generations>;
+export type GenerationEntry = EntryOf<typeof GENERATION_STATE.generation>;
+export const readGenerations = GENERATION_STATE.generations.read;
+export const readGeneration = GENERATION_STATE.generation.read;
+
+/** Whether a patient's first generation may have the serial 0. Reads `generations`, `kits` and her own keyring places. */
+export const hasNeverHadKeys = (get: Get, patient: Id): boolean =>
+  readGenerations(get, patient) === undefined &&
+  readKitSerial(get, patient) === 0 &&
+  readKeyringEntries(get, patient, patient).length === 0;

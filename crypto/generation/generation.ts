@@ -1,0 +1,78 @@
+/**
+ * A key generation: one random secret, from which the seed of every category follows (SCHEME 11). The ledger keeps a
+ * commitment to each secret, so nobody can pass off another one. Never use a secret for a second attempt to start.
+ */
+import { equalBytes, uint32, utf8, xorBytes } from '../bytes.ts';
+import { DOMAIN } from '../domain-tags.ts';
+import { hash, prf } from '../hash.ts';
+
+export type Scope = 'full' | 'summary';
+/** 32 bytes for each scope. */
+export type ScopedBytes = Readonly<Record<Scope, Uint8Array>>;
+
+/** The public facts of a generation, as the ledger has them. Ids are 32 bytes. */
+export interface Generation {
+  readonly chainId: Uint8Array;
+  readonly patient: Uint8Array;
+  readonly serial: number;
+  readonly starter: Uint8Array;
+  readonly commitments: ScopedBytes;
+}
+
+/** A generation with its secret of 32 bytes. */
+export interface OpenGeneration extends Generation {
+  readonly secret: Uint8Array;
+}
+
+/** The secrets of the earlier generation `serial`, masked with those of a later one. */
+export interface BackLink extends ScopedBytes {
+  readonly serial: number;
+}
+
+type GenerationName = Pick<Generation, 'chainId' | 'patient' | 'serial'>;
+
+const SUMMARY_CATEGORIES = new Set(['demographics', 'allergy', 'medication', 'condition', 'emergency']);
+
+/** The narrowest scope that has a category. */
+export const scopeOfCategory = (category: string): Scope =>
+  SUMMARY_CATEGORIES.has(category) ? 'summary' : 'full';
+
+/** The secret of one scope, 32 bytes, from the generation's secret. */
+export const scopeSecret = (secret: Uint8Array, scope: Scope): Uint8Array =>
+  scope === 'full' ? secret : prf(DOMAIN.generationScope, secret, utf8(scope));
+
+/** The seed of a category (SCHEME 3), 32 bytes, from the generation's secret. */
+export const categorySeed = (secret: Uint8Array, category: string): Uint8Array =>
+  prf(DOMAIN.generationSeed, scopeSecret(secret, scopeOfCategory(category)), utf8(category));
+
+const forEachScope = (make: (scope: Scope) => Uint8Array): ScopedBytes => ({
+  full: make('full'),
+  summary: make('summary'),
+});
+
+const commitment = (
+  { chainId, patient, serial }: GenerationName,
+  scope: Scope,
+  secret: Uint8Array,
+): Uint8Array => hash(DOMAIN.generation, chainId, patient, uint32(serial), utf8(scope), secret);
+
+/** The commitments that `keyring.start` puts on the ledger. */
+export const commitGeneration = (name: GenerationName, secret: Uint8Array): ScopedBytes =>
+  forEachScope((scope) => commitment(name, scope, scopeSecret(secret, scope)));
+
+/** Whether `secret` is the one that the ledger commits to for this scope. */
+export const fitsCommitment = (generation: Generation, scope: Scope, secret: Uint8Array): boolean =>
+  equalBytes(commitment(generation, scope, secret), generation.commitments[scope]);
+
+const backMask = ({ secret, commitments }: OpenGeneration, scope: Scope, serial: number): Uint8Array =>
+  prf(DOMAIN.generationBack, scopeSecret(secret, scope), commitments[scope], uint32(serial));
+
+/** Lets whoever has a scope of `later` compute the same scope of `earlier`. */
+export const sealBackLink = (later: OpenGeneration, { serial, secret }: OpenGeneration): BackLink => ({
+  serial,
+  ...forEachScope((scope) => xorBytes(scopeSecret(secret, scope), backMask(later, scope, serial))),
+});
+
+/** The earlier secrets that a link claims. They count only if they fit their commitments. */
+export const openBackLink = (later: OpenGeneration, link: BackLink): ScopedBytes =>
+  forEachScope((scope) => xorBytes(link[scope], backMask(later, scope, link.serial)));

@@ -1,0 +1,39 @@
+/** A supplement carries what a generation's secret cannot derive, in one sealed part for each scope (SCHEME 11). */
+import type { Backend } from '../backend/backend.ts';
+import { concatBytes, uint32 } from '../bytes.ts';
+import { DOMAIN } from '../domain-tags.ts';
+import { openPadded, sealPadded, type PaddedBoxKey } from '../padded-box.ts';
+import { scopeSecret, type OpenGeneration, type Scope } from './generation.ts';
+
+const STEP_BYTES = 4096;
+const LENGTH_BYTES = 4;
+
+const keyOf = ({ secret, commitments }: OpenGeneration, scope: Scope): PaddedBoxKey => ({
+  tag: DOMAIN.generationSupplement,
+  secret: scopeSecret(secret, scope),
+  context: [commitments[scope]],
+});
+
+/** Seals each part under the secret of its scope, padded to a multiple of 4 KiB. */
+export function sealSupplement(
+  backend: Backend,
+  generation: OpenGeneration,
+  parts: Record<Scope, Uint8Array>,
+): Uint8Array {
+  const seal = (scope: Scope): Uint8Array =>
+    sealPadded(backend, keyOf(generation, scope), parts[scope], STEP_BYTES);
+  const summary = seal('summary');
+  return concatBytes(uint32(summary.length), summary, seal('full'));
+}
+
+/** Both parts; undefined unless both open. Never throws. */
+export function openSupplement(
+  generation: OpenGeneration,
+  block: Uint8Array,
+): Record<Scope, Uint8Array> | undefined {
+  if (block.length < LENGTH_BYTES) return undefined;
+  const split = LENGTH_BYTES + new DataView(block.buffer, block.byteOffset).getUint32(0);
+  const summary = openPadded(keyOf(generation, 'summary'), block.subarray(LENGTH_BYTES, split));
+  const full = openPadded(keyOf(generation, 'full'), block.subarray(split));
+  return summary && full && { summary, full };
+}

@@ -1,0 +1,141 @@
+import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
+import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import {
+  categorySeed,
+  commitGeneration,
+  concatBytes,
+  derivePersonKeys,
+  hash,
+  kdf,
+  nobleBackend,
+  openBackLink,
+  openKeyBox,
+  openSupplement,
+  prf,
+  sealBackLink,
+  sealKeyBox,
+  sealSupplement,
+  uint32,
+  utf8,
+  verifyKeyBox,
+} from '#crypto';
+
+const bytes = (fill) => new Uint8Array(32).fill(fill);
+const tag = (name) => `phr-mesh/v1/${name}`;
+const xor = (a, b) => a.map((byte, i) => byte ^ b[i]);
+const flipped = (block, at) => block.with(at, block.at(at) ^ 1);
+
+function generationOf(serial, secret) {
+  const name = { chainId: bytes(1), patient: bytes(2), serial };
+  return { ...name, starter: bytes(3), commitments: commitGeneration(name, secret), secret };
+}
+const [earlier, generation] = [generationOf(4, bytes(5)), generationOf(7, bytes(6))];
+const secretsOf = ({ secret }) => ({
+  full: secret,
+  summary: prf(tag('generation-scope'), secret, utf8('summary')),
+});
+const [maria, alice] = [10, 11].map((fill) => derivePersonKeys(nobleBackend, bytes(fill)));
+const reader = { id: maria.id, seal: maria.seal.publicKey };
+
+describe('a generation', () => {
+  it.each([
+    ['full', ['laboratory', 'document', 'study-a']],
+    ['summary', ['demographics', 'allergy', 'medication', 'condition', 'emergency']],
+  ])('follows the formulas for the scope %s', (scope, categories) => {
+    const secret = secretsOf(generation)[scope];
+    const commitment = hash(tag('generation'), bytes(1), bytes(2), uint32(7), utf8(scope), secret);
+    expect(generation.commitments[scope]).toEqual(commitment);
+    for (const category of categories)
+      expect(categorySeed(generation.secret, category)).toEqual(
+        prf(tag('generation-seed'), secret, utf8(category)),
+      );
+    const link = sealBackLink(generation, earlier);
+    expect(link[scope]).toEqual(
+      xor(secretsOf(earlier)[scope], prf(tag('generation-back'), secret, commitment, uint32(4))),
+    );
+    expect(openBackLink(generation, link)).toEqual(secretsOf(earlier));
+  });
+});
+
+describe('a key box', () => {
+  const box = sealKeyBox(nobleBackend, generation, reader);
+
+  it('follows the formulas', () => {
+    const salt = box.slice(0, 16);
+    const label = hash(
+      tag('lock-label'),
+      bytes(1),
+      bytes(2),
+      uint32(7),
+      bytes(3),
+      generation.commitments.full,
+      reader.id,
+      reader.seal,
+    );
+    const { cipherText, sharedSecret } = xWing.encapsulate(
+      reader.seal,
+      kdf(tag('lock-coins'), generation.secret, [label, salt], 64),
+    );
+    const mask = kdf(tag('lock-inner'), sharedSecret, [label, cipherText], 32);
+    expect(box).toEqual(concatBytes(salt, cipherText, xor(generation.secret, mask)));
+    expect(verifyKeyBox(generation, reader, box)).toBe(true);
+  });
+
+  it('opens for its reader, also after a change of keys, and nowhere else', async () => {
+    expect(await openKeyBox(generation, maria, box)).toEqual(generation.secret);
+    expect(
+      await openKeyBox(generation, { id: maria.id, seal: { ...alice.seal, former: [maria.seal] } }, box),
+    ).toEqual(generation.secret);
+    expect(await openKeyBox(generation, { ...alice, id: maria.id }, box)).toBeUndefined();
+    for (const moved of [{ serial: 8 }, { patient: bytes(9) }, { starter: bytes(9) }, { chainId: bytes(9) }])
+      expect(await openKeyBox({ ...generation, ...moved }, maria, box)).toBeUndefined();
+  });
+
+  it('neither opens nor passes another reader’s check when it is altered', async () => {
+    const other = sealKeyBox(nobleBackend, { ...generation, secret: bytes(9) }, reader);
+    for (const wrong of [
+      other,
+      ...[16, 1110, -1].map((at) => flipped(box, at)),
+      box.slice(1),
+      new Uint8Array(box.length),
+    ]) {
+      expect(await openKeyBox(generation, maria, wrong)).toBeUndefined();
+      expect(verifyKeyBox(generation, reader, wrong)).toBe(false);
+    }
+  });
+});
+
+describe('a supplement', () => {
+  const parts = { summary: utf8('a'), full: new Uint8Array(4093).fill(1) };
+  const block = sealSupplement(nobleBackend, generation, parts);
+
+  it('follows the formulas, and its first part needs only the summary secret', () => {
+    expect([block.length, block.slice(0, 4)]).toEqual([4 + 4176 + 8272, uint32(4176)]);
+    const keys = kdf(
+      tag('generation-supplement'),
+      secretsOf(generation).summary,
+      [generation.commitments.summary, block.slice(4, 36)],
+      88,
+    );
+    const padded = xchacha20poly1305(keys.slice(0, 32), keys.slice(32, 56)).decrypt(block.slice(68, 4180));
+    expect(padded).toEqual(concatBytes(uint32(1), parts.summary, new Uint8Array(4091)));
+    expect(openSupplement(generation, block)).toEqual(parts);
+  });
+
+  it('does not open under another generation, altered or cut', () => {
+    expect([openSupplement(earlier, block), openSupplement(generation, block.slice(0, 3))]).toEqual([
+      undefined,
+      undefined,
+    ]);
+    fc.assert(
+      fc.property(
+        fc.nat(block.length - 1),
+        (at) =>
+          !openSupplement(generation, flipped(block, at)) && !openSupplement(generation, block.slice(0, at)),
+      ),
+      { seed: 1, numRuns: 50 },
+    );
+  });
+});
