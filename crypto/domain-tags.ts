@@ -82,6 +82,17 @@ export const DOMAIN = {
   sharingPart: tag('sharing-part'),
   sharingRelease: tag('sharing-release'),
   resharing: tag('resharing'),
+  // the network key
+  networkKey: tag('network-key'),
+  networkSecret: tag('network-secret'),
+  networkScalar: tag('network-scalar'),
+  networkDeal: tag('network-deal'),
+  networkSeal: tag('network-seal'),
+  networkConfirmation: tag('network-confirmation'),
+  unlock: tag('unlock'),
+  unlockWeight: tag('unlock-weight'),
+  unlockProof: tag('unlock-proof'),
+  unlockAnswer: tag('unlock-answer'),
   // keystore
   keystore: tag('keystore'),
   recoveryCode: tag('recovery-code'),

@@ -167,6 +167,25 @@ export {
   type SealRecordInit,
   type SealRecordStreamInit,
 } from './record/seal.ts';
+export {
+  dealNewKey,
+  emergencyServiceKeys,
+  joinNetworkSeeds,
+  NETWORK_SHARE_BOX_BYTES,
+  networkKeyIdOf,
+  verifyNewKeyDeal,
+} from './network-key/dealing.ts';
+export { emergencyInnerKey } from './network-key/inner-key.ts';
+export {
+  answerUnlock,
+  combineUnlockAnswers,
+  isUnlockAnswerSigned,
+  openUnlockAnswer,
+  sealUnlockAnswer,
+  verifyUnlockAnswer,
+  type OpenedUnlockAnswer,
+  type UnlockContext,
+} from './network-key/unlock.ts';
 export { keywordKey, normaliseKeyword, searchTag } from './search.ts';
 export {
   expectBytes,

@@ -64,7 +64,7 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   {
     name: 'Proxy',
     about:
-      'Why an institution does not help to open a shared record: `refusals` of `POST /conversions` and `POST /releases`.',
+      'Why an institution does not help to open a shared record: `refusals` of `POST /conversions`, `POST /releases` and `POST /key-answers`.',
     safe: 'The record stays encrypted, and what was agreed stays agreed.',
     texts: PROXY_ERROR_TEXTS,
   },

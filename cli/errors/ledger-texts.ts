@@ -259,6 +259,14 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The node holds no share of this grant, so it has nothing to share again.',
     'Nothing to do: the holders share it.',
   ],
+  'no-network-key': [
+    'The nodes have not yet created the network key, which teams and cards need.',
+    'Start every member’s node. "phr status" shows which members the key is waiting for.',
+  ],
+  'holders-too-few': [
+    'After this change, too few members would hold a confirmed share of a network key.',
+    'Start the nodes that "phr status" names and try again, or remove the member whose node is down first.',
+  ],
   'shares-waiting': [
     'Shares of people’s grants and deposits still move to the present members: whoever leaves now would take some along.',
     'Vote again in some minutes. The facts say how many nodes are through, and how many have to be.',

@@ -246,6 +246,10 @@ export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = 
     'Ask an administrator there. After an hour, request it again.',
   ],
   'emergency-over': ['The emergency has ended or its time is over.', 'Request a new one if it is needed.'],
+  'not-unlockable': [
+    'The key request is more than ten minutes old, or its sender has changed keys or lost access since.',
+    'Open the record again, which sends a new request.',
+  ],
   'not-recoverable': [
     'No finished recovery gave this person the keys that it has, or it had deposited nothing.',
     'Wait until the time to object is over and a second administrator has finished it.',

@@ -57,6 +57,9 @@ export const GRANT_PARTS_MAX = 32;
 /** Extensions of one running grant. Its revocation rewrites them all in one block. */
 export const GRANT_EXTENSIONS_MAX = 512;
 export const ACCESS_ITEMS_MAX = 64;
+export const KEY_REQUEST_ITEMS_MAX = 64;
+/** Nodes answer a key request for this long, in block time. */
+export const KEY_REQUEST_LIFETIME_MS = 10 * 60_000;
 export const REPORT_RECORDS_MAX = 64;
 export const ACKNOWLEDGE_RECORDS_MAX = 64;
 /** Open notices of one patient. Further urgent records share the last place, so a writer cannot grow the state. */

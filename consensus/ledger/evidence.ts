@@ -1,4 +1,14 @@
-import { DOMAIN, encode, equalBytes, hash, verifyConversion, verifyTagged, type Backend } from '#crypto';
+import {
+  DOMAIN,
+  encode,
+  equalBytes,
+  hash,
+  isUnlockAnswerSigned,
+  verifyConversion,
+  verifyTagged,
+  verifyUnlockAnswer,
+  type Backend,
+} from '#crypto';
 import { VOTE_KINDS, voteBytes, type ValidatorSet, type VoteKind } from '../block.ts';
 import {
   ACCESS_ITEMS_MAX,
@@ -10,7 +20,16 @@ import {
   SIGNATURE_BYTES,
 } from './bounds.ts';
 import { LedgerError } from './ledger-error.ts';
-import { readAccess, readGrant, readInstitution, type Get, type ProxyEvidenceBody } from './schema/index.ts';
+import {
+  readAccess,
+  readGrant,
+  readInstitution,
+  readKeyRequest,
+  readNetworkKey,
+  type Bodies,
+  type Get,
+  type ProxyEvidenceBody,
+} from './schema/index.ts';
 import {
   bytesShape,
   decodeShape,
@@ -21,6 +40,7 @@ import {
   orNull,
   ShapeError,
 } from './shape.ts';
+import { unlockContextOf } from './unlocking.ts';
 
 /** A node and 32 bytes that name the occasion, so that one fault is recorded once. */
 export interface Fault {
@@ -172,6 +192,29 @@ export function falseConversionOf(
     context,
   });
   return isTrue ? undefined : { node: node.id, slot: hash(DOMAIN.evidence, access.id, encode(item)) };
+}
+
+/**
+ * A signed answer to the reporter's key request whose proof fails. The signature covers the height of the shares, so an honest
+ * answer from before a re-sharing is no evidence. Undefined when it shows nothing.
+ */
+export function falseUnlockOf(
+  backend: Backend,
+  get: Get,
+  chainId: Uint8Array,
+  reporter: Uint8Array,
+  body: Bodies['evidence.unlock'],
+): Fault | undefined {
+  const node = readInstitution(get, body.node);
+  const request = readKeyRequest(get, body.request);
+  const key = request && readNetworkKey(get, request.networkKey);
+  if (!node || !request || !key || !equalBytes(request.requester, reporter)) return undefined;
+  const context = unlockContextOf(chainId, request, key);
+  const answer = { ...body, index: node.index };
+  const isFalse =
+    isUnlockAnswerSigned(backend, context, answer, node.validatorKey) &&
+    !verifyUnlockAnswer(backend, context, key.commitments, answer);
+  return isFalse ? { node: node.id, slot: hash(DOMAIN.evidence, request.id) } : undefined;
 }
 
 /** The value, or undefined for bytes that are not of the shape. */

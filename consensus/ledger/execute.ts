@@ -21,6 +21,7 @@ import { KEYRING_RULES } from './rules/keyring.ts';
 import { MEMBER_UPDATE_RULES } from './rules/member-update.ts';
 import { MEMBERSHIP_RULES } from './rules/membership.ts';
 import { MOVE_RULES } from './rules/move.ts';
+import { NETWORK_KEY_RULES } from './rules/network-key.ts';
 import { RESTART_RULES } from './rules/network-restart.ts';
 import { PERSON_RULES } from './rules/person.ts';
 import { RECORD_RULES } from './rules/record.ts';
@@ -76,6 +77,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...MEMBER_UPDATE_RULES,
   ...MEMBERSHIP_RULES,
   ...MOVE_RULES,
+  ...NETWORK_KEY_RULES,
   ...PERSON_RULES,
   ...RECORD_RULES,
   ...RECOVERY_DEPOSIT_RULES,

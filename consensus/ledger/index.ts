@@ -92,6 +92,8 @@ export {
   validatorsOfEpoch,
   verifyAdmission,
 } from './membership.ts';
+export { dueNetworkKeys, networkKeyThreshold, readKeyDealing, readNetworkKeys } from './network-key.ts';
+export { isUnlockable, unlockContextOf } from './unlocking.ts';
 export { outlineOf, piecesOf, type Outline, type Piece } from './map/outline.ts';
 export { verifyProof } from './map/proof.ts';
 export {
@@ -101,6 +103,7 @@ export {
   isGrant,
   isLive,
   isReshareDue,
+  isSameDeals,
   isWindowOver as isReshareWindowOver,
   lockOf,
   reshareThreshold,

@@ -101,6 +101,8 @@ export const REFUSAL_CODES = [
   'reshare-unknown',
   'not-a-holder',
   'shares-waiting',
+  'no-network-key',
+  'holders-too-few',
   'rules-not-in-force',
   'rules-settled',
   'restart-outdated',

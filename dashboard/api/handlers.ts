@@ -287,6 +287,11 @@ function recordHandlers({ services }: HandlerDeps) {
       const args = { request, requester: accountOf(actor).id, without };
       return answersOf(await services.releases(args, { signal }));
     },
+    'POST /key-answers': async ({ actor, body, signal }) => {
+      const without = (body.without ?? []).map((node) => fromHex(node));
+      const args = { request: fromHex(body.request), requester: accountOf(actor).id, without };
+      return answersOf(await services.keyAnswers(args, { signal }));
+    },
     'GET /backups': ({ actor }) => {
       return replyJson({ backups: services.backups(accountOf(actor)) });
     },

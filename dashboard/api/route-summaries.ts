@@ -50,6 +50,7 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'POST /receipts': 'Have other institutions store records, and get their signed receipts.',
   'POST /conversions': 'Ask the institutions to help open shared records.',
   'POST /releases': 'Ask the institutions for their parts of a key: emergency or recovery.',
+  'POST /key-answers': 'Ask the institutions to answer your key request.',
   'GET /refusals': 'What this node refused to open for somebody.',
   'GET /backups': 'Recorded backups of this node; for its administrators.',
   'GET /identity/key': 'The node’s key for finding double registrations.',

@@ -170,6 +170,14 @@ export const ROUTES = [
     request: 'releasesRequestSchema',
     response: 'conversionsSchema',
   },
+  /** Each answer is a node's id, followed by a box that opens for the requester alone (SCHEME 12). */
+  {
+    method: 'POST',
+    path: '/key-answers',
+    access: 'active',
+    request: 'keyAnswersRequestSchema',
+    response: 'conversionsSchema',
+  },
   { method: 'GET', path: '/refusals', access: 'active', response: 'refusalsSchema' },
   /** The service wants an administrator of the node's institution. */
   { method: 'GET', path: '/backups', access: 'active', response: 'backupsSchema' },

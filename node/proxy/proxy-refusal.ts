@@ -23,6 +23,7 @@ export const PROXY_REFUSAL_CODES = [
   'emergency-over',
   'sharing-off',
   'not-recoverable',
+  'not-unlockable',
 ] as const;
 export type ProxyRefusalCode = (typeof PROXY_REFUSAL_CODES)[number];
 

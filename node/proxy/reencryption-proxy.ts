@@ -5,6 +5,9 @@ import {
   DOMAIN,
   encode,
   equalBytes,
+  expectBytes,
+  expectInteger,
+  expectMap,
   signTagged,
   toHex,
   type NodeKeys,
@@ -23,6 +26,7 @@ import { ProxyRefusal } from './proxy-refusal.ts';
 import { RefusalLog, type RecordedRefusal, type RefusalStore } from './refusal-log.ts';
 import { DepositReleaser } from './deposit-release.ts';
 import { ShareStore } from './share-store.ts';
+import { Unlocker, type UnlockQuery } from './unlocker.ts';
 
 export const PROXY_PROTOCOL = '/phr/proxy/1.0.0';
 export const PROXY_RESPONSE_BYTES_MAX = 64 * 1024;
@@ -43,6 +47,7 @@ export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
 
 type ProxyRequest =
   | { readonly kind: 'access'; readonly id: Uint8Array }
+  | ({ readonly kind: 'unlock' } & UnlockQuery)
   | { readonly kind: 'release'; readonly id: Uint8Array; readonly request: ReleaseRequest };
 
 /**
@@ -54,12 +59,14 @@ export class ReencryptionProxy {
   readonly #init: ReencryptionProxyInit & { verified: VerifiedHeaderCache };
   readonly #shareStore: ShareStore;
   readonly #releases: DepositReleaser;
+  readonly #unlocker: Unlocker;
   readonly #refusals: RefusalLog;
 
   constructor(init: ReencryptionProxyInit) {
     this.#init = { ...init, verified: new VerifiedHeaderCache() };
     this.#shareStore = new ShareStore({ ...init, state: () => init.head().state });
     this.#releases = new DepositReleaser(this.#init);
+    this.#unlocker = new Unlocker(init);
     const { clock, refusalStore: store } = init;
     const setTimeout = (fn: () => void, ms: number): (() => void) => clock.setTimeout(fn, ms);
     this.#refusals = new RefusalLog(store === undefined ? {} : { store, setTimeout });
@@ -75,6 +82,7 @@ export class ReencryptionProxy {
     let asked: ProxyRequest | undefined;
     try {
       asked = decodeProxyRequest(request);
+      if (asked.kind === 'unlock') return encode({ answer: await this.#unlocker.answer(asked, signal) });
       const answer =
         asked.kind === 'access'
           ? await this.#answer(asked.id, signal)
@@ -94,7 +102,7 @@ export class ReencryptionProxy {
 
   #record(asked: ProxyRequest, { code }: ProxyRefusal): void {
     const about =
-      asked.kind === 'access' ? this.#concerned(asked.id) : this.#releases.concerned(asked.request);
+      asked.kind === 'release' ? this.#releases.concerned(asked.request) : this.#concerned(asked.id);
     this.#refusals.record({ access: asked.id, code, about }, this.#init.clock.now());
   }
 
@@ -212,7 +220,7 @@ export function decodeProxyReply(reply: Uint8Array): { answer: Uint8Array } | { 
   return { refused: 'malformed' };
 }
 
-/** A request for conversions names an access and nothing else; every other one is for a release. */
+/** A request for conversions names an access, and one for unlocking a key request; every other one is for a release. */
 function decodeProxyRequest(request: Uint8Array): ProxyRequest {
   try {
     const value = decode(request, RELEASE_REQUEST_BYTES_MAX);
@@ -220,6 +228,14 @@ function decodeProxyRequest(request: Uint8Array): ProxyRequest {
       const { access } = value;
       if (access instanceof Uint8Array && access.length === 32) return { kind: 'access', id: access };
       throw new ProxyRefusal('malformed');
+    }
+    if (typeof value === 'object' && value !== null && 'unlock' in value) {
+      const { unlock, height } = expectMap(value, ['unlock', 'height'], 'request');
+      return {
+        kind: 'unlock',
+        id: expectBytes(unlock, 32, 'unlock'),
+        height: expectInteger(height, 0, Number.MAX_SAFE_INTEGER, 'height'),
+      };
     }
     const release = decodeReleaseRequest(request);
     return { kind: 'release', id: release.id, request: release };

@@ -3,6 +3,8 @@ import {
   readAccess,
   readEmergency,
   readGrant,
+  readKeyRequest,
+  readNetworkKey,
   readRecoverySharing,
   readSharing,
   type EmergencySharing,
@@ -15,6 +17,7 @@ import {
   PROXY_RESPONSE_BYTES_MAX,
   ReencryptionProxy,
 } from '../proxy/reencryption-proxy.ts';
+import { encodeUnlockQuery } from '../proxy/unlocker.ts';
 import { ServiceError, type CollectedConversions } from './service-types.ts';
 import type { Network } from '../network/network.ts';
 
@@ -70,6 +73,24 @@ export async function collectReleases(
   const sharing = sharingFor(get, request, requester);
   if (sharing === undefined) throw new ServiceError('not-found');
   return await askHolders(init, encodeReleaseRequest(request), sharing, without, signal);
+}
+
+/**
+ * Asks every holder of the network key for its sealed answer to a key request; otherwise like `collectConversions`.
+ *
+ * @throws ServiceError `not-found` unless the request is committed and belongs to the requester
+ */
+export async function collectKeyAnswers(
+  init: ConversionCollectorInit,
+  args: { request: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
+  signal: AbortSignal,
+): Promise<CollectedConversions> {
+  const get = (key: Uint8Array): Uint8Array | undefined => init.state().get(key);
+  const request = readKeyRequest(get, args.request);
+  const key = request && readNetworkKey(get, request.networkKey);
+  if (!request || !key || !equalBytes(request.requester, args.requester)) throw new ServiceError('not-found');
+  const sharing = { shares: key.holders.map((node) => ({ node })), threshold: key.threshold };
+  return await askHolders(init, encodeUnlockQuery(request), sharing, args.without, signal);
 }
 
 /** The deposit that a request is about, if it is the requester's own request. */

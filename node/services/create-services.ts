@@ -24,7 +24,12 @@ import type { TransactionRelay } from '../mempool/transaction-relay.ts';
 import { StorageError, type DiskSpace, type LedgerStore } from '#storage';
 import { notificationTargets } from './notification-targets.ts';
 import { readOpenAlert, signMailReport } from './open-alerts.ts';
-import { collectConversions, collectReleases, type ConversionCollectorInit } from './conversion-collector.ts';
+import {
+  collectConversions,
+  collectKeyAnswers,
+  collectReleases,
+  type ConversionCollectorInit,
+} from './conversion-collector.ts';
 import type { DirectoryService } from './directory-service.ts';
 import { collectHardenings } from './passphrase-hardening.ts';
 import { collectIdentities } from './identity-collector.ts';
@@ -145,6 +150,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     hardenings: (args, { signal }) => collectHardenings({ ...init, ...holders }, args, signal),
     signHost: init.signHost,
     conversions: (args, { signal }) => collectConversions(holders, args, signal),
+    keyAnswers: (args, { signal }) => collectKeyAnswers(holders, args, signal),
     releases: (args, { signal }) => collectReleases(holders, args, signal),
   };
 }

@@ -106,6 +106,11 @@ export interface NodeServices {
     args: { request: ReleaseRequest; requester: Uint8Array; without: readonly Uint8Array[] },
     options: { signal: AbortSignal },
   ): Promise<CollectedConversions>;
+  /** Asks the holders of the network key, except those in `without`, for their answers to the requester's key request. */
+  keyAnswers(
+    args: { request: Uint8Array; requester: Uint8Array; without: readonly Uint8Array[] },
+    options: { signal: AbortSignal },
+  ): Promise<CollectedConversions>;
   /** What this node's own proxy refused: all for an auditor, else what is about the reader. */
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[];
   /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */

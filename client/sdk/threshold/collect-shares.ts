@@ -33,7 +33,7 @@ export type JudgedAnswer<Honest, Lie> = { readonly node: Uint8Array } & (
 );
 
 interface ShareQuery<Honest, Lie> {
-  readonly path: '/conversions' | '/releases';
+  readonly path: '/conversions' | '/releases' | '/key-answers';
   readonly json: object;
   readonly shared: ThresholdSharing;
   /** Undefined for what proves nothing against anybody: the same as no answer. */

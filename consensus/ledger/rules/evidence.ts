@@ -1,5 +1,5 @@
 import type { ValidatorSet } from '../../block.ts';
-import { equivocationOf, falseConversionOf, type Fault } from '../evidence.ts';
+import { equivocationOf, falseConversionOf, falseUnlockOf, type Fault } from '../evidence.ts';
 import { validatorsAt } from '../membership.ts';
 import { readEvidence, STATE, type EvidenceEntry } from '../schema/index.ts';
 import { append, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
@@ -17,6 +17,11 @@ const reportProxy: Rule<'evidence.proxy'> = (run, { body }) => {
   return record(run, 'proxy', fault);
 };
 
+const reportUnlock: Rule<'evidence.unlock'> = (run, { body }) => {
+  const fault = falseUnlockOf(run.backend, run.state.get, run.context.chainId, run.sender.id, body);
+  return record(run, 'proxy', fault);
+};
+
 function record(run: Run, kind: EvidenceEntry['kind'], fault: Fault | undefined): Outcome {
   const { state, sender, context, hash } = run;
   if (fault === undefined) refuse('evidence-invalid');
@@ -31,4 +36,5 @@ function record(run: Run, kind: EvidenceEntry['kind'], fault: Fault | undefined)
 export const EVIDENCE_RULES = {
   'evidence.equivocation': reportEquivocation,
   'evidence.proxy': reportProxy,
+  'evidence.unlock': reportUnlock,
 };

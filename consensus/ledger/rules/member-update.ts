@@ -29,6 +29,7 @@ import {
 import { tallyOf } from '../tally.ts';
 import { isOver, voicesWith } from './ballot.ts';
 import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
+import { requireKeyHolders } from './network-key.ts';
 import { decide, firstAdministrator } from './person.ts';
 import { allDistinct, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
@@ -178,6 +179,8 @@ function replaceNodeKey(run: Run, member: InstitutionEntry, change: MemberChange
   const { last } = readSchedule(state.get);
   require(last.fromHeight <= context.height, 'change-scheduled', { fromHeight: last.fromHeight });
   requireMoved(run, last);
+  const others = last.members.filter((one) => !equalBytes(one.id, member.id));
+  requireKeyHolders(run, others, 0);
   const { id, validatorKey, peerId } = member;
   const epoch = last.number + 1;
   const members = last.members.map((one) =>

@@ -1,4 +1,5 @@
 import { compareBytes, equalBytes, personIdOf, toHex } from '#crypto';
+import { faultBound } from '../../block.ts';
 import { ADMISSION_LIFETIME_MS_MAX, INSTITUTIONS_MAX, MEMBERS_MIN, SEATS_MAX } from '../bounds.ts';
 import { applicantId, applicantOf, CHANGE_DELAY_HEIGHTS, epochAt, readSchedule } from '../membership.ts';
 import type { Overlay } from '../overlay.ts';
@@ -23,6 +24,7 @@ import type { Given } from '../shape.ts';
 import { isAgreed, isOver, openBallot, voicesWith } from './ballot.ts';
 import { putEpoch, requireMoved, requireUnusedNodeKey } from './epoch.ts';
 import { voteOnUpdate } from './member-update.ts';
+import { requireKeyHolders } from './network-key.ts';
 import { firstAdministrator, putPerson } from './person.ts';
 import { voteOnRules } from './rule-versions.ts';
 import { allDistinct, append, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
@@ -134,8 +136,10 @@ function removed(run: Run, proposal: Proposal, last: Epoch, untilHeight: number)
   requireMoved(run, last);
   const leaver = readInstitution(state.get, proposal.institution);
   if (leaver === undefined) refuse('institution-unknown', { institution: toHex(proposal.institution) });
+  const staying = last.members.filter(({ id }) => !equalBytes(id, leaver.id));
+  requireKeyHolders(run, staying, faultBound(staying.length));
   STATE.institution.write(state, leaver.id, { ...leaver, untilHeight });
-  return last.members.filter(({ id }) => !equalBytes(id, leaver.id));
+  return staying;
 }
 
 /** Who began with four or more never falls below four; a smaller one (a trial) never below what it began with. */

@@ -1,9 +1,16 @@
 /** What proves that a node did wrong. */
-import { ACCESS_ITEMS_MAX, EVIDENCE_BYTES_MAX, PROXY_PAYLOAD_BYTES_MAX } from '../bounds.ts';
+import {
+  ACCESS_ITEMS_MAX,
+  EVIDENCE_BYTES_MAX,
+  KEY_REQUEST_ITEMS_MAX,
+  PROXY_PAYLOAD_BYTES_MAX,
+} from '../bounds.ts';
 import { bytesShape, idShape, integerShape, oneOf } from '../shape.ts';
 import { at, type EntryOf } from './entry.ts';
 import { heightShape, signatureShape, type Id } from './field.ts';
 import { kind, type BodyOf } from './kind.ts';
+import { PERSON_ROLES } from './person.ts';
+import { RULES } from './rule-versions.ts';
 
 const by = ['doctor', 'researcher', 'administrator', 'auditor'] as const;
 
@@ -17,6 +24,17 @@ export const EVIDENCE_KINDS = {
       payload: bytesShape(1, PROXY_PAYLOAD_BYTES_MAX),
       signature: signatureShape,
       item: integerShape(0, ACCESS_ITEMS_MAX - 1),
+    },
+  }),
+  /** A node's signed answer to the sender's key request, whose proof fails. */
+  'evidence.unlock': kind({
+    by: PERSON_ROLES,
+    since: RULES.networkKey,
+    body: {
+      request: idShape,
+      node: idShape,
+      answer: bytesShape(1, 64 + 32 * KEY_REQUEST_ITEMS_MAX),
+      signature: signatureShape,
     },
   }),
 };

@@ -11,6 +11,7 @@ import { INSTITUTION_KINDS } from './institution.ts';
 import { KEYRING_KINDS } from './keyring.ts';
 import { MEMBER_UPDATE_KINDS } from './member-update.ts';
 import { MEMBERSHIP_KINDS } from './membership.ts';
+import { NETWORK_KEY_KINDS } from './network-key.ts';
 import { RESTART_KINDS } from './network-restart.ts';
 import { PERSON_KINDS } from './person.ts';
 import { RECORD_KINDS } from './record.ts';
@@ -37,6 +38,7 @@ const DECLARED = {
   ...MEMBERSHIP_KINDS,
   ...MEMBER_UPDATE_KINDS,
   ...RESHARING_KINDS,
+  ...NETWORK_KEY_KINDS,
   ...RULES_KINDS,
   ...RESTART_KINDS,
 };

@@ -37,6 +37,8 @@ export const RULES = {
   currentSummary: 4,
   /** Administrators can agree to restart a network that has lost its quorum, by `network.restart`. */
   networkRestart: 4,
+  /** The nodes create and re-share a threshold key, by `key.deal` and `key.confirm`. */
+  networkKey: 4,
   /** The members can vote a new node key, new addresses or new administrators for a member. */
   memberUpdates: 4,
   /** A patient's profile can be replaced, and a founding administrator can set her own, by `person.correct`. */

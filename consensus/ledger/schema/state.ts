@@ -9,9 +9,11 @@ import { EVIDENCE_STATE } from './evidence.ts';
 import { GENERATION_STATE } from './generation.ts';
 import { GRANT_STATE } from './grant.ts';
 import { INSTITUTION_STATE } from './institution.ts';
+import { KEY_REQUEST_STATE } from './key-request.ts';
 import { KEYRING_STATE } from './keyring.ts';
 import { MEMBER_UPDATE_STATE } from './member-update.ts';
 import { MEMBERSHIP_STATE } from './membership.ts';
+import { NETWORK_KEY_STATE } from './network-key.ts';
 import { RESTART_STATE } from './network-restart.ts';
 import { PERSON_STATE } from './person.ts';
 import { RECORD_STATE } from './record.ts';
@@ -38,6 +40,8 @@ export const STATE = {
   ...MEMBERSHIP_STATE,
   ...MEMBER_UPDATE_STATE,
   ...RESHARING_STATE,
+  ...NETWORK_KEY_STATE,
+  ...KEY_REQUEST_STATE,
   ...RULES_STATE,
   ...RESTART_STATE,
   ...AUDIT_STATE,

@@ -80,6 +80,12 @@ export const releasesRequestSchema = z.strictObject({
   without: z.optional(z.array(hex32).check(z.maxLength(64))),
 });
 
+/** `request`: the hash of a committed key request. */
+export const keyAnswersRequestSchema = z.strictObject({
+  request: hex32,
+  without: z.optional(z.array(hex32).check(z.maxLength(64))),
+});
+
 /** What the node's own proxy refused, the newest of it: the node's word, not proven. Times of the first and last try. */
 export const refusalsSchema = z.object({
   refusals: z.array(

@@ -23,6 +23,7 @@ const BODIES: Record<string, unknown> = {
   '/receipts': { patient: hexOf('maria'), headers: [SAMPLE_CID] },
   '/conversions': { access: hexOf('access') },
   '/identity/evaluations': { applicant: hexOf('pia'), blinded: [hexOf('point')] },
+  '/key-answers': { request: hexOf('request') },
   '/releases': { ground: 'emergency', id: hexOf('emergency'), items: [{ record: hexOf('record'), slot: 0 }] },
   '/wraps': { lookup: hexOf('lookup'), kind: 'passphrase', box: 'AAAA', label: 'AAAA' },
   '/wraps/removal': { lookup: hexOf('lookup') },

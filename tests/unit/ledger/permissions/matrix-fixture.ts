@@ -1,4 +1,4 @@
-import { grantIdOf } from '#crypto';
+import { grantIdOf, NETWORK_SHARE_BOX_BYTES } from '#crypto';
 import {
   readGuardianships,
   readSharing,
@@ -22,6 +22,7 @@ import {
   recordId,
   standardConsortium,
 } from '../consortium.ts';
+import { settleNetworkKey } from '../network-key.ts';
 
 /** One of each role, by name; maria is a patient of north, tom of east. */
 export const ACTORS = {
@@ -137,6 +138,7 @@ export function createMatrixFixture(chain = standardConsortium()): MatrixFixture
  */
 export function addVersion4(played: MatrixFixture): MatrixFixture {
   const { chain } = played;
+  settleNetworkKey(chain);
   for (const patient of ['maria', 'tom'] as const) {
     const { id } = person(patient);
     const [home, doctor] = [HOMES[patient], `suspended doctor of ${patient}`];
@@ -198,7 +200,11 @@ export function bodyOf(
       ...(readGenerations(chain.get, id) && { kitSerial: readKitSerial(chain.get, id) }),
     }),
     'keyring.start': () => chain.generation(patient, patient),
-    'keyring.supplement': () => ({ patient: id, kitSerial: 0, supplement: { block: link('supplement'), after: 0 } }),
+    'keyring.supplement': () => ({
+      patient: id,
+      kitSerial: 0,
+      supplement: { block: link('supplement'), after: 0 },
+    }),
     'keyring.give': () => chain.gift(patient, 'dora'),
     'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'record.anchor': () => chain.anchor(sender, patient, { 'a new record': ['new'] }),
@@ -269,6 +275,20 @@ export function bodyOf(
     'membership.update': () => newAddress(HOMES[patient]),
     'membership.object': () => ({ proposal: updates[patient] }),
     'membership.finish': () => ({ proposal: updates[patient] }),
+    'key.deal': () => ({
+      number: 1,
+      epoch: 0,
+      commitments: [id32('C')],
+      boxes: [new Uint8Array(NETWORK_SHARE_BOX_BYTES)],
+      newKey: null,
+    }),
+    'key.confirm': () => ({ number: 1, epoch: 0, deals: [id32('deal')], newKey: null }),
+    'evidence.unlock': () => ({
+      request: id32('request'),
+      node: id32('node'),
+      answer: new Uint8Array(96),
+      signature: new Uint8Array(64),
+    }),
     'reshare.finish': () => ({ epoch: 1 }),
     'network.restart': () => ({
       term: 1,

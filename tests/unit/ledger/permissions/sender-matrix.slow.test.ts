@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { grantIdOf } from '#crypto';
+import { grantIdOf, NETWORK_SHARE_BOX_BYTES } from '#crypto';
 import {
   KINDS,
   RULES,
@@ -73,7 +73,11 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'record.anchor': () => chain.anchor(sender, 'nobody at all', { 'a record of nobody': [] }),
     'person.erase': () => ({ patient: nobody }),
     'keyring.start': () => ({ ...chain.generation('maria', 'maria'), patient: nobody }),
-    'keyring.supplement': () => ({ patient: nobody, kitSerial: 0, supplement: { block: link('box'), after: 0 } }),
+    'keyring.supplement': () => ({
+      patient: nobody,
+      kitSerial: 0,
+      supplement: { block: link('box'), after: 0 },
+    }),
     'keyring.give': () => ({
       patient: nobody,
       recipient: nobody,
@@ -135,6 +139,20 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     }),
     'membership.object': () => ({ proposal: id32('none') }),
     'membership.finish': () => ({ proposal: id32('none') }),
+    'key.deal': () => ({
+      number: 1,
+      epoch: 0,
+      commitments: [id32('C')],
+      boxes: [new Uint8Array(NETWORK_SHARE_BOX_BYTES)],
+      newKey: null,
+    }),
+    'key.confirm': () => ({ number: 1, epoch: 0, deals: [id32('deal')], newKey: null }),
+    'evidence.unlock': () => ({
+      request: id32('request'),
+      node: id32('node'),
+      answer: new Uint8Array(96),
+      signature: new Uint8Array(64),
+    }),
     'reshare.finish': () => ({ epoch: 1 }),
     'network.restart': () => ({
       term: 1,

@@ -35,6 +35,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'POST /store/read': 'sealed',
   'POST /receipts': 'nothing',
   'POST /conversions': 'audited',
+  'POST /key-answers': 'audited',
   'POST /releases': 'audited',
   'GET /refusals': 'pseudonyms',
   'GET /backups': 'nothing',

@@ -365,6 +365,7 @@ export class FakeNetwork {
     if (path === '/conversions') return await this.#proxies.conversions(json, person);
     if (path === '/identity/key') return this.identity.key(node);
     if (path === '/identity/evaluations') return await this.identity.evaluate(node, json, person);
+    if (path === '/key-answers') return await this.#proxies.keyAnswers(json, person);
     if (path === '/releases') return await this.#proxies.releases(json, person);
     return refusalResponse(404, 'not-found');
   }

@@ -3,11 +3,14 @@ import {
   readAccess,
   readEmergency,
   readGrant,
+  readKeyRequest,
+  readNetworkKey,
   readRecoverySharing,
   readSharing,
   type LedgerState,
 } from '#consensus/ledger';
 import { decodeProxyReply, ReencryptionProxy } from '../../../../node/proxy/reencryption-proxy.ts';
+import { encodeUnlockQuery } from '../../../../node/proxy/unlocker.ts';
 import {
   jsonResponse,
   refusalResponse,
@@ -29,7 +32,7 @@ interface Served {
   view(): LedgerView;
 }
 
-/** The real proxies of a fake network's nodes, and the two routes that ask them. */
+/** The real proxies of a fake network's nodes, and the routes that ask them. */
 export class FakeProxies {
   readonly #served: Served;
   readonly #proxies: { keys: NodeKeys; proxy: ReencryptionProxy }[] = [];
@@ -77,6 +80,14 @@ export class FakeProxies {
     if (!isOwn || !sharing) return refusalResponse(404, 'not-found');
     const items = (json.items ?? []).map(({ record, slot }) => ({ record: fromHex(record), slot }));
     return await this.#ask(encodeReleaseRequest({ ground: 'emergency', id, items }), json, sharing.shares);
+  }
+
+  async keyAnswers(json: AnyRequestBody, person: Uint8Array): Promise<Response> {
+    const request = readKeyRequest(this.#get, fromHex(json.request ?? ''));
+    const key = request && readNetworkKey(this.#get, request.networkKey);
+    if (!key || toHex(request.requester) !== toHex(person)) return refusalResponse(404, 'not-found');
+    const holders = key.holders.map((node) => ({ node }));
+    return await this.#ask(encodeUnlockQuery(request), json, holders);
   }
 
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.#served.state.get(key);

@@ -153,6 +153,7 @@ export interface AnyRequestBody {
   transaction?: string;
   profile?: string;
   access?: string;
+  request?: string;
   id?: string;
   ground?: string;
   items?: { record: string; slot: number }[];

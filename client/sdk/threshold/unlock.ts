@@ -1,0 +1,168 @@
+/** Collects the nodes' answers to a committed key request, and removes the network's lock with them (SCHEME 12). */
+import {
+  combineUnlockAnswers,
+  equalBytes,
+  openUnlockAnswer,
+  toHex,
+  verifyUnlockAnswer,
+  type OpenedUnlockAnswer,
+} from '#crypto';
+import {
+  EMERGENCY_READER,
+  epochAt,
+  readKeyRequest,
+  readNetworkKey,
+  stateKeys,
+  unlockContextOf,
+  type EpochMember,
+  type KeyRequest,
+  type NetworkKey,
+} from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
+import {
+  askCurrentHolders,
+  assertThresholdMet,
+  collectShares,
+  type CollectedShares,
+} from './collect-shares.ts';
+
+/**
+ * Tries to open an item's box with r*K and, for a box of the emergency service, with w. Either may be false, so it must test
+ * the secret against its commitment, and return undefined if that fails.
+ */
+type OpenItem = (item: number, point: Uint8Array, innerKey: Uint8Array | undefined) => Uint8Array | undefined;
+
+type Answer = OpenedUnlockAnswer & { readonly node: Uint8Array };
+
+interface Unlocking {
+  readonly request: KeyRequest;
+  /** The network key, with those of its holders who are still members. */
+  readonly sharing: NetworkKey & {
+    readonly shares: readonly (EpochMember & { readonly node: Uint8Array })[];
+  };
+}
+
+/**
+ * Returns what `open` found for each item of the request. Undefined means that the box is bad or missing, although t answers
+ * are proven. Proofs are checked only if an item does not open; a node that lied is then replaced and reported.
+ * @throws ClientError `not-enough-conversions`, `not-found`
+ */
+export async function unlock(
+  connection: Connection,
+  requestId: Uint8Array,
+  open: OpenItem,
+  options: CallOptions,
+): Promise<(Uint8Array | undefined)[]> {
+  const { get } = await connection.state.read([stateKeys.keyRequest(requestId)], options);
+  const request = readKeyRequest(get, requestId);
+  if (request === undefined) throw new ClientError('not-found');
+  const read = (): Promise<Unlocking> => readHolders(connection, request, options);
+  return await askCurrentHolders(await read(), read, (unlocking) =>
+    unlockWith(connection, unlocking, open, options),
+  );
+}
+
+async function readHolders(
+  { state }: Connection,
+  request: KeyRequest,
+  options: CallOptions,
+): Promise<Unlocking> {
+  const { get, height } = await state.read(
+    [stateKeys.networkKey(request.networkKey), stateKeys.schedule()],
+    options,
+  );
+  const key = readNetworkKey(get, request.networkKey);
+  if (key === undefined) throw new ClientError('not-found');
+  const shares = epochAt(get, height + 1)
+    .members.filter(({ id }) => key.holders.some((holder) => equalBytes(holder, id)))
+    .map((member) => ({ ...member, node: member.id }));
+  return { request, sharing: { ...key, shares } };
+}
+
+async function unlockWith(
+  connection: Connection,
+  unlocking: Unlocking,
+  open: OpenItem,
+  options: CallOptions,
+): Promise<(Uint8Array | undefined)[]> {
+  const { backend, chainId } = connection;
+  const { request, sharing } = unlocking;
+  const context = unlockContextOf(chainId, request, sharing);
+  const isProven = (answer: Answer): boolean =>
+    verifyUnlockAnswer(backend, context, sharing.commitments, answer);
+  const openItem = (answers: readonly Answer[], item: number): Uint8Array | undefined => {
+    const point = combineUnlockAnswers(backend, answers, item);
+    if (point === undefined) return undefined;
+    for (const innerKey of innerKeysOf(request, answers, item)) {
+      const secret = open(item, point, innerKey);
+      if (secret !== undefined) return secret;
+    }
+    return undefined;
+  };
+
+  const unchecked = await collectAnswers(connection, unlocking, () => true, options);
+  assertThresholdMet(sharing, unchecked);
+  const secrets = request.items.map((_, item) => openItem(unchecked.honest, item));
+  const lies = secrets.includes(undefined) ? unchecked.honest.filter((answer) => !isProven(answer)) : [];
+  if (lies.length === 0) return secrets;
+
+  const proven = await collectAnswers(connection, unlocking, isProven, options);
+  await reportLies(connection, request, [...lies, ...proven.lies], options);
+  assertThresholdMet(sharing, proven);
+  return secrets.map((secret, item) => secret ?? openItem(proven.honest, item));
+}
+
+/** No proof covers w, but t answers include an honest node's. */
+function innerKeysOf(
+  { items }: KeyRequest,
+  answers: readonly Answer[],
+  item: number,
+): Iterable<Uint8Array | undefined> {
+  const reader = items[item]?.reader;
+  if (reader === undefined || !equalBytes(reader, EMERGENCY_READER)) return [undefined];
+  const keys = answers.flatMap(({ innerKeys }) => innerKeys[item] ?? []);
+  return new Map(keys.map((key) => [toHex(key), key])).values();
+}
+
+function collectAnswers(
+  connection: Connection,
+  { request, sharing }: Unlocking,
+  isAccepted: (answer: Answer) => boolean,
+  options: CallOptions,
+): Promise<CollectedShares<Answer, Answer>> {
+  const { backend, chainId, keys } = connection;
+  const context = unlockContextOf(chainId, request, sharing);
+  const judge = (bytes: Uint8Array) => {
+    const node = bytes.slice(0, 32);
+    const holder = sharing.shares.find(({ id }) => equalBytes(id, node));
+    const opened = holder && openUnlockAnswer(backend, context, holder, keys.seal, bytes.subarray(32));
+    if (opened === undefined) return undefined;
+    const answer = { ...opened, node };
+    return isAccepted(answer) ? { node, index: answer.index, honest: answer } : { node, lie: answer };
+  };
+  return collectShares<Answer, Answer>(
+    connection,
+    { path: '/key-answers', json: { request: toHex(request.id) }, shared: sharing, judge },
+    options,
+  );
+}
+
+/** Puts a node's first lie on the ledger. A report that fails must not keep a carer from the record. */
+async function reportLies(
+  { evidence, submission }: Connection,
+  { id: request }: KeyRequest,
+  lies: readonly Answer[],
+  options: CallOptions,
+): Promise<void> {
+  for (const { node, answer, signature } of lies) {
+    if (!evidence.isNew(node)) continue;
+    try {
+      await submission.submit('evidence.unlock', { request, node, answer, signature }, options);
+    } catch (error) {
+      throwIfAborted(options);
+      if (!(error instanceof ClientError)) throw error;
+    }
+  }
+}

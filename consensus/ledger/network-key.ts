@@ -1,0 +1,60 @@
+/** When network keys are created and re-shared, and by how many members (LEDGER.md, "The network key"). */
+import { equalBytes } from '#crypto';
+import { faultBound } from '../block.ts';
+import { DEPOSIT_THRESHOLD_LEAST } from './resharing.ts';
+import {
+  readEpoch,
+  readFormerNodeKeys,
+  readNetworkKey,
+  readNewestNetworkKey,
+  STATE,
+  type Epoch,
+  type Get,
+  type KeyDealing,
+  type NetworkKey,
+} from './schema/index.ts';
+
+/** 2f+1, but never one member alone. A network of one therefore has no key. */
+export const networkKeyThreshold = (members: number): number =>
+  Math.max(DEPOSIT_THRESHOLD_LEAST, 2 * faultBound(members) + 1);
+
+/** t+f, so that t honest members hold a share even if f confirmed falsely. */
+export const keyConfirmationsNeeded = (members: number): number =>
+  networkKeyThreshold(members) + faultBound(members);
+
+/** All settled keys, oldest first. */
+export function readNetworkKeys(get: Get): NetworkKey[] {
+  const length = readNewestNetworkKey(get)?.number ?? 0;
+  return Array.from({ length }, (_, i) => readNetworkKey(get, i + 1) ?? []).flat();
+}
+
+/** The numbers of the keys that must be dealt to this epoch's members: those to re-share, then a new one if it is due. */
+export function dueNetworkKeys(get: Get, epoch: Epoch): number[] {
+  if (epoch.members.length < DEPOSIT_THRESHOLD_LEAST) return [];
+  const keys = readNetworkKeys(get);
+  const due = keys.filter((key) => key.epoch < epoch.number).map(({ number }) => number);
+  const newest = keys.at(-1);
+  return newest === undefined || hasFormerHolders(get, newest, epoch) ? [...due, keys.length + 1] : due;
+}
+
+/** Each epoch is one join, removal or replaced node key. So if the network grew by less, not all of them were joins. */
+function hasFormerHolders(get: Get, { createdEpoch }: NetworkKey, { number, members }: Epoch): boolean {
+  if (number === createdEpoch) return false;
+  return members.length - (readEpoch(get, createdEpoch)?.members.length ?? 0) < number - createdEpoch;
+}
+
+/** The deals and confirmations of a key for this epoch; undefined before the first deal. */
+export function readKeyDealing(get: Get, number: number, epoch: Epoch): KeyDealing | undefined {
+  const dealing = STATE.keyDealing.read(get, number);
+  return dealing?.epoch === epoch.number ? dealing : undefined;
+}
+
+/** How many of these members confirmed their share and have not lost the node key that opens it. */
+export function confirmedHoldersAmong(get: Get, key: NetworkKey, members: Epoch['members']): number {
+  const lost = readFormerNodeKeys(get).filter(({ epoch, isLost }) => isLost && epoch > key.epoch);
+  return members.filter(
+    ({ id }) =>
+      key.confirmedBy.some((node) => equalBytes(node, id)) &&
+      !lost.some(({ institution }) => equalBytes(institution, id)),
+  ).length;
+}
