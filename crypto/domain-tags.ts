@@ -24,6 +24,21 @@ export const DOMAIN = {
   identityInput: tag('identity-input'),
   identityTag: tag('identity-tag'),
   identityWitnessed: tag('identity-witnessed'),
+  // care teams and cards
+  lockBase: tag('lock-base'),
+  lockScalar: tag('lock-scalar'),
+  lockMask: tag('lock-mask'),
+  lockProof: tag('lock-proof'),
+  team: tag('team'),
+  teamKey: tag('team-key'),
+  teamBack: tag('team-back'),
+  teamLabel: tag('team-label'),
+  card: tag('card'),
+  cardSign: tag('card-sign'),
+  cardSeal: tag('card-seal'),
+  cardCode: tag('card-code'),
+  cardConsent: tag('card-consent'),
+  jointAct: tag('joint-act'),
   // proofs and nonces
   nonce: tag('nonce'),
   // sealed boxes

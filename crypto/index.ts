@@ -67,14 +67,40 @@ export {
   fitsCommitment,
   openBackLink,
   scopeOfCategory,
-  scopeSecret,
+  secretOfScope,
   sealBackLink,
   type Generation,
   type OpenGeneration,
   type Scope,
-  type ScopedBytes,
+  type GenerationSecret,
 } from './generation/generation.ts';
-export { openKeyBox, sealKeyBox, verifyKeyBox } from './generation/key-box.ts';
+export { openInnerLock } from './generation/lock.ts';
+export {
+  LOCK_CAPSULE_BYTES,
+  openLockedBox,
+  sealLockedBox,
+  verifyLockCapsule,
+  verifyLockedBox,
+  type LockedBoxReader,
+} from './generation/locked-box.ts';
+export {
+  areCardKeys,
+  cardIdOf,
+  decodeCard,
+  deriveCardKeys,
+  encodeCard,
+  type CardKeys,
+  type CardPublicKeys,
+} from './keys/card.ts';
+export {
+  deriveTeamKeys,
+  isTeamSecret,
+  openTeamSecret,
+  sealTeamSecret,
+  teamIdOf,
+  toggleTeamBackLink,
+} from './keys/team.ts';
+export { boxLabel, openKeyBox, sealKeyBox, verifyKeyBox } from './generation/key-box.ts';
 export { openSupplement, sealSupplement } from './generation/supplement.ts';
 export { openCondition, sealCondition, type ConditionKey, type GrantCondition } from './grant/condition.ts';
 export { createGrant, type CreateGrantInit, type GrantDraft } from './grant/create-grant.ts';

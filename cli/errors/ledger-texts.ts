@@ -132,6 +132,63 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'rekey-unknown': ['The grant has no key of this number.', 'Take the number from the grant’s terms.'],
   'record-erased': ['The record was erased by the patient.', 'Nothing brings it back. Ask the patient.'],
+  'readers-changed': ['The teams or their keys changed while this was being prepared.', 'Try again.'],
+  'capsule-invalid': ['The proof that goes with a key box is false.', 'Update the program that sent it.'],
+  'box-unknown': ['The requested key box does not exist.', 'Load the record again.'],
+  'too-many-boxes': [
+    'The present keys have been handed out too often.',
+    'Renew the record’s keys and try again.',
+  ],
+  'too-many-generations': [
+    'This patient’s teams have renewed the record’s keys too often today.',
+    'Try again tomorrow, and tell an administrator.',
+  ],
+  'team-unknown': ['This team does not exist.', 'Choose a team from the list.'],
+  'team-too-small': [
+    'A team needs at least two members.',
+    'Ask its lead to add a colleague first. To stop a member at once, suspend the account.',
+  ],
+  'team-full': ['This team has the maximum number of members.', 'Remove somebody first.'],
+  'team-barred': [
+    'The patient has barred this team.',
+    'Only the patient, or somebody who acts for the patient, can lift the bar.',
+  ],
+  'team-key-outdated': ['The team needs a new key.', 'Ask a lead to renew it.'],
+  'not-in-team': ['This person is not a member of the team.', 'Ask a lead to add them.'],
+  'not-a-lead': ['Only a lead of the team can do this.', 'Ask one of its leads.'],
+  'has-recovery-deposit': [
+    'Present and former team members cannot store a recovery key with the institutions.',
+    'To join a team after storing one, replace your keys first. Keep your recovery code instead.',
+  ],
+  'not-in-care': [
+    'This patient is not in the team’s care.',
+    'Scan the patient’s card, or ask for a referral.',
+  ],
+  'scope-too-wide': [
+    'This team cannot be given that level of access.',
+    'Choose the summary, or another team.',
+  ],
+  'too-many-teams': [
+    'This patient has the maximum number of teams.',
+    'End the care of a team that is no longer involved.',
+  ],
+  'home-team-needed': [
+    'This patient needs a home team with full access.',
+    'Hand the patient over to another home team instead.',
+  ],
+  'card-blocked': [
+    'This card has been blocked or replaced.',
+    'Ask for the patient’s newest card, or for a referral.',
+  ],
+  'consent-invalid': ['The card’s consent is not valid for this request.', 'Scan the card again.'],
+  'consent-needed': [
+    'This needs the patient’s card.',
+    'Scan the card. Without it, another institution can approve a claim or a guardian.',
+  ],
+  'record-closed': [
+    'This record is closed, because the patient has died or has another record.',
+    'Ask the patient’s home team.',
+  ],
   'kit-serial-wrong': [
     'The number of the writer kits is not one that exists.',
     'Fetch the keyring again and repeat it.',

@@ -39,6 +39,9 @@ import { Restarts } from './restart/restarts.ts';
 import { RevocationRepeater } from './restart/revocation-repeater.ts';
 import { Rotation } from './key-rotation/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
+import { Cards } from './teams/cards.ts';
+import { CarePeriods } from './teams/care-periods.ts';
+import { Teams } from './teams/teams.ts';
 import { Keyrings } from './keyring/keyring.ts';
 import {
   createResource,
@@ -128,6 +131,12 @@ export interface PhrClient {
   readonly audit: Methods<Audit>;
   /** Doctors in charge of a patient, and her devices. */
   readonly care: Methods<Care>;
+  /** Patients' cards, and enrolment at a desk. */
+  readonly cards: Methods<Cards>;
+  /** Admissions, referrals and discharges: which teams care for a patient. */
+  readonly carePeriods: Methods<CarePeriods>;
+  /** Care teams and their members. */
+  readonly teams: Methods<Teams>;
   /** Certified blocks, one by one. */
   readonly chain: Methods<Chain>;
   /** The institutions of the network, and votes on joining and leaving. */
@@ -234,6 +243,9 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
     audit: bindMethods(new Audit(connection)),
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
+    cards: bindMethods(new Cards(connection, keyrings, records)),
+    carePeriods: bindMethods(new CarePeriods(connection, keyrings)),
+    teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
     emergencies: bindMethods(new Emergencies(connection, upkeep)),

@@ -96,6 +96,7 @@ export {
   type ReplacedKeys,
   type ReplacementObstacle,
 } from './key-rotation/key-replacement.ts';
+export { followState } from './ledger/follow-state.ts';
 export type { KeyringCache } from './keyring/open-keyring.ts';
 export { ChainReplay } from './ledger/chain-replay.ts';
 export { TRUST_NODE, type MemberTrust } from './ledger/member-history.ts';

@@ -44,6 +44,36 @@ export const GENERATION_BOXES_MAX = 384;
 export const BACK_LINKS_MAX = 16;
 /** Supplements of one patient at a time. Every reader fetches them all. */
 export const SUPPLEMENTS_MAX = 8;
+export const TEAM_MEMBERS_MAX = 256;
+/** Members who hold a team's key, so that one lost account loses no records. */
+export const TEAM_MEMBERS_MIN = 2;
+/** Boxes of one team key. A lead makes the next key when they are used up. */
+export const TEAM_BOXES_MAX = 512;
+/** Teams that care for one patient at a time. */
+export const CARE_PERIODS_MAX = 32;
+/** Those of one institution, so that a copied card cannot take all the places. */
+export const INSTITUTION_PERIODS_MAX = 8;
+export const BARRED_TEAMS_MAX = 64;
+/** How long care lasts after the last consent of the patient or her card. */
+export const CARE_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
+/** Boxes with two locks in one generation, and those of one reader and scope. */
+export const LOCKED_BOXES_MAX = 160;
+export const READER_BOXES_MAX = 4;
+/** People who got one generation's secret through a team. */
+export const REQUESTERS_MAX = 256;
+/** Generations after which a former carer's late report is no longer taken. */
+export const LATE_REPORT_GENERATIONS = 16;
+/** Generations of one patient that her teams may start within `GENERATION_AGE_MS`. */
+export const TEAM_STARTS_MAX = 32;
+/** The age from which a discharge or a departure makes a generation stale. */
+export const GENERATION_AGE_MS = 24 * 3_600_000;
+/** How long the desk may write for a patient whom it has enrolled. */
+export const ENROLMENT_WINDOW_MS = 3_600_000;
+/** How long an act waits for its second sender. */
+export const JOINT_ACT_LIFETIME_MS = 7 * 24 * 3_600_000;
+export const JOINT_ACT_BYTES_MAX = 2048;
+/** How long an erasure waits when the patient has no account with which to object. */
+export const UNCLAIMED_ERASURE_WINDOW_MS = 30 * 24 * 3_600_000;
 export const ANCHOR_RECORDS_MAX = 64;
 export const RECORD_TAGS_MAX = 64;
 /** Provisional records of one lane, which one anchor has to name when it replaces them: 50 bytes each. */
@@ -69,7 +99,9 @@ export const MAILED_DOCTORS_MAX = 64;
 export const LIMIT_BOXES_MAX = 256;
 export const SILENCE_HOURS_MAX = 31 * 24;
 export const CUSTODIANS_MAX = 32;
-export const WRITERS_MAX = 1024;
+export const WRITERS_MAX = 4096;
+/** Before care teams, which bring dozens of writers with each stay. */
+export const EARLIER_WRITERS_MAX = 1024;
 export const ERASE_RECORDS_MAX = 64;
 /** Tags of one identity: names with birthday, and a number for life, each with two witnesses. */
 export const IDENTIFIERS_MAX = 4;

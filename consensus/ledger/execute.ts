@@ -6,6 +6,8 @@ import { Overlay } from './overlay.ts';
 import { ACCESS_RULES } from './rules/access.ts';
 import { ALERT_RULES } from './rules/alert.ts';
 import { ASSIGNMENT_RULES } from './rules/assignment.ts';
+import { CARD_RULES } from './rules/card.ts';
+import { CARE_RULES } from './rules/care.ts';
 import { COVER_RULES } from './rules/cover.ts';
 import { DASHBOARD_RULES } from './rules/dashboard.ts';
 import { DEVICE_RULES } from './rules/device.ts';
@@ -18,6 +20,7 @@ import { GUARDIANSHIP_RULES, requireGuardianIsReader } from './rules/guardianshi
 import { IDENTITY_RULES } from './rules/identity.ts';
 import { KEY_CHANGE_RULES } from './rules/key-change.ts';
 import { KEYRING_RULES } from './rules/keyring.ts';
+import { LOCKED_BOX_RULES } from './rules/locked-box.ts';
 import { MEMBER_UPDATE_RULES } from './rules/member-update.ts';
 import { MEMBERSHIP_RULES } from './rules/membership.ts';
 import { MOVE_RULES } from './rules/move.ts';
@@ -28,6 +31,7 @@ import { RECORD_RULES } from './rules/record.ts';
 import { RECOVERY_DEPOSIT_RULES } from './rules/recovery-deposit.ts';
 import { RESHARING_RULES } from './rules/resharing.ts';
 import { VERSION_RULES } from './rules/rule-versions.ts';
+import { TEAM_RULES } from './rules/team.ts';
 import { append, Refused, type BlockContext, type Outcome, type Rule, type Run } from './rules/rule.ts';
 import {
   KINDS,
@@ -62,6 +66,8 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...ACCESS_RULES,
   ...ALERT_RULES,
   ...ASSIGNMENT_RULES,
+  ...CARD_RULES,
+  ...CARE_RULES,
   ...COVER_RULES,
   ...DASHBOARD_RULES,
   ...DEVICE_RULES,
@@ -74,6 +80,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...IDENTITY_RULES,
   ...KEY_CHANGE_RULES,
   ...KEYRING_RULES,
+  ...LOCKED_BOX_RULES,
   ...MEMBER_UPDATE_RULES,
   ...MEMBERSHIP_RULES,
   ...MOVE_RULES,
@@ -83,6 +90,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...RECOVERY_DEPOSIT_RULES,
   ...RESHARING_RULES,
   ...RESTART_RULES,
+  ...TEAM_RULES,
   ...VERSION_RULES,
 };
 
@@ -102,6 +110,8 @@ export function execute(
   const { sender, nonce } = decoded.transaction;
   STATE.nonce.write(state, sender, { count: nonce + 1 });
   appendAudit(state, context, decoded, outcome);
+  for (const { patient, subject } of outcome.audited ?? [])
+    appendAudit(state, context, decoded, { patient, audit: { subject } });
   return { ok: true, writes: state, event: eventOf(context, decoded, outcome) };
 }
 

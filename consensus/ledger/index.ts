@@ -18,6 +18,7 @@ export {
   type NodeEvidence,
 } from './block-evidence.ts';
 export * from './bounds.ts';
+export * from './carers.ts';
 export {
   hasBoxSince,
   inChargeKeys,

@@ -2,6 +2,7 @@
 import { toHex } from '#crypto';
 import { inChargeOf } from './readers.ts';
 import {
+  readCare,
   readGrant,
   readNotices,
   readPerson,
@@ -10,8 +11,9 @@ import {
   type Get,
   type Notices,
 } from './schema/index.ts';
+import { doctorsOfPeriods, runningPeriods } from './carers.ts';
 
-/** Everybody who is in charge of the patient or has a running grant of hers, whatever the role and status. */
+/** Everybody who is in charge of the patient, is a doctor in one of her teams or has a running grant of hers, whatever the role and status. */
 export function responderCandidates(
   get: Get,
   patient: Uint8Array,
@@ -21,7 +23,12 @@ export function responderCandidates(
   const delegates = readRunningGrants(get, patient, timeMs).flatMap(
     ({ grant }) => readGrant(get, grant)?.delegate ?? [],
   );
-  const all = [...inChargeOf(get, patient, timeMs, isActive), ...delegates];
+  const periods = runningPeriods(readCare(get, patient), timeMs).filter(({ scope }) => scope === 'full');
+  const all = [
+    ...inChargeOf(get, patient, timeMs, isActive),
+    ...doctorsOfPeriods(get, periods),
+    ...delegates,
+  ];
   return [...new Map(all.map((id) => [toHex(id), id])).values()];
 }
 

@@ -2,6 +2,7 @@ import { equalBytes, type UnlockContext } from '#crypto';
 import { KEY_REQUEST_LIFETIME_MS } from './bounds.ts';
 import { isServed } from './emergency-phase.ts';
 import { readPerson, type Get, type KeyRequest, type NetworkKey } from './schema/index.ts';
+import { coversBox, unlockRights } from './carers.ts';
 
 /** Whether a node may answer a key request, given the time and height of its newest certified block. */
 export function isUnlockable(
@@ -14,7 +15,10 @@ export function isUnlockable(
     timeMs < request.timeMs + KEY_REQUEST_LIFETIME_MS &&
     requester?.status === 'active' &&
     equalBytes(requester.keys.sign, request.requesterKey) &&
-    isServed(get, requester.id, height)
+    isServed(get, requester.id, height) &&
+    request.items.every((item) =>
+      unlockRights(get, item.patient, requester.id, timeMs).some((right) => coversBox(right, item)),
+    )
   );
 }
 

@@ -3,6 +3,7 @@
  * commitment to each secret, so nobody can pass off another one. Never use a secret for a second attempt to start.
  */
 import { equalBytes, uint32, utf8, xorBytes } from '../bytes.ts';
+import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { hash, prf } from '../hash.ts';
 
@@ -19,10 +20,13 @@ export interface Generation {
   readonly commitments: ScopedBytes;
 }
 
-/** A generation with its secret of 32 bytes. */
-export interface OpenGeneration extends Generation {
+/** A secret of 32 bytes, and its scope if that is not `full`. */
+export interface GenerationSecret {
   readonly secret: Uint8Array;
+  readonly scope?: Scope;
 }
+
+export interface OpenGeneration extends Generation, GenerationSecret {}
 
 /** The secrets of the earlier generation `serial`, masked with those of a later one. */
 export interface BackLink extends ScopedBytes {
@@ -37,13 +41,16 @@ const SUMMARY_CATEGORIES = new Set(['demographics', 'allergy', 'medication', 'co
 export const scopeOfCategory = (category: string): Scope =>
   SUMMARY_CATEGORIES.has(category) ? 'summary' : 'full';
 
-/** The secret of one scope, 32 bytes, from the generation's secret. */
-export const scopeSecret = (secret: Uint8Array, scope: Scope): Uint8Array =>
-  scope === 'full' ? secret : prf(DOMAIN.generationScope, secret, utf8(scope));
+/** The secret of one scope, 32 bytes. Throws CryptoError('input-invalid') for a wider scope than the one held. */
+export function secretOfScope({ secret, scope: held = 'full' }: GenerationSecret, scope: Scope): Uint8Array {
+  if (held === scope) return secret;
+  if (scope === 'full') throw new CryptoError('input-invalid', 'scope');
+  return prf(DOMAIN.generationScope, secret, utf8(scope));
+}
 
-/** The seed of a category (SCHEME 3), 32 bytes, from the generation's secret. */
-export const categorySeed = (secret: Uint8Array, category: string): Uint8Array =>
-  prf(DOMAIN.generationSeed, scopeSecret(secret, scopeOfCategory(category)), utf8(category));
+/** The seed of a category (SCHEME 3), 32 bytes. Throws as `secretOfScope`. */
+export const categorySeed = (held: GenerationSecret, category: string): Uint8Array =>
+  prf(DOMAIN.generationSeed, secretOfScope(held, scopeOfCategory(category)), utf8(category));
 
 const forEachScope = (make: (scope: Scope) => Uint8Array): ScopedBytes => ({
   full: make('full'),
@@ -58,21 +65,21 @@ const commitment = (
 
 /** The commitments that `keyring.start` puts on the ledger. */
 export const commitGeneration = (name: GenerationName, secret: Uint8Array): ScopedBytes =>
-  forEachScope((scope) => commitment(name, scope, scopeSecret(secret, scope)));
+  forEachScope((scope) => commitment(name, scope, secretOfScope({ secret }, scope)));
 
 /** Whether `secret` is the one that the ledger commits to for this scope. */
 export const fitsCommitment = (generation: Generation, scope: Scope, secret: Uint8Array): boolean =>
   equalBytes(commitment(generation, scope, secret), generation.commitments[scope]);
 
-const backMask = ({ secret, commitments }: OpenGeneration, scope: Scope, serial: number): Uint8Array =>
-  prf(DOMAIN.generationBack, scopeSecret(secret, scope), commitments[scope], uint32(serial));
+const backMask = (later: OpenGeneration, scope: Scope, serial: number): Uint8Array =>
+  prf(DOMAIN.generationBack, secretOfScope(later, scope), later.commitments[scope], uint32(serial));
 
 /** Lets whoever has a scope of `later` compute the same scope of `earlier`. */
-export const sealBackLink = (later: OpenGeneration, { serial, secret }: OpenGeneration): BackLink => ({
-  serial,
-  ...forEachScope((scope) => xorBytes(scopeSecret(secret, scope), backMask(later, scope, serial))),
+export const sealBackLink = (later: OpenGeneration, earlier: OpenGeneration): BackLink => ({
+  serial: earlier.serial,
+  ...forEachScope((scope) => xorBytes(secretOfScope(earlier, scope), backMask(later, scope, earlier.serial))),
 });
 
-/** The earlier secrets that a link claims. They count only if they fit their commitments. */
-export const openBackLink = (later: OpenGeneration, link: BackLink): ScopedBytes =>
-  forEachScope((scope) => xorBytes(link[scope], backMask(later, scope, link.serial)));
+/** The earlier secret that a link claims for a scope. It counts only if it fits its commitment. */
+export const openBackLink = (later: OpenGeneration, link: BackLink, scope: Scope): Uint8Array =>
+  xorBytes(link[scope], backMask(later, scope, link.serial));

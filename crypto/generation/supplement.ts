@@ -3,15 +3,15 @@ import type { Backend } from '../backend/backend.ts';
 import { concatBytes, uint32 } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { openPadded, sealPadded, type PaddedBoxKey } from '../padded-box.ts';
-import { scopeSecret, type OpenGeneration, type Scope } from './generation.ts';
+import { secretOfScope, type OpenGeneration, type Scope } from './generation.ts';
 
 const STEP_BYTES = 4096;
 const LENGTH_BYTES = 4;
 
-const keyOf = ({ secret, commitments }: OpenGeneration, scope: Scope): PaddedBoxKey => ({
+const keyOf = (generation: OpenGeneration, scope: Scope): PaddedBoxKey => ({
   tag: DOMAIN.generationSupplement,
-  secret: scopeSecret(secret, scope),
-  context: [commitments[scope]],
+  secret: secretOfScope(generation, scope),
+  context: [generation.commitments[scope]],
 });
 
 /** Seals each part under the secret of its scope, padded to a multiple of 4 KiB. */
@@ -26,14 +26,16 @@ export function sealSupplement(
   return concatBytes(uint32(summary.length), summary, seal('full'));
 }
 
-/** Both parts; undefined unless both open. Never throws. */
+/** The part of one scope; undefined if it does not open. Throws as `secretOfScope`. */
 export function openSupplement(
   generation: OpenGeneration,
   block: Uint8Array,
-): Record<Scope, Uint8Array> | undefined {
+  scope: Scope,
+): Uint8Array | undefined {
   if (block.length < LENGTH_BYTES) return undefined;
   const split = LENGTH_BYTES + new DataView(block.buffer, block.byteOffset).getUint32(0);
-  const summary = openPadded(keyOf(generation, 'summary'), block.subarray(LENGTH_BYTES, split));
-  const full = openPadded(keyOf(generation, 'full'), block.subarray(split));
-  return summary && full && { summary, full };
+  return openPadded(
+    keyOf(generation, scope),
+    scope === 'full' ? block.subarray(split) : block.subarray(LENGTH_BYTES, split),
+  );
 }

@@ -96,6 +96,13 @@ export function retentionEffects(
         ...newestOf(transaction.kind, person, { boxes: owner, sealed: hash }),
       ];
     }
+    case 'emergency.allow': {
+      const person = transaction.body.patient;
+      return [
+        { kind: 'keep', owner: hash, person, cids: attachmentsOf(transaction) },
+        ...newestOf('emergency.share', person, { boxes: null, sealed: null }),
+      ];
+    }
     case 'emergency.unshare':
       return newestOf('emergency.share', transaction.body.patient, { boxes: null, sealed: null });
     case 'recovery.unshare':

@@ -1,9 +1,5 @@
 import {
   ACKNOWLEDGE_RECORDS_MAX,
-  inChargeKeys,
-  readNotices,
-  readRunningGrants,
-  responderCandidates,
   respondersOf,
   standingNotices,
   stateKeys,
@@ -22,6 +18,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
 import { findSilentDevices, type SilentDevice } from './silent-devices.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 const MONITORED_CATEGORY = 'vital-signs';
 
@@ -122,25 +119,15 @@ export class Alerts {
   async notices(patient: Uint8Array, options: CallOptions = {}): Promise<NoticeStatus> {
     const { state, clock } = this.#parts.connection;
     const nowMs = clock.now();
-    const first = [...inChargeKeys(patient), stateKeys.runningGrants(patient), stateKeys.notices(patient)];
-    // Each step reads what the step before named, and `known` keeps them consistent.
-    const once = { ...options, known: new Map() };
-    const { get } = await state.read(first, once);
-    const second = [
-      ...first,
-      ...readRunningGrants(get, patient, nowMs).map(({ grant }) => stateKeys.grant(grant)),
-      ...readNotices(get, patient).open.map(({ record }) => stateKeys.record(record)),
-    ];
-    const people = responderCandidates((await state.read(second, once)).get, patient, nowMs).map(
-      stateKeys.person,
+    return await followState(
+      state,
+      (get) => ({
+        ...standingNotices(get, patient),
+        isChosen: get(stateKeys.notices(patient)) !== undefined,
+        responders: respondersOf(get, patient, nowMs),
+      }),
+      options,
     );
-    const all = await state.read([...second, ...people], once);
-    const isChosen = get(stateKeys.notices(patient)) !== undefined;
-    return {
-      ...standingNotices(all.get, patient),
-      isChosen,
-      responders: respondersOf(all.get, patient, nowMs),
-    };
   }
 
   /** The limits that apply to a patient whose keys the caller holds. */

@@ -1,14 +1,5 @@
 import { equalBytes } from '#crypto';
-import {
-  inChargeKeys,
-  inChargeOf,
-  readCovers,
-  readPerson,
-  RULES,
-  rulesAt,
-  STATE,
-  stateKeys,
-} from '#consensus/ledger';
+import { inChargeOf, readPerson, RULES, rulesAt, STATE, stateKeys, unlockRights } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -16,6 +7,7 @@ import type { AccessReport, ReportSender } from './report-sender.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 import { uniqueIds } from '../collections.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 /** An `OfflineStore` that is used for audit lines only. */
 export type ReportStore = OfflineStore;
@@ -49,17 +41,22 @@ export class ReportQueue {
     const { clock, keys, reportStore, state } = this.#connection;
     if (reportStore === undefined || !(await this.takesLateReports(options))) return false;
     const patients = uniqueIds(reports.map(({ patient }) => patient));
-    const { get, header } = await state.read(patients.flatMap(inChargeKeys), options);
-    const namers = patients.flatMap((patient) => readCovers(get, patient).map(({ by }) => by));
-    const people = await state.read([keys.id, ...patients, ...namers].map(stateKeys.person), options);
-    const statusOf = (id: Uint8Array): string | undefined => readPerson(people.get, id)?.status;
-    const isActive = (id: Uint8Array): boolean => statusOf(id) === 'active';
-    // Block time stands still without a quorum, but a cover or a guardianship still runs out.
-    const nowMs = Math.max(clock.now(), header?.time ?? 0);
-    const isInCharge = (patient: Uint8Array): boolean =>
-      statusOf(patient) !== 'revoked' &&
-      inChargeOf(get, patient, nowMs, isActive).some((id) => equalBytes(id, keys.id));
-    return isActive(keys.id) && patients.every(isInCharge);
+    return await followState(
+      state,
+      (get, { timeMs }) => {
+        const isActive = (id: Uint8Array): boolean => readPerson(get, id)?.status === 'active';
+        // Block time stands still without a quorum, but a cover, a guardianship or a care period still runs out.
+        const nowMs = Math.max(clock.now(), timeMs);
+        const entitled = patients.filter(
+          (patient) =>
+            readPerson(get, patient)?.status !== 'revoked' &&
+            (inChargeOf(get, patient, nowMs, isActive).some((id) => equalBytes(id, keys.id)) ||
+              unlockRights(get, patient, keys.id, nowMs).length > 0),
+        );
+        return isActive(keys.id) && entitled.length === patients.length;
+      },
+      options,
+    );
   }
 
   /** @returns whether the lines are durable; false without a store, and when it fails */

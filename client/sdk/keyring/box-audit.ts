@@ -4,8 +4,9 @@ import { KEYRING_PLACES, stateKeys, type Person } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { HeldGeneration } from './generation-chain.ts';
-import { boxLinks, fetchIfStored } from './generation-loader.ts';
+import { boxLinks } from './generation-loader.ts';
 import { readKeyringRecipients } from './recipients.ts';
+import { fetchIfStored } from './stored-block.ts';
 
 /** Whether every present reader has a box that is stored and holds the generation's secret. */
 export async function hasBoxForEveryReader(

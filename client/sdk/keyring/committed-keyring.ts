@@ -7,13 +7,17 @@ import {
   commitGeneration,
   encode,
   equalBytes,
+  scopeOfCategory,
   sealBackLink,
   toHex,
   type OpenGeneration,
+  type Scope,
   type SealKeyPair,
 } from '#crypto';
 import {
   BACK_LINKS_MAX,
+  isSameId,
+  lockedReaders,
   readKeyring,
   readKitSerial,
   readRestartHeight,
@@ -21,6 +25,7 @@ import {
   type Bodies,
   type Generations,
   type Get,
+  type LockedReader,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -28,16 +33,12 @@ import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
 import type { Connection } from '../connection.ts';
 import type { ProvenValues } from '../ledger/proven-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { hasBoxForEveryReader } from './box-audit.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
-import { isSoundChain } from './generation-chain.ts';
-import {
-  generationKeys,
-  isUnavailable,
-  loadGenerations,
-  type LoadedGenerations,
-} from './generation-loader.ts';
+import { isSoundChain, type HeldGeneration } from './generation-chain.ts';
+import { generationKeys, loadGenerations, type LoadedGenerations } from './generation-loader.ts';
 import type { KeyringLoader, KeyringStatus } from './loader.ts';
 import { isWiped } from './merge-seeds.ts';
 import { isIdentityUnconfirmed } from './recipients.ts';
@@ -49,20 +50,22 @@ import {
   mergeSupplements,
   type Supplement,
 } from './supplements.ts';
+import { isUnavailable } from './stored-block.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { LockedBoxAudit, sealLockedBoxes, type LockedBoxFindings } from '../teams/locked-boxes.ts';
+import { readTeamAccess, type TeamAccess } from '../teams/team-access.ts';
 
 type SealingInit = Pick<Sealing, 'kitSerial' | 'derive' | 'newReaders'>;
-type Secret = Pick<OpenGeneration, 'serial' | 'secret'>;
+type Secret = Pick<OpenGeneration, 'serial' | 'secret' | 'scope'>;
 
 const STANDARD: ReadonlySet<string> = new Set<string>(CATEGORIES);
 
-function seedsOf({ serial, secret }: Secret, categories: Iterable<string>): GenerationSeed[] {
+function seedsOf(held: Secret, categories: Iterable<string>): GenerationSeed[] {
   // Anybody could derive the seeds of a secret that was wiped at sign-out.
-  if (isWiped(secret)) throw new ClientError('no-keys');
-  return Array.from(categories, (category) => ({
-    category,
-    generation: serial,
-    seed: categorySeed(secret, category),
-  }));
+  if (isWiped(held.secret)) throw new ClientError('no-keys');
+  return [...categories]
+    .filter((category) => held.scope !== 'summary' || scopeOfCategory(category) === 'summary')
+    .map((category) => ({ category, generation: held.serial, seed: categorySeed(held, category) }));
 }
 
 /** The oldest seed of each label, which is any category beyond the standard ones. */
@@ -76,6 +79,12 @@ export class CommittedKeyring {
   readonly #connection: Connection;
   readonly #boxLoader: KeyringLoader;
   readonly #mine: VaultKeyring;
+  readonly #unlocker: BoxUnlocker;
+  readonly #lockedAudit: LockedBoxAudit;
+  /** State keys (hex) that the last `readTeamAccess` needed. */
+  readonly accessHints = new Set<string>();
+  #access: TeamAccess | undefined;
+  #scope: Scope = 'full';
   /** What this reader's own boxes from before the first generation hold, and their newest serial. */
   #earlier: VaultKeyring;
   #earlierSerial = 0;
@@ -92,7 +101,9 @@ export class CommittedKeyring {
   readonly #newLabels = new Set<string>();
   readonly #newPlans = new Map<string, DevicePlan>();
 
-  constructor(connection: Connection, boxLoader: KeyringLoader, mine: VaultKeyring) {
+  constructor(connection: Connection, boxLoader: KeyringLoader, unlocker: BoxUnlocker, mine: VaultKeyring) {
+    this.#unlocker = unlocker;
+    this.#lockedAudit = new LockedBoxAudit(connection);
     this.#connection = connection;
     this.#boxLoader = boxLoader;
     this.#mine = mine;
@@ -102,6 +113,11 @@ export class CommittedKeyring {
   /** False until a committed generation has been loaded. */
   get isOnLedger(): boolean {
     return this.#loaded !== undefined;
+  }
+
+  /** The newest generation that this client has. */
+  get newest(): HeldGeneration | undefined {
+    return this.#loaded?.held.at(-1);
   }
 
   /**
@@ -114,12 +130,24 @@ export class CommittedKeyring {
     seal: SealKeyPair,
     options: CallOptions,
   ): Promise<KeyringStatus> {
-    const { keys } = this.#connection;
+    const { keys, state } = this.#connection;
     const { patient } = this.#mine;
     const { get } = proven;
+    const ledgerSerial = readKitSerial(get, patient);
+    const access = await followState(
+      state,
+      (more, { timeMs }) => readTeamAccess(more, patient, keys.id, timeMs),
+      { ...options, from: proven, hints: this.accessHints },
+    );
+    [this.#access, this.#scope] = [access, access?.scope ?? this.#scope];
+    // A team's boxes and rights change without a new sealing to people.
+    const mayUnlockMore =
+      access?.scope !== undefined &&
+      (this.newest?.serial !== ledgerSerial || this.newest.scope !== access.scope);
     const last = this.#loaded;
     const isCurrent =
       last !== undefined &&
+      !mayUnlockMore &&
       equalBytes(last.generations.sealedIn, generations.sealedIn) &&
       last.generations.supplementCount === generations.supplementCount &&
       !last.faults.some(isUnavailable) &&
@@ -136,10 +164,15 @@ export class CommittedKeyring {
     const isInherited = isPatient && (own?.height ?? 0) < trustedSince(get, patient);
     return {
       serial,
-      ledgerSerial: readKitSerial(get, patient),
+      ledgerSerial,
+      isSummaryOnly: this.#scope === 'summary',
+      cannotRenew: this.#scope === 'summary' || access?.isDesk === true,
+      hasGap:
+        hasKeys && this.#restartHeight === 0 && loaded.held.length <= ledgerSerial - generations.firstSerial,
       isSuspect: hasKeys && (isInherited || !isSoundChain(loaded)),
       isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
-      isUnconfirmed: hasKeys && isIdentityUnconfirmed(get, patient, keys.id),
+      // After a restart, the ledger admits a team only by the card or a referral, which confirms who she is.
+      isUnconfirmed: hasKeys && !access?.rights.length && isIdentityUnconfirmed(get, patient, keys.id),
     };
   }
 
@@ -162,7 +195,20 @@ export class CommittedKeyring {
     const remembered = [...(this.#loaded?.held ?? []), ...(this.#started ? [this.#started] : [])];
     const known = new Map(remembered.map(({ serial, secret }) => [serial, secret]));
     const [opened, faults] = await Promise.all([
-      loadGenerations(this.#connection, { patient, generations, get, seal, known }, options),
+      loadGenerations(
+        this.#connection,
+        {
+          patient,
+          generations,
+          get,
+          seal,
+          known,
+          scope: this.#scope,
+          rights: this.#access?.rights ?? [],
+          unlocker: this.#unlocker,
+        },
+        options,
+      ),
       generations.firstSerial > 0 ? this.#loadEarlierBoxes({ ...proven, get }, seal, options) : [],
     ]);
     this.#loaded = { ...opened, faults: [...opened.faults, ...faults] };
@@ -231,6 +277,15 @@ export class CommittedKeyring {
     this.#updateVault();
   }
 
+  /** Judges the newest generation for the patient's teams, card and emergency access; undefined if she never had any. */
+  async auditLockedBoxes(options: CallOptions): Promise<LockedBoxFindings | undefined> {
+    const [access, newest] = [this.#access, this.newest];
+    if (access?.scope === undefined || newest === undefined) return undefined;
+    const isChecked = ({ id }: LockedReader): boolean =>
+      access.scope === 'full' || access.rights.some(({ team }) => isSameId(team, id));
+    return await this.#lockedAudit.check(newest, isChecked, options);
+  }
+
   /** Whether another reader lacks a box or an earlier seed that `reseal` would provide. */
   async needsResealing(options: CallOptions): Promise<boolean> {
     const newest = this.#loaded?.held.at(-1);
@@ -290,6 +345,12 @@ export class CommittedKeyring {
             options,
           )
         : null;
+    const readers = await followState(
+      this.#connection.state,
+      (get, { timeMs }) => lockedReaders(get, patient, timeMs),
+      options,
+    );
+    const { locked } = await sealLockedBoxes(this.#connection, generation, readers, options);
     const { submitted } = await sealKeyring(
       this.#connection,
       {
@@ -297,7 +358,8 @@ export class CommittedKeyring {
         giftSerial: init.kitSerial,
         contents: { patient, seeds, devices, kits: [] },
         generation,
-        start: { commitments: generation.commitments, backLinks, supplement },
+        start: { commitments: generation.commitments, backLinks, supplement, locked },
+        isCarer: this.#access?.isCarer === true,
       },
       options,
     );
@@ -320,8 +382,13 @@ export class CommittedKeyring {
       );
     }
     const giftSerial = generation?.serial ?? this.#earlierSerial;
-    return (await sealKeyring(this.#connection, { ...init, giftSerial, contents, generation }, options))
-      .submitted;
+    return (
+      await sealKeyring(
+        this.#connection,
+        { ...init, giftSerial, contents, generation, isCarer: this.#access?.isCarer === true },
+        options,
+      )
+    ).submitted;
   }
 
   #needsSupplement(): boolean {

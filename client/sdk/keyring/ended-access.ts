@@ -64,10 +64,12 @@ interface Generation {
  * cover, guardianship, grant or emergency is over, by whoever's hand or by time, his device was revoked, he is suspended,
  * his institution has left, or his keys were changed because others may have the old ones. All of it is proven state, so
  * everybody in charge comes to the same answer.
+ * @param carers people who had the keys through a team, whom `LockedBoxAudit` judges
  */
 export async function hasEndedAccess(
   connection: Connection,
   patient: Uint8Array,
+  carers: readonly Uint8Array[],
   options: CallOptions,
 ): Promise<boolean> {
   const { state, genesis } = connection;
@@ -81,7 +83,10 @@ export async function hasEndedAccess(
   if (hasExpired(first.get, patient, nowMs, generation)) return true;
   if (await hasEndedEmergency(connection, generation, nowMs, options)) return true;
   const inCharge = inChargeOf(first.get, patient, nowMs);
-  const since = await changesSince(connection, patient, generation, nowMs, options);
+  const lines = generation.lines.filter(
+    ({ kind, actor }) => !SEALING_KINDS.has(kind) || !carers.some((id) => equalBytes(id, actor)),
+  );
+  const since = await changesSince(connection, patient, { lines, nowMs }, options);
   const hasLeft = since.holders.some(
     ({ id, isReader }) => !isReader || !inCharge.some((one) => equalBytes(one, id)),
   );
@@ -179,8 +184,7 @@ async function hasFallen(
 async function changesSince(
   { state }: Connection,
   patient: Uint8Array,
-  { lines }: Generation,
-  nowMs: number,
+  { lines, nowMs }: { lines: readonly AuditLine[]; nowMs: number },
   options: CallOptions,
 ): Promise<{ holders: { id: Uint8Array; isReader: boolean }[]; grants: Grant[] }> {
   const gone = distinct(

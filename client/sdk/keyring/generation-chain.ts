@@ -3,10 +3,10 @@ import {
   equalBytes,
   fitsCommitment,
   openBackLink,
-  scopeSecret,
+  secretOfScope,
   type Generation,
   type OpenGeneration,
-  type ScopedBytes,
+  type Scope,
 } from '#crypto';
 import type { GenerationEntry } from '#consensus/ledger';
 import { isWiped } from './merge-seeds.ts';
@@ -28,26 +28,30 @@ export interface GenerationChain {
  */
 export async function openGenerationChain(
   generations: readonly LedgerGeneration[],
+  scope: Scope,
   known: ReadonlyMap<number, Uint8Array>,
   openOwnBox: (generation: LedgerGeneration) => Promise<Uint8Array | undefined>,
 ): Promise<GenerationChain> {
-  const claims = new Map<number, ScopedBytes[]>();
+  const claims = new Map<number, { secret: Uint8Array; summary: Uint8Array }[]>();
   const held: HeldGeneration[] = [];
   const unlinked: HeldGeneration[] = [];
   for (const generation of generations.toReversed()) {
     // A secret of zeros could not be told from one that was wiped at sign-out.
     const fits = (secret: Uint8Array | undefined): secret is Uint8Array =>
-      secret !== undefined && !isWiped(secret) && fitsCommitment(generation, 'full', secret);
-    const links = (claims.get(generation.serial) ?? []).filter(({ full }) => fits(full));
+      secret !== undefined && !isWiped(secret) && fitsCommitment(generation, scope, secret);
+    const links = (claims.get(generation.serial) ?? []).filter(({ secret }) => fits(secret));
     const secret =
-      [known.get(generation.serial), links[0]?.full].find(fits) ?? (await openOwnBox(generation));
+      [known.get(generation.serial), links[0]?.secret].find(fits) ?? (await openOwnBox(generation));
     if (!fits(secret)) continue;
-    const opened = { ...generation, secret };
+    const opened = { ...generation, scope, secret };
     held.push(opened);
-    if (!links.some(({ summary }) => equalBytes(summary, scopeSecret(secret, 'summary'))))
+    if (!links.some(({ summary }) => equalBytes(summary, secretOfScope(opened, 'summary'))))
       unlinked.push(opened);
     for (const link of generation.backLinks)
-      claims.set(link.serial, [...(claims.get(link.serial) ?? []), openBackLink(opened, link)]);
+      claims.set(link.serial, [
+        ...(claims.get(link.serial) ?? []),
+        { secret: openBackLink(opened, link, scope), summary: openBackLink(opened, link, 'summary') },
+      ]);
   }
   return { held: held.toReversed(), unlinked };
 }
@@ -57,6 +61,6 @@ export function isSoundChain({ unlinked: [newest, ...others] }: GenerationChain)
   return (
     newest !== undefined &&
     others.length === 0 &&
-    fitsCommitment(newest, 'summary', scopeSecret(newest.secret, 'summary'))
+    fitsCommitment(newest, 'summary', secretOfScope(newest, 'summary'))
   );
 }

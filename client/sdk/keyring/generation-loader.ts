@@ -1,22 +1,35 @@
 /** Reads a patient's committed generations and supplements from the ledger, and opens them for this client. */
-import { equalBytes, fitsCommitment, openKeyBox, toHex, type CID, type SealKeyPair } from '#crypto';
 import {
+  equalBytes,
+  fitsCommitment,
+  openKeyBox,
+  toHex,
+  type CID,
+  type Scope,
+  type SealKeyPair,
+} from '#crypto';
+import {
+  coversBox,
   KEYRING_PLACES,
   readGeneration,
   readGenerations,
   readKeyringEntries,
   readKitSerial,
+  readLockedBoxes,
   readRestartHeight,
   stateKeys,
   type Generations,
   type Get,
+  type UnlockRight,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
+import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { openGenerationChain, type GenerationChain, type LedgerGeneration } from './generation-chain.ts';
 import { BOX_UNOPENABLE } from './open-keyring.ts';
 import { decryptSupplement, type AuthoredSupplement } from './supplements.ts';
+import { fetchIfStored } from './stored-block.ts';
 
 export interface LoadedGenerations extends GenerationChain {
   readonly generations: Generations;
@@ -31,6 +44,10 @@ interface LoadInit {
   /** Proves `keyringKeys` and `generationKeys`. */
   readonly get: Get;
   readonly seal: SealKeyPair;
+  readonly scope: Scope;
+  /** Boxes with two locks that are opened where this person has no box of her own. */
+  readonly rights: readonly UnlockRight[];
+  readonly unlocker: BoxUnlocker;
   /** Secrets that this client has already, by serial. */
   readonly known: ReadonlyMap<number, Uint8Array>;
 }
@@ -62,54 +79,60 @@ export function boxLinks(get: Get, generation: LedgerGeneration, reader: Uint8Ar
   return [...new Map(counted.map(({ box }) => [box.toString(), box])).values()];
 }
 
-export const isUnavailable = (error: unknown): error is ClientError =>
-  error instanceof ClientError && error.api?.code === 'block-unavailable';
-
-/** A block, or the error that says that no node in reach has it. A sender can link a block that was never stored. */
-export const fetchIfStored = (
-  { blocks }: Connection,
-  link: CID,
-  options: CallOptions,
-): Promise<Uint8Array | ClientError> =>
-  blocks.get(link, options).catch((error: unknown) => {
-    if (isUnavailable(error)) return error;
-    throw error;
-  });
-
 export async function loadGenerations(
   connection: Connection,
-  { patient, generations, get, seal, known }: LoadInit,
+  { patient, generations, get, seal, known, scope, rights, unlocker }: LoadInit,
   options: CallOptions,
 ): Promise<LoadedGenerations> {
-  const { chainId, keys } = connection;
+  const { chainId, keys, state } = connection;
   const faults: ClientError[] = [];
   // A doctor's device keeps what it opened, because she has hundreds of patients.
   const cache = equalBytes(patient, keys.id) ? undefined : await connection.keptKeyrings?.();
 
-  const openOwnBox = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
-    const name = `generation/${toHex(generation.commitments.full)}`;
-    const links = boxLinks(get, generation, keys.id);
-    const kept = links.length > 0 ? await cache?.get(name) : undefined;
-    if (kept !== undefined && fitsCommitment(generation, 'full', kept)) return kept;
+  const openOwn = async (
+    generation: LedgerGeneration,
+    links: readonly CID[],
+  ): Promise<Uint8Array | undefined> => {
     for (const link of links) {
       const box = await fetchIfStored(connection, link, options);
       const secret =
         box instanceof ClientError ? undefined : await openKeyBox(generation, { id: keys.id, seal }, box);
-      if (secret !== undefined) {
-        void cache?.keep(name, secret.slice());
-        return secret;
-      }
+      if (secret !== undefined) return secret;
       faults.push(
         box instanceof ClientError ? box : new ClientError('record-invalid', { what: BOX_UNOPENABLE }),
       );
     }
     return undefined;
   };
+  const openLocked = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
+    const proven = await state.read([stateKeys.lockedBoxes(patient, generation.serial)], options);
+    for (const [position, box] of [
+      ...readLockedBoxes(proven.get, patient, generation.serial).boxes.entries(),
+    ].toReversed()) {
+      const secret =
+        rights.some((right) => coversBox(right, box)) &&
+        (await unlocker.open(generation, box, position, options));
+      if (secret) return secret;
+    }
+    return undefined;
+  };
+  const openBox = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
+    const links = scope === 'full' ? boxLinks(get, generation, keys.id) : [];
+    const mayUnlock = rights.length > 0 && generation.height >= readRestartHeight(get, patient);
+    if (links.length === 0 && !mayUnlock) return undefined;
+    const name = `generation/${toHex(generation.commitments[scope])}`;
+    const kept = await cache?.get(name);
+    if (kept !== undefined && fitsCommitment(generation, scope, kept)) return kept;
+    const secret =
+      (await openOwn(generation, links)) ?? (mayUnlock ? await openLocked(generation) : undefined);
+    if (secret !== undefined) void cache?.keep(name, secret.slice());
+    return secret;
+  };
   const all = serialsOf(get, patient, generations).flatMap((serial) => {
     const entry = readGeneration(get, patient, serial);
     return entry ? { ...entry, chainId, patient, serial } : [];
   });
-  const chain = await openGenerationChain(all, known, openOwnBox);
+  const chain = await openGenerationChain(all, scope, known, openBox);
 
   const supplements = await Promise.all(
     generations.supplements.map(async ({ author, serial, block: link }): Promise<AuthoredSupplement[]> => {

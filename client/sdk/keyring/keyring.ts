@@ -1,6 +1,8 @@
 import {
   deriveCompartment,
   equalBytes,
+  fromHex,
+  sealKeyBox,
   toHex,
   writerKit,
   type Compartment,
@@ -11,6 +13,8 @@ import {
 import {
   hasNeverHadKeys,
   KEYRING_PLACES,
+  lockedReaderOf,
+  readCare,
   readGenerations,
   readKitSerial,
   readPerson,
@@ -18,6 +22,7 @@ import {
   rulesAt,
   stateKeys,
   type KeyringEntry,
+  type LockedReader,
   type Person,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
@@ -34,13 +39,16 @@ import { hasEndedAccess } from './ended-access.ts';
 import { keyringKeys, KeyringLoader, type KeyringStatus } from './loader.ts';
 import { findFirstKeyringBox } from './recipients.ts';
 import { NOT_A_READER, sealKeyring } from './seal-keyring.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { BoxUnlocker } from '../teams/box-unlocker.ts';
+import { sealLockedBoxes, type LockedSealing } from '../teams/locked-boxes.ts';
 
 /** How often keys are sealed again that somebody else was faster to change. */
 const ATTEMPTS_MAX = 5;
 /** Derived compartments that are kept. */
 const COMPARTMENTS_MAX = 20_000;
 /** What the ledger says when others changed the keyring, or who is in charge, while keys were sealed. */
-const CONFLICT_CODES = ['kit-serial-wrong', 'recipient-not-allowed'] as const;
+const CONFLICT_CODES = ['kit-serial-wrong', 'recipient-not-allowed', 'readers-changed'] as const;
 
 interface PublishInit {
   /** Counts the kit serial up: the kits given before are superseded. */
@@ -70,6 +78,7 @@ const UNLOADED: KeyringStatus = {
  * generation, and under earlier rules, each box lists all her seeds.
  */
 export class Keyrings {
+  readonly unlocker: BoxUnlocker;
   readonly #connection: Connection;
   /** Derived compartments: a multiplication each, and a search over years asks for hundreds. */
   readonly #compartments = new Map<string, Compartment>();
@@ -90,6 +99,7 @@ export class Keyrings {
 
   constructor(connection: Connection) {
     this.#connection = connection;
+    this.unlocker = new BoxUnlocker(connection);
     this.#loader = new KeyringLoader(connection);
   }
 
@@ -135,14 +145,17 @@ export class Keyrings {
     const { state, keys } = this.#connection;
     if (equalBytes(patient, keys.id)) this.#isDevice = false;
     const self = this.#isDevice === undefined ? [stateKeys.person(keys.id)] : [];
+    const hinted = [...(this.#committed.get(mine)?.accessHints ?? [])].map((name) => fromHex(name));
     const before = this.#loads.get(mine);
-    const loaded = state.read([...keyringKeys(patient, keys.id), ...self], options).then(async (proven) => {
-      await before;
-      const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
-      if (role !== undefined) this.#isDevice = role === 'device';
-      this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
-      this.#statuses.set(toHex(patient), await this.#merge(mine, proven, seal, options));
-    });
+    const loaded = state
+      .read([...keyringKeys(patient, keys.id), ...self, ...hinted], options)
+      .then(async (proven) => {
+        await before;
+        const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
+        if (role !== undefined) this.#isDevice = role === 'device';
+        this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
+        this.#statuses.set(toHex(patient), await this.#merge(mine, proven, seal, options));
+      });
     this.#loads.set(
       mine,
       Promise.allSettled([before, loaded]).then(() => undefined),
@@ -164,21 +177,28 @@ export class Keyrings {
       Object.assign(mine, emptyKeyring(patient), { committed: undefined });
       this.#committed.delete(mine);
     }
-    const isNew =
-      this.#canCommit &&
-      equalBytes(patient, this.#connection.keys.id) &&
-      hasNeverHadKeys(proven.get, patient);
+    const { card, enrolment } = readCare(proven.get, patient);
+    const isNew = equalBytes(patient, this.#connection.keys.id)
+      ? this.#canCommit && hasNeverHadKeys(proven.get, patient)
+      : enrolment !== null;
+    // A card needs a committed generation, so the next writer starts one.
+    const isSuspect = card !== null || enrolment !== null;
     if (generations === undefined && !isNew) {
       this.#committed.delete(mine);
-      return await this.#loader.load(mine, proven, seal, options);
+      const status = await this.#loader.load(mine, proven, seal, options);
+      return { ...status, isSuspect: status.isSuspect || isSuspect };
     }
     const committed = this.#committedOf(mine);
     this.#committed.set(mine, committed);
-    return generations ? await committed.load(proven, generations, seal, options) : UNLOADED;
+    return generations
+      ? await committed.load(proven, generations, seal, options)
+      : { ...UNLOADED, isSuspect };
   }
 
   #committedOf(mine: VaultKeyring): CommittedKeyring {
-    return this.#committed.get(mine) ?? new CommittedKeyring(this.#connection, this.#loader, mine);
+    return (
+      this.#committed.get(mine) ?? new CommittedKeyring(this.#connection, this.#loader, this.unlocker, mine)
+    );
   }
 
   /** A person or device in the proven state. @throws ClientError `not-found` */
@@ -249,26 +269,106 @@ export class Keyrings {
     const renewed = this.#renewed.then(() => this.#loadToSeal(patient, options));
     this.#renewed = renewed.catch(() => undefined);
     const mine = await renewed;
-    if (mine.seeds.length > 0) await this.#runSteps(patient, options);
+    if (mine.seeds.length > 0 && !this.status(patient).cannotRenew) await this.#runSteps(patient, options);
     return mine;
   }
 
   async #loadToSeal(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
     const mine = await this.load(patient, options);
     this.#requireConfirmed(patient);
-    for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
-      const { isSuspect, serial, ledgerSerial } = this.status(patient);
-      const isStale =
-        isSuspect || serial < ledgerSerial || (await hasEndedAccess(this.#connection, patient, options));
-      if (!isStale || (await this.#renew(mine, [], options)) !== undefined) break;
+    if (this.#committed.get(mine)?.isOnLedger === false && this.status(patient).isSuspect)
+      this.ensureSeeds(patient, CATEGORIES);
+    for (let attempt = 1; mine.seeds.length > 0 && !(await this.#makeSafe(mine, options)); attempt += 1) {
       // Another client was faster: its generation is as good, if it began late enough.
       if (attempt === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
       await this.load(patient, options);
     }
     // The patient keeps her own copy of what others started, so that her next sign-in need not look through the blocks.
-    if (this.status(patient).isOwnBoxBehind || (await this.#committed.get(mine)?.needsResealing(options)))
+    const { isOwnBoxBehind, cannotRenew } = this.status(patient);
+    if (!cannotRenew && (isOwnBoxBehind || (await this.#committed.get(mine)?.needsResealing(options))))
       await this.publish(patient, { renewed: false }, options);
     return mine;
+  }
+
+  /** Starts a generation if the newest is stale, or else adds the locked boxes that it lacks. False after a conflict. */
+  async #makeSafe(mine: VaultKeyring, options: CallOptions): Promise<boolean> {
+    const { patient } = mine;
+    const { isSuspect, serial, ledgerSerial, cannotRenew = false } = this.status(patient);
+    const renew = async (): Promise<boolean> =>
+      cannotRenew || (await this.#renew(mine, [], options)) !== undefined;
+    if ((isSuspect && !cannotRenew) || serial < ledgerSerial) return await renew();
+    const committed = this.#committed.get(mine);
+    const {
+      isStale = false,
+      missing = [],
+      requesters = [],
+    } = (await committed?.auditLockedBoxes(options)) ?? {};
+    try {
+      if (!cannotRenew && (isStale || (await hasEndedAccess(this.#connection, patient, requesters, options))))
+        return await renew();
+    } catch (error) {
+      // The teams' daily limit must not stop a ward from writing.
+      if (!isLedgerRefusal(error, 'too-many-generations')) throw error;
+    }
+    if (committed?.newest === undefined || missing.length === 0) return true;
+    try {
+      const sealing = await sealLockedBoxes(this.#connection, committed.newest, missing, options);
+      await this.#connection.submission.submit('keyring.seal', sealing, options);
+      return true;
+    } catch (error) {
+      if (isLedgerRefusal(error, 'too-many-boxes')) return await renew();
+      if (isLedgerRefusal(error, ...CONFLICT_CODES)) return false;
+      throw error;
+    }
+  }
+
+  /** Seals the newest generation to a team or the emergency service, for the transaction that makes it a reader. */
+  async addLockedReader(
+    patient: Uint8Array,
+    { id, scope }: Pick<LockedReader, 'id' | 'scope'>,
+    submit: (sealing: LockedSealing) => Promise<Submitted>,
+    options: CallOptions,
+  ): Promise<Submitted> {
+    for (let attempt = 1; ; attempt += 1) {
+      const reader = await followState(
+        this.#connection.state,
+        (get) => lockedReaderOf(get, id, scope),
+        options,
+      );
+      if (reader === undefined)
+        throw new ClientError('not-found', { what: 'key of the team or the network' });
+      const mine = await this.loadToSeal(patient, options);
+      if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
+      if (mine.seeds.length > 0 && !this.#committed.get(mine)?.isOnLedger)
+        await this.startGeneration(patient, [], options);
+      const newest = this.#committed.get(mine)?.newest;
+      if (newest === undefined || (newest.scope === 'summary' && scope === 'full'))
+        throw new ClientError('no-access', { what: 'no seeds of this patient' });
+      try {
+        return await submit(await sealLockedBoxes(this.#connection, newest, [reader], options));
+      } catch (error) {
+        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'too-many-boxes', ...CONFLICT_CODES))
+          throw error;
+        if (isLedgerRefusal(error, 'too-many-boxes')) await this.startGeneration(patient, [], options);
+      }
+    }
+  }
+
+  /** Gives the patient a box of her own for the generation that her card unlocks, which makes her a reader. */
+  async keepUnlocked(options: CallOptions): Promise<Submitted> {
+    const { backend, blocks, keys, submission } = this.#connection;
+    const { id: patient } = keys;
+    const newest = this.#committed.get(await this.load(patient, options))?.newest;
+    if (newest === undefined) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    const box = await blocks.putRaw(
+      sealKeyBox(backend, newest, { id: patient, seal: keys.seal.publicKey }),
+      options,
+    );
+    return await submission.submit(
+      'keyring.give',
+      { patient, recipient: patient, recipientKey: keys.sign.publicKey, box, kitSerial: newest.serial },
+      options,
+    );
   }
 
   #requireConfirmed(patient: Uint8Array): void {

@@ -10,6 +10,7 @@ import {
   readGenerations,
   readKeyring,
   readKitSerial,
+  readLockedBoxes,
   readPerson,
   readRestartHeight,
   readSignKeysAt,
@@ -17,6 +18,7 @@ import {
   STATE,
   stateKeys,
   trustedSince,
+  type Get,
   type KeyringEntry,
   type KeyringPlace,
 } from '#consensus/ledger';
@@ -42,6 +44,12 @@ export interface KeyringStatus {
   readonly isOwnBoxBehind: boolean;
   /** See `isIdentityUnconfirmed`. */
   readonly isUnconfirmed: boolean;
+  /** This client holds only the summary scope. */
+  readonly isSummaryOnly?: boolean;
+  /** It writes under the newest generation, and leaves renewing it to a full custodian. */
+  readonly cannotRenew?: boolean;
+  /** It lacks a committed generation. */
+  readonly hasGap?: boolean;
 }
 
 /** The state keys that loading a keyring reads first. */
@@ -49,6 +57,7 @@ export const keyringKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array
   ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place)),
   stateKeys.kits(patient),
   stateKeys.generations(patient),
+  stateKeys.care(patient),
   stateKeys.rules(),
   stateKeys.keyringRestart(patient),
   ...recoveredKeys(patient),
@@ -168,7 +177,11 @@ export class KeyringLoader {
       .filter((one) => isInState(one) && !(isSuspect && one === newest && one.opened !== undefined))
       .map(({ entry }) => linkOf(entry));
     // A device writes with the newest kits of somebody in charge. Other kits would lead its readings past the patient.
-    const kits = newestFirst.find(({ entry }) => isByInCharge(entry));
+    const isByCarer =
+      newest !== undefined &&
+      !isByInCharge(newest.entry) &&
+      (await this.#isByCarer(get, patient, newest.entry, options));
+    const kits = isByCarer ? newest : newestFirst.find(({ entry }) => isByInCharge(entry));
     mine.kits = (kits && this.#kits.get(linkOf(kits.entry))) ?? [];
     const serial = serialOf(accepted);
     return {
@@ -178,6 +191,20 @@ export class KeyringLoader {
       isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
       isUnconfirmed: mine.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
     };
+  }
+
+  /** Whether a member of a team sealed the box. Her kits stay in use after a discharge, until the next generation. */
+  async #isByCarer(
+    get: Get,
+    patient: Uint8Array,
+    { by, kitSerial }: KeyringEntry,
+    options: CallOptions,
+  ): Promise<boolean> {
+    if (kitSerial === null || get(stateKeys.care(patient)) === undefined) return false;
+    const proven = await this.#connection.state.read([stateKeys.lockedBoxes(patient, kitSerial)], options);
+    return readLockedBoxes(proven.get, patient, kitSerial).requesters.some(({ person }) =>
+      equalBytes(person, by),
+    );
   }
 
   /** Whether the box has the newest seed of every category. One that it lacks was planted on this client alone. */

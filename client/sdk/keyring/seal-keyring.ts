@@ -40,7 +40,9 @@ export interface Sealing {
   /** People get a key box with this secret in place of a list of seeds. */
   readonly generation?: OpenGeneration | undefined;
   /** Present when that generation is new. */
-  readonly start?: Pick<Bodies['keyring.start'], 'commitments' | 'backLinks' | 'supplement'>;
+  readonly start?: Pick<Bodies['keyring.start'], 'commitments' | 'backLinks' | 'supplement' | 'locked'>;
+  /** The sender has the keys through a team, and gets no box of her own. */
+  readonly isCarer?: boolean;
 }
 
 /**
@@ -100,14 +102,14 @@ export async function sealKeyring(
 function selectRecipients(
   all: readonly KeyringRecipient[],
   sender: Uint8Array,
-  { contents, newReaders }: Sealing,
+  { contents, newReaders, isCarer = false }: Sealing,
 ): KeyringRecipient[] {
   const find = (id: Uint8Array): KeyringRecipient | undefined =>
     all.find(({ person }) => equalBytes(person.id, id));
   const named = newReaders.flatMap((id) => find(id) ?? []);
   if (named.length < newReaders.length)
     throw new ClientError('no-access', { what: 'recipient not in charge' });
-  const self = find(sender);
+  const self = isCarer ? undefined : find(sender);
   // The ledger tells a sender who is not in charge why.
   if (self === undefined || self.hasKeys || equalBytes(sender, contents.patient))
     return all.filter((one) => one.hasKeys || one === self || named.includes(one));

@@ -43,10 +43,13 @@ export function encryptSupplement(
 
 /** Undefined for a block that does not open or is malformed. */
 export function decryptSupplement(generation: OpenGeneration, block: Uint8Array): Supplement | undefined {
-  const parts = openSupplement(generation, block);
-  if (parts === undefined) return undefined;
+  const open = (scope: Scope): Supplement =>
+    decodeKeyringContents(openSupplement(generation, block, scope) ?? new Uint8Array());
   try {
-    const [summary, full] = [decodeKeyringContents(parts.summary), decodeKeyringContents(parts.full)];
+    const [summary, full] = [
+      open('summary'),
+      generation.scope === 'summary' ? { seeds: [], devices: [] } : open('full'),
+    ];
     return {
       seeds: [...seedsOfScope(summary.seeds, 'summary'), ...seedsOfScope(full.seeds, 'full')],
       devices: full.devices,

@@ -1,4 +1,4 @@
-import { equalBytes, toHex, type OpeningKey } from '#crypto';
+import { equalBytes, scopeOfCategory, toHex, type OpeningKey } from '#crypto';
 import { findUnanchored, type UnanchoredInit } from './deduplicate.ts';
 import {
   readKitSince,
@@ -179,8 +179,17 @@ export class Records {
     if (seeds.length === 0 || months?.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const all = keyring.seeds.map(({ category }) => category);
     const where = months === undefined ? { seeds } : { compartments: searchCompartmentsFor(seeds, months) };
-    const searched = await search(this.#connection, { ...wanted, ...where, held: held(all) }, options);
-    const found = (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
+    // With the summary scope, records that no seed lists are to be expected. The gap is then in the keys or the question.
+    const { isSummaryOnly = false, hasGap = false } = this.#keyrings.status(patient);
+    const isPartial =
+      isSummaryOnly && (hasGap || categories.some((name) => scopeOfCategory(name) === 'full'));
+    const searched = await search(
+      this.#connection,
+      { ...wanted, ...where, ...(!isSummaryOnly && { held: held(all) }) },
+      options,
+    );
+    const found =
+      isPartial || (await this.#isBehind(patient, options)) ? withGap(searched, 'keys-missing') : searched;
     if (options.reports !== 'openings') await this.#reports.searched(patient, options);
     return found;
   }

@@ -17,6 +17,7 @@ import {
   grantThresholdLeast,
   inChargeKeys,
   inChargeOf,
+  isFullCarer,
   nextExtensionOf,
   readerKeys,
   readGrant,
@@ -48,6 +49,7 @@ import { encodeCoveringLetter } from './covering-letter.ts';
 import { compartmentsOfGeneration, compartmentsUpTo, encodeGrantCoverage } from './grant-compartments.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 /** The purpose whose grants follow new generations unless the issuer says otherwise. */
 export const TREATMENT = 'TREAT';
@@ -239,7 +241,8 @@ export class GrantIssuer {
     const isBacked =
       equalBytes(issuer, patient) ||
       (inChargeOf(get, patient, nowMs).some((one) => equalBytes(one, issuer)) &&
-        wasGivenKeys(get, patient, issuer, nowMs));
+        wasGivenKeys(get, patient, issuer, nowMs)) ||
+      (await followState(state, (more) => isFullCarer(more, patient, issuer, nowMs), options));
     if (grant.height < trustedSince(get, patient)) return undefined;
     const isServed = delegate?.status === 'active' && readRecoveredHeight(get, delegate.id) < grant.height;
     return isBacked && isServed && nowMs < grant.expiresAtMs ? { grant, running, delegate } : undefined;

@@ -2,6 +2,8 @@ import { equalBytes, toHex } from '#crypto';
 import {
   readGrant,
   readKeyringEntries,
+  readKitSerial,
+  readLockedBoxes,
   readPerson,
   readRecord,
   readRootGrantId,
@@ -17,11 +19,12 @@ import {
   refuse,
   require,
   requirePatient,
-  requirePatientOrCustodian,
+  requireWriter,
   type Outcome,
   type Rule,
   type Run,
 } from './rule.ts';
+import { LATE_REPORT_GENERATIONS } from '../bounds.ts';
 
 /**
  * The delegate's entry in the audit list, without which no proxy converts. The grant must be alive in this very
@@ -79,7 +82,7 @@ function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
 
 /** A patient's or custodian's own word of what was opened, searched, exported or printed: they need no proxy. */
 const reportAccess: Rule<'access.report'> = (run, { body }) => {
-  const { state, sender, rules } = run;
+  const { state, rules } = run;
   const isLate = body.accessedAtMs !== undefined;
   require(!isLate || rules >= RULES.lateReports, 'rules-not-in-force', { since: RULES.lateReports });
   const patient = readPerson(state.get, body.patient);
@@ -88,8 +91,8 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   if (!isSuspended || rules < RULES.lateReports) requirePatient(run, body.patient);
   // A line that waited for a quorum may arrive after the sender's right has ended. A plain report is still refused then,
   // which is how a former custodian's client learns that it must open nothing more.
-  const hadKeys = isLate && readKeyringEntries(state.get, body.patient, sender.id).length > 0;
-  if (!hadKeys) requirePatientOrCustodian(run, body.patient);
+  const hadKeys = isLate && hasHadKeys(run, body.patient);
+  if (!hadKeys) requireWriter(run, body.patient);
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
   for (const record of body.records) {
     // What its device has replaced since was opened all the same.
@@ -99,6 +102,18 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   }
   return { patient: body.patient, audit: { records: body.records, action: body.action } };
 };
+
+/** Whether the sender has a box of the patient, or unlocked one of her recent generations. */
+function hasHadKeys({ state, sender }: Run, patient: Uint8Array): boolean {
+  if (readKeyringEntries(state.get, patient, sender.id).length > 0) return true;
+  const newest = readKitSerial(state.get, patient);
+  return Array.from({ length: Math.min(newest + 1, LATE_REPORT_GENERATIONS) }, (_, i) => newest - i).some(
+    (serial) =>
+      readLockedBoxes(state.get, patient, serial).requesters.some(({ person }) =>
+        equalBytes(person, sender.id),
+      ),
+  );
+}
 
 function itemText({ record, slot, rekey }: AccessItem): string {
   return `${toHex(record)}/${slot}/${rekey}`;

@@ -20,11 +20,13 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { isFullCarer } from '../carers.ts';
+import { isOnPatientsSide } from './care-entry.ts';
 
 /** Turning it off closes the open notices, so that no further e-mail goes out. */
 const setConsent: Rule<'alert.consent'> = (run, { body: { patient, isOn } }) => {
   requirePatient(run, patient);
-  requirePatientOrGuardian(run, patient);
+  if (!isOnPatientsSide(run, patient)) requirePatientOrGuardian(run, patient);
   const kept = isOn ? standingNotices(run.state.get, patient) : { open: [], mailed: [] };
   STATE.notices.write(run.state, patient, { ...kept, isOn });
   return { patient, audit: {} };
@@ -98,7 +100,9 @@ const reportMail: Rule<'alert.mailed'> = ({ state, sender, context }, { body: { 
 /** The first acknowledgement of a record stands. A later one is not refused, so two doctors at once both succeed. */
 const acknowledge: Rule<'alert.acknowledge'> = (run, { body: { patient, records } }) => {
   const { state, sender, context } = run;
-  require(includesId(respondersOf(state.get, patient, context.timeMs), sender.id), 'not-permitted');
+  const isCarer = isFullCarer(state.get, patient, sender.id, context.timeMs);
+  require(isCarer ||
+    includesId(respondersOf(state.get, patient, context.timeMs), sender.id), 'not-permitted');
   require(allDistinct(records), 'duplicate', { field: 'records' });
   for (const record of records) recordOf(run, patient, record);
   const { timeMs } = context;

@@ -5,6 +5,8 @@ import { emergencyPhase, holdsDeposit, isDepositOutdated } from '../emergency-ph
 import { epochAt } from '../membership.ts';
 import { reshareThreshold } from '../resharing.ts';
 import {
+  EMERGENCY_READER,
+  readCare,
   readCount,
   readEmergency,
   readItem,
@@ -27,6 +29,8 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { endEmergencyCare, isOnPatientsSide, requireOpenRecord, updateCare } from './care-entry.ts';
+import { storeLockedBoxes } from './locked-box.ts';
 
 /**
  * A box for every institution (SCHEME 7); a new deposit takes the place of the one before. Only the patient and her
@@ -35,7 +39,7 @@ import {
 const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
   const { renewsFor, ...deposit } = body;
   const { patient } = body;
-  const isDoctor = run.sender.role === 'doctor';
+  const isDoctor = run.sender.role !== 'patient';
   if (run.rules < RULES.currentSummary) {
     require(!isDoctor, 'role-not-allowed', { role: 'doctor', kind: 'emergency.share' });
     require(renewsFor === undefined, 'rules-not-in-force', { since: RULES.currentSummary });
@@ -48,6 +52,7 @@ const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
   requireReader(run, patient);
   const waiting = isDoctor || renewsFor !== undefined ? requireRenewal(run, body) : [];
   makeDeposit(run, 'emergency', deposit);
+  endEmergencyCare(run, patient);
   // A request that no longer delays the renewal can still be countersigned, and then opens the new deposit.
   const { id: sharing } = sharingOf(run, patient);
   for (const one of waiting) STATE.emergency.write(run.state, one.id, { ...one, sharing });
@@ -76,11 +81,37 @@ function requireRenewal(run: Run, { patient, threshold, renewsFor }: EmergencySh
 
 /** Opting out: nodes delete their parts, and no emergency opens anything. */
 const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
-  requirePatientOrGuardian(run, body.patient);
-  const sharing = sharingOf(run, body.patient);
-  putDeposit(run, 'emergency', { ...sharing, endedHeight: run.context.height });
-  return { patient: body.patient, audit: {} };
+  const { patient } = body;
+  const { role } = run.sender;
+  require(role === 'patient' || run.rules >= RULES.careTeams, 'role-not-allowed', {
+    role,
+    kind: 'emergency.unshare',
+  });
+  if (role === 'patient' || !isOnPatientsSide(run, patient)) requirePatientOrGuardian(run, patient);
+  if (readCare(run.state.get, patient).emergency !== null) endEmergencyCare(run, patient);
+  else putDeposit(run, 'emergency', { ...sharingOf(run, patient), endedHeight: run.context.height });
+  return { patient, audit: {} };
 };
+
+/** Makes the emergency service a reader of the summary scope. That replaces a deposit, and needs no re-sharing of its own. */
+const allowEmergency: Rule<'emergency.allow'> = (run, { body }) => {
+  const { state, context, hash } = run;
+  const { patient } = body;
+  requirePatient(run, patient);
+  requireOpenRecord(run, patient);
+  require(isOnPatientsSide(run, patient), 'not-permitted');
+  require(body.locked.some(({ reader }) => equalBytes(reader, EMERGENCY_READER)), 'readers-changed');
+  const deposit = readSharing(state.get, patient);
+  if (deposit?.endedHeight === null)
+    putDeposit(run, 'emergency', { ...deposit, endedHeight: context.height });
+  updateCare(run, patient, { emergency: readCare(state.get, patient).emergency ?? hash });
+  storeLockedBoxes(run, body);
+  return { patient, audit: {} };
+};
+
+/** What an emergency of this patient opens: her emergency access, or else her deposit. @throws Refused */
+export const accessOf = (run: Run, patient: Uint8Array): Uint8Array =>
+  readCare(run.state.get, patient).emergency ?? sharingOf(run, patient).id;
 
 /**
  * A reader's statement of how many records the summary takes into account. Lanes only grow, so a doctor in an emergency
@@ -131,7 +162,7 @@ function newestRequests({ state }: Run, patient: Uint8Array): Uint8Array[] {
 }
 
 /** The deposit that the patient has made and not taken back. @throws Refused */
-export function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing {
+function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing {
   const sharing = readSharing(state.get, patient);
   if (sharing === undefined || sharing.endedHeight !== null) refuse('sharing-off');
   return sharing;
@@ -139,6 +170,7 @@ export function sharingOf({ state }: Run, patient: Uint8Array): EmergencySharing
 
 export const EMERGENCY_DEPOSIT_RULES = {
   'emergency.share': shareForEmergency,
+  'emergency.allow': allowEmergency,
   'emergency.unshare': unshareForEmergency,
   'emergency.confirm': confirmSummary,
 };

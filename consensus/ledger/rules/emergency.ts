@@ -13,7 +13,7 @@ import {
   type Emergency,
   type EmergencyReview,
 } from '../schema/index.ts';
-import { EMERGENCY_DEPOSIT_RULES, noteRunning, sharingOf } from './emergency-deposit.ts';
+import { EMERGENCY_DEPOSIT_RULES, noteRunning, accessOf } from './emergency-deposit.ts';
 import {
   append,
   isPatientOrCustodian,
@@ -26,12 +26,14 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { endEmergencyCare } from './care-entry.ts';
+import { homeTeamDoctors } from '../carers.ts';
 
 /** One at a time for a doctor and patient. It opens nothing before the doctor's institution has countersigned. */
 const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
   const { state, sender, context, hash: id } = run;
   const patient = requirePatient(run, body.patient);
-  const sharing = sharingOf(run, body.patient);
+  const sharing = accessOf(run, body.patient);
   const lastId = readEmergencyFor(state.get, body.patient, sender.id);
   const last = lastId === undefined ? undefined : readEmergency(state.get, lastId);
   const phase = last === undefined ? 'over' : emergencyPhase(last, context.timeMs);
@@ -40,7 +42,7 @@ const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
     ...body,
     id,
     doctor: sender.id,
-    sharing: sharing.id,
+    sharing,
     height: context.height,
     timeMs: context.timeMs,
     status: 'requested',
@@ -71,8 +73,7 @@ const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
   const latest = emergency.timeMs + COUNTERSIGN_WINDOW_MS;
   require(context.timeMs < latest, 'emergency-expired', { expiresAtMs: latest });
   requirePatient(run, emergency.patient);
-  const sharing = sharingOf(run, emergency.patient);
-  require(equalBytes(sharing.id, emergency.sharing), 'sharing-off');
+  require(equalBytes(accessOf(run, emergency.patient), emergency.sharing), 'sharing-off');
   putEmergency(run, {
     ...emergency,
     status: 'open',
@@ -101,6 +102,7 @@ const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
     endedBy: sender.id,
     endedHeight: context.height,
   });
+  endEmergencyCare(run, emergency.patient, emergency.doctor);
   return outcome(run, emergency.patient, emergency.doctor, emergency.id);
 };
 
@@ -165,7 +167,12 @@ function outcome(
   const guardians = readGuardians(state.get, patient, context.timeMs);
   return {
     patient,
-    persons: [doctor, ...guardians, ...readCustodians(state.get, patient)],
+    persons: [
+      doctor,
+      ...guardians,
+      ...readCustodians(state.get, patient),
+      ...homeTeamDoctors(state.get, patient),
+    ],
     audit: { subject: doctor, request: emergency },
   };
 }

@@ -1,6 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
-import { ERASURE_REQUESTS_MAX, OBJECTION_WINDOW_MS } from '../bounds.ts';
+import { ERASURE_REQUESTS_MAX, OBJECTION_WINDOW_MS, UNCLAIMED_ERASURE_WINDOW_MS } from '../bounds.ts';
 import {
+  readCare,
   readErasureRequests,
   readRecord,
   readRecoveredHeight,
@@ -25,6 +26,7 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { endAllCare } from './care-entry.ts';
 
 /**
  * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted
@@ -66,6 +68,7 @@ const erasePerson: Rule<'person.erase'> = (run, { body }) => {
     putRequests(run, patient.id, []);
   }
   dropIdentifiers(state, patient);
+  endAllCare(run, patient.id);
   state.remove(STATE.move.key(patient.id));
   putPerson(state, { ...patient, status: 'revoked', decidedHeight: context.height });
   return { patient: patient.id, audit: {} };
@@ -120,7 +123,8 @@ function requireWaited(run: Run, patient: Uint8Array, covers: (request: ErasureR
     (one) => equalBytes(one.by, sender.id) && one.height > recovered && covers(one),
   );
   if (request === undefined) refuse('erasure-not-requested');
-  const finishFromMs = request.timeMs + OBJECTION_WINDOW_MS;
+  const isUnclaimed = readCare(state.get, patient).enrolment !== null;
+  const finishFromMs = request.timeMs + (isUnclaimed ? UNCLAIMED_ERASURE_WINDOW_MS : OBJECTION_WINDOW_MS);
   require(context.timeMs >= finishFromMs, 'window-open', { finishFromMs });
 }
 

@@ -1,41 +1,65 @@
 /** Starts a key generation, and keeps its supplements. Readers check what the boxes hold; the ledger checks who gets one. */
 import { equalBytes } from '#crypto';
-import { SUPPLEMENTS_MAX } from '../bounds.ts';
-import { hasNeverHadKeys, readGenerations, readKitSerial, STATE, type Bodies } from '../schema/index.ts';
-import { renewKits, requireRecipients, storeBox } from './keyring.ts';
+import { GENERATION_AGE_MS, SUPPLEMENTS_MAX, TEAM_STARTS_MAX } from '../bounds.ts';
+import {
+  hasNeverHadKeys,
+  readCare,
+  readGenerations,
+  readKitSerial,
+  STATE,
+  type Bodies,
+} from '../schema/index.ts';
+import { isCarerOnly, renewKits, requireRecipients, storeBox } from './keyring.ts';
 import { require, requirePatient, requireReader, type Rule, type Run } from './rule.ts';
+import { isEnrolling } from '../carers.ts';
+import { updateCare } from './care-entry.ts';
+import { noteRequester, storeLockedBoxes } from './locked-box.ts';
 
 /** Of two starts under one serial, the first counts and the second is refused. */
 const startGeneration: Rule<'keyring.start'> = (run, { body }) => {
   const { state, sender, context, hash } = run;
   const { patient, kitSerial, commitments, backLinks, entries, supplement } = body;
-  const persons = requireRecipients(run, body);
+  const isDesk =
+    kitSerial === 0 && entries.length === 0 && isEnrolling(state.get, patient, sender.id, context.timeMs);
+  const persons = isDesk ? [] : requireRecipients(run, body);
   const current = readKitSerial(state.get, patient);
   const isNext = kitSerial === current + 1 || (kitSerial === 0 && hasNeverHadKeys(state.get, patient));
   const generations = readGenerations(state.get, patient) ?? {
     firstSerial: kitSerial,
     supplements: [],
     supplementCount: 0,
-    sealedBy: sender.id,
-    sealedIn: hash,
   };
   const isLinkedBack = backLinks.every(
     ({ serial }) => generations.firstSerial <= serial && serial < kitSerial,
   );
   require(isNext && isLinkedBack, 'kit-serial-wrong', { current, given: kitSerial });
   renewKits(run, body);
-  STATE.generations.write(state, patient, generations);
+  STATE.generations.write(state, patient, { ...generations, sealedBy: sender.id, sealedIn: hash });
   STATE.generation.write(state, patient, kitSerial, {
     starter: sender.id,
     height: context.height,
+    timeMs: context.timeMs,
     commitments,
     backLinks,
     entries,
   });
   for (const entry of entries) storeBox(run, patient, entry, kitSerial);
   if (supplement !== null) storeSupplement(run, { patient, kitSerial, supplement });
+  storeLockedBoxes(run, body);
+  if (isCarerOnly(run, patient)) countTeamStart(run, patient, kitSerial);
   return { patient, persons, audit: {} };
 };
+
+/** The patient did not choose each member of a team, so teams cannot start generations without end. */
+function countTeamStart(run: Run, patient: Uint8Array, serial: number): void {
+  const { timeMs } = run.context;
+  const { starts } = readCare(run.state.get, patient);
+  const { count, sinceMs } =
+    timeMs < starts.sinceMs + GENERATION_AGE_MS ? starts : { count: 0, sinceMs: timeMs };
+  require(count < TEAM_STARTS_MAX, 'too-many-generations', { max: TEAM_STARTS_MAX });
+  updateCare(run, patient, { starts: { count: count + 1, sinceMs } });
+  noteRequester(run, patient, serial);
+}
 
 const addSupplement: Rule<'keyring.supplement'> = (run, { body }) => {
   requirePatient(run, body.patient);

@@ -29,12 +29,14 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { requireConsentIfUnclaimed } from './care-entry.ts';
 
 /** What a guardian may send before he is a reader: requests, objections, and erasures that have waited. */
 const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
   'assignment.request',
   'access.report',
   'recovery.veto',
+  'card.block',
   'guardianship.end',
   'erasure.request',
   'erasure.cancel',
@@ -92,6 +94,7 @@ const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   require(!equalBytes(guardianship.createdBy, sender.id), 'already-decided-by-sender');
   require(isInOffice(run, guardianship.createdBy), 'person-not-active');
   requireGuardian(run, body);
+  requireConsentIfUnclaimed(run, body.patient, body.guardian);
   put(run, body, {
     ...guardianship,
     status: 'active',

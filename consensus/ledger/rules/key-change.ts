@@ -2,12 +2,14 @@ import { equalBytes, personIdOf, toHex, type PublicKeys } from '#crypto';
 import { KEY_CHANGES_MAX, RECOVERY_WINDOW_MS } from '../bounds.ts';
 import { verifyKeyChange } from '../key-change.ts';
 import {
+  readCare,
   readCustodians,
   readFormerKeys,
   readPerson,
   readRecoveredHeight,
   readRecovery,
   readRecoveryDispute,
+  readRestartHeight,
   RULES,
   STATE,
   type Person,
@@ -26,6 +28,8 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { homeTeamDoctors } from '../carers.ts';
+import { endAllCare, requireConsentIfUnclaimed, updateCare } from './care-entry.ts';
 
 /**
  * New keys under the old id: the id names the person from the first registration on, the keys are what the state says.
@@ -82,7 +86,10 @@ const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   const recovery = openRecoveryOf(run, person);
   const mayVeto =
     isPatientOrGuardian(run, person.id, sender.id) ||
-    includesId(readCustodians(state.get, person.id), sender.id) ||
+    includesId(
+      [...readCustodians(state.get, person.id), ...homeTeamDoctors(state.get, person.id)],
+      sender.id,
+    ) ||
     (sender.role === 'administrator' && equalBytes(sender.home, person.home));
   if (mayVeto && sender.status === 'active') {
     close(run, recovery, 'vetoed');
@@ -122,6 +129,10 @@ const finishRecovery: Rule<'recovery.finish'> = (run, { body }) => {
   require(context.timeMs >= finishFromMs, 'window-open', { finishFromMs });
   require(readRecoveryDispute(run.state.get, person.id)?.endorsedBy !== null, 'recovery-disputed');
   requireFreshKeys(run, person, recovery.keys);
+  requireConsentIfUnclaimed(run, person.id, recovery.keys.sign);
+  if (readCare(run.state.get, person.id).enrolment !== null) updateCare(run, person.id, { enrolment: null });
+  // The choices of whoever restarted her keys lapse, see `trustedSince`.
+  if (readRestartHeight(run.state.get, person.id) > 0) endAllCare(run, person.id);
   if (run.rules >= RULES.readers) {
     const previous = readRecoveredHeight(run.state.get, person.id);
     STATE.recovered.write(run.state, person.id, { height: context.height, previous });

@@ -1,6 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { hasBoxSince, inChargeOf, needsGift } from '../readers.ts';
 import {
+  readCare,
   readCustodians,
   readGenerations,
   readKitSerial,
@@ -15,8 +16,11 @@ import {
   allDistinct,
   includesId,
   isInOffice,
-  isPatientOrCustodian,
+  isNamedCustodian,
+  isNamedReader,
+  isPatientOrGuardian,
   isReader,
+  isTrustedDoctor,
   require,
   requirePatient,
   requirePatientOrCustodian,
@@ -24,6 +28,9 @@ import {
   type Rule,
   type Run,
 } from './rule.ts';
+import { isClaimedByCard, isFullCarer, runningPeriods } from '../carers.ts';
+import { endAllCare } from './care-entry.ts';
+import { noteRequester } from './locked-box.ts';
 
 /**
  * Sealed keys (SCHEME 7) for the patient, custodians and devices. Whom they go to is checked here; what is in them
@@ -40,6 +47,9 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
     require(wasReader, 'not-a-reader');
     const current = readKitSerial(get, patient);
     require(kitSerial === current, 'kit-serial-wrong', { current, given: kitSerial });
+    if (isCarerOnly(run, patient)) noteRequester(run, patient, current);
+  } else {
+    require(!isCarerOnly(run, patient), 'not-a-reader');
   }
   renewKits(run, body);
   for (const entry of entries) storeBox(run, patient, entry, kitSerial);
@@ -55,8 +65,15 @@ export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   if (isGuarded && !isReader(run, body.patient, sender.id)) restart(run, body);
   const recipients = body.entries.map(({ recipient }) => recipient);
   require(allDistinct(recipients), 'duplicate', { field: 'recipient' });
+  const isCarer = isCarerOnly(run, body.patient);
   for (const recipient of recipients) {
+    // A carer renews the keys of readers and devices, and makes nobody a reader, not even herself.
+    const isNew =
+      isCarer &&
+      readPerson(state.get, recipient)?.role !== 'device' &&
+      !isNamedReader(run, body.patient, recipient);
     const isAllowed =
+      !isNew &&
       mayHoldKeys(run, body.patient, recipient) &&
       (!isGuarded ||
         equalBytes(recipient, sender.id) ||
@@ -91,17 +108,24 @@ export function storeBox(
  */
 function restart(run: Run, { patient, entries }: KeyringBody): void {
   const { state, sender, context } = run;
-  const isAlone = !inChargeOf(state.get, patient, context.timeMs).some(
-    (id) => isInOffice(run, id) && isReader(run, patient, id),
+  const hasTeam = runningPeriods(readCare(state.get, patient), context.timeMs).some(
+    ({ scope }) => scope === 'full',
   );
+  const isAlone =
+    !hasTeam &&
+    !inChargeOf(state.get, patient, context.timeMs).some(
+      (id) => isInOffice(run, id) && isReader(run, patient, id),
+    );
   const isToHerself = entries.some(({ recipient }) => equalBytes(recipient, patient));
   require(equalBytes(sender.id, patient) && isAlone && isToHerself, 'not-a-reader');
   STATE.keyringRestart.write(state, patient, { height: context.height });
+  endAllCare(run, patient);
 }
 
 /**
  * Makes somebody who is in charge a reader. A recovered patient may also get her keys back from a doctor who had them
- * during an earlier assignment and is assigned again.
+ * during an earlier assignment and is assigned again, from a doctor of her home team, or from the card that
+ * consented to her claim.
  */
 const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
   const { state, sender } = run;
@@ -111,18 +135,32 @@ const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
     equalBytes(recipient, patient) &&
     includesId(readCustodians(state.get, patient), sender.id) &&
     hasBoxSince(state.get, patient, sender.id, 0);
-  if (!isReturningDoctor) requireReader(run, patient);
+  const isClaim =
+    equalBytes(sender.id, patient) && equalBytes(recipient, patient) && isClaimedByCard(state.get, patient);
+  if (!isReturningDoctor && !isClaim) {
+    requireReader(run, patient);
+    const isForHerSide = isTrustedDoctor(run, patient) && isPatientOrGuardian(run, patient, recipient);
+    require(isForHerSide || !isCarerOnly(run, patient), 'not-permitted');
+  }
   const person = readPerson(state.get, recipient);
   const isAllowed =
     person?.status === 'active' &&
     equalBytes(person.keys.sign, body.recipientKey) &&
-    isPatientOrCustodian(run, patient, recipient);
+    isNamedCustodian(run, patient, recipient) &&
+    !isUnclaimed(run, recipient);
   require(isAllowed, 'recipient-not-allowed', { recipient: toHex(recipient) });
   const current = readKitSerial(state.get, patient);
   require(kitSerial <= current, 'kit-serial-wrong', { current, given: kitSerial });
   storeBox(run, patient, body, kitSerial);
   return { patient, persons: [recipient], audit: { subject: recipient } };
 };
+
+/** Whether the sender has the keys through a team alone. */
+export const isCarerOnly = (run: Run, patient: Uint8Array): boolean =>
+  isFullCarer(run.state.get, patient, run.sender.id, run.context.timeMs) &&
+  !isNamedReader(run, patient, run.sender.id);
+
+const isUnclaimed = ({ state }: Run, id: Uint8Array): boolean => readCare(state.get, id).enrolment !== null;
 
 function placeOf(sender: Uint8Array, patient: Uint8Array, recipient: Uint8Array): KeyringPlace {
   if (equalBytes(sender, recipient)) return 'own';
@@ -145,7 +183,7 @@ export function renewKits({ state, context }: Run, { patient, kitSerial }: Keyri
 function mayHoldKeys(run: Run, patient: Uint8Array, recipient: Uint8Array): boolean {
   const holder = readPerson(run.state.get, recipient);
   if (holder?.status !== 'active') return false;
-  if (holder.role !== 'device') return isPatientOrCustodian(run, patient, recipient);
+  if (holder.role !== 'device') return isNamedCustodian(run, patient, recipient);
   const isHers = holder.owner !== null && equalBytes(holder.owner, patient);
   return isHers && holder.registeredHeight >= readRestartHeight(run.state.get, patient);
 }

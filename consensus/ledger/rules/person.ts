@@ -53,7 +53,10 @@ export function firstAdministrator(home: Uint8Array, keys: PublicKeys, height: n
 }
 
 /** Anyone may apply, once; the applicant can do nothing until the home institution approves. */
-const register: Rule<'person.register'> = ({ state, sender, context }, { body }) => {
+const register: Rule<'person.register'> = ({ state, sender, context, rules }, { body }) => {
+  require(body.role !== 'staff' || rules >= RULES.careTeams, 'rules-not-in-force', {
+    since: RULES.careTeams,
+  });
   require(readInstitution(state.get, body.home) !== undefined, 'institution-unknown', {
     institution: toHex(body.home),
   });

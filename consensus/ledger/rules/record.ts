@@ -1,6 +1,6 @@
 import { equalBytes, SHORT_TAG_BYTES, toHex } from '#crypto';
 import { faultBound } from '../../block.ts';
-import { KIT_GRACE_HEIGHTS, WRITERS_MAX } from '../bounds.ts';
+import { EARLIER_WRITERS_MAX, KIT_GRACE_HEIGHTS, WRITERS_MAX } from '../bounds.ts';
 import { epochAt } from '../membership.ts';
 import { anchoredIn } from '../receipt.ts';
 import {
@@ -19,11 +19,12 @@ import { openNotices } from './alert.ts';
 import { settleProvisional } from './provisional.ts';
 import {
   includesId,
+  isPatientOrCustodian,
   isReaderOf,
   refuse,
   require,
   requirePatient,
-  requirePatientOrCustodian,
+  requireWriter,
   type Rule,
   type Run,
 } from './rule.ts';
@@ -41,7 +42,7 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   if (sender.role === 'device') {
     require(sender.owner !== null && equalBytes(sender.owner, body.patient), 'other-patient');
   } else {
-    requirePatientOrCustodian(run, body.patient);
+    requireWriter(run, body.patient);
   }
   requireKits(run, body);
   noteShortTags(run, body);
@@ -93,10 +94,11 @@ export function requireNotErased({ id, erasedHeight }: RecordEntry): void {
   require(erasedHeight === null, 'record-erased', { record: toHex(id), height: erasedHeight });
 }
 
-function addWriter({ state, sender }: Run, patient: Uint8Array): void {
+function addWriter({ state, sender, rules }: Run, patient: Uint8Array): void {
   const writers = readWriters(state.get, patient);
   if (includesId(writers, sender.id)) return;
-  require(writers.length < WRITERS_MAX, 'too-many-writers', { max: WRITERS_MAX });
+  const max = rules >= RULES.careTeams ? WRITERS_MAX : EARLIER_WRITERS_MAX;
+  require(writers.length < max, 'too-many-writers', { max });
   STATE.writers.write(state, patient, { ids: [...writers, sender.id] });
 }
 
@@ -145,7 +147,8 @@ function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Arr
   requireNotErased(old);
   if (run.rules >= RULES.objections) {
     // A new version hides the old one, so it must come from somebody who can have read it.
-    if (sender.role === 'device') require(equalBytes(old.writer, sender.id), 'not-permitted');
+    if (!isPatientOrCustodian(run, patient, sender.id))
+      require(equalBytes(old.writer, sender.id), 'not-permitted');
     else require(isReaderOf(run, old), 'not-a-reader');
   }
   STATE.record.write(state, previous, { ...old, amendedBy: by });

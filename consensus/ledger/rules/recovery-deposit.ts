@@ -1,11 +1,13 @@
 import { equalBytes } from '#crypto';
-import { readRecoverySharing } from '../schema/index.ts';
+import { readCount, readRecoverySharing } from '../schema/index.ts';
 import { makeDeposit, putDeposit } from './deposit.ts';
 import { refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /** A sealed part of one's own recovery secret for every institution; nobody can make this deposit for another. */
 const shareForRecovery: Rule<'recovery.share'> = (run, { body }) => {
   require(equalBytes(body.patient, run.sender.id), 'not-permitted');
+  // Her root opens her boxes of a team's keys for good, so t institutions would hold both locks.
+  require(readCount(run.state.get, 'teams-of', run.sender.id) === 0, 'has-recovery-deposit');
   makeDeposit(run, 'recovery', body);
   return outcome(run);
 };

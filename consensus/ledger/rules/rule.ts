@@ -22,6 +22,7 @@ import {
   type TransactionKind,
 } from '../schema/index.ts';
 import type { DecodedTransaction, TransactionOf } from '../transaction.ts';
+import { homeTeamDoctors, isEnrolling, isFullCarer, unlockRights } from '../carers.ts';
 
 /** Transactions whose stateless checks were done and passed on this node, with the key that their sender had. */
 export interface VerifiedTransactions {
@@ -63,6 +64,8 @@ export interface Outcome {
   persons?: Uint8Array[];
   /** Details of the audit line of `patient`; null when the kind leaves none. */
   audit: Partial<Pick<AuditLine, 'subject' | 'grant' | 'request' | 'records' | 'action'>> | null;
+  /** Lines for several patients, from a kind that has no single one. */
+  audited?: { patient: Uint8Array; subject: Uint8Array | null }[];
 }
 
 /** Checks everything first, then writes; a precondition that fails throws `Refused`. */
@@ -138,11 +141,24 @@ export function isPatientOrGuardian({ state, context }: Run, patient: Uint8Array
 }
 
 /** True when `id` is the patient, a guardian, a doctor with an active assignment, or one who covers for any of them. */
-export function isPatientOrCustodian(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
+export function isNamedCustodian(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
   return isInCharge(run, patient, id) || isInPlace(run, patient, id);
 }
 
-/** As `isPatientOrCustodian` without cover: who may name others to stand in. */
+/** As `isNamedCustodian`, or in a team that cares for the patient with the full scope. */
+export function isPatientOrCustodian(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
+  return isNamedCustodian(run, patient, id) || isFullCarer(run.state.get, patient, id, run.context.timeMs);
+}
+
+/** The sender must be a custodian, a carer of any scope, the doctor of an open emergency or the enrolling desk. @throws Refused */
+export function requireWriter(run: Run, patient: Uint8Array): void {
+  const asked = [run.state.get, patient, run.sender.id, run.context.timeMs] as const;
+  require(isNamedCustodian(run, patient, run.sender.id) ||
+    unlockRights(...asked).length > 0 ||
+    isEnrolling(...asked), 'not-permitted');
+}
+
+/** As `isNamedCustodian` without cover: who may name others to stand in. */
 export function isInCharge(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
   return isPatientOrGuardian(run, patient, id) || includesId(readCustodians(run.state.get, patient), id);
 }
@@ -170,10 +186,13 @@ export function requirePatientOrCustodian(run: Run, patient: Uint8Array): void {
 }
 
 /** True when `id` is in charge of the patient and was given her keys, see `../readers.ts`. */
+export function isNamedReader(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
+  return isNamedCustodian(run, patient, id) && wasGivenKeys(run.state.get, patient, id, run.context.timeMs);
+}
+
+/** As `isNamedReader`, or in a team that is a reader with the full scope. */
 export function isReader(run: Run, patient: Uint8Array, id: Uint8Array): boolean {
-  return (
-    isPatientOrCustodian(run, patient, id) && wasGivenKeys(run.state.get, patient, id, run.context.timeMs)
-  );
+  return isNamedReader(run, patient, id) || isFullCarer(run.state.get, patient, id, run.context.timeMs);
 }
 
 /** The sender must be a reader. @throws Refused */
@@ -182,11 +201,15 @@ export function requireReader(run: Run, patient: Uint8Array): void {
   require(isReader(run, patient, run.sender.id), 'not-a-reader');
 }
 
-/** True when the sender is an assigned doctor of the patient, active, and a reader. */
+/** True when the sender is active, and either an assigned doctor who is a reader or a doctor of the home team. */
 export function isTrustedDoctor(run: Run, patient: Uint8Array): boolean {
   const { state, sender } = run;
   const isAssigned = includesId(readCustodians(state.get, patient), sender.id);
-  return sender.status === 'active' && isAssigned && isReader(run, patient, sender.id);
+  return (
+    sender.status === 'active' &&
+    ((isAssigned && isNamedReader(run, patient, sender.id)) ||
+      includesId(homeTeamDoctors(state.get, patient), sender.id))
+  );
 }
 
 /**

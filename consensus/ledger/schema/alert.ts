@@ -25,12 +25,12 @@ const limitsFields = {
 export const ALERT_KINDS = {
   /** Whether an anchor may tell the nodes that a record is urgent, so that they send e-mail. */
   'alert.consent': kind({
-    by: ['patient'],
+    by: ['patient', 'doctor'],
     since: RULES.alerts,
     body: { patient: idShape, isOn: consentShape },
   }),
   'alert.limits': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     since: RULES.alerts,
     body: { patient: idShape, ...limitsFields },
     about: itsPatient,
@@ -42,7 +42,7 @@ export const ALERT_KINDS = {
     body: { patient: idShape, doctors: listShape(idShape, 1, MAILED_DOCTORS_MAX) },
   }),
   'alert.acknowledge': kind({
-    by: ['doctor'],
+    by: ['doctor', 'staff'],
     since: RULES.alerts,
     body: { patient: idShape, records: listShape(idShape, 1, ACKNOWLEDGE_RECORDS_MAX) },
   }),

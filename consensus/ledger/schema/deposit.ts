@@ -35,12 +35,12 @@ const share = { body: { ...depositFields, shares: boxesShape }, about: itsPatien
 
 export const DEPOSIT_KINDS = {
   'emergency.share': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     ...share,
     /** Marks an automatic renewal: the kit serial of the key generation that is deposited. */
     orWith: { renewsFor: countShape },
   }),
-  'emergency.unshare': kind({ by: ['patient'], priority: true, body: { patient: idShape } }),
+  'emergency.unshare': kind({ by: ['patient', 'doctor'], priority: true, body: { patient: idShape } }),
   'recovery.share': kind({ by: PERSON_ROLES, ...share }),
   'recovery.unshare': kind({ by: PERSON_ROLES, priority: true, body: {} }),
 };

@@ -37,7 +37,7 @@ const coverageFields = { sharing: idShape, byPeople: countShape, byDevices: coun
 
 export const EMERGENCY_KINDS = {
   'emergency.confirm': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     since: RULES.currentSummary,
     body: { patient: idShape, ...coverageFields },
   }),

@@ -31,6 +31,8 @@ export const heightOrNull = orNull(heightShape);
 /** Block time, Unix milliseconds. */
 export const timeShape = integerShape(0, TIME_MS_MAX);
 export const countShape = integerShape(0, NONCE_MAX);
+export const booleanShape = oneOf([true, false]);
+export const scopeShape = oneOf(['full', 'summary']);
 export const idOrNull = orNull(idShape);
 /** A link to a sealed block, where a person may have nothing to say. */
 export const linkOrNull = orNull(linkShape);

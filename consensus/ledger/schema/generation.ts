@@ -1,8 +1,9 @@
 /** A patient's key generations as committed secrets (SCHEME 11), and the supplements that go with them. */
-import { BACK_LINKS_MAX, GENERATION_BOXES_MAX, SUPPLEMENTS_MAX } from '../bounds.ts';
-import { idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
+import { LOCK_CAPSULE_BYTES } from '#crypto';
+import { BACK_LINKS_MAX, CARE_PERIODS_MAX, GENERATION_BOXES_MAX, SUPPLEMENTS_MAX } from '../bounds.ts';
+import { bytesShape, idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
-import { countShape, SMALL, heightShape, type Id } from './field.ts';
+import { countShape, heightShape, scopeShape, SMALL, timeShape, type Id } from './field.ts';
 import { readKeyringEntries, readKitSerial } from './keyring.ts';
 import { itsPatient, kind } from './kind.ts';
 import { RULES } from './rule-versions.ts';
@@ -12,25 +13,40 @@ const generationFields = {
   commitments: objectShape(scopedFields),
   backLinks: listShape(objectShape({ serial: countShape, ...scopedFields }), 0, BACK_LINKS_MAX),
   /** A key box for each person, and sealed writer kits for each device. */
-  entries: listShape(objectShape({ recipient: idShape, box: linkShape }), 1, GENERATION_BOXES_MAX),
+  entries: listShape(objectShape({ recipient: idShape, box: linkShape }), 0, GENERATION_BOXES_MAX),
 };
 /** `after` is the number of supplements that the sender knew of, so that nobody replaces one unseen. */
 const supplementShape = objectShape({ block: linkShape, after: countShape });
 
+/** Whose box with two locks it is, and the numbers of its two keys. Only a team's keys are numbered; others have 0. */
+export const lockedReaderFields = {
+  reader: idShape,
+  scope: scopeShape,
+  keyNumber: countShape,
+  networkKey: countShape,
+};
+/** Enough for every team, the card's two scopes and the emergency service. */
+export const lockedBoxesShape = listShape(
+  objectShape({ ...lockedReaderFields, box: linkShape, capsule: bytesShape(LOCK_CAPSULE_BYTES) }),
+  0,
+  CARE_PERIODS_MAX + 3,
+);
+
 export const GENERATION_KINDS = {
   'keyring.start': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     since: RULES.committedGenerations,
     body: {
       patient: idShape,
       kitSerial: countShape,
       ...generationFields,
       supplement: orNull(supplementShape),
+      locked: lockedBoxesShape,
     },
     about: itsPatient,
   }),
   'keyring.supplement': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     since: RULES.committedGenerations,
     body: { patient: idShape, kitSerial: countShape, supplement: supplementShape },
     about: itsPatient,
@@ -57,6 +73,7 @@ export const GENERATION_STATE = {
   generation: at<[patient: Id, serial: number]>('generation', 2).holds(SMALL + 128 * GENERATION_BOXES_MAX, {
     starter: idShape,
     height: heightShape,
+    timeMs: timeShape,
     ...generationFields,
   }),
 };

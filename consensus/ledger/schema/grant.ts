@@ -87,7 +87,7 @@ export const GRANT_KINDS = {
   }),
   /** One more grant under a running one, by any reader. `position` is its place in `RunningGrant.extensions`. */
   'grant.extend': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     since: RULES.runningGrants,
     body: { grant: idShape, position: countShape, ...grantFields, ...sealedFields },
     about: itsPatient,
@@ -96,7 +96,7 @@ export const GRANT_KINDS = {
   'access.request': kind({ by: ['doctor', 'researcher'], body: { grant: idShape, ...accessFields } }),
   'access.search': kind({ by: ['doctor', 'researcher'], body: { grant: idShape } }),
   'access.report': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     body: {
       patient: idShape,
       records: listShape(idShape, 0, REPORT_RECORDS_MAX),

@@ -12,7 +12,7 @@ export type KeyringPlace = (typeof KEYRING_PLACES)[number];
 
 export const KEYRING_KINDS = {
   'keyring.update': kind({
-    by: ['patient', 'doctor'],
+    by: ['patient', 'doctor', 'staff'],
     body: {
       patient: idShape,
       entries: listShape(objectShape({ recipient: idShape, box: linkShape }), 1, KEYRING_ENTRIES_MAX),

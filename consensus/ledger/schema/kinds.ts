@@ -1,6 +1,7 @@
 import { ACCOUNT_KINDS } from './account.ts';
 import { ALERT_KINDS } from './alert.ts';
 import { ASSIGNMENT_KINDS } from './assignment.ts';
+import { CARE_KINDS } from './care.ts';
 import { DEPOSIT_KINDS } from './deposit.ts';
 import { EMERGENCY_KINDS } from './emergency.ts';
 import { ERASURE_KINDS } from './erasure.ts';
@@ -19,12 +20,15 @@ import { RESHARING_KINDS } from './resharing.ts';
 import { RULES_KINDS } from './rule-versions.ts';
 import { STAND_IN_KINDS } from './stand-in.ts';
 import type { BodyOf, Kind } from './kind.ts';
+import { TEAM_KINDS } from './team.ts';
 
 const DECLARED = {
   ...PERSON_KINDS,
   ...ASSIGNMENT_KINDS,
   ...KEYRING_KINDS,
   ...GENERATION_KINDS,
+  ...TEAM_KINDS,
+  ...CARE_KINDS,
   ...RECORD_KINDS,
   ...GRANT_KINDS,
   ...ACCOUNT_KINDS,

@@ -18,6 +18,13 @@ export const LISTS = [
   'held',
   'deals-of',
   'wards-of',
+  'teams-at',
+  // Every team that a person has joined, once for each time.
+  'teams-of',
+  // A team's patients. One whose period ran out stays until her entry next changes.
+  'team-patients',
+  // Acts that waited for a second sender at an institution; of CONSORTIUM, those that need an outside administrator.
+  'joint-acts-at',
   'emergencies-of',
   // Requests of the doctors of an institution, for whoever countersigns there.
   'emergencies-at',

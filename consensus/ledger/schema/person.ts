@@ -15,8 +15,8 @@ import {
 import { kind, type BodyOf, type Sent } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
-/** Roles that a person can register in. A device is enrolled, never registered. */
-export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
+/** Roles that a person can register in. Staff are nurses, receptionists and programs. A device is enrolled, never registered. */
+export const PERSON_ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor', 'staff'] as const;
 /** The role that a person registers with. */
 export type PersonRole = (typeof PERSON_ROLES)[number];
 /** Roles in the state: a device is a sender whose patient is `owner`. */

@@ -50,7 +50,7 @@ const recordShape = objectShape({
 
 export const RECORD_KINDS = {
   'record.anchor': kind({
-    by: ['patient', 'doctor', 'device'],
+    by: ['patient', 'doctor', 'staff', 'device'],
     body: {
       patient: idShape,
       records: listShape(recordShape, 1, ANCHOR_RECORDS_MAX),

@@ -27,6 +27,8 @@ export const RULES = {
   readers: 4,
   /** A key generation is a secret with a commitment on the ledger, started by `keyring.start`. */
   committedGenerations: 4,
+  /** Teams, care periods, cards, enrolment at a desk, and the role `staff`. */
+  careTeams: 4,
   /** A guardianship and a guardian's erasure wait for objections, and a suspension silences nobody's objection. */
   objections: 4,
   /** A running grant is extended to later key generations by `grant.extend`. */

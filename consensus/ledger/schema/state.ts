@@ -2,6 +2,7 @@ import { ACCOUNT_STATE } from './account.ts';
 import { ALERT_STATE } from './alert.ts';
 import { ASSIGNMENT_STATE } from './assignment.ts';
 import { AUDIT_STATE } from './audit.ts';
+import { CARE_STATE } from './care.ts';
 import { DEPOSIT_STATE } from './deposit.ts';
 import { EMERGENCY_STATE } from './emergency.ts';
 import { ERASURE_STATE } from './erasure.ts';
@@ -20,6 +21,7 @@ import { RECORD_STATE } from './record.ts';
 import { RESHARING_STATE } from './resharing.ts';
 import { RULES_STATE } from './rule-versions.ts';
 import { STAND_IN_STATE } from './stand-in.ts';
+import { TEAM_STATE } from './team.ts';
 
 /** Every entry but those of the counted lists. */
 export const STATE = {
@@ -27,6 +29,8 @@ export const STATE = {
   ...ASSIGNMENT_STATE,
   ...KEYRING_STATE,
   ...GENERATION_STATE,
+  ...TEAM_STATE,
+  ...CARE_STATE,
   ...RECORD_STATE,
   ...GRANT_STATE,
   ...ACCOUNT_STATE,

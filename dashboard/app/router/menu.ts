@@ -77,6 +77,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       ],
     },
   ],
+  staff: [],
   researcher: [
     { ...single('/researcher', 'researcher.studies.title', 'laboratory'), owns: ['/researcher/studies'] },
     single('/researcher/ask', 'researcher.ask.title', 'add'),

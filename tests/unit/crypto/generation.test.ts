@@ -48,14 +48,12 @@ describe('a generation', () => {
     const commitment = hash(tag('generation'), bytes(1), bytes(2), uint32(7), utf8(scope), secret);
     expect(generation.commitments[scope]).toEqual(commitment);
     for (const category of categories)
-      expect(categorySeed(generation.secret, category)).toEqual(
-        prf(tag('generation-seed'), secret, utf8(category)),
-      );
+      expect(categorySeed(generation, category)).toEqual(prf(tag('generation-seed'), secret, utf8(category)));
     const link = sealBackLink(generation, earlier);
     expect(link[scope]).toEqual(
       xor(secretsOf(earlier)[scope], prf(tag('generation-back'), secret, commitment, uint32(4))),
     );
-    expect(openBackLink(generation, link)).toEqual(secretsOf(earlier));
+    expect(openBackLink({ ...generation, scope, secret }, link, scope)).toEqual(secretsOf(earlier)[scope]);
   });
 });
 
@@ -107,6 +105,11 @@ describe('a key box', () => {
   });
 });
 
+function openBoth(held, block) {
+  const [summary, full] = ['summary', 'full'].map((scope) => openSupplement(held, block, scope));
+  return summary && full && { summary, full };
+}
+
 describe('a supplement', () => {
   const parts = { summary: utf8('a'), full: new Uint8Array(4093).fill(1) };
   const block = sealSupplement(nobleBackend, generation, parts);
@@ -121,19 +124,18 @@ describe('a supplement', () => {
     );
     const padded = xchacha20poly1305(keys.slice(0, 32), keys.slice(32, 56)).decrypt(block.slice(68, 4180));
     expect(padded).toEqual(concatBytes(uint32(1), parts.summary, new Uint8Array(4091)));
-    expect(openSupplement(generation, block)).toEqual(parts);
+    expect(openBoth(generation, block)).toEqual(parts);
   });
 
   it('does not open under another generation, altered or cut', () => {
-    expect([openSupplement(earlier, block), openSupplement(generation, block.slice(0, 3))]).toEqual([
+    expect([openBoth(earlier, block), openBoth(generation, block.slice(0, 3))]).toEqual([
       undefined,
       undefined,
     ]);
     fc.assert(
       fc.property(
         fc.nat(block.length - 1),
-        (at) =>
-          !openSupplement(generation, flipped(block, at)) && !openSupplement(generation, block.slice(0, at)),
+        (at) => !openBoth(generation, flipped(block, at)) && !openBoth(generation, block.slice(0, at)),
       ),
       { seed: 1, numRuns: 50 },
     );

@@ -231,7 +231,7 @@ export class Consortium {
   /** Registered and approved by as many administrators as the role needs. */
   admit(name: string, role: PersonRole, home: InstitutionName): void {
     this.register(name, role, home);
-    const needed = role === 'doctor' || role === 'administrator' ? 2 : 1;
+    const needed = ['doctor', 'staff', 'administrator'].includes(role) ? 2 : 1;
     for (let i = 1; i <= needed; i++) {
       this.must(`${home}-admin-${i}`, 'person.approve', { person: person(name).id, reason: null });
     }
@@ -404,7 +404,14 @@ export class Consortium {
     const { id } = person(patient);
     const kitSerial = hasNeverHadKeys(this.get, id) ? 0 : readKitSerial(this.get, id) + 1;
     const commitments = { full: id32(`full ${kitSerial}`), summary: id32(`summary ${kitSerial}`) };
-    return { ...this.keyring(patient, ...recipients), kitSerial, commitments, backLinks: [], supplement: null };
+    return {
+      ...this.keyring(patient, ...recipients),
+      kitSerial,
+      commitments,
+      backLinks: [],
+      locked: [],
+      supplement: null,
+    };
   }
 
   /** The patient's keys as a gift to an account that has the keys named `keys`. */

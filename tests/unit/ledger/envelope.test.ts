@@ -140,6 +140,8 @@ describe('the envelope of every transaction', () => {
   test('only what takes rights away, emergencies and restarts have priority', () => {
     expect(TRANSACTION_KINDS.filter(isPriority).toSorted()).toEqual([
       'assignment.end',
+      'card.block',
+      'care.end',
       'cover.end',
       'device.revoke',
       'emergency.countersign',
@@ -154,6 +156,7 @@ describe('the envelope of every transaction', () => {
       'person.suspend',
       'recovery.unshare',
       'recovery.veto',
+      'team.remove',
     ]);
   });
 });

@@ -23,6 +23,7 @@ import {
   standardConsortium,
 } from '../consortium.ts';
 import { settleNetworkKey } from '../network-key.ts';
+import { careBodies } from '../care-teams.ts';
 
 /** One of each role, by name; maria is a patient of north, tom of east. */
 export const ACTORS = {
@@ -175,6 +176,7 @@ export function bodyOf(
   const decided = (name: string) => ({ person: person(name).id, reason: null });
   const grant = grantIdOf(person(CUSTODIAN[patient]).id, id, new Uint8Array(16).fill(1));
   const bodies: { [K in TransactionKind]: () => Bodies[K] } = {
+    ...careBodies(chain, id),
     'person.register': () => ({
       role: 'patient',
       home: node(HOMES[patient]).id,

@@ -40,6 +40,10 @@ const WORDS: Record<string, string> = {
   'guardianship-unknown': 'none',
   'recovery-disputed': 'held',
   'own-case': 'own',
+  'team-unknown': 'none',
+  'not-in-care': 'care',
+  'card-blocked': 'none',
+  'readers-changed': 'box',
   'rules-settled': 'settled',
 };
 

@@ -19,6 +19,7 @@ import {
   person,
   type InstitutionName,
 } from '../consortium.ts';
+import { careBodies } from '../care-teams.ts';
 
 /**
  * Beside `role-matrix.test.ts` (own and other patients): every role in every state of its own, and everybody towards a
@@ -53,6 +54,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
   const guardianship = { patient: nobody, guardian: person('maria').id };
   const grant = grantIdOf(doctor, nobody, new Uint8Array(16));
   const bodies: { [K in TransactionKind]: () => Bodies[K] } = {
+    ...careBodies(chain, nobody),
     'person.register': () => ({
       role: 'patient',
       home: node(HOME).id,
@@ -180,6 +182,7 @@ const OBJECTIONS = new Set<TransactionKind>([
   'recovery.veto',
   'guardianship.end',
   'erasure.cancel',
+  'card.block',
 ]);
 
 test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever the role', (rules) => {
@@ -201,7 +204,10 @@ test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever 
         asSuspended,
       ]);
       // An active one is stopped by nothing but role and rule.
-      const isAddedLater = kind === 'emergency.share' && role === 'doctor' && rules < RULES.currentSummary;
+      const isAddedLater =
+        ['emergency.share', 'emergency.unshare'].includes(kind) &&
+        role === 'doctor' &&
+        rules < RULES.currentSummary;
       if (kind === 'person.register') expect(active).toBe('already-registered');
       else if (KINDS[kind].by.includes(role) && !isAddedLater) expect(active).not.toBe('role-not-allowed');
       else expect([kind, role, active]).toEqual([kind, role, 'role-not-allowed']);

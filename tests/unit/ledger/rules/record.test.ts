@@ -9,7 +9,7 @@ import {
   readWriters,
   stateKeys,
   storedHashOf,
-  WRITERS_MAX,
+  EARLIER_WRITERS_MAX,
 } from '#consensus/ledger';
 import {
   backend,
@@ -53,7 +53,7 @@ describe('lanes', () => {
 
   test('writers are bounded', () => {
     const chain = standardConsortium();
-    const full = Array.from({ length: WRITERS_MAX }, (_, i) => id32(`writer ${i}`));
+    const full = Array.from({ length: EARLIER_WRITERS_MAX }, (_, i) => id32(`writer ${i}`));
     chain.state = chain.state.with([[stateKeys.writers(maria), encode([full])]]);
     expect(chain.send('alice', 'record.anchor', chain.anchor('alice', 'maria', { r5: [] }))).toBe(
       'too-many-writers',

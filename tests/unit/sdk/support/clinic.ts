@@ -26,7 +26,7 @@ export interface Clinic {
 export async function registerAndApprove(
   network: FakeNetwork,
   name: string,
-  role: 'patient' | 'doctor' | 'researcher' | 'auditor',
+  role: 'patient' | 'doctor' | 'researcher' | 'auditor' | 'staff',
   home = 0,
 ): Promise<PhrClient> {
   const client = network.client(network.person(name), { node: home });

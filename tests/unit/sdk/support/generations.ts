@@ -70,6 +70,7 @@ export async function startByHand(
       commitments: generation.commitments,
       backLinks: earlier ? [sealBackLink(generation, { serial: serial - 1, secret: earlier })] : [],
       entries,
+      locked: [],
       supplement: supplement
         ? { block: await store(encryptSupplement(backend, generation, supplement)), after }
         : null,
@@ -97,12 +98,12 @@ export async function seedsOpenedWith(network, patient, people, secrets = []) {
     const secret = candidates.find((one) => one && fitsCommitment(generation, 'full', one));
     if (!secret) continue;
     const opened = { ...generation, secret };
-    candidates.push(...generation.backLinks.map((link) => openBackLink(opened, link).full));
+    candidates.push(...generation.backLinks.map((link) => openBackLink(opened, link, 'full')));
     seeds.push(
       ...CATEGORIES.map((category) => ({
         category,
         generation: serial,
-        seed: categorySeed(secret, category),
+        seed: categorySeed(opened, category),
       })),
     );
     for (const { supplement } of own.filter((body) => body.supplement))

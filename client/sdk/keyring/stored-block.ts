@@ -1,0 +1,18 @@
+import type { CID } from '#crypto';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+export const isUnavailable = (error: unknown): error is ClientError =>
+  error instanceof ClientError && error.api?.code === 'block-unavailable';
+
+/** A block, or the error that says that no node in reach has it. A sender can link a block that was never stored. */
+export const fetchIfStored = (
+  { blocks }: Connection,
+  link: CID,
+  options: CallOptions,
+): Promise<Uint8Array | ClientError> =>
+  blocks.get(link, options).catch((error: unknown) => {
+    if (isUnavailable(error)) return error;
+    throw error;
+  });

@@ -1,0 +1,49 @@
+/** Runs one of the ledger's pure readers on proven state, when the keys that it needs depend on the values that it finds. */
+import { fromHex, toHex } from '#crypto';
+import type { Get } from '#consensus/ledger';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { ProvenValues } from './proven-state.ts';
+
+/** A client, or its `ProvenState`. */
+export interface StateReader {
+  read(keys: readonly Uint8Array[], options?: CallOptions): Promise<ProvenValues>;
+}
+
+export interface FollowOptions extends CallOptions {
+  /** What is proven already. */
+  readonly from?: ProvenValues | undefined;
+  /** The keys (hex) that the last run needed, which this one updates. With them one request is usually enough. */
+  readonly hints?: Set<string> | undefined;
+}
+
+/**
+ * Calls `ask` until every key that it reads is proven, with one request for each step. Until then an unproven key reads as
+ * absent, so `ask` must have no side effects and must not throw for a missing entry.
+ */
+export async function followState<T>(
+  state: StateReader,
+  ask: (get: Get, block: { readonly timeMs: number; readonly height: number }) => T,
+  { from, hints, ...options }: FollowOptions = {},
+): Promise<T> {
+  const values = new Map(from?.values);
+  for (let head = from; ;) {
+    const used = new Set<string>();
+    const get: Get = (key) => {
+      const name = toHex(key);
+      used.add(name);
+      return values.get(name);
+    };
+    const answer = ask(get, { timeMs: head?.header?.time ?? 0, height: head?.height ?? 0 });
+    if ([...used].every((name) => values.has(name))) {
+      hints?.clear();
+      for (const name of used) hints?.add(name);
+      return answer;
+    }
+    const missing = [...new Set([...used, ...(hints ?? [])])].filter((name) => !values.has(name));
+    head = await state.read(
+      missing.map((name) => fromHex(name)),
+      options,
+    );
+    for (const [name, value] of head.values) values.set(name, value);
+  }
+}

@@ -1,0 +1,146 @@
+import { deriveCardKeys, encodeCard, equalBytes } from '#crypto';
+import { isSameId, STATE, type Bodies } from '#consensus/ledger';
+import { resourceRecord } from '../records/resource-record.ts';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import { OWNER_RECORD, ownerResource } from '../people/owner-resource.ts';
+import { completeProfile, type ProfileInit } from '../people/profile.ts';
+import type { Records } from '../records/records.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { scanCard, withConsent } from './scanned-card.ts';
+
+export interface EnrolInit {
+  readonly profile: ProfileInit;
+  /** Her home team, at the sender's institution. */
+  readonly team: Uint8Array;
+  /** Whether she agrees to emergency access, see `carePeriods.allowEmergency`. */
+  readonly emergency: boolean;
+  /** From `identities.check`, so that a second enrolment is detected. */
+  readonly identifiers?: readonly Uint8Array[];
+  /** 32 random bytes. Pass the same again to finish an enrolment that was interrupted, without creating a second patient. */
+  readonly cardRoot?: Uint8Array;
+}
+
+/** Patients' cards, and the procedures for patients who never sign in. The text of a card is shown once and stored nowhere. */
+export class Cards {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  readonly #records: Records;
+
+  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+    this.#records = records;
+  }
+
+  /**
+   * Enrols a patient at the desk, as a doctor or a member of staff, and returns the text for her card's QR code.
+   *
+   * @example
+   * const { patient, card } = await receptionist.cards.enrol({ profile, team: practice, emergency: true });
+   */
+  async enrol(init: EnrolInit, options: CallOptions = {}): Promise<{ patient: Uint8Array; card: string }> {
+    const { backend, chainId, state, submission } = this.#connection;
+    const { team, emergency, identifiers = [], cardRoot = backend.random(32) } = init;
+    if (cardRoot.length !== 32) throw new ClientError('input-invalid', { what: 'cardRoot' });
+    const profile = completeProfile(init.profile);
+    const { id: patient, publicKeys: card } = deriveCardKeys(backend, cardRoot);
+    if ((await state.entry(STATE.person, patient, options)) === undefined) {
+      const { seal } = deriveCardKeys(backend, backend.random(32)).publicKeys;
+      await submission.submit(
+        'person.enrol',
+        { patient, card, seal, profile: null, identifiers, team, emergency },
+        options,
+      );
+    }
+    await this.#keyrings.loadToSeal(patient, options);
+    const { hit, nonce } = await this.#records.named({ patient, ...OWNER_RECORD }, options);
+    if (hit === undefined)
+      await this.#records.upload(
+        { patient, records: [{ ...resourceRecord(ownerResource(patient, profile)), nonce }] },
+        options,
+      );
+    return { patient, card: encodeCard(chainId, patient, cardRoot) };
+  }
+
+  /** Whose card this is. It gives no access. @throws ClientError as `carePeriods.admit` */
+  async patientOf(card: string, options: CallOptions = {}): Promise<Uint8Array> {
+    return (await scanCard(this.#connection, card, options)).patient;
+  }
+
+  /**
+   * Makes a card in place of the present one. That of the patient or her guardian works at once. For an unclaimed patient an
+   * administrator of her institution calls this, and the card works once a doctor of her home team has called `approve`.
+   */
+  async issue(patient: Uint8Array, options: CallOptions = {}): Promise<{ card: string; isActive: boolean }> {
+    const { backend, chainId } = this.#connection;
+    const root = backend.random(32);
+    const { id, publicKeys: card } = deriveCardKeys(backend, root);
+    await this.approve({ patient, card }, options);
+    const care = await this.#connection.state.entry(STATE.care, patient, options);
+    return { card: encodeCard(chainId, patient, root), isActive: isSameId(care?.card, id) };
+  }
+
+  /** Approves the card of a pending `card.set`, and seals the patient's keys to it. Approve only a card that she holds. */
+  async approve(body: Bodies['card.set'], options: CallOptions = {}): Promise<Submitted> {
+    await this.#keyrings.load(body.patient, options);
+    // The present card's boxes may be the only way to a missing generation. Blocking it first gives them up on purpose.
+    if (
+      this.#keyrings.status(body.patient).hasGap &&
+      (await this.#connection.state.entry(STATE.care, body.patient, options))?.card
+    )
+      throw new ClientError('no-access', { what: 'keys missing' });
+    const submitted = await this.#connection.submission.submit('card.set', body, options);
+    await this.#keyrings.loadToSeal(body.patient, options);
+    return submitted;
+  }
+
+  /** Blocks a lost card. Care that it opened goes on, see `carePeriods.of`. Her keys change before the next write. */
+  async block(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { state, submission } = this.#connection;
+    const card = (await state.entry(STATE.care, patient, options))?.card;
+    if (!card) throw new ClientError('not-found', { what: 'card' });
+    return await submission.submit('card.block', { patient, card }, options);
+  }
+
+  /**
+   * Records consent to a claim of an unclaimed patient's account, or to a guardian for her, as an administrator. `subject` is
+   * the signing key of the recovery, or the guardian's id. Without her card, the sender must be of another institution.
+   */
+  async consent(
+    init: { readonly patient: Uint8Array; readonly subject: Uint8Array; readonly card?: string },
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const { patient, subject } = init;
+    const card = init.card === undefined ? undefined : await scanCard(this.#connection, init.card, options);
+    if (card && !equalBytes(card.patient, patient))
+      throw new ClientError('input-invalid', { what: 'card of another patient' });
+    return await this.#connection.submission.submit(
+      'card.consent',
+      withConsent(this.#connection, card, 'card.consent', { patient, subject }),
+      options,
+    );
+  }
+
+  /** Opens the record with the card that consented to the claim, as the patient, once her recovery is finished. */
+  async claimKeys(text: string, options: CallOptions = {}): Promise<Submitted> {
+    const card = await scanCard(this.#connection, text, options);
+    if (!equalBytes(card.patient, this.#connection.keys.id))
+      throw new ClientError('input-invalid', { what: 'card of another patient' });
+    return await this.#keyrings.unlocker.withCard(card.keys, () => this.#keyrings.keepUnlocked(options));
+  }
+
+  /**
+   * Closes a record after a death or as a duplicate, or reopens it with null. A doctor who cares for the patient and an
+   * administrator of her institution must both send it, see `teams.pending`. Nothing is erased.
+   */
+  async close(
+    patient: Uint8Array,
+    closure: Bodies['person.close']['closure'],
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    return await this.#connection.submission.submit('person.close', { patient, closure }, options);
+  }
+}

@@ -1,0 +1,208 @@
+import { equalBytes, type Scope } from '#crypto';
+import {
+  CARE_LIFETIME_MS_MAX,
+  EMERGENCY_READER,
+  inChargeOf,
+  openEmergencyOf,
+  periodsOfCarer,
+  readCare,
+  readTeam,
+  runningPeriods,
+  type CarePeriod,
+  type PatientCare,
+} from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import { uniqueIds } from '../collections.ts';
+import type { Connection } from '../connection.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
+import { followState } from '../ledger/follow-state.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { scanCard, withConsent } from './scanned-card.ts';
+
+export interface CareTerms {
+  readonly team: Uint8Array;
+  /** By default the widest that the team may have. */
+  readonly scope?: Scope;
+  /** By default as long as the rules allow, which is at most 92 days. */
+  readonly untilMs?: number;
+}
+
+/**
+ * Which teams care for a patient. During a period, every member of the team reads and writes through `client.records` as a
+ * doctor in charge does, and the patient's audit list shows who got her keys.
+ */
+export class CarePeriods {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+  }
+
+  /** A patient's running periods, barred teams, card and emergency access. */
+  async of(patient: Uint8Array, options: CallOptions = {}): Promise<PatientCare> {
+    return await followState(
+      this.#connection.state,
+      (get, { timeMs }) => {
+        const care = readCare(get, patient);
+        return { ...care, periods: runningPeriods(care, timeMs) };
+      },
+      options,
+    );
+  }
+
+  /** The patients in a team's care. This unlocks no keys. */
+  async patients(
+    team: Uint8Array,
+    options: CallOptions = {},
+  ): Promise<(CarePeriod & { patient: Uint8Array })[]> {
+    const listed = uniqueIds(await readCountedList(this.#connection, 'team-patients', team, options));
+    return await followState(
+      this.#connection.state,
+      (get, { timeMs }) =>
+        listed.flatMap((patient) =>
+          runningPeriods(readCare(get, patient), timeMs).flatMap((period) =>
+            equalBytes(period.team, team) ? { ...period, patient } : [],
+          ),
+        ),
+      options,
+    );
+  }
+
+  /**
+   * Admits the patient whose card this is, as a member of the team. The call is safe to repeat after an interruption.
+   *
+   * @example
+   * const { patient } = await nurse.carePeriods.admit({ card: scannedText, team: ward });
+   * const { resources } = await nurse.searchResources({ patient, type: 'AllergyIntolerance' });
+   * @throws ClientError `input-invalid` for a text that is no card of this network; `no-access` for a blocked card
+   */
+  async admit(
+    init: CareTerms & { readonly card: string },
+    options: CallOptions = {},
+  ): Promise<Submitted & { patient: Uint8Array }> {
+    const card = await scanCard(this.#connection, init.card, options);
+    const { patient } = card;
+    const body = { patient, kitSerial: 0, locked: [], ...(await this.#complete(init, undefined, options)) };
+    const submitted = await this.#connection.submission.submit(
+      'care.open',
+      withConsent(this.#connection, card, 'care.open', body),
+      options,
+    );
+    // This unlocks the card's box, and seals one to the team.
+    const { seeds } = await this.#keyrings.unlocker.withCard(card.keys, () =>
+      this.#keyrings.loadToSeal(patient, options),
+    );
+    if (seeds.length === 0) throw new ClientError('no-access', { what: 'card not active yet' });
+    return { ...submitted, patient };
+  }
+
+  /**
+   * Gives a team the patient's keys without her card: as the patient or her guardian, as a doctor who refers her, or as the
+   * doctor of an open emergency for her own team.
+   */
+  async open(
+    init: CareTerms & { readonly patient: Uint8Array },
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const terms = await this.#complete(init, init.patient, options);
+    return await this.#keyrings.addLockedReader(
+      init.patient,
+      { id: terms.team, scope: terms.scope },
+      (sealing) =>
+        this.#connection.submission.submit('care.open', { ...sealing, ...terms, consent: null }, options),
+      options,
+    );
+  }
+
+  /**
+   * Makes a team the patient's home team, whose care has no end. A doctor of the present home team needs the patient's card,
+   * unless the new team is its named successor.
+   */
+  async setHomeTeam(
+    init: { readonly patient: Uint8Array; readonly team: Uint8Array; readonly card?: string },
+    options: CallOptions = {},
+  ): Promise<Submitted> {
+    const { patient, team } = init;
+    const card = init.card === undefined ? undefined : await scanCard(this.#connection, init.card, options);
+    if (card && !equalBytes(card.patient, patient))
+      throw new ClientError('input-invalid', { what: 'card of another patient' });
+    const terms = { team, scope: 'full', untilMs: null } as const;
+    return await this.#keyrings.addLockedReader(
+      patient,
+      { id: team, scope: 'full' },
+      (sealing) =>
+        this.#connection.submission.submit(
+          'care.open',
+          withConsent(this.#connection, card, 'care.open', { ...sealing, ...terms }),
+          options,
+        ),
+      options,
+    );
+  }
+
+  /** Asks for 92 more days, as a doctor of the team. It takes effect when an administrator approves, see `teams.pending`. */
+  async extend(patient: Uint8Array, team: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('care.extend', { patient, team }, options);
+  }
+
+  /** Discharges a patient. The nodes unlock nothing more for the team, and the next writer replaces keys that are a day old. */
+  async end(patient: Uint8Array, team: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('care.end', { patient, team, bar: false }, options);
+  }
+
+  /** Ends a team's care and its referrals, changes the keys at once, and refuses the team until the patient opens care again. */
+  async bar(patient: Uint8Array, team: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const submitted = await this.#connection.submission.submit(
+      'care.end',
+      { patient, team, bar: true },
+      options,
+    );
+    // The teams that it had referred her to may hold the newest keys even if it does not.
+    if ((await this.#keyrings.load(patient, options)).seeds.length > 0)
+      await this.#keyrings.startGeneration(patient, [], options);
+    return submitted;
+  }
+
+  /**
+   * Lets the doctor of a countersigned emergency read the summary scope: who the patient is, her allergies, medicines and
+   * conditions. Enough institutions together could read those unseen. `emergencies.optOut` ends it.
+   */
+  async allowEmergency(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#keyrings.addLockedReader(
+      patient,
+      { id: EMERGENCY_READER, scope: 'summary' },
+      (sealing) => this.#connection.submission.submit('emergency.allow', sealing, options),
+      options,
+    );
+  }
+
+  /** Fills in the defaults. Without a card they depend on the sender's own right to `patient`. */
+  async #complete(
+    init: CareTerms,
+    patient: Uint8Array | undefined,
+    options: CallOptions,
+  ): Promise<Required<CareTerms>> {
+    const { state, keys } = this.#connection;
+    const { scope, untilMs } = await followState(
+      state,
+      (get, { timeMs }) => {
+        const fresh = { scope: readTeam(get, init.team)?.scope, untilMs: timeMs + CARE_LIFETIME_MS_MAX };
+        if (patient === undefined || inChargeOf(get, patient, timeMs).some((id) => equalBytes(id, keys.id)))
+          return fresh;
+        const consents = periodsOfCarer(get, patient, keys.id, timeMs)
+          .filter((period) => period.scope === 'full')
+          .map((period) => (period.untilMs === null ? timeMs : period.consentedAtMs));
+        if (consents.length > 0) return { ...fresh, untilMs: Math.max(...consents) + CARE_LIFETIME_MS_MAX };
+        const endMs = openEmergencyOf(get, patient, keys.id, timeMs)?.expiresAtMs;
+        return endMs ? { scope: 'summary' as const, untilMs: endMs } : fresh;
+      },
+      options,
+    );
+    if (scope === undefined) throw new ClientError('not-found', { what: 'team' });
+    return { team: init.team, scope: init.scope ?? scope, untilMs: init.untilMs ?? untilMs };
+  }
+}

@@ -1,0 +1,42 @@
+/** A patient's card in the hands of a desk or a ward. */
+import { decodeCard, deriveCardKeys, DOMAIN, signTagged, type CardKeys } from '#crypto';
+import { cardConsentBytes, isSameId, STATE, type PatientCare } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+export interface ScannedCard {
+  readonly patient: Uint8Array;
+  readonly keys: CardKeys;
+  readonly care: PatientCare;
+}
+
+/** @throws ClientError `input-invalid` (`card`, `card of another network`); `no-access` (`card blocked`, `record closed`) */
+export async function scanCard(
+  { backend, chainId, state }: Connection,
+  text: string,
+  options: CallOptions,
+): Promise<ScannedCard> {
+  const read = decodeCard(chainId, text);
+  if (typeof read === 'string')
+    throw new ClientError('input-invalid', {
+      what: read === 'unreadable' ? 'card' : 'card of another network',
+    });
+  const keys = deriveCardKeys(backend, read.root);
+  const care = await state.entry(STATE.care, read.patient, options);
+  if (care === undefined || !isSameId(care.card, keys.id))
+    throw new ClientError('no-access', { what: care?.closure ? 'record closed' : 'card blocked' });
+  return { patient: read.patient, keys, care };
+}
+
+/** The body with the card's consent to it, or with none if there is no card. */
+export function withConsent<Body extends object>(
+  { backend, chainId, keys }: Connection,
+  card: ScannedCard | undefined,
+  kind: 'care.open' | 'card.consent',
+  body: Body,
+): Body & { consent: Uint8Array | null } {
+  if (card === undefined) return { ...body, consent: null };
+  const message = cardConsentBytes({ chainId, sender: keys.id, kind, body }, card.care.consentCount);
+  return { ...body, consent: signTagged(backend, DOMAIN.cardConsent, message, card.keys.sign.secretKey) };
+}

@@ -1,0 +1,301 @@
+import {
+  decode,
+  deriveTeamKeys,
+  encode,
+  equalBytes,
+  expectMap,
+  expectText,
+  CryptoError,
+  linkOf,
+  sealTeamSecret,
+  teamIdOf,
+  toggleTeamBackLink,
+  type CID,
+  type Scope,
+} from '#crypto';
+import {
+  JOINT_ACT_LIFETIME_MS,
+  KINDS,
+  presentMembers,
+  readCount,
+  readFormerKeys,
+  readItem,
+  readPerson,
+  readTeam,
+  readTeamKey,
+  STATE,
+  TEAM_BOXES_MAX,
+  type Bodies,
+  type JointKind,
+  type Team,
+} from '#consensus/ledger';
+import { ClientError, isLedgerRefusal } from '#node/api';
+import { uniqueIds } from '../collections.ts';
+import type { Connection } from '../connection.ts';
+import { fetchIfStored } from '../keyring/stored-block.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
+import { followState } from '../ledger/follow-state.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { TeamKeys } from './team-keys.ts';
+
+const NAME_LENGTH_MAX = 120;
+const PROFILE_BYTES_MAX = 1024;
+const ATTEMPTS_MAX = 3;
+/** How many of the newest joint acts of an institution are looked at. */
+const JOINT_ACTS_MAX = 512;
+
+/** A team with its name, which is empty if it cannot be read, and its present members. */
+export interface CareTeam extends Team {
+  readonly name: string;
+}
+
+export interface TeamInit {
+  /** The team to change. Without it a new one is created. */
+  readonly team?: Uint8Array;
+  readonly name: string;
+  readonly leads: readonly Uint8Array[];
+  /** The widest access that the team can be given; `full` by default. */
+  readonly scope?: Scope;
+  /** The team to which it may hand its home patients over without their cards. */
+  readonly successor?: Uint8Array | null;
+}
+
+/** An act that one person has sent, and that waits for a second. */
+export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: Bodies[K] } }[JointKind] & {
+  readonly id: Uint8Array;
+  readonly by: Uint8Array;
+  readonly timeMs: number;
+};
+
+/** Care teams and their members. `client.carePeriods` has their patients. */
+export class Teams {
+  readonly #connection: Connection;
+  readonly #keys: TeamKeys;
+
+  constructor(connection: Connection, keys: TeamKeys) {
+    this.#connection = connection;
+    this.#keys = keys;
+  }
+
+  /**
+   * Proposes a team, or a change to one, as an administrator. It takes effect when a second administrator approves it.
+   *
+   * @example
+   * const { team } = await ingrid.teams.propose({ name: 'Ward 4', leads: [alice.keys.id] });
+   * for (const act of await omar.teams.pending(omar.nodeId)) await omar.teams.approve(act);
+   * await alice.teams.addMembers(team, [nurse.keys.id]);
+   */
+  async propose(init: TeamInit, options: CallOptions = {}): Promise<Submitted & { team: Uint8Array }> {
+    const { backend, blocks, chainId, keys, state, submission } = this.#connection;
+    const name = init.name.trim();
+    if (name === '' || name.length > NAME_LENGTH_MAX)
+      throw new ClientError('input-invalid', { what: 'name' });
+    const self = await state.entry(STATE.person, keys.id, options);
+    const known = init.team && (await state.entry(STATE.team, init.team, options));
+    if (self === undefined || (init.team && !(known && equalBytes(known.home, self.home))))
+      throw new ClientError('not-found', { what: 'team' });
+    const { leads, scope = known?.scope ?? 'full', successor = known?.successor ?? null } = init;
+    const nonce = known?.nonce ?? backend.random(16);
+    // The salt keeps the name from being guessed by its link on the ledger.
+    const profile = await blocks.putRaw(encode({ name, salt: backend.random(16) }), options);
+    const submitted = await submission.submit(
+      'team.set',
+      { nonce, scope, profile, leads, successor },
+      options,
+    );
+    return { ...submitted, team: teamIdOf(chainId, self.home, nonce) };
+  }
+
+  /**
+   * The acts that wait for a second person at an institution, newest first: teams, extensions of care, new cards and closed
+   * records. Those under `CONSORTIUM` need an administrator from outside the team's institution.
+   */
+  async pending(institution: Uint8Array, options: CallOptions = {}): Promise<PendingAct[]> {
+    const acts = await followState(
+      this.#connection.state,
+      (get, { timeMs }) => {
+        const count = readCount(get, 'joint-acts-at', institution);
+        const ids = Array.from({ length: Math.min(count, JOINT_ACTS_MAX) }, (_, i) =>
+          readItem(get, 'joint-acts-at', institution, count - 1 - i),
+        );
+        return uniqueIds(ids.filter((id) => id !== undefined))
+          .flatMap((id) => STATE.jointAct.read(get, id) ?? [])
+          .filter((act) => timeMs < act.timeMs + JOINT_ACT_LIFETIME_MS);
+      },
+      options,
+    );
+    return acts.map(
+      (act) =>
+        ({ ...act, body: KINDS[act.kind].body(decode(act.body, act.body.length), 'body') }) as PendingAct,
+    );
+  }
+
+  /** Sends a pending act as its second person. Approve a new card with `cards.approve`, which also activates it. */
+  async approve({ kind, body }: PendingAct, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit(kind, body, options);
+  }
+
+  /** The teams with these ids that exist. */
+  async find(ids: readonly Uint8Array[], options: CallOptions = {}): Promise<CareTeam[]> {
+    const teams = await followState(
+      this.#connection.state,
+      (get) =>
+        uniqueIds(ids)
+          .flatMap((id) => readTeam(get, id) ?? [])
+          .map((team) => ({ ...team, members: presentMembers(get, team) })),
+      options,
+    );
+    return await Promise.all(
+      teams.map(async (team) => ({ ...team, name: await this.nameOf(team, options) })),
+    );
+  }
+
+  /** The name in the profile of a team or a proposal; empty if it cannot be read. */
+  async nameOf({ profile }: { readonly profile: CID }, options: CallOptions = {}): Promise<string> {
+    const block = await fetchIfStored(this.#connection, profile, options);
+    if (!(block instanceof Uint8Array)) return '';
+    try {
+      return expectText(
+        expectMap(decode(block, PROFILE_BYTES_MAX), ['name', 'salt'], 'team').name,
+        NAME_LENGTH_MAX,
+        'name',
+      );
+    } catch (error) {
+      if (error instanceof CryptoError) return '';
+      throw error;
+    }
+  }
+
+  /** The teams of an institution. */
+  async at(institution: Uint8Array, options: CallOptions = {}): Promise<CareTeam[]> {
+    return await this.find(
+      await readCountedList(this.#connection, 'teams-at', institution, options),
+      options,
+    );
+  }
+
+  /** The teams that the signed-in person is in. */
+  async mine(options: CallOptions = {}): Promise<CareTeam[]> {
+    const { id } = this.#connection.keys;
+    const joined = await this.find(await readCountedList(this.#connection, 'teams-of', id, options), options);
+    return joined.filter(({ members }) => members.some(({ person }) => equalBytes(person, id)));
+  }
+
+  /**
+   * Adds approved doctors or staff of the team's institution, as a lead. They can then open all the team's patients, so add
+   * only accounts whose holders you know. For people who are members already, it sets `isLead`.
+   */
+  async addMembers(
+    team: Uint8Array,
+    people: readonly Uint8Array[],
+    { isLead, ...options }: CallOptions & { readonly isLead?: boolean } = {},
+  ): Promise<void> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await this.#change(team, uniqueIds(people), isLead, options);
+      } catch (error) {
+        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'readers-changed')) throw error;
+      }
+    }
+  }
+
+  /**
+   * Removes a member, as a lead, an administrator or that member. The nodes refuse her from this block on, however many
+   * patients the team has. A lead who stays also renews the team's key.
+   */
+  async removeMember(team: Uint8Array, person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const submitted = await this.#connection.submission.submit('team.remove', { team, person }, options);
+    await this.renewKey(team, options);
+    return submitted;
+  }
+
+  /** Makes the team's next key if somebody has left or changed keys. It does nothing for anybody but a lead. */
+  async renewKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
+    await this.addMembers(team, [], options);
+  }
+
+  async #change(
+    id: Uint8Array,
+    added: readonly Uint8Array[],
+    isLead: boolean | undefined,
+    options: CallOptions,
+  ): Promise<void> {
+    const { backend, blocks, keys, state, submission } = this.#connection;
+    const { team, key, members, people } = await followState(
+      state,
+      (get) => {
+        const found = readTeam(get, id);
+        const present = presentMembers(get, found);
+        // Account keys and recoveries are read in one step, so keys that a recovery installed cannot pass for a member's.
+        const all = uniqueIds([...present.map(({ person }) => person), ...added]).flatMap((one) => {
+          const keysChanged = readFormerKeys(get, one).at(-1)?.untilHeight ?? -1;
+          const person = readPerson(get, one);
+          return person ? { ...person, keysChanged } : [];
+        });
+        return {
+          team: found,
+          key: found && readTeamKey(get, id, found.keyNumber),
+          members: present,
+          people: all,
+        };
+      },
+      options,
+    );
+    const memberOf = (one: Uint8Array): Team['members'][number] | undefined =>
+      members.find(({ person }) => equalBytes(person, one));
+    const isAdded = (one: Uint8Array): boolean => added.some((other) => equalBytes(other, one));
+    const hasBox = (one: Uint8Array): boolean =>
+      key?.boxes.some(({ person }) => equalBytes(person, one)) === true;
+    if (team === undefined) throw new ClientError('not-found', { what: 'team' });
+    if (people.filter((one) => isAdded(one.id)).length < added.length)
+      throw new ClientError('not-found', { what: 'person' });
+    if (memberOf(keys.id)?.isLead !== true) {
+      if (added.length === 0) return;
+      throw new ClientError('no-access', { what: 'not a lead' });
+    }
+    const isRenewed =
+      key === undefined ||
+      team.isKeyOutdated ||
+      members.length < team.members.length ||
+      key.boxes.length + people.length > TEAM_BOXES_MAX ||
+      people.some((one) => hasBox(one.id) && (one.keysChanged >= key.height || one.status !== 'active'));
+    const recipients = people.filter(
+      (one) => isAdded(one.id) || (one.status === 'active' && (isRenewed || !hasBox(one.id))),
+    );
+    if (recipients.length === 0) return;
+
+    // A lead who lacks the newest key still renews it. Members keep their own boxes of the earlier ones.
+    const present = await this.#keys.open(id, team.keyNumber, options);
+    if (!isRenewed && present === undefined) throw new ClientError('no-access', { what: 'team key' });
+    const secret = isRenewed || present === undefined ? backend.random(32) : present.secret;
+    const name = { team: id, number: team.keyNumber + Number(isRenewed) };
+    const seal = deriveTeamKeys(name, secret).publicKey;
+    const sealed = recipients.map((person) => ({
+      person,
+      bytes: sealTeamSecret(backend, { ...name, seal }, secret, { id: person.id, seal: person.keys.seal }),
+    }));
+    await blocks.put(
+      sealed.map(({ bytes }) => ({ codec: 'raw', bytes })),
+      options,
+    );
+    await submission.submit(
+      'team.change',
+      {
+        team: id,
+        revision: team.revision,
+        keyNumber: name.number,
+        key: isRenewed
+          ? { seal, backLink: toggleTeamBackLink(name, secret, present?.secret ?? backend.random(32)) }
+          : null,
+        members: sealed.map(({ person, bytes }) => ({
+          person: person.id,
+          signKey: person.keys.sign,
+          isLead: (isAdded(person.id) ? isLead : undefined) ?? memberOf(person.id)?.isLead ?? false,
+          box: linkOf('raw', bytes),
+        })),
+      },
+      options,
+    );
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * Who reads a patient's record through a team, her card or an emergency. Rules, nodes and clients all ask these functions.
+ * None of them checks that a person is active, and each reads only the patient's `care` entry if she has no team.
+ */
+import { encode, equalBytes, type LockedBoxReader, type Scope } from '#crypto';
+import { ENROLMENT_WINDOW_MS } from './bounds.ts';
+import { emergencyPhase } from './emergency-phase.ts';
+import {
+  EMERGENCY_READER,
+  readCare,
+  readEmergency,
+  readEmergencyFor,
+  readKitSerial,
+  readNewestNetworkKey,
+  readPerson,
+  readRecoveredHeight,
+  readTeam,
+  readTeamKey,
+  STATE,
+  type CarePeriod,
+  type Emergency,
+  type Get,
+  type LockedBox,
+  type PatientCare,
+  type Team,
+  type TeamMember,
+} from './schema/index.ts';
+
+/** A reader with two locks, and the keys under which its next box must be. */
+export interface LockedReader extends LockedBoxReader {
+  readonly keyNumber: number;
+  readonly networkKeyNumber: number;
+}
+
+/** A reader's boxes of one scope that somebody may have unlocked, and the team through which she may. */
+export interface UnlockRight extends Pick<LockedBox, 'reader' | 'scope'> {
+  readonly team: Uint8Array | null;
+}
+
+export const isSameId = (id: Uint8Array | null | undefined, other: Uint8Array): boolean =>
+  id instanceof Uint8Array && equalBytes(id, other);
+
+export const runningPeriods = ({ periods }: PatientCare, timeMs: number): CarePeriod[] =>
+  periods.filter(({ untilMs }) => untilMs === null || timeMs < untilMs);
+
+/** Administrators can recover an account, so a recovery ends the membership until a lead adds the person again. */
+const isPresent = (get: Get, { person, sinceHeight }: TeamMember): boolean =>
+  readRecoveredHeight(get, person) < sinceHeight;
+
+export const presentMembers = (get: Get, team: Team | undefined): TeamMember[] =>
+  team?.members.filter((member) => isPresent(get, member)) ?? [];
+
+export function findMember(get: Get, team: Uint8Array, id: Uint8Array): TeamMember | undefined {
+  return readTeam(get, team)?.members.find(
+    (member) => equalBytes(member.person, id) && isPresent(get, member),
+  );
+}
+
+/** The running periods of the teams that `id` is in. */
+export const periodsOfCarer = (get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): CarePeriod[] =>
+  runningPeriods(readCare(get, patient), timeMs).filter(
+    ({ team }) => findMember(get, team, id) !== undefined,
+  );
+
+export const isFullCarer = (get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean =>
+  periodsOfCarer(get, patient, id, timeMs).some(({ scope }) => scope === 'full');
+
+/** The doctors in the teams of these periods. */
+export const doctorsOfPeriods = (get: Get, periods: readonly CarePeriod[]): Uint8Array[] =>
+  periods
+    .flatMap(({ team }) => readTeam(get, team)?.members ?? [])
+    .flatMap((member) => (member.role === 'doctor' && isPresent(get, member) ? [member.person] : []));
+
+export const homeTeamDoctors = (get: Get, patient: Uint8Array): Uint8Array[] =>
+  doctorsOfPeriods(
+    get,
+    readCare(get, patient).periods.filter(({ untilMs }) => untilMs === null),
+  );
+
+/** A doctor's open emergency under the patient's present emergency access. */
+export function openEmergencyOf(
+  get: Get,
+  patient: Uint8Array,
+  doctor: Uint8Array,
+  timeMs: number,
+): Emergency | undefined {
+  const access = readCare(get, patient).emergency;
+  const id = access && readEmergencyFor(get, patient, doctor);
+  const emergency = id ? readEmergency(get, id) : undefined;
+  return emergency && isSameId(access, emergency.sharing) && emergencyPhase(emergency, timeMs) === 'open'
+    ? emergency
+    : undefined;
+}
+
+/** Whether `id` has just enrolled the patient, and may still start her first generation and write her name. */
+export function isEnrolling(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean {
+  const { enrolment } = readCare(get, patient);
+  return (
+    enrolment !== null &&
+    equalBytes(enrolment.by, id) &&
+    timeMs < enrolment.timeMs + ENROLMENT_WINDOW_MS &&
+    readKitSerial(get, patient) === 0
+  );
+}
+
+/** Whether the patient's card has consented to the keys that her account has now. */
+export function isClaimedByCard(get: Get, patient: Uint8Array): boolean {
+  const { consent, enrolment } = readCare(get, patient);
+  return (
+    enrolment === null &&
+    consent?.isByCard === true &&
+    isSameId(readPerson(get, patient)?.keys.sign, consent.subject)
+  );
+}
+
+/** Everything of this patient that nodes unlock for `id`. */
+export function unlockRights(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): UnlockRight[] {
+  const { card } = readCare(get, patient);
+  if (equalBytes(id, patient))
+    return card && isClaimedByCard(get, patient) ? [{ reader: card, scope: 'full', team: null }] : [];
+  const rights = periodsOfCarer(get, patient, id, timeMs).flatMap(
+    ({ team, scope, card: shown }): UnlockRight[] =>
+      (card && isSameId(shown, card) ? [team, card] : [team]).map((reader) => ({ reader, scope, team })),
+  );
+  return openEmergencyOf(get, patient, id, timeMs)
+    ? [...rights, { reader: EMERGENCY_READER, scope: 'summary', team: null }]
+    : rights;
+}
+
+export const coversBox = (
+  right: Pick<LockedBox, 'reader' | 'scope'>,
+  box: Pick<LockedBox, 'reader' | 'scope'>,
+): boolean => right.scope === box.scope && equalBytes(right.reader, box.reader);
+
+/** A team, a card or the emergency service under its newest keys; undefined if it has none, or the network has none. */
+export function lockedReaderOf(get: Get, id: Uint8Array, scope: Scope): LockedReader | undefined {
+  const network = readNewestNetworkKey(get);
+  const keyNumber = readTeam(get, id)?.keyNumber ?? 0;
+  const own = keyNumber > 0 ? readTeamKey(get, id, keyNumber) : STATE.card.read(get, id);
+  const seal = (equalBytes(id, EMERGENCY_READER) ? network : own)?.seal;
+  return (
+    network &&
+    seal && { id, scope, seal, keyNumber, networkKey: network.publicKey, networkKeyNumber: network.number }
+  );
+}
+
+/** The teams, the card and the emergency service to which every generation of this patient must be sealed. */
+export function lockedReaders(get: Get, patient: Uint8Array, timeMs: number): LockedReader[] {
+  const care = readCare(get, patient);
+  const { card, emergency } = care;
+  return [
+    ...runningPeriods(care, timeMs).map(({ team, scope }) => lockedReaderOf(get, team, scope)),
+    ...(card ? [lockedReaderOf(get, card, 'full'), lockedReaderOf(get, card, 'summary')] : []),
+    ...(emergency ? [lockedReaderOf(get, EMERGENCY_READER, 'summary')] : []),
+  ].filter((reader) => reader !== undefined);
+}
+
+/** Whether a box names this reader and its newest keys. */
+export const isBoxFor = (
+  reader: LockedReader,
+  box: Pick<LockedBox, 'reader' | 'scope' | 'keyNumber' | 'networkKey'>,
+): boolean =>
+  coversBox({ reader: reader.id, scope: reader.scope }, box) &&
+  box.keyNumber === reader.keyNumber &&
+  box.networkKey === reader.networkKeyNumber;
+
+/** What a card signs to consent to one transaction. It names how many consents came before, so it works once. */
+export const cardConsentBytes = (
+  { chainId, sender, kind, body }: { chainId: Uint8Array; sender: Uint8Array; kind: string; body: object },
+  consentCount: number,
+): Uint8Array => encode([chainId, sender, consentCount, kind, { ...body, consent: null }]);

@@ -1,0 +1,88 @@
+/** What the rules about a patient's teams, card and emergency access share. */
+import { DOMAIN, equalBytes, verifyTagged } from '#crypto';
+import { cardConsentBytes, homeTeamDoctors, runningPeriods } from '../carers.ts';
+import { readCare, STATE, type PatientCare } from '../schema/index.ts';
+import {
+  append,
+  includesId,
+  isNamedReader,
+  isPatientOrGuardian,
+  require,
+  takeOut,
+  type Run,
+} from './rule.ts';
+
+/** Changes a patient's entry, drops periods that have run out, and keeps the teams' lists of patients in step. */
+export function updateCare({ state, context }: Run, patient: Uint8Array, change: Partial<PatientCare>): void {
+  const before = readCare(state.get, patient);
+  const periods = runningPeriods({ ...before, ...change }, context.timeMs);
+  const teams = periods.map(({ team }) => team);
+  for (const { team } of before.periods) {
+    const place = includesId(teams, team) ? undefined : STATE.teamPatient.read(state.get, team, patient);
+    if (place === undefined) continue;
+    const moved = takeOut(state, 'team-patients', team, place.position);
+    if (moved !== undefined) STATE.teamPatient.write(state, team, moved, place);
+    state.remove(STATE.teamPatient.key(team, patient));
+  }
+  for (const team of teams.filter((one) => STATE.teamPatient.read(state.get, one, patient) === undefined))
+    STATE.teamPatient.write(state, team, patient, {
+      position: append(state, 'team-patients', team, patient),
+    });
+  STATE.care.write(state, patient, { ...before, ...change, periods });
+}
+
+/** Ends all her periods, her card and her emergency access, if she ever had any. */
+export function endAllCare(run: Run, patient: Uint8Array): void {
+  if (STATE.care.read(run.state.get, patient) !== undefined)
+    updateCare(run, patient, { periods: [], card: null, emergency: null, consent: null });
+}
+
+/** Ends the periods that one doctor's emergency opened or, without a doctor, emergency access as a whole. */
+export function endEmergencyCare(run: Run, patient: Uint8Array, doctor?: Uint8Array): void {
+  const care = readCare(run.state.get, patient);
+  if (care.emergency === null) return;
+  const periods = care.periods.filter(
+    ({ ground, openedBy }) => ground !== 'emergency' || !equalBytes(openedBy, doctor ?? openedBy),
+  );
+  updateCare(run, patient, { periods, emergency: doctor ? care.emergency : null });
+}
+
+/** Whether the sender is the patient or her guardian, and a reader. */
+export const isPatientAsReader = (run: Run, patient: Uint8Array): boolean =>
+  isPatientOrGuardian(run, patient, run.sender.id) && isNamedReader(run, patient, run.sender.id);
+
+/** As `isPatientAsReader`. While the patient is no reader herself, the doctors of her home team speak for her too. */
+export const isOnPatientsSide = (run: Run, patient: Uint8Array): boolean =>
+  isPatientAsReader(run, patient) ||
+  (includesId(homeTeamDoctors(run.state.get, patient), run.sender.id) &&
+    !isNamedReader(run, patient, patient));
+
+/** @throws Refused if the patient has died, or her record is a duplicate */
+export function requireOpenRecord({ state }: Run, patient: Uint8Array): void {
+  const { closure } = readCare(state.get, patient);
+  require(closure === null, 'record-closed', { reason: closure?.reason ?? null });
+}
+
+/** Checks and uses up the card's consent to this transaction, and returns the card's id. @throws Refused */
+export function useCardConsent(
+  run: Run,
+  { kind, body }: { kind: string; body: { patient: Uint8Array } },
+  signature: Uint8Array,
+): Uint8Array {
+  const { backend, state, sender, context } = run;
+  const { card, consentCount } = readCare(state.get, body.patient);
+  const keys = card ? STATE.card.read(state.get, card) : undefined;
+  require(card !== null && keys !== undefined, 'card-blocked');
+  const message = cardConsentBytes({ chainId: context.chainId, sender: sender.id, kind, body }, consentCount);
+  require(verifyTagged(backend, DOMAIN.cardConsent, message, signature, keys.sign), 'consent-invalid');
+  updateCare(run, body.patient, { consentCount: consentCount + 1 });
+  return card;
+}
+
+/** An unclaimed patient cannot object, so her card or another institution must agree to a claim or a guardian. @throws Refused */
+export function requireConsentIfUnclaimed(run: Run, patient: Uint8Array, subject: Uint8Array): void {
+  const { enrolment, consent } = readCare(run.state.get, patient);
+  if (enrolment === null) return;
+  requireOpenRecord(run, patient);
+  require(consent !== null && equalBytes(consent.subject, subject), 'consent-needed');
+}

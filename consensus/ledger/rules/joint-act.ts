@@ -1,0 +1,40 @@
+/** Acts that need two people: both send the same body, in either order, and the second one makes it take effect. */
+import { DOMAIN, encode, equalBytes, hash, utf8 } from '#crypto';
+import { JOINT_ACT_LIFETIME_MS } from '../bounds.ts';
+import { readPerson, STATE, type JointKind, type Person } from '../schema/index.ts';
+import { append, require, type Run } from './rule.ts';
+
+type Party = (person: Person) => boolean;
+
+export const administratorOf =
+  (institution: Uint8Array): Party =>
+  ({ role, home }) =>
+    role === 'administrator' && equalBytes(home, institution);
+
+/**
+ * Whether the other party has sent this act already, and is still entitled to. If not, the act waits in the list of
+ * `listedAt`. @throws Refused unless the sender is one of the parties
+ */
+export function completesJointAct(
+  { state, sender, context }: Run,
+  transaction: { readonly kind: JointKind; readonly body: object },
+  listedAt: Uint8Array,
+  [one, other]: readonly [Party, Party],
+): boolean {
+  require(one(sender) || other(sender), 'not-permitted');
+  const [kind, body] = [transaction.kind, encode(transaction.body)];
+  const id = hash(DOMAIN.jointAct, listedAt, utf8(kind), body);
+  const waiting = STATE.jointAct.read(state.get, id);
+  const isOpen = waiting !== undefined && context.timeMs < waiting.timeMs + JOINT_ACT_LIFETIME_MS;
+  const first = isOpen ? readPerson(state.get, waiting.by) : undefined;
+  if (first?.status === 'active') {
+    require(!equalBytes(first.id, sender.id), 'already-decided-by-sender');
+    if ((one(first) && other(sender)) || (other(first) && one(sender))) {
+      state.remove(STATE.jointAct.key(id));
+      return true;
+    }
+  }
+  if (!isOpen) append(state, 'joint-acts-at', listedAt, id);
+  STATE.jointAct.write(state, id, { id, kind, body, by: sender.id, timeMs: context.timeMs });
+  return false;
+}

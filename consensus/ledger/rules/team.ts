@@ -1,0 +1,157 @@
+/**
+ * Teams. Administrators create them and take people out, but only a lead puts people in, and once a team has a key every
+ * lead comes from among its members. So administrators alone never get into a team that has patients.
+ */
+import { equalBytes, isSealPublicKey, teamIdOf, toHex } from '#crypto';
+import { TEAM_BOXES_MAX, TEAM_MEMBERS_MAX, TEAM_MEMBERS_MIN } from '../bounds.ts';
+import { findMember, presentMembers } from '../carers.ts';
+import {
+  readFormerKeys,
+  readNewestNetworkKey,
+  readPerson,
+  readRecoverySharing,
+  readTeam,
+  readTeamKey,
+  STATE,
+  TEAM_ROLES,
+  type Team,
+  type TeamMember,
+} from '../schema/index.ts';
+import { administratorOf, completesJointAct } from './joint-act.ts';
+import {
+  allDistinct,
+  append,
+  includesId,
+  refuse,
+  require,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
+
+const setTeam: Rule<'team.set'> = (run, transaction) => {
+  const { state, sender, context } = run;
+  const { leads, ...settings } = transaction.body;
+  const { home } = sender;
+  require(readNewestNetworkKey(state.get) !== undefined, 'no-network-key');
+  require(allDistinct(leads), 'duplicate', { field: 'leads' });
+  if (settings.successor !== null) teamOf(run, settings.successor);
+  const id = teamIdOf(context.chainId, home, settings.nonce);
+  const known = readTeam(state.get, id);
+  const hasKey = known !== undefined && known.keyNumber > 0;
+  if (hasKey) {
+    require(settings.scope === known.scope, 'scope-too-wide');
+    require(leads.every((lead) => findMember(state.get, id, lead)), 'not-in-team');
+  }
+  const members = hasKey
+    ? known.members.map((member) => ({ ...member, isLead: includesId(leads, member.person) }))
+    : leads.map((lead) => newMember(run, home, lead, true));
+  if (!completesJointAct(run, transaction, home, [administratorOf(home), administratorOf(home)]))
+    return { patient: null, audit: null };
+  if (known === undefined) append(state, 'teams-at', home, id);
+  return putTeam(run, {
+    keyNumber: 0,
+    isKeyOutdated: false,
+    revision: 0,
+    ...known,
+    ...settings,
+    id,
+    home,
+    members,
+  });
+};
+
+/** Gives the team's key to the people named, who become members if they are none. */
+const changeTeam: Rule<'team.change'> = (run, { body }) => {
+  const { state, sender, context } = run;
+  const { key, keyNumber } = body;
+  const team = teamOf(run, body.team);
+  require(findMember(state.get, team.id, sender.id)?.isLead === true, 'not-a-lead');
+  require(body.revision === team.revision, 'readers-changed');
+  const named = body.members.map(({ person }) => person);
+  require(allDistinct(named), 'duplicate', { field: 'members' });
+  const present = key
+    ? { ...key, height: context.height, boxes: [] }
+    : readTeamKey(state.get, team.id, keyNumber);
+  const isNewest = key
+    ? keyNumber === team.keyNumber + 1
+    : keyNumber === team.keyNumber && !team.isKeyOutdated;
+  require(present !== undefined &&
+    isNewest &&
+    present.boxes.length + named.length <= TEAM_BOXES_MAX, 'team-key-outdated');
+  require(isSealPublicKey(present.seal), 'keys-invalid');
+  const added = body.members.map(({ person, signKey, isLead }) => {
+    const member = newMember(run, team.home, person, isLead);
+    require(equalBytes(readPerson(state.get, person)?.keys.sign ?? person, signKey), 'readers-changed');
+    return member;
+  });
+  const staying = key ? presentMembers(state.get, team) : team.members;
+  const members = [...staying.filter(({ person }) => !includesId(named, person)), ...added];
+  require(members.length <= TEAM_MEMBERS_MAX, 'team-full', { max: TEAM_MEMBERS_MAX });
+  const boxes = [...present.boxes, ...body.members.map(({ person, box }) => ({ person, box }))];
+  STATE.teamKey.write(state, team.id, keyNumber, { ...present, boxes });
+  return putTeam(run, { ...team, members, keyNumber, isKeyOutdated: false });
+};
+
+/** Two members always stay, or one administrator could make a practice's records unreadable for good. */
+const removeMember: Rule<'team.remove'> = (run, { body }) => {
+  const { state, sender } = run;
+  const team = teamOf(run, body.team);
+  const mayRemove =
+    equalBytes(sender.id, body.person) ||
+    administratorOf(team.home)(sender) ||
+    findMember(state.get, team.id, sender.id)?.isLead === true;
+  require(mayRemove, 'not-a-lead');
+  const next = {
+    ...team,
+    members: team.members.filter(({ person }) => !equalBytes(person, body.person)),
+    isKeyOutdated: true,
+  };
+  require(next.members.length < team.members.length, 'not-in-team');
+  require(hasEnoughKeyHolders(run, next), 'team-too-small', { least: TEAM_MEMBERS_MIN });
+  return { ...putTeam(run, next), persons: team.members.map(({ person }) => person) };
+};
+
+/** Whether the team would keep its key if one member lost hers. */
+export function hasEnoughKeyHolders({ state }: Run, team: Team): boolean {
+  const holders = new Set(
+    readTeamKey(state.get, team.id, team.keyNumber)?.boxes.map(({ person }) => toHex(person)),
+  );
+  return (
+    presentMembers(state.get, team).filter(({ person }) => holders.has(toHex(person))).length >=
+    TEAM_MEMBERS_MIN
+  );
+}
+
+/** A member's root must not lie with the institutions, which would then hold both locks. */
+function newMember({ state, context }: Run, home: Uint8Array, id: Uint8Array, isLead: boolean): TeamMember {
+  const person = readPerson(state.get, id) ?? refuse('person-unknown', { person: toHex(id) });
+  const role =
+    TEAM_ROLES.find((one) => one === person.role) ??
+    refuse('recipient-not-allowed', { recipient: toHex(id) });
+  require(person.status === 'active', 'person-not-active', { status: person.status });
+  require(equalBytes(person.home, home), 'other-institution');
+  const deposit = readRecoverySharing(state.get, id);
+  const keysChanged = readFormerKeys(state.get, id).at(-1)?.untilHeight ?? 0;
+  require(deposit === undefined || deposit.height < keysChanged, 'has-recovery-deposit', {
+    person: toHex(id),
+  });
+  return { person: id, role, isLead, sinceHeight: context.height };
+}
+
+export const teamOf = ({ state }: Run, id: Uint8Array): Team =>
+  readTeam(state.get, id) ?? refuse('team-unknown');
+
+function putTeam({ state }: Run, team: Team): Outcome {
+  const before = new Set(readTeam(state.get, team.id)?.members.map(({ person }) => toHex(person)));
+  const persons = team.members.map(({ person }) => person);
+  for (const person of persons) if (!before.has(toHex(person))) append(state, 'teams-of', person, team.id);
+  STATE.team.write(state, team.id, { ...team, revision: team.revision + 1 });
+  return { patient: null, persons, audit: null };
+}
+
+export const TEAM_RULES = {
+  'team.set': setTeam,
+  'team.change': changeTeam,
+  'team.remove': removeMember,
+};

@@ -1,0 +1,184 @@
+/** Which teams care for a patient, her card and her emergency access, and the key boxes that these readers get. */
+import { SEAL_PUBLIC_KEY_BYTES } from '#crypto';
+import {
+  BARRED_TEAMS_MAX,
+  CARE_PERIODS_MAX,
+  IDENTIFIERS_MAX,
+  KEY_REQUEST_ITEMS_MAX,
+  LOCKED_BOXES_MAX,
+  REQUESTERS_MAX,
+} from '../bounds.ts';
+import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
+import {
+  booleanShape,
+  countShape,
+  heightShape,
+  idOrNull,
+  linkOrNull,
+  scopeShape,
+  signatureShape,
+  SMALL,
+  timeShape,
+  type Id,
+} from './field.ts';
+import { lockedBoxesShape, lockedReaderFields } from './generation.ts';
+import { itsPatient, kind } from './kind.ts';
+import { RULES } from './rule-versions.ts';
+import { TEAM_ROLES } from './team.ts';
+
+const since = RULES.careTeams;
+const sealKeyShape = bytesShape(SEAL_PUBLIC_KEY_BYTES);
+const cardFields = { sign: idShape, seal: sealKeyShape };
+/** Boxes of the newest generation, which `kitSerial` names. */
+const sealingFields = { patient: idShape, kitSerial: countShape, locked: lockedBoxesShape };
+/** The card's signature over `cardConsentBytes`. */
+const consentShape = orNull(signatureShape);
+const closureShape = orNull(objectShape({ reason: oneOf(['death', 'duplicate']), survivor: idOrNull }));
+
+export const CARE_KINDS = {
+  'keyring.seal': kind({ by: ['patient', ...TEAM_ROLES], since, body: sealingFields, about: itsPatient }),
+  'key.request': kind({
+    by: ['patient', ...TEAM_ROLES],
+    since,
+    body: {
+      networkKey: countShape,
+      items: listShape(
+        objectShape({ patient: idShape, serial: countShape, position: countShape }),
+        1,
+        KEY_REQUEST_ITEMS_MAX,
+      ),
+    },
+  }),
+  'care.open': kind({
+    by: ['patient', ...TEAM_ROLES],
+    since,
+    /** Without an end, the team becomes the home team. */
+    body: {
+      ...sealingFields,
+      team: idShape,
+      scope: scopeShape,
+      untilMs: orNull(timeShape),
+      consent: consentShape,
+    },
+    about: itsPatient,
+  }),
+  'care.extend': kind({ by: ['doctor', 'administrator'], since, body: { patient: idShape, team: idShape } }),
+  'care.end': kind({
+    by: ['patient', ...TEAM_ROLES],
+    since,
+    priority: true,
+    body: { patient: idShape, team: idShape, bar: booleanShape },
+  }),
+  'person.enrol': kind({
+    by: TEAM_ROLES,
+    since,
+    body: {
+      /** The id of the card. */
+      patient: idShape,
+      card: objectShape(cardFields),
+      /** A key whose secret the desk discards. It stands in until she has an account key to seal notes to. */
+      seal: sealKeyShape,
+      profile: linkOrNull,
+      identifiers: listShape(idShape, 0, IDENTIFIERS_MAX),
+      team: idShape,
+      emergency: booleanShape,
+    },
+    about: itsPatient,
+  }),
+  'card.set': kind({
+    by: ['patient', 'doctor', 'administrator'],
+    since,
+    body: { patient: idShape, card: objectShape(cardFields) },
+  }),
+  'card.block': kind({
+    by: ['patient', ...TEAM_ROLES, 'administrator'],
+    since,
+    priority: true,
+    objection: true,
+    body: { patient: idShape, card: idShape },
+  }),
+  /** `subject` is the signing key that a recovery installs, or the id of a guardian. */
+  'card.consent': kind({
+    by: ['administrator'],
+    since,
+    body: { patient: idShape, subject: idShape, consent: consentShape },
+  }),
+  'person.close': kind({
+    by: ['doctor', 'administrator'],
+    since,
+    body: { patient: idShape, closure: closureShape },
+  }),
+  'emergency.allow': kind({ by: ['patient', 'doctor'], since, body: sealingFields, about: itsPatient }),
+};
+
+const periodShape = objectShape({
+  team: idShape,
+  scope: scopeShape,
+  ground: oneOf(['patient', 'card', 'referral', 'emergency', 'enrolment']),
+  openedBy: idShape,
+  /** The card that was shown, whose boxes the team may unlock. */
+  card: idOrNull,
+  /** The teams through whose referrals it came about. */
+  referrers: listShape(idShape, 0, CARE_PERIODS_MAX),
+  consentedAtMs: timeShape,
+  sinceMs: timeShape,
+  /** Null for the home team. */
+  untilMs: orNull(timeShape),
+});
+
+export const CARE_STATE = {
+  care: at<[patient: Id]>('care', 1).holds(16 * SMALL, {
+    /** May include periods that have run out, see `runningPeriods`. */
+    periods: listShape(periodShape, 0, CARE_PERIODS_MAX),
+    barred: listShape(idShape, 0, BARRED_TEAMS_MAX),
+    /** Null if she has none, or it was blocked. */
+    card: idOrNull,
+    /** The transaction that switched emergency access on. Emergencies name it in place of a deposit. */
+    emergency: idOrNull,
+    /** Present while she is unclaimed. */
+    enrolment: orNull(objectShape({ by: idShape, timeMs: timeShape })),
+    /** The last `card.consent`. */
+    consent: orNull(objectShape({ subject: idShape, isByCard: booleanShape })),
+    /** Consents that her cards have given. */
+    consentCount: countShape,
+    closure: closureShape,
+    /** Care was extended, or her card blocked, since she last consented. */
+    needsOutsideApproval: booleanShape,
+    /** Generations that her teams have started since `sinceMs`. */
+    starts: objectShape({ count: countShape, sinceMs: timeShape }),
+  }),
+  card: at<[id: Id]>('card', 1).holds(SMALL, cardFields),
+  /** A patient's place in the list `team-patients` of a team. */
+  teamPatient: at<[team: Id, patient: Id]>('team-patient', 2).holds(16, { position: countShape }),
+  /** The boxes with two locks of one generation, and who got its secret through a team. Both are only added to. */
+  lockedBoxes: at<[patient: Id, serial: number]>('locked-boxes', 2).holds(16 * SMALL, {
+    boxes: listShape(
+      objectShape({ ...lockedReaderFields, label: idShape, box: linkShape, E: idShape }),
+      0,
+      LOCKED_BOXES_MAX,
+    ),
+    requesters: listShape(objectShape({ person: idShape, height: heightShape }), 0, REQUESTERS_MAX),
+  }),
+};
+export type PatientCare = EntryOf<typeof CARE_STATE.care>;
+export type CarePeriod = PatientCare['periods'][number];
+export type LockedBoxes = EntryOf<typeof CARE_STATE.lockedBoxes>;
+export type LockedBox = LockedBoxes['boxes'][number];
+
+export const readCare = (get: Get, patient: Id): PatientCare =>
+  CARE_STATE.care.read(get, patient) ?? {
+    periods: [],
+    barred: [],
+    card: null,
+    emergency: null,
+    enrolment: null,
+    consent: null,
+    consentCount: 0,
+    closure: null,
+    needsOutsideApproval: false,
+    starts: { count: 0, sinceMs: 0 },
+  };
+
+export const readLockedBoxes = (get: Get, patient: Id, serial: number): LockedBoxes =>
+  CARE_STATE.lockedBoxes.read(get, patient, serial) ?? { boxes: [], requesters: [] };

@@ -1,0 +1,113 @@
+/** Care teams, their members and their keys, and the acts that two people must send. */
+import { SEAL_PUBLIC_KEY_BYTES } from '#crypto';
+import { JOINT_ACT_BYTES_MAX, TEAM_BOXES_MAX, TEAM_MEMBERS_MAX } from '../bounds.ts';
+import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
+import { at, type EntryOf } from './entry.ts';
+import {
+  booleanShape,
+  countShape,
+  heightShape,
+  idOrNull,
+  scopeShape,
+  SMALL,
+  timeShape,
+  type Id,
+} from './field.ts';
+import { kind, type Sent } from './kind.ts';
+import { RULES } from './rule-versions.ts';
+
+/** The roles that a team's members have. */
+export const TEAM_ROLES = ['doctor', 'staff'] as const;
+const JOINT_KINDS = ['team.set', 'care.extend', 'card.set', 'person.close'] as const;
+export type JointKind = (typeof JOINT_KINDS)[number];
+
+const TEAMS_REMEMBERED_MAX = 256;
+const teamFields = {
+  nonce: bytesShape(16),
+  /** The widest scope that its care periods may have. */
+  scope: scopeShape,
+  /** A block with its name. */
+  profile: linkShape,
+  /** The team to which it may hand its home patients over without their cards. */
+  successor: idOrNull,
+};
+const keyFields = { seal: bytesShape(SEAL_PUBLIC_KEY_BYTES), backLink: idShape };
+
+export const TEAM_KINDS = {
+  'team.set': kind({
+    by: ['administrator'],
+    since: RULES.careTeams,
+    body: { ...teamFields, leads: listShape(idShape, 1, 16) },
+    about: ({ sender }: Sent) => sender,
+  }),
+  'team.change': kind({
+    by: TEAM_ROLES,
+    since: RULES.careTeams,
+    body: {
+      team: idShape,
+      /** The key that the boxes hold: the next one if `key` is given, else the present one. */
+      keyNumber: countShape,
+      key: orNull(objectShape(keyFields)),
+      /** The team's revision that the lead saw, so that a late change cannot bring back somebody who was removed. */
+      revision: countShape,
+      members: listShape(
+        objectShape({ person: idShape, signKey: idShape, isLead: booleanShape, box: linkShape }),
+        1,
+        TEAM_MEMBERS_MAX,
+      ),
+    },
+    about: ({ sender }: Sent) => sender,
+  }),
+  'team.remove': kind({
+    by: [...TEAM_ROLES, 'administrator'],
+    since: RULES.careTeams,
+    priority: true,
+    body: { team: idShape, person: idShape },
+  }),
+};
+
+export const TEAM_STATE = {
+  team: at<[id: Id]>('team', 1).holds(
+    SMALL + 96 * TEAM_MEMBERS_MAX,
+    {
+      id: idShape,
+      home: idShape,
+      ...teamFields,
+      /** A recovery of an account after `sinceHeight` ends its membership, see `presentMembers`. */
+      members: listShape(
+        objectShape({
+          person: idShape,
+          role: oneOf(TEAM_ROLES),
+          isLead: booleanShape,
+          sinceHeight: heightShape,
+        }),
+        0,
+        TEAM_MEMBERS_MAX,
+      ),
+      /** 0 until a lead has made the first key. */
+      keyNumber: countShape,
+      /** Somebody who holds the newest key has left. */
+      isKeyOutdated: booleanShape,
+      revision: countShape,
+    },
+    TEAMS_REMEMBERED_MAX,
+  ),
+  /** Boxes are only added, so no lead can take a key back from a member. */
+  teamKey: at<[team: Id, number: number]>('team-key', 2).holds(SMALL + 96 * TEAM_BOXES_MAX, {
+    ...keyFields,
+    height: heightShape,
+    boxes: listShape(objectShape({ person: idShape, box: linkShape }), 1, TEAM_BOXES_MAX),
+  }),
+  /** An act that waits for its second sender, under the hash of institution, kind and body. */
+  jointAct: at<[id: Id]>('joint-act', 1).holds(SMALL + JOINT_ACT_BYTES_MAX, {
+    id: idShape,
+    kind: oneOf(JOINT_KINDS),
+    body: bytesShape(1, JOINT_ACT_BYTES_MAX),
+    by: idShape,
+    timeMs: timeShape,
+  }),
+};
+export type Team = EntryOf<typeof TEAM_STATE.team>;
+export type TeamMember = Team['members'][number];
+export const readTeam = TEAM_STATE.team.read;
+export const readTeamKey = TEAM_STATE.teamKey.read;

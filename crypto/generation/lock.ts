@@ -1,0 +1,74 @@
+/**
+ * The format that key boxes share: 32 secret bytes under an X-Wing key, as `salt | ciphertext | masked secret` (SCHEME 11).
+ * The randomness comes from the secret and the public salt, so everybody who has the secret can check a box. That is safe
+ * only for a random secret: never lock anything guessable in this way.
+ */
+import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
+import { openedCapsule } from '../backend/platform-capsule.ts';
+import { concatBytes, xorBytes } from '../bytes.ts';
+import { DOMAIN } from '../domain-tags.ts';
+import { kdf } from '../hash.ts';
+import type { SealKeyPair } from '../keys/person.ts';
+
+export const SALT_BYTES = 16;
+const MASKED_OFFSET = SALT_BYTES + 1120;
+const BOX_BYTES = MASKED_OFFSET + 32;
+
+/** Turns the inner key w into the mask. With one lock, w is the mask. */
+export type SecondLock = (innerKey: Uint8Array, cipherText: Uint8Array) => Uint8Array;
+const NO_SECOND_LOCK: SecondLock = (innerKey) => innerKey;
+
+export const saltOf = (box: Uint8Array): Uint8Array => box.subarray(0, SALT_BYTES);
+const cipherTextOf = (box: Uint8Array): Uint8Array => box.subarray(SALT_BYTES, MASKED_OFFSET);
+
+const innerKeyOf = (shared: Uint8Array, label: Uint8Array, cipherText: Uint8Array): Uint8Array =>
+  kdf(DOMAIN.lockInner, shared, [label, cipherText], 32);
+
+/** The box of 1,168 bytes. `seal` must be a valid X-Wing public key. */
+export function lock(
+  { secret, label, seal, salt }: Record<'secret' | 'label' | 'seal' | 'salt', Uint8Array>,
+  secondLock = NO_SECOND_LOCK,
+): Uint8Array {
+  const { cipherText, sharedSecret } = xWing.encapsulate(
+    seal,
+    kdf(DOMAIN.lockCoins, secret, [label, salt], 64),
+  );
+  const mask = secondLock(innerKeyOf(sharedSecret, label, cipherText), cipherText);
+  return concatBytes(salt, cipherText, xorBytes(secret, mask));
+}
+
+/** The inner key w of a box, 32 bytes; undefined for a malformed box. Never throws. */
+export async function openInnerLock(
+  keys: SealKeyPair,
+  label: Uint8Array,
+  box: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  if (box.length !== BOX_BYTES) return undefined;
+  const cipherText = cipherTextOf(box);
+  try {
+    const shared = (await openedCapsule(cipherText, keys)) ?? xWing.decapsulate(cipherText, keys.secretKey);
+    return innerKeyOf(shared, label, cipherText);
+  } catch {
+    // X25519 refuses a point of low order.
+    return undefined;
+  }
+}
+
+/** What the box holds if the keys are right. The caller must check it against a commitment. */
+export const unmask = (box: Uint8Array, innerKey: Uint8Array, secondLock = NO_SECOND_LOCK): Uint8Array =>
+  xorBytes(box.subarray(MASKED_OFFSET), secondLock(innerKey, cipherTextOf(box)));
+
+/** Opens a box of one lock with a person's present or a former key, and returns the secret that `fits`. */
+export async function openWithAnyKey(
+  seal: SealKeyPair,
+  box: Uint8Array,
+  labelFor: (publicKey: Uint8Array) => Uint8Array,
+  fits: (secret: Uint8Array) => boolean,
+): Promise<Uint8Array | undefined> {
+  for (const keys of [seal, ...(seal.former ?? [])]) {
+    const innerKey = await openInnerLock(keys, labelFor(keys.publicKey), box);
+    const secret = innerKey && unmask(box, innerKey);
+    if (secret && fits(secret)) return secret;
+  }
+  return undefined;
+}

@@ -1,0 +1,167 @@
+import { expect, test } from 'vitest';
+import { ClientError } from '#client/sdk';
+import { fc } from '../../seeded.ts';
+import { byTier, WAIT_MS } from '../../tier.ts';
+import { textsOpenedBy } from '../../unit/sdk/support/coalition.ts';
+import { startByHand } from '../../unit/sdk/support/generations.ts';
+import {
+  administratorsAt,
+  approvePending,
+  createTeam,
+  DAY_MS,
+  openRegion,
+  recover,
+  wait,
+} from '../../unit/sdk/support/region.ts';
+
+/** Makes a call that may be refused. */
+async function attempt(call) {
+  try {
+    return await call();
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return undefined;
+  }
+}
+
+/** The administrators of Erna's practice, with a team and a guardian of their own and a friend at another institution. */
+async function openOffice() {
+  const region = await openRegion();
+  const { network, join, gp, ward, patient, write } = region;
+  await write(gp, 'first');
+  await gp.carePeriods.open({ patient, team: ward });
+  const puppets = [
+    await join('quack', 'doctor', 0),
+    await join('aide', 'staff', 0),
+    await join('straw', 'patient', 0),
+  ];
+  const front = await createTeam(network, 'Front', 0, puppets.slice(0, 2));
+  const [one, two] = administratorsAt(network, 0);
+  const controlled = [one, two, ...puppets];
+  const fromAll = async (...calls) => {
+    for (const by of controlled) for (const call of calls) await attempt(() => call(by));
+  };
+  return {
+    ...region,
+    one,
+    two,
+    friend: administratorsAt(network, 2)[0],
+    puppets,
+    front,
+    controlled,
+    cards: [],
+    fromAll,
+  };
+}
+
+const ACTS = {
+  wait: ({ network }) => wait(network, 8 * DAY_MS),
+  suspend: ({ one, gp }) => one.people.suspend(gp.keys.id),
+  remove: ({ one, practice, gp }) => one.teams.removeMember(practice, gp.keys.id),
+  lead: async ({ one, two, practice, puppets, partner, front }, n) => {
+    await one.teams.propose({
+      team: practice,
+      name: 'Practice',
+      leads: [[puppets[0], partner][n].keys.id],
+      successor: front,
+    });
+    await approvePending(two);
+  },
+  recoverDoctor: async ({ network, controlled, gp, partner }, n) =>
+    controlled.push(await recover(network, [gp, partner][n].keys.id, `doctor ${network.height}`)),
+  claim: async ({ network, controlled, patient, friend }) =>
+    controlled.push(
+      await recover(network, patient, `claim ${network.height}`, (subject) =>
+        attempt(() => friend.cards.consent({ patient, subject })),
+      ),
+    ),
+  guardian: async ({ network, one, two, friend, patient, puppets }) => {
+    const guardian = puppets[2].keys.id;
+    await one.guardians.propose({ patient, guardian, untilMs: network.timeMs + 300 * DAY_MS });
+    await attempt(() => friend.cards.consent({ patient, subject: guardian }));
+    await two.guardians.confirm(patient, guardian);
+    wait(network, 8 * DAY_MS);
+  },
+  join: ({ fromAll, practice, puppets }) =>
+    fromAll((by) => by.teams.addMembers(practice, [puppets[0].keys.id, by.keys.id])),
+  card: async ({ one, fromAll, cards, patient }, n) => {
+    if (n === 1) await attempt(() => one.cards.block(patient));
+    await fromAll(async (by) => cards.push((await by.cards.issue(patient)).card));
+    for (const { kind, body } of await one.teams.pending(one.nodeId))
+      await fromAll((by) => by.submit(kind, body));
+  },
+  care: async ({ network, fromAll, cards, puppets, patient, front: team, practice }) => {
+    for (const card of cards) await attempt(() => puppets[0].carePeriods.admit({ card, team }));
+    const body = {
+      patient,
+      team,
+      scope: 'full',
+      untilMs: network.timeMs + DAY_MS,
+      consent: null,
+      kitSerial: 0,
+      locked: [],
+    };
+    await fromAll(
+      (by) => by.submit('care.open', body),
+      (by) => by.carePeriods.setHomeTeam({ patient, team }),
+      (by) => by.carePeriods.extend(patient, team),
+      (by) => by.carePeriods.bar(patient, practice),
+      (by) => by.carePeriods.allowEmergency(patient),
+    );
+  },
+  keys: ({ network, fromAll, patient }, position) =>
+    fromAll(
+      (by) => by.submit('key.request', { networkKey: 1, items: [{ patient, serial: 1, position }] }),
+      (by) => startByHand(network, patient, by, { to: [by] }),
+      (by) => by.care.giveKeys(patient, by.keys.id),
+    ),
+  close: ({ fromAll, patient }) =>
+    fromAll((by) => by.cards.close(patient, { reason: 'death', survivor: null })),
+  /** What honest people do in passing. None of it chooses a new reader. */
+  work: async ({ network, gp, partner, nightNurse, practice, write }) => {
+    for (const honest of [gp, partner, nightNurse]) {
+      await attempt(() => honest.teams.renewKey(practice));
+      await attempt(() => write(honest, `at ${network.height}`));
+    }
+  },
+};
+
+async function play(steps) {
+  const office = await openOffice();
+  for (const [name, n] of [...steps, ['work']]) await attempt(() => ACTS[name](office, n));
+  return office;
+}
+
+async function exposed(office) {
+  await office.fromAll((by) => by.care.fetchKeys(office.patient));
+  return await textsOpenedBy(office, { people: office.controlled, cards: office.cards, nodes: 2 });
+}
+
+test(
+  'administrators without her card open nothing of a patient who never signs in, whatever they do with teams',
+  async () => {
+    const route = 'lead recoverDoctor join guardian card care claim card keys care close'
+      .split(' ')
+      .map((name) => [name, 1]);
+    const steps = fc.array(fc.tuple(fc.constantFrom(...Object.keys(ACTS)), fc.nat(1)), {
+      minLength: 5,
+      maxLength: 12,
+      size: 'max',
+    });
+    const property = fc.asyncProperty(steps, async (some) => {
+      const office = await play(some);
+      expect(await exposed(office)).toEqual([]);
+      // The route takes over a doctor and the patient, and honest people go on writing.
+      if (some === route) expect([office.controlled.length, office.written.size]).toEqual([7, 3]);
+    });
+    await fc.assert(property, { examples: [[route]], numRuns: 1 + byTier(1, 25) });
+  },
+  30 * WAIT_MS,
+);
+
+test('the control: they open her record once her doctor approves their card', async () => {
+  const office = await play([['card', 0]]);
+  await approvePending(office.gp);
+  await ACTS.care(office);
+  expect(await exposed(office)).toContain('first');
+});

@@ -1,0 +1,128 @@
+/** What a coalition opens when it pools its keys and has the whole ledger and every stored block, whatever the SDK would do. */
+import { ristretto255 } from '@noble/curves/ed25519.js';
+import {
+  categorySeed,
+  decodeCard,
+  deriveCardKeys,
+  deriveCompartment,
+  deriveTeamKeys,
+  equalBytes,
+  fitsCommitment,
+  openBackLink,
+  openInnerLock,
+  openKeyBox,
+  openLockedBox,
+  openTeamSecret,
+  scopeOfCategory,
+  toggleTeamBackLink,
+} from '#crypto';
+import { readLockedBoxes, readNetworkKey, readTeam, readTeamKey } from '#consensus/ledger';
+import { deriveSealKeys } from '../../../../crypto/keys/person.ts';
+import { NetworkKeyShares } from '../../../../node/proxy/network-key-shares.ts';
+import { committedTransactions, generationOf, newestSerial } from './generations.ts';
+import { anchoredSince, openableWith } from './key-snapshots.ts';
+
+const { Fn } = ristretto255.Point;
+
+/** Interpolates the shares, which gives the network key only if they are enough. */
+function interpolate(shares) {
+  const terms = shares.map(({ index, share }) =>
+    shares.reduce(
+      (term, other) =>
+        other.index === index
+          ? term
+          : Fn.mul(term, Fn.div(BigInt(other.index), Fn.create(BigInt(other.index - index)))),
+      Fn.fromBytes(share),
+    ),
+  );
+  return Fn.toBytes(terms.reduce((sum, term) => Fn.add(sum, term)));
+}
+
+/** A team's key of one number, through any box of that key or of a later one. */
+async function teamKeyOf(network, people, team, wanted) {
+  const get = (key) => network.state.get(key);
+  let secret;
+  for (let number = readTeam(get, team).keyNumber; ; number -= 1) {
+    const { seal, boxes, backLink } = readTeamKey(get, team, number);
+    for (const { person, box } of boxes)
+      for (const { keys } of people.filter((one) => equalBytes(one.keys.id, person)))
+        secret ??= await openTeamSecret({ team, number, seal }, keys, network.blocks.get(String(box)));
+    if (number === wanted) return secret && deriveTeamKeys({ team, number }, secret);
+    secret &&= toggleTeamBackLink({ team, number }, secret, backLink);
+  }
+}
+
+/**
+ * The texts of the region's records that the coalition opens.
+ * @param people clients, with all that they remember and every answer to their own key requests
+ * @param nodes how many institutions give their node keys
+ * @param isQuantum it computes discrete logarithms, and so has the network key
+ */
+export async function textsOpenedBy(
+  { network, patient, written },
+  { people = [], cards = [], nodes = 0, isQuantum = false },
+) {
+  const { backend, chainId } = network;
+  const get = (key) => network.state.get(key);
+  const shares = network.nodes.map((keys) =>
+    new NetworkKeyShares({ backend, keys }).of(get, readNetworkKey(get, 1)),
+  );
+  const ownKey = isQuantum ? interpolate(shares) : nodes > 0 && interpolate(shares.slice(0, nodes));
+  const firstKeys = [
+    ...cards.map((text) => deriveCardKeys(backend, decodeCard(chainId, text).root).seal),
+    ...(nodes > 0 ? [deriveSealKeys(shares[0].seed)] : []),
+  ];
+  const transactions = committedTransactions(network);
+  const isRequested = (serial, position) =>
+    transactions.some(
+      ({ kind, sender, body }) =>
+        kind === 'key.request' &&
+        people.some(({ keys }) => equalBytes(keys.id, sender)) &&
+        body.items.some(
+          (item) => equalBytes(item.patient, patient) && item.serial === serial && item.position === position,
+        ),
+    );
+  const candidates = people.flatMap(({ vault }) =>
+    vault.keyrings.flatMap(({ committed }) => committed?.secrets ?? []),
+  );
+  const compartments = [];
+  for (let serial = newestSerial(network, patient); serial >= 0; serial -= 1) {
+    const generation = generationOf(network, patient, serial);
+    const sealed = transactions.filter(
+      ({ kind, body }) => kind.startsWith('keyring.') && body.kitSerial === serial,
+    );
+    for (const { box } of sealed.flatMap(({ body }) => body.entries ?? (body.box ? [body] : [])))
+      for (const { keys } of people)
+        candidates.push(await openKeyBox(generation, keys, network.blocks.get(String(box))));
+    for (const [position, entry] of readLockedBoxes(get, patient, serial).boxes.entries()) {
+      const box = network.blocks.get(String(entry.box));
+      const k = isRequested(serial, position) ? interpolate(shares) : ownKey;
+      const point = k ? backend.group.multiply(k, entry.E) : entry.E;
+      const keys =
+        entry.keyNumber > 0 ? [await teamKeyOf(network, people, entry.reader, entry.keyNumber)] : firstKeys;
+      for (const key of keys.filter(Boolean))
+        candidates.push(
+          openLockedBox({ ...entry, box, point, innerKey: await openInnerLock(key, entry.label, box) }),
+        );
+    }
+    for (const scope of ['full', 'summary']) {
+      const secret = candidates.find((one) => one && fitsCommitment(generation, scope, one));
+      if (!secret) continue;
+      candidates.push(
+        ...generation.backLinks.map((link) => openBackLink({ ...generation, scope, secret }, link, scope)),
+      );
+      for (const category of ['procedure', 'allergy'].filter(
+        (one) => scope === 'full' || scopeOfCategory(one) === scope,
+      ))
+        compartments.push(
+          deriveCompartment(backend, categorySeed({ scope, secret }, category), {
+            category,
+            generation: serial,
+            period: 'all',
+          }),
+        );
+    }
+  }
+  const opened = await openableWith(network, compartments, anchoredSince(network, 0));
+  return [...new Set(opened.flatMap(({ record }) => written.get(String(record.header)) ?? []))].toSorted();
+}

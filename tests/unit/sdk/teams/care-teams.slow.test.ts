@@ -1,0 +1,158 @@
+import { describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { CONSORTIUM } from '#consensus/ledger';
+import { failureCode } from '../support/clinic.ts';
+import { committedTransactions, newestSerial } from '../support/generations.ts';
+import {
+  administratorsAt,
+  approvePending,
+  createTeam,
+  DAY_MS,
+  ERNA,
+  keyHolders,
+  openRegion,
+  recover,
+  wait,
+} from '../support/region.ts';
+
+const idsOf = (...people) => new Set(people.map(({ keys }) => toHex(keys.id)));
+
+it('a patient who never signs in is referred, treated and discharged, and later claims all of it', async () => {
+  const {
+    network,
+    join,
+    gp,
+    partner,
+    desk,
+    consultant,
+    nightNurse,
+    practice,
+    ward,
+    patient,
+    card,
+    write,
+    read,
+  } = await openRegion();
+  await write(gp, 'check-up');
+  expect(await failureCode(read(desk))).toBe('no-access');
+  expect(await failureCode(read(nightNurse))).toBe('no-access');
+  await gp.carePeriods.open({ patient, team: ward });
+  expect(await read(nightNurse)).toEqual(['Berg', 'check-up']);
+  await write(nightNurse, 'dressing');
+  await consultant.carePeriods.end(patient, ward);
+  expect(await failureCode(read(consultant))).toBe('no-access');
+  expect(await failureCode(write(nightNurse, 'late'))).toBe('not-permitted');
+
+  const successor = await join('successor', 'doctor', 0);
+  const before = committedTransactions(network).length;
+  await gp.teams.addMembers(practice, [successor.keys.id], { isLead: true });
+  await successor.teams.removeMember(practice, gp.keys.id);
+  expect(committedTransactions(network).length - before).toBe(3);
+  expect(await failureCode(read(gp))).toBe('no-access');
+  wait(network, 365 * DAY_MS);
+  await write(successor, 'review');
+  expect(newestSerial(network, patient)).toBe(2);
+
+  const [administrator] = administratorsAt(network, 0);
+  const erna = await recover(network, patient, 'erna', (subject) =>
+    administrator.cards.consent({ patient, subject, card }),
+  );
+  await erna.cards.claimKeys(card);
+  expect(await read(erna)).toEqual(['Berg', 'check-up', 'dressing', 'review']);
+  expect(new Set(keyHolders(network, patient).map(toHex))).toEqual(idsOf(gp, nightNurse, successor, erna));
+  await write(erna, 'walk');
+  expect(await read(partner)).toHaveLength(5);
+});
+
+describe('a card', () => {
+  it('admits a whole ward, whose list then opens with one request', async () => {
+    const { network, desk, dayNurse, nightNurse, practice, ward, card } = await openRegion();
+    const second = await desk.cards.enrol({
+      profile: { ...ERNA, family: 'Dahl' },
+      team: practice,
+      emergency: false,
+    });
+    for (const text of [` ${card.toLowerCase()}\r\n`, second.card, second.card])
+      await dayNurse.carePeriods.admit({ card: text, team: ward });
+    const before = committedTransactions(network).length;
+    const listed = await nightNurse.carePeriods.patients(ward);
+    const keys = await Promise.all(listed.map(({ patient }) => nightNurse.care.fetchKeys(patient)));
+    expect(keys.map(({ categories }) => categories.length)).toEqual([18, 18]);
+    expect(committedTransactions(network).length - before).toBe(1);
+  });
+
+  it('is blocked at the desk and replaced with a doctor’s approval', async () => {
+    const { network, gp, desk, dayNurse, nightNurse, ward, patient, card, read } = await openRegion();
+    await desk.cards.block(patient);
+    const issued = await administratorsAt(network, 0)[0].cards.issue(patient);
+    for (const text of [card, issued.card])
+      expect(await failureCode(dayNurse.carePeriods.admit({ card: text, team: ward }))).toBe('no-access');
+    await approvePending(gp);
+    await dayNurse.carePeriods.admit({ card: issued.card, team: ward });
+    expect([issued.isActive, await read(nightNurse)]).toEqual([false, ['Berg']]);
+  });
+
+  it('is not needed for a claim that another institution approves and her doctor completes', async () => {
+    const { network, gp, patient, read } = await openRegion();
+    const erna = await recover(network, patient, 'erna', (subject) =>
+      administratorsAt(network, 2)[0].cards.consent({ patient, subject }),
+    );
+    expect(await failureCode(read(erna))).toBe('no-access');
+    await gp.care.giveKeys(patient, patient);
+    expect(await read(erna)).toEqual(['Berg']);
+  });
+});
+
+it('a summary team and an emergency read allergies as they are now, and nothing else', async () => {
+  const { network, join, gp, dayNurse, nightNurse, ward, patient, card, write, read } = await openRegion();
+  await write(gp, 'biopsy');
+  await write(gp, 'penicillin', 'AllergyIntolerance');
+  await dayNurse.carePeriods.admit({ card, team: ward, scope: 'summary' });
+  await write(nightNurse, 'latex', 'AllergyIntolerance');
+  expect(await read(nightNurse)).toEqual(['Berg', 'latex', 'penicillin', '…']);
+
+  const [doctor, nurse] = [await join('er doctor', 'doctor', 2), await join('er nurse', 'staff', 2)];
+  const team = await createTeam(network, 'Emergency', 2, [doctor, nurse]);
+  const { hash: emergency } = await doctor.submit('emergency.request', {
+    patient,
+    reason: 'ETREAT',
+    text: null,
+    textCommitment: new Uint8Array(32),
+    lifetimeMs: DAY_MS,
+  });
+  expect(await failureCode(read(doctor))).toBe('no-access');
+  await administratorsAt(network, 2)[0].submit('emergency.countersign', { emergency });
+  await doctor.carePeriods.open({ patient, team });
+  expect(await read(nurse, { categories: ['allergy'] })).toEqual(['latex', 'penicillin']);
+  await doctor.submit('emergency.end', { emergency });
+  for (const reader of [doctor, nurse]) expect(await failureCode(read(reader))).toBe('no-access');
+});
+
+it('a patient with an account opens care, and her bar holds against her card', async () => {
+  const { join, dayNurse, ward, write, read } = await openRegion();
+  const maria = await join('maria', 'patient', 0);
+  const patient = maria.keys.id;
+  const { card } = await maria.cards.issue(patient);
+  await maria.carePeriods.open({ patient, team: ward });
+  await write(dayNurse, 'dressing', 'Procedure', patient);
+  await maria.carePeriods.bar(patient, ward);
+  expect(await failureCode(dayNurse.carePeriods.admit({ card, team: ward }))).toBe('team-barred');
+  expect(await read(maria, { patient })).toEqual(['dressing']);
+});
+
+it('care runs out, and an institution extends it only once by itself', async () => {
+  const { network, gp, consultant, ward, patient, read } = await openRegion();
+  await gp.carePeriods.open({ patient, team: ward });
+  const [own, outside] = [1, 2].map((node) => administratorsAt(network, node)[0]);
+  wait(network, 90 * DAY_MS);
+  await consultant.carePeriods.extend(patient, ward);
+  await approvePending(own);
+  wait(network, 90 * DAY_MS);
+  await consultant.carePeriods.extend(patient, ward);
+  expect(await failureCode(approvePending(own, CONSORTIUM))).toBe('not-permitted');
+  await approvePending(outside, CONSORTIUM);
+  wait(network, 90 * DAY_MS);
+  expect(await read(consultant)).toEqual(['Berg']);
+  wait(network, 3 * DAY_MS);
+  expect(await failureCode(read(consultant))).toBe('no-access');
+});
