@@ -23,6 +23,7 @@ import { detectDataLoss, quarantineDamagedAccounts } from './startup/data-loss-c
 import { openComponents, type NodeComponents } from './startup/components.ts';
 import type { RosterPeer } from './network/roster.ts';
 import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
+import { networkKeyStatus } from './monitoring/network-key-status.ts';
 import { buildNodeStatus } from './monitoring/status.ts';
 
 export type { NodeInit } from './startup/node-context.ts';
@@ -327,6 +328,7 @@ class RunningNode implements PhrNode {
       connected: network.connected(),
       mempool: application.mempool.size,
       rules: { ...application.rules.status(), heard: (node) => versions.heard(node) },
+      networkKey: networkKeyStatus((key) => application.state.get(key), application.height + 1),
       fork: evidence.fork,
       copies: repair.status && { ...repair.status, attachments: attachments.missing() },
       lost: this.#lost,

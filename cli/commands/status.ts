@@ -9,6 +9,7 @@ import {
   type TextStyle,
 } from '../command.ts';
 import { describeCertificateExpiry } from './doctor/certificate.ts';
+import { diagnoseNetworkKey } from './doctor/network-key.ts';
 import { DATA_LOSS_MESSAGES } from './check/data-loss-messages.ts';
 import { fetchNodeStatus, localApiUrl } from '../fetch-status.ts';
 import type { CopyStatus, NodeStatus } from '#client/sdk';
@@ -175,6 +176,9 @@ function statusRows(status: NodeStatus): Row[] {
       : []),
     ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),
     ...certificateRows(status),
+    ...diagnoseNetworkKey(status).map(({ text, mend }): Row =>
+      mend === undefined ? ['key shares', text] : ['WARNING', `${text}. ${mend}`, 'red'],
+    ),
     ...rulesRows(status),
     ...status.validators.map(memberRow),
   ];

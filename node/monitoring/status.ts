@@ -37,6 +37,7 @@ export interface NodeStatusInit {
   /** Whether others gave the accounts back. */
   hasAccounts: boolean;
   joining?: NodeStatus['joining'];
+  networkKey?: NodeStatus['networkKey'];
   rules: ReturnType<RulesVersionGate['status']> & { heard(node: Uint8Array): PeerVersion | undefined };
 }
 
@@ -87,6 +88,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),
     ...(init.joining && { joining: init.joining }),
+    ...(init.networkKey && { networkKey: init.networkKey }),
     rules: { inForce, known, next, coming },
     ...(init.fork && { fork: { height: init.fork.height, evidence: toBase64Url(init.fork.file) } }),
   };

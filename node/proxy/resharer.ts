@@ -39,6 +39,7 @@ import {
   type Resharing,
   type Transaction,
 } from '#consensus/ledger';
+import type { NetworkKeyDealer, NetworkKeyStep } from './network-key-dealer.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { selectDeals } from './select-deals.ts';
 import { ShareStore } from './share-store.ts';
@@ -52,6 +53,8 @@ export const RESHARE_CONCURRENCY = 8;
 const SCAN_MAX = 256;
 const LOOK_MAX = 64;
 const RETRY_MS = 2_000;
+/** A new network has no block that would wake its nodes, so they poll for each other before they deal the first key. */
+const FIRST_BLOCK_RETRY_MS = 250;
 /** A share that could not be opened (it is false, or its block is not to be had) is tried again after so long. */
 const LATER_MS = 60_000;
 const ROUND_TIMEOUT_MS = 20_000;
@@ -62,7 +65,7 @@ export const RESHARE_TIMEOUT_MS = 7 * 24 * 3_600_000;
 const VERIFIED_DEALS_MAX = 4_096;
 
 type Kind = 'reshare.deal' | 'reshare.confirm' | 'reshare.finish';
-type Body = { [K in Kind]: { kind: K; body: Bodies[K] } }[Kind];
+type Body = { [K in Kind]: { kind: K; body: Bodies[K] } }[Kind] | NetworkKeyStep;
 type Box = { readonly cid: CID; readonly bytes: Uint8Array };
 
 export interface ResharerInit {
@@ -80,6 +83,11 @@ export interface ResharerInit {
   spread(boxes: readonly Box[], signal: AbortSignal): Promise<void>;
   /** Resolves when the transaction is in a block or refused, or `signal` aborts. */
   submit(wire: Uint8Array, signal: AbortSignal): Promise<void>;
+  /**
+   * The network keys' transactions are sent from here too, because a node has one sequence of nonces. They wait for a fresh
+   * view, so that a node that is catching up does not deal a key that settled long ago.
+   */
+  networkKeys?: { dealer: NetworkKeyDealer; fresh(): boolean };
   clock: Clock;
   logger: { info(facts: Record<string, unknown>, event: string): void };
 }
@@ -101,6 +109,8 @@ export class Resharer {
   readonly #judged = new Map<string, boolean>();
   /** Epoch and place in the list of what is held up to which it were looked at. */
   #scanned = { epoch: 0, position: 0 };
+  /** Whether a block followed the last round's transaction for a network key, so that the next step may be due. */
+  #hasKeyProgress = false;
 
   constructor(init: ResharerInit) {
     this.#init = init;
@@ -123,6 +133,8 @@ export class Resharer {
   }
 
   #isIdle(): boolean {
+    const { networkKeys, head } = this.#init;
+    if (networkKeys?.dealer.isIdle(this.#get, head().height + 1) === false) return false;
     const isDone = this.#due.size === 0 && this.#scanned.epoch === this.#epoch().number && this.#isScanned();
     return isDone && this.#isFinished();
   }
@@ -173,7 +185,8 @@ export class Resharer {
       this.#init.logger.info({ code: errorName(error) }, 'reshare-waits');
     }
     if (this.#isIdle()) return;
-    this.#schedule(this.#isScanned() ? RETRY_MS : 0);
+    const retryMs = this.#init.head().height === 0 ? FIRST_BLOCK_RETRY_MS : RETRY_MS;
+    this.#schedule(this.#isScanned() && !this.#hasKeyProgress ? retryMs : 0);
   }
 
   /** The next of the list; all anew in a new epoch. A consortium that never changed has nothing to look for. */
@@ -194,6 +207,7 @@ export class Resharer {
 
   /** Looks for what waits, and does what is to be done now for the first of it. */
   async step(signal: AbortSignal): Promise<void> {
+    await this.#stepNetworkKeys(signal);
     this.#scan();
     const { keys, height, timeMs, state } = { ...this.#init, ...this.#init.head() };
     const epoch = this.#epoch();
@@ -218,6 +232,17 @@ export class Resharer {
     if (bodies.length === 0) return;
     await this.#init.spread(boxes, signal);
     await this.#send(bodies, height, signal);
+  }
+
+  /** One transaction at a time: a deal that arrives after its key settled is refused, and would block the nonces after it. */
+  async #stepNetworkKeys(signal: AbortSignal): Promise<void> {
+    const { networkKeys, head } = this.#init;
+    const { height } = head();
+    this.#hasKeyProgress = false;
+    const step = networkKeys?.fresh() ? networkKeys.dealer.next(this.#get, height + 1) : undefined;
+    if (step === undefined) return;
+    await this.#send([step], height, signal);
+    this.#hasKeyProgress = head().height > height;
   }
 
   #done(name: string, id: Uint8Array): void {

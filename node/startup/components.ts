@@ -9,6 +9,7 @@ import { Replication } from '../replication/replication.ts';
 import { bodyBlocks, summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
 import type { Network } from '../network/network.ts';
 import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
+import { NetworkKeyDealer } from '../proxy/network-key-dealer.ts';
 import { Resharer } from '../proxy/resharer.ts';
 import { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
 import { ChartFetcher } from '../replication/chart-fetcher.ts';
@@ -314,9 +315,13 @@ function openProxy(core: Core, evidence: EvidenceRelay): ReencryptionProxy {
 
 /** A node's own transactions go the way of its people's: durable here until a block has them. */
 function openResharer(core: Core, replication: Replication, relay: TransactionRelay): Resharer {
-  const { application, network } = core;
+  const { application, network, driver, roster } = core;
   return new Resharer({
     ...core,
+    networkKeys: {
+      dealer: new NetworkKeyDealer(core),
+      fresh: () => driver.freshness().statements >= quorum(roster.members().length),
+    },
     head: () => ({ ...headOf(application), state: application.state }),
     timeAt: (height) => {
       const known = application.blockAt(height);

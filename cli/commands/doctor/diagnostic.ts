@@ -11,6 +11,7 @@ export interface Diagnostic {
     | 'ports'
     | 'api'
     | 'network'
+    | 'shares'
     | 'pages'
     | 'tls'
     | 'member'

@@ -3,6 +3,7 @@ import { CLOCK_OFFSET_MS_MAX } from '#node/consensus/head-statements.ts';
 import { nodeVersion } from '#node/version.ts';
 import { describeNetworkCondition, exitCodeForStatus, networkAdvice } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+import { diagnoseNetworkKey } from './network-key.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
 export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
@@ -11,6 +12,7 @@ export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
     clockDiagnostic(status),
     releaseDiagnostic(status),
     rulesDiagnostic(status),
+    ...diagnoseNetworkKey(status),
   ];
 }
 

@@ -92,6 +92,8 @@ export const statusSchema = z.object({
       coming: z.nullable(integer),
     }),
   ),
+  /** How many network keys have settled, how many wait to be created or re-shared, and which members have yet to confirm. */
+  networkKey: z.optional(z.object({ settled: integer, pending: integer, waitingFor: z.array(hex32) })),
   /** Once this node has counted. */
   copies: z.optional(copiesSchema),
   /** What was missing on this node's disk when it started, and is not there again. */

@@ -90,8 +90,10 @@ export async function waitReady(
   return ready;
 }
 
-/** Working, and connected to every other node that should be there. */
+/** Working, connected to every other node that should be there, and done with the network key if all members are there. */
 function isReady(status: NodeStatus, names: readonly string[]): boolean {
   const others = status.validators.filter((validator) => !validator.self && names.includes(validator.name));
+  const isComplete = others.length === status.validators.length - 1;
+  if (isComplete && (status.networkKey?.waitingFor.length ?? 0) > 0) return false;
   return status.condition === 'working' && others.every((validator) => validator.connected);
 }

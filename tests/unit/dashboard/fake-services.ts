@@ -325,6 +325,11 @@ export class FakeServices implements NodeServices {
     return Promise.resolve({ answers: [utf8('answer')], refusals: [] });
   }
 
+  keyAnswers(args: { requester: Uint8Array }): ReturnType<NodeServices['keyAnswers']> {
+    this.#note('keyAnswers', args);
+    return Promise.resolve({ answers: [utf8('answer')], refusals: [] });
+  }
+
   #note(name: string, args: unknown): void {
     this.calls.push({ name, args });
     if (this.failure !== undefined) throw this.failure;

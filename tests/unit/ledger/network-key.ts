@@ -1,6 +1,20 @@
-import { concatBytes, kdf, DOMAIN, toHex, uint32, type NodeKeys } from '#crypto';
+import {
+  answerUnlock,
+  openUnlockAnswer,
+  sealUnlockAnswer,
+  concatBytes,
+  kdf,
+  DOMAIN,
+  toHex,
+  uint32,
+  type NodeKeys,
+} from '#crypto';
 import {
   membersAt,
+  readInstitution,
+  readKeyRequest,
+  readNetworkKey,
+  unlockContextOf,
   readNewestNetworkKey,
   readNonce,
   signTransaction,
@@ -29,15 +43,11 @@ export function signAsNode<K extends TransactionKind>(
 }
 
 /** A node's real dealer, with the same randomness in every run. */
-export function dealerOf(
-  { chainId, height }: Chain,
-  keys: NodeKeys,
-  formerKeys: NodeKeys[] = [],
-): NetworkKeyDealer {
+export function dealerOf({ chainId, height }: Chain, keys: NodeKeys): NetworkKeyDealer {
   let draws = 0;
   const random = (length: number): Uint8Array =>
     kdf(DOMAIN.devnet, concatBytes(keys.id, uint32(height)), [uint32(draws++)], length);
-  return new NetworkKeyDealer({ backend: { ...backend, random }, chainId, keys, formerKeys });
+  return new NetworkKeyDealer({ backend: { ...backend, random }, chainId, keys });
 }
 
 /** Lets these nodes take turns until none has anything to send. `send` returns 'ok' or the ledger's refusal. */
@@ -64,4 +74,25 @@ export function settleNetworkKey(
 ) {
   runDealers(chain, names.map(node), (keys, step) => chain.apply(signAsNode(chain, keys, step)));
   return readNewestNetworkKey(chain.get)!;
+}
+
+/** A holder's signed answer to a committed key request, made with a wrong share unless `share` is given. */
+export function unlockEvidence(
+  chain: Consortium,
+  request: Uint8Array,
+  name: string,
+  share: Uint8Array = new Uint8Array(32).fill(1),
+): Bodies['evidence.unlock'] {
+  const entry = readKeyRequest(chain.get, request)!;
+  const context = unlockContextOf(chain.chainId, entry, readNetworkKey(chain.get, entry.networkKey)!);
+  const { id, validator, seal } = node(name);
+  const holder = readInstitution(chain.get, id)!;
+  const steady = { ...backend, random: (length: number) => new Uint8Array(length) };
+  const made = {
+    ...answerUnlock(steady, context, holder.index, share),
+    innerKeys: entry.items.map(() => null),
+  };
+  const box = sealUnlockAnswer(backend, context, made, { id, ...validator }, seal.publicKey);
+  const { answer, signature } = openUnlockAnswer(backend, context, holder, seal, box)!;
+  return { request, node: id, answer, signature };
 }

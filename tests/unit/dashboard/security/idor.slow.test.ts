@@ -160,6 +160,11 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
     status: () => 200,
     isByAsker: true,
   },
+  'POST /key-answers': {
+    ask: ({ name }) => to('POST', '/key-answers', { request: hexOf(`key request of ${name}`) }),
+    status: () => 200,
+    isByAsker: true,
+  },
   'POST /releases': {
     ask: ({ person }) => {
       const items = [{ record: hexOf('record'), slot: 0 }];

@@ -3,6 +3,7 @@ import { voteBytes } from '#consensus';
 import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { epochAt, identityKeyBytes, MOVE_WINDOW_MS, readHeld, readInstitution, readResharing, reshareThreshold, RULES, validatorsAt, type Bodies, type TransactionKind } from '#consensus/ledger';
 import { addStandardActors, backend, GRANT_NONCE, id32, INSTITUTIONS, link, node, person, recordId } from '../../../unit/ledger/consortium.ts';
+import { settleNetworkKey } from '../../../unit/ledger/network-key.ts';
 import { addVersion4, bodyOf, createMatrixFixture, type Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
 
@@ -68,6 +69,7 @@ export function useEveryKind(chain: Recorder): void {
   const maria = person('maria').id;
   chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [id32('identifier')] });
   reshareDeposit(chain);
+  if (isVersion4) settleNetworkKey(chain);
   chain.must('maria', 'person.erase', { patient: maria });
   chain.must('north-admin-1', 'rules.propose', { version: chain.rules + 1, fromHeight: chain.height + 50 });
 }
