@@ -6,7 +6,6 @@ import { bytesToNumberLE } from '@noble/curves/utils.js';
 import type { Backend } from '../backend/backend.ts';
 import { openBox, sealBox } from '../box.ts';
 import { concatBytes, uint32, uint64 } from '../bytes.ts';
-import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { decode, encode } from '../encoding.ts';
 import { divideScalar, lagrangeAtZero, sharePublic } from '../grant/polynomial.ts';
@@ -187,9 +186,8 @@ export function openUnlockAnswer(
         key === null ? null : expectBytes(key, 32, 'inner key'),
       ),
     };
-  } catch (error) {
-    if (error instanceof CryptoError) return undefined;
-    throw error;
+  } catch {
+    return undefined;
   }
 }
 

@@ -81,6 +81,8 @@ export class FourNodes {
         () => nodes.status(name)?.reachable === NODE_NAMES.length || undefined,
         'together',
       );
+    for (const name of NODE_NAMES)
+      await pollUntilDefined(() => nodes.status(name)?.networkKey?.settled === 1 || undefined, 'network key');
     return nodes;
   }
 
