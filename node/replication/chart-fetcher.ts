@@ -1,5 +1,14 @@
 import { equalBytes, toHex, type CID } from '#crypto';
-import { inChargeOf, readPerson, readRecord, type Get, type TransactionKind } from '#consensus/ledger';
+import {
+  inChargeOf,
+  readCare,
+  readPerson,
+  readRecord,
+  readTeam,
+  runningPeriods,
+  type Get,
+  type TransactionKind,
+} from '#consensus/ledger';
 import type { CommittedBlock } from '../ledger/ledger-application.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
@@ -19,7 +28,7 @@ const ROUND_RECORDS = 256;
 const PATIENTS_MAX = 10_000;
 
 /** Transactions after which another institution may be caring for the patient. */
-const CARE_CHANGE = /^(?:assignment\.|cover\.|guardianship\.|person\.receive)/;
+const CARE_CHANGE = /^(?:assignment\.|care\.open|cover\.|guardianship\.|person\.receive)/;
 const changesCare = (kind: TransactionKind): boolean => CARE_CHANGE.test(kind);
 
 export interface ChartFetcherInit {
@@ -141,13 +150,12 @@ export class ChartFetcher {
     return ids;
   }
 
-  /** Whether the patient, or one of her doctors or guardians, belongs to this institution. */
+  /** Whether the patient, or one of her doctors, guardians or teams, belongs to this institution. */
   #isCaredFor(patient: Uint8Array): boolean {
     const { clock, get, self } = this.#init;
-    return inChargeOf(get, patient, clock.now()).some((id) => {
-      const person = readPerson(get, id);
-      return person !== undefined && equalBytes(person.home, self);
-    });
+    const people = inChargeOf(get, patient, clock.now()).map((id) => readPerson(get, id));
+    const teams = runningPeriods(readCare(get, patient), clock.now()).map(({ team }) => readTeam(get, team));
+    return [...people, ...teams].some((one) => one !== undefined && equalBytes(one.home, self));
   }
 
   /** Undefined for an erased record, and for an id that is not a record's. */

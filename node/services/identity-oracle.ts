@@ -137,10 +137,10 @@ export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint
   );
 }
 
-/** Who may look for a patient: a doctor who has her before him, or an auditor to whom she turned. */
+/** Who may look for a patient: a doctor or receptionist who has her before him, or an auditor to whom she turned. */
 export function maySearchPatientsAt(get: Get, person: Uint8Array, institution: Uint8Array): boolean {
   const found = readPerson(get, person);
-  const isSeeker = found?.role === 'doctor' || found?.role === 'auditor';
+  const isSeeker = found?.role === 'doctor' || found?.role === 'staff' || found?.role === 'auditor';
   return isSeeker && found.status === 'active' && equalBytes(found.home, institution);
 }
 

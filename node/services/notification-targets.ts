@@ -1,6 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { decodeBlock } from '#consensus';
 import {
+  homeTeamDoctors,
   objectorsOf,
   readCustodians,
   readGuardians,
@@ -59,6 +60,7 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
     case 'guardianship.create':
     case 'guardianship.confirm':
     case 'guardianship.accept':
+    case 'card.consent':
     case 'erasure.request':
       return body.patient;
     case 'person.suspend':
@@ -78,7 +80,7 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
 function circleOf({ nodeId, get }: NotificationTargetsInit, timeMs: number) {
   return {
     withGuardians: (patient: Uint8Array) => [patient, ...readGuardians(get, patient, timeMs)],
-    doctors: (patient: Uint8Array) => readCustodians(get, patient),
+    doctors: (patient: Uint8Array) => [...readCustodians(get, patient), ...homeTeamDoctors(get, patient)],
     isHere: (home: Uint8Array | undefined) => home !== undefined && equalBytes(home, nodeId),
     person: (id: Uint8Array) => readPerson(get, id),
   };
@@ -110,6 +112,10 @@ function targetsForTransaction(
       const isHerOwn = equalBytes(sender, body.patient);
       return { kind: 'news', people: isHerOwn ? doctors(body.patient) : withGuardians(body.patient) };
     }
+    case 'care.open':
+    case 'card.set':
+    case 'card.block':
+      return { kind: 'news', people: withGuardians(body.patient) };
     case 'grant.create':
       return { kind: 'news', people: [body.delegate] };
     case 'person.erase':

@@ -47,7 +47,8 @@ interface Row {
 const TAG = '6f7574626f78';
 const ID_LENGTH = 32;
 /** Refusals that only mean that the ledger changed during an attempt. */
-const RACE = /^(?:nonce-|kit-|receipt|record-exists|sequence-wrong|tag-taken|recipient-not-allowed|expired)/;
+const RACE =
+  /^(?:nonce-|kit-|receipt|record-exists|sequence-wrong|tag-taken|recipient-not-allowed|readers-changed|expired)/;
 const LASTING_CODES: ReadonlySet<string> = new Set([
   'no-access',
   'input-invalid',

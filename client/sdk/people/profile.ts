@@ -189,8 +189,8 @@ export function profileBlock(
     /** Of the home institution. */
     readonly administrators: readonly PublicKeys[];
     readonly profile: Profile;
-    /** The patient whose profile an administrator corrects. */
-    readonly about?: Person;
+    /** The patient whose profile an administrator corrects, or a desk enters. */
+    readonly about?: Pick<Person, 'id' | 'keys'>;
   },
 ): Uint8Array {
   const { backend, chainId, keys } = connection;

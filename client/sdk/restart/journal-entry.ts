@@ -40,11 +40,15 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
   'emergency',
   'records',
   'isOn',
+  'team',
+  'bar',
+  'card',
   'provisional',
 ]);
 
 /** Kinds that clients send by themselves, and that nobody could be asked to enter again. */
-const AUTOMATIC_KINDS = /^(access\.|evidence\.|keyring\.update|grant\.extend|emergency\.confirm|network\.)/;
+const AUTOMATIC_KINDS =
+  /^(access\.|evidence\.|key\.request|keyring\.(?!give)|grant\.extend|emergency\.confirm|network\.)/;
 
 const TITLE_LENGTH_MAX = 120;
 /** Larger resources are not parsed for a title. */
@@ -60,6 +64,10 @@ export function journalBody(
   if (kind === 'grant.create') {
     const { patient, delegate, nonce } = body as Bodies['grant.create'];
     return { patient, delegate, grant: grantIdOf(sender, patient, nonce) };
+  }
+  if (kind === 'team.change') {
+    const { team, members } = body as Bodies['team.change'];
+    return { team, members: members.map(({ person }) => person) };
   }
   const isKept = (name: string): boolean =>
     KEPT_FIELDS.has(name) && !(kind === 'record.anchor' && name === 'records');

@@ -1,10 +1,13 @@
 /** The transactions that take access away or object to something, and how to tell from proven state whether one is in force. */
 import { equalBytes } from '#crypto';
 import {
+  isSameId,
   readAssignment,
+  readCare,
   readCovers,
   readErasureRequests,
   readGuardianships,
+  runningPeriods,
   STATE,
   stateKeys,
   type Bodies,
@@ -87,9 +90,41 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
       return verdictOn({ person, reason: null }, heights, keptHeight);
     },
   },
+  'team.remove': {
+    opposites: ['team.change'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const { members = [] } = (await state.entry(STATE.team, body.team, options)) ?? {};
+      const heights = members.flatMap(({ person, sinceHeight }) =>
+        equalBytes(person, body.person) ? sinceHeight : [],
+      );
+      return verdictOn(body, heights, keptHeight);
+    },
+  },
+  'care.end': {
+    opposites: ['care.open'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const { get, header } = await state.read([stateKeys.care(body.patient)], options);
+      const care = readCare(get, body.patient);
+      const period = runningPeriods(care, header?.time ?? 0).find(({ team }) => equalBytes(team, body.team));
+      if (!body.bar) return verdictOn(body, period ? [period.height] : [], keptHeight);
+      if (care.barred.some((team) => equalBytes(team, body.team))) return 'in-force';
+      // A card or a referral would not have lifted the bar.
+      return period?.ground === 'patient' && period.height > keptHeight ? 'superseded' : body;
+    },
+  },
+  'card.block': {
+    opposites: [],
+    async inspect(body, { connection: { state }, options }) {
+      return isSameId((await state.entry(STATE.care, body.patient, options))?.card, body.card)
+        ? body
+        : 'in-force';
+    },
+  },
   'emergency.unshare': {
-    opposites: ['emergency.share'],
+    opposites: ['emergency.share', 'emergency.allow'],
     async inspect(body, { connection, keptHeight, options }) {
+      const care = await connection.state.entry(STATE.care, body.patient, options);
+      if (care?.emergency) return verdictOn(body, [care.emergencyHeight], keptHeight);
       const deposit = await connection.state.entry(STATE.sharing, body.patient, options);
       if (deposit?.endedHeight !== null) return 'in-force';
       if (deposit.height <= keptHeight) return body;

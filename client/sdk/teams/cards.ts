@@ -1,4 +1,4 @@
-import { deriveCardKeys, encodeCard, equalBytes } from '#crypto';
+import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes } from '#crypto';
 import { isSameId, STATE, type Bodies } from '#consensus/ledger';
 import { resourceRecord } from '../records/resource-record.ts';
 import { ClientError } from '#node/api';
@@ -6,10 +6,11 @@ import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { OWNER_RECORD, ownerResource } from '../people/owner-resource.ts';
-import { completeProfile, type ProfileInit } from '../people/profile.ts';
+import { completeProfile, profileBlock, type ProfileInit } from '../people/profile.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
+import { readRoster } from '../consortium/roster.ts';
 
 export interface EnrolInit {
   readonly profile: ProfileInit;
@@ -17,7 +18,7 @@ export interface EnrolInit {
   readonly team: Uint8Array;
   /** Whether she agrees to emergency access, see `carePeriods.allowEmergency`. */
   readonly emergency: boolean;
-  /** From `identities.check`, so that a second enrolment is detected. */
+  /** From `identities.check` with the sender's own id, so that a second enrolment is detected. */
   readonly identifiers?: readonly Uint8Array[];
   /** 32 random bytes. Pass the same again to finish an enrolment that was interrupted, without creating a second patient. */
   readonly cardRoot?: Uint8Array;
@@ -42,16 +43,34 @@ export class Cards {
    * const { patient, card } = await receptionist.cards.enrol({ profile, team: practice, emergency: true });
    */
   async enrol(init: EnrolInit, options: CallOptions = {}): Promise<{ patient: Uint8Array; card: string }> {
-    const { backend, chainId, state, submission } = this.#connection;
+    const { backend, blocks, chainId, state, submission } = this.#connection;
     const { team, emergency, identifiers = [], cardRoot = backend.random(32) } = init;
     if (cardRoot.length !== 32) throw new ClientError('input-invalid', { what: 'cardRoot' });
     const profile = completeProfile(init.profile);
     const { id: patient, publicKeys: card } = deriveCardKeys(backend, cardRoot);
     if ((await state.entry(STATE.person, patient, options)) === undefined) {
-      const { seal } = deriveCardKeys(backend, backend.random(32)).publicKeys;
+      const { publicKeys: standIn } = derivePersonKeys(backend, backend.random(32));
+      const home = (await state.entry(STATE.team, team, options))?.home;
+      const { administrators } =
+        (await readRoster(this.#connection, options)).find(({ id }) => isSameId(home, id)) ?? {};
+      if (administrators === undefined) throw new ClientError('not-found', { what: 'team' });
+      const block = profileBlock(this.#connection, {
+        role: 'patient',
+        administrators,
+        profile,
+        about: { id: patient, keys: standIn },
+      });
       await submission.submit(
         'person.enrol',
-        { patient, card, seal, profile: null, identifiers, team, emergency },
+        {
+          patient,
+          card,
+          seal: standIn.seal,
+          profile: await blocks.putRaw(block, options),
+          identifiers,
+          team,
+          emergency,
+        },
         options,
       );
     }

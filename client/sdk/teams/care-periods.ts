@@ -169,7 +169,7 @@ export class CarePeriods {
 
   /**
    * Lets the doctor of a countersigned emergency read the summary scope: who the patient is, her allergies, medicines and
-   * conditions. Enough institutions together could read those unseen. `emergencies.optOut` ends it.
+   * conditions. Enough institutions together could read those unseen. `emergencies.unshare` ends it.
    */
   async allowEmergency(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#keyrings.addLockedReader(

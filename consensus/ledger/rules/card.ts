@@ -65,11 +65,13 @@ const enrol: Rule<'person.enrol'> = (run, { body }) => {
         referrers: [],
         consentedAtMs: timeMs,
         sinceMs: timeMs,
+        height,
         untilMs: null,
       },
     ],
     card: id,
     emergency: body.emergency ? hash : null,
+    emergencyHeight: height,
     enrolment: { by: sender.id, timeMs },
   });
   return { patient: id, persons: team.members.map(({ person }) => person), audit: { subject: team.id } };

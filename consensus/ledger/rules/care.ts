@@ -80,6 +80,7 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
     openedBy: sender.id,
     card,
     sinceMs: present?.sinceMs ?? context.timeMs,
+    height: context.height,
     untilMs,
   };
   // Opening never takes anything away; that is what `care.end` is for.

@@ -104,7 +104,10 @@ const allowEmergency: Rule<'emergency.allow'> = (run, { body }) => {
   const deposit = readSharing(state.get, patient);
   if (deposit?.endedHeight === null)
     putDeposit(run, 'emergency', { ...deposit, endedHeight: context.height });
-  updateCare(run, patient, { emergency: readCare(state.get, patient).emergency ?? hash });
+  updateCare(run, patient, {
+    emergency: readCare(state.get, patient).emergency ?? hash,
+    emergencyHeight: context.height,
+  });
   storeLockedBoxes(run, body);
   return { patient, audit: {} };
 };

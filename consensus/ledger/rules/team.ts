@@ -83,7 +83,10 @@ const changeTeam: Rule<'team.change'> = (run, { body }) => {
   const added = body.members.map(({ person, signKey, isLead }) => {
     const member = newMember(run, team.home, person, isLead);
     require(equalBytes(readPerson(state.get, person)?.keys.sign ?? person, signKey), 'readers-changed');
-    return member;
+    return {
+      ...member,
+      sinceHeight: findMember(state.get, team.id, person)?.sinceHeight ?? member.sinceHeight,
+    };
   });
   const staying = key ? presentMembers(state.get, team) : team.members;
   const members = [...staying.filter(({ person }) => !includesId(named, person)), ...added];

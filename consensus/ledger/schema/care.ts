@@ -123,6 +123,8 @@ const periodShape = objectShape({
   referrers: listShape(idShape, 0, CARE_PERIODS_MAX),
   consentedAtMs: timeShape,
   sinceMs: timeShape,
+  /** The block that last opened it. */
+  height: heightShape,
   /** Null for the home team. */
   untilMs: orNull(timeShape),
 });
@@ -136,6 +138,7 @@ export const CARE_STATE = {
     card: idOrNull,
     /** The transaction that switched emergency access on. Emergencies name it in place of a deposit. */
     emergency: idOrNull,
+    emergencyHeight: heightShape,
     /** Present while she is unclaimed. */
     enrolment: orNull(objectShape({ by: idShape, timeMs: timeShape })),
     /** The last `card.consent`. */
@@ -172,6 +175,7 @@ export const readCare = (get: Get, patient: Id): PatientCare =>
     barred: [],
     card: null,
     emergency: null,
+    emergencyHeight: 0,
     enrolment: null,
     consent: null,
     consentCount: 0,

@@ -123,6 +123,11 @@ function peopleLists(
       memory.set(homeKey(sender), home);
       return [directoryListKeys.people(home, role)];
     }
+    case 'person.enrol': {
+      const home = memory.get(homeKey(sender));
+      if (home !== undefined) memory.set(homeKey(person), home);
+      return ofHome('patient');
+    }
     case 'person.move':
       memory.set(requestedHomeKey(person), (body as Bodies['person.move']).home);
       return ofHome('move');

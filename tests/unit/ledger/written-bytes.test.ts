@@ -16,6 +16,8 @@ import {
   newestScene,
   type MatrixFixture,
 } from './permissions/matrix-fixture.ts';
+import { careBodies, useCareKinds } from './care-teams.ts';
+import { unlockEvidence } from './network-key.ts';
 
 const rowOf = (what: string, chain: Consortium): string => `${what} ${toHex(chain.state.root).slice(0, 16)}`;
 
@@ -128,7 +130,15 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   const mailed = signMailReport(signer, chain, { patient, doctors: [person('alice').id] });
   expect(chain.apply(mailed)).toBe('ok');
   rows.push(rowOf('alert.mailed', chain));
-  expect(rows).toHaveLength(added.length);
+  useCareKinds(chain, (request) =>
+    chain.must('day nurse', 'evidence.unlock', unlockEvidence(chain, request, 'east')),
+  );
+  rows.push(rowOf('care teams', chain));
+  // The scene itself has the network key's kinds.
+  const together = [...Object.keys(careBodies(chain, patient)), 'evidence.unlock', 'key.deal', 'key.confirm'];
+  expect(
+    added.filter((kind) => !together.includes(kind) && !rows.some((row) => row.startsWith(`${kind} `))),
+  ).toEqual([]);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
     person.correct f6b59f11057406dc

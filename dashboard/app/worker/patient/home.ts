@@ -24,7 +24,13 @@ export interface PatientHome {
 
 const AUDIT_SCAN_LIMIT = 50;
 /** Automatic key upkeep, which would crowd out what people did. The full history lists it. */
-const ROUTINE_KINDS: ReadonlySet<string> = new Set(['grant.extend', 'keyring.update']);
+const ROUTINE_KINDS: ReadonlySet<string> = new Set([
+  'grant.extend',
+  'keyring.seal',
+  'keyring.start',
+  'keyring.supplement',
+  'keyring.update',
+]);
 
 export async function getPatientHome(context: WorkerContext): Promise<PatientHome> {
   const chart = ownChartAccess(context);

@@ -33,6 +33,12 @@ it('a patient who never signs in is referred, treated and discharged, and later 
     write,
     read,
   } = await openRegion();
+  const [administrator] = administratorsAt(network, 0);
+  const { entries } = await administrator.people.listed([administrator.nodeId], ['patient']);
+  expect([
+    entries.length,
+    await administrator.profiles.of(await administrator.people.find(patient)),
+  ]).toMatchObject([1, ERNA]);
   await write(gp, 'check-up');
   expect(await failureCode(read(desk))).toBe('no-access');
   expect(await failureCode(read(nightNurse))).toBe('no-access');
@@ -53,7 +59,6 @@ it('a patient who never signs in is referred, treated and discharged, and later 
   await write(successor, 'review');
   expect(newestSerial(network, patient)).toBe(2);
 
-  const [administrator] = administratorsAt(network, 0);
   const erna = await recover(network, patient, 'erna', (subject) =>
     administrator.cards.consent({ patient, subject, card }),
   );

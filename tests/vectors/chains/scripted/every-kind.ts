@@ -3,9 +3,10 @@ import { voteBytes } from '#consensus';
 import { encodeEvidence, type SignedVote } from '#consensus/pbft';
 import { epochAt, identityKeyBytes, MOVE_WINDOW_MS, readHeld, readInstitution, readResharing, reshareThreshold, RULES, validatorsAt, type Bodies, type TransactionKind } from '#consensus/ledger';
 import { addStandardActors, backend, GRANT_NONCE, id32, INSTITUTIONS, link, node, person, recordId } from '../../../unit/ledger/consortium.ts';
-import { settleNetworkKey } from '../../../unit/ledger/network-key.ts';
+import { settleNetworkKey, unlockEvidence } from '../../../unit/ledger/network-key.ts';
 import { addVersion4, bodyOf, createMatrixFixture, type Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
+import { useCareKinds } from '../../../unit/ledger/care-teams.ts';
 
 /** Kinds that the scene of the role matrix has not used yet, in an order in which all of them apply. */
 const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?: Patient])[] = [
@@ -62,6 +63,7 @@ export function useEveryKind(chain: Recorder): void {
   for (const [sender, kind, patient = 'maria'] of steps)
     chain.must(sender, kind, bodyOf(chain, kind, sender, patient, played) as Bodies[typeof kind]);
   if (isVersion4) {
+    useCareKinds(chain, (request) => chain.must('day nurse', 'evidence.unlock', unlockEvidence(chain, request, 'east')));
     const proof = chain.recoveryProof('tom', 'recovered tom');
     chain.expect('ok', chain.signWith('recovered tom', 'tom', 'recovery.prove', proof));
   }
