@@ -1,6 +1,5 @@
 import { xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { ml_kem768_x25519 as xWing } from '@noble/post-quantum/hybrid.js';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   categorySeed,
@@ -21,6 +20,7 @@ import {
   utf8,
   verifyKeyBox,
 } from '#crypto';
+import { fc } from '../../seeded.ts';
 
 const bytes = (fill) => new Uint8Array(32).fill(fill);
 const tag = (name) => `phr-mesh/v1/${name}`;
@@ -137,7 +137,7 @@ describe('a supplement', () => {
         fc.nat(block.length - 1),
         (at) => !openBoth(generation, flipped(block, at)) && !openBoth(generation, block.slice(0, at)),
       ),
-      { seed: 1, numRuns: 50 },
+      { numRuns: 50 },
     );
   });
 });

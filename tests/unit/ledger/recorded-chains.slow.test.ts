@@ -66,8 +66,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: 'e6b53d0cebbc012f7be0f0708eee6245ad23d5b51806037478ad10d7a002a538',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 69 } },
+    root: '7c757ba64e97db2972c872db163e6e9be204fe75deb59e30eca50e2378a3e1f1',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 88 } },
     refusals: 102,
   },
   'rules-4-genesis.chain': {

@@ -141,25 +141,30 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   ).toEqual([]);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-    person.correct f6b59f11057406dc
-    keyring.give 08d0e3c9fad2a8ad
-    keyring.start 00ac9b4a07897f15
-    keyring.supplement 97062c362414e14a
-    grant.extend 5320bb716472cf5f
-    recovery.endorse 69899af3efb21fee
-    guardianship.accept 68a8a3031ba57bb4
-    erasure.request 4b40c727f081e2ca
-    erasure.cancel 4cf7f549d20d4182
-    emergency.confirm 979b5df97668d0ca
-    alert.consent 0061183708447100
-    alert.limits 3f4afda4049b326d
-    alert.acknowledge d0eec46066d4851d
-    membership.update 30b01130fe75e990
-    membership.object 7196eae4627cb247
-    membership.finish 2db776b8a92bdb88
-    network.restart 75dcb0f06cc6f907
-    recovery.prove 6f5eec97242fc80c
-    alert.mailed f0f8e89d0138d36e
+    person.correct c6ccd0e6b6e4a731
+    keyring.give cc44a4104b44a0b3
+    keyring.start 6aa51402b515bde1
+    keyring.supplement d030418d4615fe91
+    team.set 878da37e51b66735
+    keyring.seal 511e91846d75117b
+    card.set c9143699ca0e672f
+    person.close 453bcbc2288f35b8
+    grant.extend 7b80322f30d290c8
+    recovery.endorse 279e6c161c0c3f4b
+    guardianship.accept 3a35b9f024c1cf4f
+    erasure.request 0c1c5499014f5c0a
+    erasure.cancel 2ea315ce1f53a201
+    emergency.confirm 8ad56e965ba37792
+    alert.consent 749816aff0a1c4c6
+    alert.limits fdf762ad5fdc25b0
+    alert.acknowledge 6b6067a5db4ffe98
+    membership.update f7bb83a7100222d6
+    membership.object 8687a1027d1e8cdc
+    membership.finish f9339ab0acfa2f01
+    network.restart 3c4c88f2b1f85eb9
+    recovery.prove b78d52d919f1fd3e
+    alert.mailed 8fe2c113317d7482
+    care teams 84bd4b0fdc5f57eb
     "
   `);
 });

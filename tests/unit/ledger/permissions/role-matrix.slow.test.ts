@@ -86,6 +86,20 @@ test('who may do what under version 1: towards the own patient / towards another
     keyring.give          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     keyring.start         unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     keyring.supplement    unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    team.set              unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    team.change           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    team.remove           unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
+    keyring.seal          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    key.request           unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    care.open             unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    care.extend           unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
+    care.end              unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
+    person.enrol          unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    card.set              unknown       inactive      later         later         role          later         later         later         later         role          role          later         inactive
+    card.block            unknown       inactive      later         later         role          later         later         later         later         role          role          later         inactive
+    card.consent          unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    person.close          unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
+    emergency.allow       unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     record.anchor         unknown       inactive      + / no        + / no        + / patient   + / no        +             no            no            role          role          role          inactive
     record.erase          unknown       inactive      + / no        + / no        role          role          role          role          role          role          role          role          inactive
     grant.request         unknown       inactive      role          role          role          +             +             +             +             +             role          role          inactive
@@ -124,12 +138,13 @@ test('who may do what under version 1: towards the own patient / towards another
     emergency.countersign unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     emergency.end         unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          + / home      inactive
     emergency.review      unknown       inactive      + / no        + / no        role          role          role          role          role          role          +             +             inactive
-    alert.consent         unknown       inactive      later         later         role          role          role          role          role          role          role          role          inactive
+    alert.consent         unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     alert.limits          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     alert.mailed          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     alert.acknowledge     unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     evidence.equivocation unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.proxy        unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
+    evidence.unlock       unknown       inactive      later         later         role          later         later         later         later         later         later         later         inactive
     membership.admit      unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     membership.remove     unknown       inactive      role          role          role          role          role          role          role          role          role          few           inactive
     membership.vote       unknown       inactive      role          role          role          role          role          role          role          role          role          + / again     inactive
@@ -139,6 +154,8 @@ test('who may do what under version 1: towards the own patient / towards another
     reshare.deal          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.confirm       unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.finish        unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
+    key.deal              unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
+    key.confirm           unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     "
@@ -165,6 +182,20 @@ test('who may do what under the newest rules: towards the own patient / towards 
     keyring.give          unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     keyring.start         unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     keyring.supplement    unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
+    team.set              unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
+    team.change           unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    team.remove           unknown       inactive      role          role          role          none          none          none          none          role          role          none          inactive
+    keyring.seal          unknown       inactive      + / care      care          role          + / care      care          care          care          role          role          role          inactive
+    key.request           unknown       inactive      care          care          role          care          care          care          care          role          role          role          inactive
+    care.open             unknown       inactive      none          none          role          none          none          none          none          role          role          role          inactive
+    care.extend           unknown       inactive      role          role          role          care          care          care          care          role          role          care          inactive
+    care.end              unknown       inactive      none / no     no            role          no            no            no            no            role          role          role          inactive
+    person.enrol          unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    card.set              unknown       inactive      + / no        no            role          no            no            no            no            role          role          no            inactive
+    card.block            unknown       inactive      none / no     none / no     role          none / no     no / none     none / no     no / none     role          role          none / no     no
+    card.consent          unknown       inactive      role          role          role          role          role          role          role          role          role          wrong-status  inactive
+    person.close          unknown       inactive      role          role          role          + / no        no            no            no            role          role          + / no        inactive
+    emergency.allow       unknown       inactive      box / no      no            role          no            no            no            no            role          role          role          inactive
     record.anchor         unknown       inactive      + / no        keys / no     + / patient   + / no        +             no            no            role          role          role          inactive
     record.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
     grant.request         unknown       inactive      role          role          role          +             +             +             +             +             role          role          inactive
@@ -195,7 +226,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     identity.publish      unknown       inactive      role          role          role          role          role          role          role          role          role          invalid       inactive
     dashboard.declare     unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     emergency.share       unknown       inactive      + / no        keys / no     role          open / no     keys          no            no            role          role          role          inactive
-    emergency.unshare     unknown       inactive      + / no        keys / no     role          role          role          role          role          role          role          role          inactive
+    emergency.unshare     unknown       inactive      + / no        keys / no     role          no            no            no            no            role          role          role          inactive
     recovery.share        unknown       inactive      + / no        no            role          no            no            no            no            no            no            no            inactive
     recovery.unshare      unknown       inactive      sharing-off   sharing-off   role          sharing-off   sharing-off   sharing-off   sharing-off   sharing-off   sharing-off   sharing-off   inactive
     emergency.confirm     unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
@@ -203,12 +234,13 @@ test('who may do what under the newest rules: towards the own patient / towards 
     emergency.countersign unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     emergency.end         unknown       inactive      + / no        keys / no     role          + / no        +             no            no            role          role          + / home      inactive
     emergency.review      unknown       inactive      + / no        keys / no     role          role          role          role          role          role          +             +             inactive
-    alert.consent         unknown       inactive      + / no        keys / no     role          role          role          role          role          role          role          role          inactive
+    alert.consent         unknown       inactive      + / no        keys / no     role          no            no            no            no            role          role          role          inactive
     alert.limits          unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     alert.mailed          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     alert.acknowledge     unknown       inactive      role          role          role          + / no        +             no            +             role          role          role          inactive
     evidence.equivocation unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.proxy        unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
+    evidence.unlock       unknown       inactive      invalid       invalid       role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     membership.admit      unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     membership.remove     unknown       inactive      role          role          role          role          role          role          role          role          role          few           inactive
     membership.vote       unknown       inactive      role          role          role          role          role          role          role          role          role          + / again     inactive
@@ -218,6 +250,8 @@ test('who may do what under the newest rules: towards the own patient / towards 
     reshare.deal          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.confirm       unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     reshare.finish        unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
+    key.deal              unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
+    key.confirm           unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          settled       inactive
     network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     "

@@ -250,6 +250,20 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     keyring.give          rules-not-in-force
     keyring.start         rules-not-in-force
     keyring.supplement    rules-not-in-force
+    team.set              rules-not-in-force
+    team.change           rules-not-in-force
+    team.remove           rules-not-in-force
+    keyring.seal          rules-not-in-force
+    key.request           rules-not-in-force
+    care.open             rules-not-in-force
+    care.extend           rules-not-in-force
+    care.end              rules-not-in-force
+    person.enrol          rules-not-in-force
+    card.set              rules-not-in-force
+    card.block            rules-not-in-force
+    card.consent          rules-not-in-force
+    person.close          rules-not-in-force
+    emergency.allow       rules-not-in-force
     record.anchor         person-unknown
     record.erase          person-unknown
     grant.request         person-unknown
@@ -280,7 +294,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     identity.publish      identity-key-invalid
     dashboard.declare     ok
     emergency.share       person-unknown role-not-allowed
-    emergency.unshare     not-permitted
+    emergency.unshare     not-permitted role-not-allowed
     recovery.share        not-permitted
     recovery.unshare      sharing-off
     emergency.confirm     rules-not-in-force
@@ -294,6 +308,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     alert.acknowledge     rules-not-in-force
     evidence.equivocation evidence-invalid
     evidence.proxy        evidence-invalid
+    evidence.unlock       rules-not-in-force
     membership.admit      ok
     membership.remove     institution-not-member
     membership.vote       proposal-unknown
@@ -303,6 +318,8 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     reshare.deal
     reshare.confirm
     reshare.finish
+    key.deal
+    key.confirm
     rules.propose         rules-settled
     network.restart       rules-not-in-force
     "
@@ -318,6 +335,20 @@ test('the answers towards nobody that differ under the newest rules', () => {
     keyring.give          person-unknown
     keyring.start         person-unknown
     keyring.supplement    person-unknown
+    team.set              no-network-key
+    team.change           team-unknown
+    team.remove           team-unknown
+    keyring.seal          person-unknown
+    key.request           not-in-care
+    care.open             person-unknown
+    care.extend           not-in-care
+    care.end              not-permitted
+    person.enrol          team-unknown
+    card.set              person-unknown
+    card.block            person-unknown
+    card.consent          person-unknown
+    person.close          person-unknown
+    emergency.allow       person-unknown
     grant.extend          person-unknown
     recovery.endorse      person-unknown
     recovery.prove        recovery-unknown
@@ -326,10 +357,12 @@ test('the answers towards nobody that differ under the newest rules', () => {
     erasure.request       person-unknown
     erasure.cancel        not-permitted
     emergency.share       person-unknown
+    emergency.unshare     not-permitted
     emergency.confirm     person-unknown
     alert.consent         person-unknown
     alert.limits          person-unknown
     alert.acknowledge     not-permitted
+    evidence.unlock       evidence-invalid
     membership.update     institution-not-member
     membership.object     proposal-unknown
     membership.finish     proposal-unknown

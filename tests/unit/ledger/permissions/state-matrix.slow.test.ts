@@ -113,6 +113,20 @@ test('who may do what towards a patient under version 1, in every state of hers'
     keyring.give |  |  |  |  |
     keyring.start |  |  |  |  |
     keyring.supplement |  |  |  |  |
+    team.set |  |  |  | - | -
+    team.change |  |  |  | - | -
+    team.remove |  |  |  |  |
+    keyring.seal |  |  |  |  |
+    key.request |  |  |  |  |
+    care.open |  |  |  |  |
+    care.extend |  |  |  |  |
+    care.end |  |  |  |  |
+    person.enrol |  |  |  |  |
+    card.set |  |  |  |  |
+    card.block |  |  |  |  |
+    card.consent |  |  |  |  |
+    person.close |  |  |  |  |
+    emergency.allow |  |  |  |  |
     record.anchor | patient guardian device custodian cover |  |  |  |
     record.erase | patient guardian |  |  |  |
     grant.request | custodian cover doctor delegate researcher |  |  |  |
@@ -157,6 +171,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     alert.acknowledge |  |  |  |  |
     evidence.equivocation |  |  |  | - | -
     evidence.proxy |  |  |  | - | -
+    evidence.unlock |  |  |  | - | -
     membership.admit | administrator | administrator | administrator | - | -
     membership.remove |  |  |  | - | -
     membership.vote | administrator | administrator | administrator | - | -
@@ -166,6 +181,8 @@ test('who may do what towards a patient under version 1, in every state of hers'
     reshare.deal |  |  |  | - | -
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -
+    key.deal |  |  |  | - | -
+    key.confirm |  |  |  | - | -
     rules.propose | administrator | administrator | administrator | - | -
     network.restart |  |  |  | - | -
     "
@@ -192,6 +209,20 @@ test('who may do what towards a patient under the newest rules, in every state o
     keyring.give | patient custodian |  |  |  |
     keyring.start | patient custodian |  |  |  |
     keyring.supplement | patient custodian |  |  |  |
+    team.set | administrator | administrator | administrator | - | -
+    team.change |  |  |  | - | -
+    team.remove |  |  |  |  |
+    keyring.seal | patient custodian |  |  |  |
+    key.request |  |  |  |  |
+    care.open |  |  |  |  |
+    care.extend |  |  |  |  |
+    care.end |  |  |  |  |
+    person.enrol |  |  |  |  |
+    card.set | patient |  |  |  |
+    card.block |  |  |  |  |
+    card.consent |  |  |  |  |
+    person.close | custodian administrator |  |  |  |
+    emergency.allow |  |  |  |  |
     record.anchor | patient device custodian cover |  |  |  |
     record.erase | patient |  |  |  |
     grant.request | custodian cover doctor delegate researcher |  |  |  |
@@ -236,6 +267,7 @@ test('who may do what towards a patient under the newest rules, in every state o
     alert.acknowledge | custodian cover delegate | custodian cover delegate | custodian cover delegate |  |
     evidence.equivocation |  |  |  | - | -
     evidence.proxy |  |  |  | - | -
+    evidence.unlock |  |  |  | - | -
     membership.admit | administrator | administrator | administrator | - | -
     membership.remove |  |  |  | - | -
     membership.vote | administrator | administrator | administrator | - | -
@@ -245,6 +277,8 @@ test('who may do what towards a patient under the newest rules, in every state o
     reshare.deal |  |  |  | - | -
     reshare.confirm |  |  |  | - | -
     reshare.finish |  |  |  | - | -
+    key.deal |  |  |  | - | -
+    key.confirm |  |  |  | - | -
     rules.propose |  |  |  | - | -
     network.restart | administrator | administrator | administrator | - | -
     "

@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { CONSORTIUM } from '#consensus/ledger';
-import { failureCode } from '../support/clinic.ts';
+import {
+  adoptNewestRules,
+  failureCode,
+  NOVEMBER,
+  openClinic,
+  registerAndApprove,
+  wearableReadings,
+} from '../support/clinic.ts';
 import { committedTransactions, newestSerial } from '../support/generations.ts';
 import {
   administratorsAt,
@@ -14,6 +21,8 @@ import {
   recover,
   wait,
 } from '../support/region.ts';
+import { deviceAnswer } from '#client/sdk';
+import { createNetworkKey } from '../support/network-key.ts';
 
 const idsOf = (...people) => new Set(people.map(({ keys }) => toHex(keys.id)));
 
@@ -160,4 +169,62 @@ it('care runs out, and an institution extends it only once by itself', async () 
   expect(await read(consultant)).toEqual(['Berg']);
   wait(network, 3 * DAY_MS);
   expect(await failureCode(read(consultant))).toBe('no-access');
+});
+
+it('clients repeat a removal, a bar, a block and an opt-out that a restart of the network undid', async () => {
+  const { network, gp, desk, consultant, nightNurse, ward, patient } = await openRegion();
+  await gp.carePeriods.open({ patient, team: ward });
+  const restore = network.backUp();
+  await consultant.teams.removeMember(ward, nightNurse.keys.id);
+  await gp.carePeriods.bar(patient, ward);
+  await gp.emergencies.unshare(patient);
+  await desk.cards.block(patient);
+  restore();
+  expect(await nightNurse.teams.mine()).toHaveLength(1);
+  for (const client of [consultant, gp, desk]) await client.restarts.check();
+  expect(await nightNurse.teams.mine()).toEqual([]);
+  expect(await gp.carePeriods.of(patient)).toMatchObject({
+    barred: [ward],
+    card: null,
+    emergency: null,
+    periods: [{ untilMs: null }],
+  });
+});
+
+it('a patient from before version 4 keeps her records, her device and her share when a ward renews her keys', async () => {
+  const { network, maria, bob } = await openClinic(3);
+  const patient = maria.keys.id;
+  const watch = network.client(network.person('watch'));
+  const selection = { categories: ['vital-signs'], months: [NOVEMBER] };
+  await maria.care.enrolDevice({
+    ...deviceAnswer(network.backend, { chainId: network.chainId, patient }, watch.keys),
+    ...selection,
+  });
+  const [first, second] = wearableReadings(2);
+  await watch.records.upload({ patient, records: [first] });
+  await adoptNewestRules(network);
+  await createNetworkKey(network);
+  const { grant } = await maria.sharing.grant({
+    patient,
+    delegate: bob.keys.id,
+    ...selection,
+    purpose: 'TREAT',
+    expiresAtMs: network.timeMs + DAY_MS,
+  });
+  const [lead, nurse] = [
+    await registerAndApprove(network, 'lead', 'doctor', 2),
+    await registerAndApprove(network, 'nurse', 'staff', 2),
+  ];
+  const team = await createTeam(network, 'Ward', 2, [lead, nurse]);
+  await nurse.carePeriods.admit({ card: (await maria.cards.issue(patient)).card, team });
+  await nurse.care.startGeneration(patient);
+  await watch.records.upload({ patient, records: [second] });
+  for (const { hits, complete } of [
+    await lead.records.search({ patient, ...selection, keywords: '*' }),
+    await bob.sharing.search({ grant, keywords: '*' }),
+  ])
+    expect([new Set(hits.map(({ compartment }) => compartment.generation)), complete]).toEqual([
+      new Set([0, 2]),
+      true,
+    ]);
 });
