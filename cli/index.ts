@@ -22,9 +22,5 @@ export {
   type StartNode,
 } from './commands/start.ts';
 export { checkNode, exitCodeForFindings, type CheckFinding } from './commands/check/command.ts';
-export {
-  DEVNET_NAME_PREFIX,
-  isDevnetGenesis,
-  isDevnetName,
-  readGenesisFile,
-} from './membership/genesis-file.ts';
+export { isDevnetGenesis, readGenesisFile } from './membership/genesis-file.ts';
+export { DEVNET_NAME_PREFIX, isDevnetName } from '#consensus/ledger';

@@ -4,7 +4,7 @@ import { createProcessIo, runCli, type StartNode } from './index.ts';
 import { dataLayout } from '#node/config';
 
 /** The composition root: the one place that knows every package. Loaded by `phr start` alone. */
-const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
+const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
   const [native, dashboards, { systemClock }, { createLogger }, { createNode }, { DiskSpace }] =
     await Promise.all([
       import('#crypto/native'),
@@ -22,6 +22,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot }) => {
     config,
     genesis,
     nodeRoot,
+    lineage,
     backend,
     logger,
     onRestartNeeded: restartAtExit,

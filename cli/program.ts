@@ -24,7 +24,7 @@ import { importCommand } from './commands/import/command.ts';
 import { initCommand } from './commands/init.ts';
 import { keysCommand } from './commands/keys.ts';
 import { recoverCommand } from './commands/recover.ts';
-import { memberCommand } from './commands/member.ts';
+import { memberCommand } from './commands/member/command.ts';
 import { moveCommand } from './commands/move.ts';
 import { openCommand } from './commands/open.ts';
 import { readCommand } from './commands/read.ts';

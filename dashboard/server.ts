@@ -372,6 +372,7 @@ class RequestRouter {
       client,
       session,
       agent: ctx.get('User-Agent'),
+      accept: ctx.get('Accept'),
     };
     if (presented === undefined) return stranger;
     // A browser always says where a changing request comes from; a cookie without that is not believed.

@@ -12,24 +12,45 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
+import { deriveNodeKeys, fromHex, toHex, type Backend, type NodeKeys } from '#crypto';
 import { syncDirectoryNow } from '#storage';
 
 /** The file of a node's root key. Its mode is 0600; a file that others can read is refused. */
 export const NODE_KEY_FORMAT = 'phr-mesh/node-key/1';
-const NODE_KEY_FILE_BYTES_MAX = 4096;
+const NODE_KEY_FILE_BYTES_MAX = 32 * 1024;
 const ROOT_BYTES = 32;
 
+const hex32 = z
+  .string()
+  .regex(/^[0-9a-f]{64}$/)
+  .transform((text) => fromHex(text));
 const nodeKeySchema = z.strictObject({
   format: z.literal(NODE_KEY_FORMAT),
   /** True for a key computed from a public seed. */
   devnet: z.boolean(),
   root: z.base64url().length(43),
+  lineage: z.strictObject({ institution: hex32, formerRoots: z.array(hex32) }).optional(),
 });
 
 export interface NodeKey {
   /** 32 bytes; every key of the node is derived from it. */
   root: Uint8Array;
   devnet: boolean;
+  lineage?: KeyLineage | undefined;
+}
+
+/** What a key inherits when it replaces another. */
+export interface KeyLineage {
+  /** The member's id, which is the hash of its first keys. */
+  readonly institution: Uint8Array;
+  /** The roots that it replaced, oldest first, back to the last one that was lost. They sign nothing. */
+  readonly formerRoots: readonly Uint8Array[];
+}
+
+/** The keys of a root, under the id of the member that they belong to. */
+export function nodeKeysOf(backend: Backend, root: Uint8Array, lineage: KeyLineage | undefined): NodeKeys {
+  const keys = deriveNodeKeys(backend, root);
+  return { ...keys, id: lineage?.institution ?? keys.id };
 }
 
 export const NODE_KEY_ERROR_CODES = [
@@ -62,6 +83,10 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
     format: NODE_KEY_FORMAT,
     devnet: key.devnet,
     root: Buffer.from(key.root).toString('base64url'),
+    lineage: key.lineage && {
+      institution: toHex(key.lineage.institution),
+      formerRoots: key.lineage.formerRoots.map(toHex),
+    },
   });
   let descriptor: number;
   try {
@@ -78,7 +103,9 @@ export function createNodeKeyFile(file: string, key: NodeKey): void {
   } finally {
     closeSync(descriptor);
   }
-  writeFileSync(unusedMarkerPath(file), markerContent(key.root), { mode: 0o600 });
+  // A member that replaces its key has voted before.
+  if (key.lineage === undefined)
+    writeFileSync(unusedMarkerPath(file), markerContent(key.root), { mode: 0o600 });
 }
 
 /** Lies beside a key from when it is made until its node starts for the first time. */
@@ -132,7 +159,7 @@ export function readNodeKeyFile(file: string): NodeKey {
   if (!parsed.success) throw new NodeKeyError('key-malformed', file);
   const root = new Uint8Array(Buffer.from(parsed.data.root, 'base64url'));
   if (root.length !== ROOT_BYTES) throw new NodeKeyError('key-malformed', file);
-  return { root, devnet: parsed.data.devnet };
+  return { root, devnet: parsed.data.devnet, lineage: parsed.data.lineage };
 }
 
 function parseJson(text: string): unknown {

@@ -21,6 +21,7 @@ import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
 import { createNodeContext, type NodeContext, type NodeInit } from './startup/node-context.ts';
 import { detectDataLoss, quarantineDamagedAccounts } from './startup/data-loss-check.ts';
 import { openComponents, type NodeComponents } from './startup/components.ts';
+import { ClientCensus } from './network/client-census.ts';
 import type { RosterPeer } from './network/roster.ts';
 import { VERSION_EXCHANGE_LIMITS, VERSION_EXCHANGE_PROTOCOL } from './network/version-exchange.ts';
 import { buildNodeStatus } from './monitoring/status.ts';
@@ -106,6 +107,13 @@ class RunningNode implements PhrNode {
     this.services = createNodeServices({
       ...parts,
       consults: this.#consults,
+      clients: new ClientCensus({
+        self: context.keys.id,
+        members: () => parts.roster.members(),
+        network: parts.network,
+        rows: parts.store,
+        clock: context.clock,
+      }),
       nodeId: context.keys.id,
       chainId: context.chainId,
       submitTimeoutMs: context.config.limits.submitTimeoutMs,

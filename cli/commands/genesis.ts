@@ -5,13 +5,14 @@ import {
   chainIdOf,
   defaultParameters,
   encodeGenesis,
+  isDevnetName,
   RULES_KNOWN,
   verifyGenesis,
   type Genesis,
 } from '#consensus/ledger';
 import { JSON_OPTION, printResult, required, UsageError, type Command } from '../command.ts';
-import { isDevnetName } from '../membership/genesis-file.ts';
 import {
+  ADMINISTRATORS_ADVISED,
   EntryError,
   entryFingerprint,
   institutionEntrySchema,
@@ -73,6 +74,12 @@ configuration names it as genesisFile.`,
     const chainId = toHex(chainIdOf(genesis));
     writeFileSync(outFile, bytes, { flag: 'wx' });
     const rows = entries.map((entry) => `${entry.name.padEnd(9)} fingerprint ${entryFingerprint(entry)}\n`);
+    const few = entries.filter(({ administrators }) => administrators.length < ADMINISTRATORS_ADVISED);
+    if (few.length > 0)
+      rows.push(
+        `\nFewer than three administrators: ${few.map(({ name }) => name).join(', ')}. We advise a third, because\n` +
+          'approving a doctor or voting takes two, and replacing a lost one takes seven days.\n',
+      );
     const result = { network, chainId, institutions: entries.map((entry) => entry.name) };
     return printResult(
       { options, io },

@@ -51,7 +51,8 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
     '--certificate <file>': 'PEM certificate chain, if the node serves TLS itself',
     '--certificate-key <file>': "the certificate's PEM key",
     '--administrator <file>': {
-      description: 'public keys of an administrator, from "phr keys"; approving doctors takes two',
+      description:
+        'public keys of an administrator, from "phr keys"; approving doctors takes two, so name three',
       repeatable: true,
     },
     '--devnet': 'create a development node, on loopback only',

@@ -10,7 +10,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { asPerson, PERSON_OPTIONS } from '../connect.ts';
-import { findMember } from './member.ts';
+import { findMember } from './member/lookup.ts';
 
 type MoveSubcommand = (client: PhrClient, args: CommandArgs) => Promise<ExitCode>;
 

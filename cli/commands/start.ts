@@ -1,7 +1,7 @@
 import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { CONFIG_OPTION, EXIT, type Command } from '../command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../membership/genesis-file.ts';
-import { readNodeKeyFile } from '#node/node-key.ts';
+import { readNodeKeyFile, type KeyLineage } from '#node/node-key.ts';
 import { whenAborted, withTimeout } from '../wait.ts';
 
 /** What a node is made of; the caller of `runCli` brings backend and logger. */
@@ -11,6 +11,7 @@ export interface NodeStartInputs {
   genesis: Uint8Array;
   /** The node's 32-byte root key. */
   nodeRoot: Uint8Array;
+  lineage: KeyLineage | undefined;
 }
 
 export interface RunningNode {
@@ -64,5 +65,5 @@ export function readNodeStartInputs(configFile: string): NodeStartInputs {
   const genesis = readGenesisFile(config.genesisFile);
   const key = readNodeKeyFile(config.nodeKeyFile);
   requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
-  return { config, genesis, nodeRoot: key.root };
+  return { config, genesis, nodeRoot: key.root, lineage: key.lineage };
 }

@@ -1,14 +1,8 @@
 import { readFileSync, statSync } from 'node:fs';
-import { decodeGenesis, type Genesis } from '#consensus/ledger';
+import { decodeGenesis, isDevnetName, type Genesis } from '#consensus/ledger';
 
 /** More than the largest genesis that the ledger accepts; the ledger has the exact bound. */
 const GENESIS_FILE_BYTES_MAX = 16 * 1024 * 1024;
-
-/**
- * Names of development networks begin so, and no other network's name does. The name is part of the genesis hash, so
- * the mark cannot be taken off a chain.
- */
-export const DEVNET_NAME_PREFIX = 'devnet-';
 
 export class GenesisFileError extends Error {
   override readonly name = 'GenesisFileError';
@@ -35,10 +29,6 @@ export function readGenesisFile(file: string): Uint8Array {
   }
   decodeGenesis(bytes);
   return bytes;
-}
-
-export function isDevnetName(name: string): boolean {
-  return name.startsWith(DEVNET_NAME_PREFIX);
 }
 
 export function isDevnetGenesis(genesis: Genesis | Uint8Array): boolean {

@@ -3,21 +3,22 @@ import { z } from 'zod';
 import {
   fromBase64Url,
   nodeIdOf,
-  sha256,
   toBase64Url,
-  toHex,
   verifyPublicKeys,
   type Backend,
   type NodeKeys,
   type PublicKeys,
 } from '#crypto';
 import type { Institution } from '#consensus/ledger';
+import { institutionFingerprint } from '#client/sdk';
 
 /**
  * What an institution shows the others before the first block: the public half of its node key, its addresses, and the
  * public keys of its first administrators. Entries are assembled to the genesis file.
  */
 export const INSTITUTION_ENTRY_FORMAT = 'phr-mesh/institution/1';
+/** Two must agree on most decisions, so an institution with three can lose one. */
+export const ADMINISTRATORS_ADVISED = 3;
 const ENTRY_FILE_BYTES_MAX = 256 * 1024;
 
 const key = (bytes: number) => z.base64url().length(Math.ceil((bytes * 4) / 3));
@@ -80,19 +81,24 @@ export function createInstitutionEntry(init: {
 
 /** The genesis entry of an institution, with every administrator's keys verified. @throws EntryError */
 export function institutionFromEntry(backend: Backend, entry: InstitutionEntry): Institution {
+  const institution = decodeEntry(entry);
+  if (!institution.administrators.every((keys) => verifyPublicKeys(backend, keys))) {
+    throw new EntryError('entry-keys-invalid', `the keys of an administrator of ${entry.name} prove nothing`);
+  }
+  return institution;
+}
+
+function decodeEntry({ name, peerId, addresses, ...entry }: InstitutionEntry): Institution {
   const validatorKey = fromBase64Url(entry.validatorKey);
   const sealKey = fromBase64Url(entry.sealKey);
   const administrators = entry.administrators.map(publicKeysFromText);
-  if (!administrators.every((keys) => verifyPublicKeys(backend, keys))) {
-    throw new EntryError('entry-keys-invalid', `the keys of an administrator of ${entry.name} prove nothing`);
-  }
   return {
     id: nodeIdOf(validatorKey, sealKey),
-    name: entry.name,
+    name,
     validatorKey,
     sealKey,
-    peerId: entry.peerId,
-    addresses: entry.addresses,
+    peerId,
+    addresses,
     administrators,
   };
 }
@@ -117,8 +123,7 @@ export function publicKeysFromText(text: PublicKeysText): PublicKeys {
 
 /** 16 hex digits that two people can compare by telephone. */
 export function entryFingerprint(entry: InstitutionEntry): string {
-  const bytes = new TextEncoder().encode(JSON.stringify(institutionEntrySchema.parse(entry)));
-  return toHex(sha256(bytes)).slice(0, 16);
+  return institutionFingerprint(decodeEntry(entry), entry.devnet);
 }
 
 /** Reads a JSON file of one shape. @throws EntryError `entry-unreadable`, `entry-malformed` */

@@ -68,6 +68,8 @@ export {
 export { createClient, type PhrClient } from './client.ts';
 export { connect } from './connect.ts';
 export type { ConsortiumView } from './consortium/consortium.ts';
+export { institutionFingerprint, matchesFingerprint, updateFingerprint } from './consortium/fingerprints.ts';
+export type { OpenProposal } from './consortium/open-proposals.ts';
 export { genesisRoster, type RosterEntry } from './consortium/roster.ts';
 export type { EventRange, LedgerEventPage } from './directory/event-pages.ts';
 export type { LedgerEventSummary } from './directory/ledger-events.ts';

@@ -40,7 +40,7 @@ export interface GenesisParameters {
 }
 
 export interface Institution {
-  /** Node id, 32 bytes: the hash of the two keys. */
+  /** Node id, 32 bytes: the hash of its first two keys. */
   id: Uint8Array;
   name: string;
   /** Ed25519, 32 bytes: votes and receipts. */
@@ -98,6 +98,16 @@ const genesisShape = objectShape<Genesis>({
     INSTITUTIONS_MAX,
   ),
 });
+
+/**
+ * Names of development networks begin so, and no other network's name does. The name is part of the genesis hash, so
+ * the mark cannot be taken off a chain.
+ */
+export const DEVNET_NAME_PREFIX = 'devnet-';
+
+export function isDevnetName(name: string): boolean {
+  return name.startsWith(DEVNET_NAME_PREFIX);
+}
 
 /** The parameters for `n` institutions unless a consortium chooses otherwise. */
 export function defaultParameters(n: number): GenesisParameters {

@@ -16,6 +16,7 @@ export interface HandlerRequest<Body> {
   session: string | undefined;
   /** What the sender says that it is. */
   agent: string | undefined;
+  accept: string | undefined;
   client: ClientKind;
   ip: string | undefined;
   /** The `Host` header: one of the names under which this node answers. */

@@ -2,7 +2,13 @@ import { DOMAIN, encode, fromHex, linkOf, parseLink, toBase64Url, toHex, verifyT
 import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
-import { CHAIN_BLOCKS_MAX, CHAIN_BYTES_MAX, sessionStatement, STORE_READ_BYTES_MAX } from '#node/api';
+import {
+  CHAIN_BLOCKS_MAX,
+  CHAIN_BYTES_MAX,
+  rulesOfClient,
+  sessionStatement,
+  STORE_READ_BYTES_MAX,
+} from '#node/api';
 import {
   ServiceError,
   type CertifiedHead,
@@ -81,6 +87,9 @@ function networkHandlers({ services, certificateExpiresAtMs, openApi }: HandlerD
         admissions: admissions.map(toHex),
       });
     },
+    'GET /clients': async ({ actor, signal }) => {
+      return replyJson({ members: await services.clients.collect(accountOf(actor), signal) });
+    },
     'GET /openapi.json': () => replyJson(openApi()),
   } satisfies Partial<RouteHandlers>;
 }
@@ -91,7 +100,7 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions }: 
       const { challenge, expiresAtMs } = challenges.issue(fromHex(body.person));
       return replyJson({ challenge: toBase64Url(challenge), expiresAtMs });
     },
-    'POST /session': ({ body, client, agent, token: presented }) => {
+    'POST /session': ({ body, client, agent, accept, token: presented }) => {
       const person = fromHex(body.person);
       const challenge = decodeBase64Field(body.challenge, 'challenge');
       const signature = decodeBase64Field(body.signature, 'signature', SIGNATURE_BYTES);
@@ -120,6 +129,8 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions }: 
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       // The session that it came with is over: nobody goes on with a token from before the sign-in.
       if (presented !== undefined) sessions.replace(presented, opened.token);
+      if (account.state === 'active')
+        services.clients.signedIn(rulesOfClient(accept), account.role === 'device' ? 'devices' : 'people');
       const { id, ...session } = opened;
       const facts = { session: id, by: client === 'page' ? 'browser' : client, state: account.state };
       const event = { name: 'signed-in', account: person, facts } as const;

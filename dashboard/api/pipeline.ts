@@ -26,6 +26,7 @@ export interface Caller {
   /** The live session that it came with; `ended` when it came with one that is no more. */
   session: { id: string } | 'ended' | undefined;
   agent?: string | undefined;
+  accept?: string | undefined;
 }
 
 export interface PipelineDeps {
@@ -78,6 +79,7 @@ export async function handleApiRequest(
         token: caller.token,
         session: typeof caller.session === 'object' ? caller.session.id : undefined,
         agent: caller.agent,
+        accept: caller.accept,
         client: caller.client,
         ip: caller.ip,
         host: ctx.get('Host').toLowerCase(),

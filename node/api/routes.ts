@@ -173,6 +173,8 @@ export const ROUTES = [
   { method: 'GET', path: '/refusals', access: 'active', response: 'refusalsSchema' },
   /** The service wants an administrator of the node's institution. */
   { method: 'GET', path: '/backups', access: 'active', response: 'backupsSchema' },
+  /** For administrators. */
+  { method: 'GET', path: '/clients', access: 'active', response: 'olderClientsSchema' },
   { method: 'GET', path: '/identity/key', access: 'active', response: 'identityKeySchema' },
   /** The service wants an administrator of the node's institution, or a doctor of it who asks for herself. */
   {

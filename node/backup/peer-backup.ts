@@ -1,4 +1,4 @@
-import { concatBytes, toHex, uint64, utf8, type Backend, type NodeKeys } from '#crypto';
+import { compareBytes, concatBytes, toHex, uint64, utf8, type Backend, type NodeKeys } from '#crypto';
 import { NetworkError } from '../network/network-error.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import type { Clock } from '../runtime/clock.ts';
@@ -17,6 +17,8 @@ import { BackgroundTask } from '../runtime/background-task.ts';
 
 /** node | page -> u64 revision | box: what this node keeps for another. */
 const ROW_NAMESPACE = 'kept-for';
+/** node -> u64: how often it had replaced its key when it sent those pages. */
+const KEY_NAMESPACE = 'kept-for-key';
 const CONTEXT = utf8('safekeeping');
 const ROUND_MS = 60_000;
 /** After a change: others follow it mostly, as when a passphrase replaces another. */
@@ -30,6 +32,8 @@ export interface PeerBackupInit {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly connected: () => readonly Uint8Array[];
+  /** How often a member has replaced its node key. */
+  readonly keyChangesOf: (node: Uint8Array) => number;
   /** So many others have to be asked before a page that they do not have counts as new. */
   readonly othersNeeded: () => number;
   /** One request of the peer backup protocol. */
@@ -74,6 +78,7 @@ export class PeerBackup {
   async answer(from: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodePeerBackupRequest(bytes);
     const { rows } = this.#init;
+    this.#dropPagesOfFormerKey(from);
     switch (request.kind) {
       case 'revisions': {
         const kept = Array.from({ length: PEER_BACKUP_PAGES }, (_, page) => {
@@ -92,6 +97,15 @@ export class PeerBackup {
         return encodePeerBackupMessage({});
       }
     }
+  }
+
+  /** A thief of a replaced key could read these pages, or may have written them. The member sends new ones. */
+  #dropPagesOfFormerKey(node: Uint8Array): void {
+    const { rows, keyChangesOf } = this.#init;
+    const changes = uint64(keyChangesOf(node));
+    if (compareBytes(changes, rows.get(KEY_NAMESPACE, node) ?? uint64(0)) <= 0) return;
+    const pages = Array.from({ length: PEER_BACKUP_PAGES }, (_, page) => keyOf(node, page));
+    rows.write([...pages.map((key) => [ROW_NAMESPACE, key, null] as const), [KEY_NAMESPACE, node, changes]]);
   }
 
   #after(ms: number): void {

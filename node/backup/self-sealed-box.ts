@@ -1,4 +1,4 @@
-import { openBox, sealBox, type Backend, type NodeKeys } from '#crypto';
+import { CryptoError, openBox, sealBox, type Backend, type NodeKeys } from '#crypto';
 
 /** What a node seals so that it alone can read it again: for its disk, or for others to keep. */
 export interface SelfSealer {
@@ -8,7 +8,15 @@ export interface SelfSealer {
   open(context: Uint8Array, box: Uint8Array): Uint8Array;
 }
 
-export const createSelfSealer = ({ backend, keys }: { backend: Backend; keys: NodeKeys }): SelfSealer => ({
+export const createSelfSealer = ({
+  backend,
+  keys,
+  formerKeys = [],
+}: {
+  backend: Backend;
+  keys: NodeKeys;
+  formerKeys?: readonly NodeKeys[];
+}): SelfSealer => ({
   seal: (context, plaintext) =>
     sealBox(backend, {
       sender: { id: keys.id, secretKey: keys.validator.secretKey },
@@ -16,12 +24,16 @@ export const createSelfSealer = ({ backend, keys }: { backend: Backend; keys: No
       context,
       plaintext,
     }),
-  open: (context, box) =>
-    openBox(backend, {
-      senderPublicKey: keys.validator.publicKey,
-      senderId: keys.id,
-      recipient: keys.seal,
-      context,
-      box,
-    }),
+  open: (context, box) => {
+    const openWith = ({ id, validator, seal }: NodeKeys): Uint8Array =>
+      openBox(backend, { senderPublicKey: validator.publicKey, senderId: id, recipient: seal, context, box });
+    for (const former of formerKeys) {
+      try {
+        return openWith(former);
+      } catch (error) {
+        if (!(error instanceof CryptoError)) throw error;
+      }
+    }
+    return openWith(keys);
+  },
 });

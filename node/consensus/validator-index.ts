@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import type { ValidatorSet } from '#consensus';
 import type { Seat } from '#consensus/pbft';
 import type { ConsensusPorts } from './ports.ts';
@@ -75,9 +75,14 @@ export class ValidatorIndex {
     return validator === undefined ? undefined : this.numberOf(validator.id);
   }
 
-  /** This node's own place at `height`. */
+  /** This node's own place at `height`. It has none where its institution votes with another key. */
   seatAt(height: number): Seat {
-    return { self: this.indexAt(height, this.self), validatorCount: this.#setAt(height).length };
+    const [set, index] = [this.#setAt(height), this.indexAt(height, this.self)];
+    const key = set[index]?.publicKey;
+    return {
+      self: key && equalBytes(key, this.#ports.identity.publicKey) ? index : -1,
+      validatorCount: set.length,
+    };
   }
 
   /** Numbers of those who decide the height that this node works on. */

@@ -38,6 +38,10 @@ export class DirectChannel {
     this.#queue = new FrameQueue(init.limits.directQueueFramesMax, init.limits.directQueueBytesMax);
   }
 
+  get member(): KnownMember {
+    return this.#init.member;
+  }
+
   get backlog(): DirectBacklog {
     return { frames: this.#queue.length, bytes: this.#queue.bytes, dropped: this.#queue.dropped };
   }

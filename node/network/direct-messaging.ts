@@ -74,11 +74,11 @@ export class DirectMessaging implements NetworkDirect {
     return this.#heard.delete(member.key);
   }
 
-  /** Forgets what waits for nodes that are no longer members. */
+  /** Forgets what waits for nodes that are no longer members, or have another key now. */
   prune(): void {
-    const members = new Set(this.#init.membership.others().map((member) => member.key));
     for (const [key, channel] of this.#channels) {
-      if (members.has(key)) continue;
+      if (this.#init.membership.ofPeer(channel.member.peer)?.key === key) continue;
+      this.#speakers.delete(key);
       channel.stop();
       this.#channels.delete(key);
     }

@@ -24,7 +24,7 @@ export interface KnownMember {
 
 /**
  * The member list as the network sees it: node ids on our side, peer ids on libp2p's. Read afresh at each question,
- * parsed once per list; an entry that does not parse is left out, so it can neither dial nor be dialled.
+ * parsed once per list; an entry whose peer id does not parse is left out, so it can neither dial nor be dialled.
  */
 export class Membership {
   readonly #members: () => readonly NetworkMember[];
@@ -73,13 +73,24 @@ export class Membership {
   }
 }
 
+/** Leaves out what is no address, so that a mistyped one does not shut a member out. */
+export function parseAddresses(addresses: readonly string[]): Multiaddr[] {
+  return addresses.flatMap((address) => {
+    try {
+      return multiaddr(address);
+    } catch {
+      return [];
+    }
+  });
+}
+
 function parse(member: NetworkMember): KnownMember | undefined {
   try {
     return {
       node: member.id,
       key: toHex(member.id),
       peer: peerIdFromString(member.peerId),
-      addresses: member.addresses.map((address) => multiaddr(address)),
+      addresses: parseAddresses(member.addresses),
     };
   } catch {
     return undefined;

@@ -1,11 +1,11 @@
 import { equalBytes, toHex } from '#crypto';
 import {
-  epochAt,
   membersAt,
+  readFormerNodeKeys,
   readInstitution,
   readSchedule,
   readsOf,
-  type Epoch,
+  type FormerNodeKey,
   type InstitutionEntry,
 } from '#consensus/ledger';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
@@ -28,9 +28,8 @@ export class PeerRoster {
   #height = -1;
   #members: readonly InstitutionEntry[] = [];
   #peers: readonly RosterPeer[] = [];
-  #names = '';
-  /** The lists follow from these two, which are the same objects while their bytes are. */
-  #epochs: { present: Epoch; last: Epoch } | undefined;
+  /** The lists follow from these entries, which are the same objects while their bytes are. */
+  #entries: readonly InstitutionEntry[] = [];
 
   constructor(member: NodeContext, application: LedgerApplication) {
     this.#context = member;
@@ -58,6 +57,11 @@ export class PeerRoster {
     return readInstitution(this.#get, id);
   }
 
+  /** The node keys that an institution has replaced. */
+  formerKeys(id: Uint8Array): FormerNodeKey[] {
+    return readFormerNodeKeys(this.#get).filter(({ institution }) => equalBytes(institution, id));
+  }
+
   /** True when the node's own institution has left, or was made to. */
   hasLeft(): boolean {
     const untilHeight = this.institution(this.#context.keys.id)?.untilHeight ?? null;
@@ -71,11 +75,12 @@ export class PeerRoster {
     if (height === this.#height) return;
     this.#height = height;
     const { last } = readSchedule(this.#get);
-    const present = epochAt(this.#get, height + 1);
-    if (present === this.#epochs?.present && last === this.#epochs.last) return;
-    this.#epochs = { present, last };
     const members = membersAt(this.#get, height + 1);
     const coming = membersAt(this.#get, last.fromHeight);
+    const entries = [...members, ...coming];
+    if (entries.length === this.#entries.length && entries.every((entry, i) => entry === this.#entries[i]))
+      return;
+    this.#entries = entries;
     const told = this.#context.config.peers.map(({ node, peerId, addresses }) => ({
       id: new Uint8Array(Buffer.from(node, 'hex')),
       peerId,
@@ -83,15 +88,15 @@ export class PeerRoster {
     }));
     const strangers = told.filter(({ id }) => this.institution(id) === undefined);
     const peers = new Map(
-      [...members, ...coming, ...strangers].map((peer): [string, RosterPeer] => {
+      [...entries, ...strangers].map((peer): [string, RosterPeer] => {
         // Who has moved since the ledger took its address is found where the operator says.
-        const now = findById(told, peer.id)?.addresses ?? [];
-        return [toHex(peer.id), { ...peer, addresses: [...new Set([...now, ...peer.addresses])] }];
+        const configured = findById(told, peer.id) ?? peer;
+        const addresses = [...new Set([...configured.addresses, ...peer.addresses])];
+        // A ledger that is behind does not know a new key yet. A key that it knows as replaced never counts.
+        const isReplaced = this.formerKeys(peer.id).some(({ peerId }) => peerId === configured.peerId);
+        return [toHex(peer.id), { ...peer, addresses, peerId: isReplaced ? peer.peerId : configured.peerId }];
       }),
     );
-    const names = `${members.map(({ id }) => toHex(id)).join()}/${[...peers.keys()].join()}`;
-    if (names === this.#names) return;
-    this.#names = names;
     this.#members = members;
     this.#peers = [...peers.values()];
   }

@@ -34,6 +34,7 @@ export const PROXY_LIMITS = {
 
 export interface ReencryptionProxyInit extends CommittedView, HeaderSource {
   keys: NodeKeys;
+  formerKeys?: readonly NodeKeys[];
   head: CommittedView['head'];
   /** A committed access request is good for this many blocks (SCHEME 5): one that was banked soon is not. */
   accessWindowHeights: number;

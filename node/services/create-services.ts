@@ -12,7 +12,7 @@ import {
   type DecodedTransaction,
   type Refusal,
 } from '#consensus/ledger';
-import { LOG_BYTES_MAX, rosterKeys, type LaneRange, type NodeStatus } from '#node/api';
+import { LOG_BYTES_MAX, rosterKeys, rosterUpdateKeys, type LaneRange, type NodeStatus } from '#node/api';
 import type { Network } from '../network/network.ts';
 import { TagIndex } from '../indexes/tag-index.ts';
 import type { Backfill } from '../sync/backfill.ts';
@@ -66,6 +66,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   disk: Pick<DiskSpace, 'require'>;
   network: Network;
   consults: NodeServices['consults'];
+  clients: NodeServices['clients'];
   selfSealer: NodeServices['selfSealer'];
   peerBackup: Pick<PeerBackup, 'keep'>;
   status(): NodeStatus;
@@ -110,7 +111,8 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     isWatched: (device, { signal }) => presence.isViewed(readPerson(get, device)?.owner ?? device, signal),
     institutions: () => {
       const { institutions, admissions } = listInstitutionIds(get);
-      return { ...readProven(application, rosterKeys(institutions, admissions)), institutions, admissions };
+      const keys = [...rosterKeys(institutions, admissions), ...rosterUpdateKeys(institutions)];
+      return { ...readProven(application, keys), institutions, admissions };
     },
     log: (patient, lanes) => readLaneAnchors(init.recordLog, patient, lanes),
     tags: (patient, tags, { signal }) => tagsIn(tagIndex, { patient, tags }, signal),
@@ -138,6 +140,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       return init.backups();
     },
     consults: init.consults,
+    clients: init.clients,
     selfSealer: init.selfSealer,
     startPeerBackup: (source) => init.peerBackup.keep(source),
     identityKey: () => init.identityKey,

@@ -102,6 +102,8 @@ function targetsForTransaction(
       return { kind: 'request', people: withGuardians(body.patient) };
     case 'assignment.request':
       return { kind: 'request', people: [], isForOffice: isHere(person(body.patient)?.home) };
+    case 'membership.update':
+      return { kind: isHere(body.institution) ? 'alert' : 'request', people: [], isForOffice: true };
     case 'person.register':
       return { kind: 'request', people: [], isForOffice: isHere(body.home) };
     case 'record.anchor': {

@@ -6,6 +6,7 @@ import {
   encode,
   equalBytes,
   expectBytes,
+  expectList,
   expectMap,
   signTagged,
   toHex,
@@ -14,12 +15,15 @@ import {
   type NodeKeys,
 } from '#crypto';
 import { evaluateIdentities, type IdentityKeys } from '#crypto/identity';
+import { hardeningKeyStatement } from '#node/api';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';
 import type { HardeningAnswer } from './service-types.ts';
 import type { Network } from '../network/network.ts';
 
 export const HARDENING_PROTOCOL = '/phr/hardening/1.0.0';
-const HARDENING_MESSAGE_BYTES_MAX = 512;
+const HARDENING_MESSAGE_BYTES_MAX = 2048;
+/** Replaced keys with which a node still evaluates, for passphrases that have not been used since. */
+const FORMER_KEYS_MAX = 4;
 export const HARDENING_LIMITS = {
   requestBytesMax: HARDENING_MESSAGE_BYTES_MAX,
   responseBytesMax: HARDENING_MESSAGE_BYTES_MAX,
@@ -41,6 +45,7 @@ interface PassphraseHardenerInit {
   readonly chainId: Uint8Array;
   readonly keys: NodeKeys;
   readonly hardeningKeys: IdentityKeys;
+  readonly formerHardeningKeys?: readonly IdentityKeys[];
   readonly clock: { now(): number };
 }
 
@@ -48,24 +53,31 @@ interface PassphraseHardenerInit {
 export class PassphraseHardener {
   readonly #init: PassphraseHardenerInit;
   readonly #limit: HourlyRateLimit;
-  readonly #signature: Uint8Array;
+  /** The present key first. */
+  readonly #keys: readonly { readonly pair: IdentityKeys; readonly signature: Uint8Array }[];
 
   constructor(init: PassphraseHardenerInit) {
     this.#init = init;
     this.#limit = new HourlyRateLimit(HARDENINGS_PER_HOUR, init.clock);
-    const { backend, chainId, keys, hardeningKeys } = init;
-    const said = concatBytes(chainId, keys.id, hardeningKeys.publicKey);
-    this.#signature = signTagged(backend, DOMAIN.hardeningKey, said, keys.validator.secretKey);
+    const { backend, chainId, keys, hardeningKeys, formerHardeningKeys = [] } = init;
+    this.#keys = [hardeningKeys, ...formerHardeningKeys.slice(-FORMER_KEYS_MAX)].map((pair, i) => {
+      const said = hardeningKeyStatement(chainId, keys.id, pair.publicKey, { isReplaced: i > 0 });
+      return { pair, signature: signTagged(backend, DOMAIN.hardeningKey, said, keys.validator.secretKey) };
+    });
   }
 
-  /** Answers a member: canonical `{ evaluated, proof, publicKey, signature }`, or `{}` when it refuses. */
+  /**
+   * Answers a member: canonical `{ evaluated, proof, publicKey, signature }`, a list of these if the node has replaced keys,
+   * or `{}` when it refuses.
+   */
   answer(from: Uint8Array, blinded: Uint8Array): Uint8Array {
-    const { backend, hardeningKeys } = this.#init;
     if (!this.#limit.take(toHex(from), 1)) return encode({});
     try {
-      const { evaluated, proof } = evaluateIdentities(backend, hardeningKeys, [blinded]);
-      const { publicKey } = hardeningKeys;
-      return encode({ evaluated: evaluated[0], proof, publicKey, signature: this.#signature });
+      const answers = this.#keys.map(({ pair, signature }) => {
+        const { evaluated, proof } = evaluateIdentities(this.#init.backend, pair, [blinded]);
+        return { evaluated: evaluated[0], proof, publicKey: pair.publicKey, signature };
+      });
+      return encode(answers.length === 1 ? answers[0] : answers);
     } catch (error) {
       if (error instanceof CryptoError) return encode({});
       throw error;
@@ -100,7 +112,11 @@ export async function collectHardenings(
   signal: AbortSignal,
 ): Promise<HardeningAnswer[]> {
   const others = init.institutions().filter((id) => !equalBytes(id, init.nodeId));
-  if (isNew) return await askAll(init, others, blinded, signal, TIMEOUT_MS);
+  if (isNew) {
+    // Each member's first answer is that of its present key.
+    const all = await askAll(init, others, blinded, signal, TIMEOUT_MS);
+    return all.filter(({ node }, i) => node !== all[i - 1]?.node);
+  }
   const first = await askAll(init, others.slice(0, ASKED_FIRST), blinded, signal, GRACE_MS);
   return first.length > 0 ? first : await askAll(init, others.slice(ASKED_FIRST), blinded, signal, GRACE_MS);
 }
@@ -119,7 +135,10 @@ async function askAll(
   const options = { signal, bytesMax: HARDENING_MESSAGE_BYTES_MAX, timeoutMs: TIMEOUT_MS };
   const asked = nodes.map(async (node) => {
     try {
-      answers.push(answerOf(node, await request(node, HARDENING_PROTOCOL, blinded, options)));
+      const reply = decode(await request(node, HARDENING_PROTOCOL, blinded, options), options.bytesMax);
+      answers.push(
+        ...expectList([reply].flat(), 1, 1 + FORMER_KEYS_MAX, 'hardenings').map((one) => answerOf(node, one)),
+      );
       cancel ??= setTimeout(() => waited.resolve(), graceMs);
     } catch {
       // Away, of an older release, or at its limit: others do as well.
@@ -130,12 +149,8 @@ async function askAll(
   return [...answers];
 }
 
-function answerOf(node: Uint8Array, reply: Uint8Array): HardeningAnswer {
-  const map = expectMap(
-    decode(reply, HARDENING_MESSAGE_BYTES_MAX),
-    ['evaluated', 'proof', 'publicKey', 'signature'],
-    'hardening',
-  );
+function answerOf(node: Uint8Array, reply: unknown): HardeningAnswer {
+  const map = expectMap(reply, ['evaluated', 'proof', 'publicKey', 'signature'], 'hardening');
   return {
     node,
     evaluated: expectBytes(map.evaluated, 32, 'evaluated'),

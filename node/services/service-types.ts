@@ -1,6 +1,6 @@
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
-import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest } from '#node/api';
+import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest, OlderClients } from '#node/api';
 import type { RecordedRefusal } from '../proxy/refusal-log.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
@@ -114,6 +114,11 @@ export interface NodeServices {
   readonly consults: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
   readonly selfSealer: SelfSealer;
+  readonly clients: {
+    signedIn(rules: number, by: 'people' | 'devices'): void;
+    /** Sign-ins by older clients at every member; for administrators. */
+    collect(reader: { role: string }, signal: AbortSignal): Promise<OlderClients[]>;
+  };
   /** Backs up `source` to other institutions. Call `changed` after each change, and `end` before closing it. */
   startPeerBackup(source: PeerBackupSource): { changed(): void; end(): void };
 }

@@ -301,6 +301,7 @@ function openProxy(core: Core, evidence: EvidenceRelay): ReencryptionProxy {
   return new ReencryptionProxy({
     backend,
     keys,
+    formerKeys: core.formerKeys,
     chainId,
     clock,
     head: () => ({ ...headOf(application), state: application.state }),
@@ -490,6 +491,7 @@ function openPeerBackup(core: Core): PeerBackup {
     logger,
     rows: store,
     connected: () => network.connected(),
+    keyChangesOf: (node) => roster.formerKeys(node).length,
     othersNeeded: () => quorum(roster.members().length) - 1,
     require: (bytes) => disk.require(bytes),
     ask: (node, request, signal) =>

@@ -1,8 +1,8 @@
-import { deriveNodeKeys, equalBytes, type Backend, type NodeKeys } from '#crypto';
+import { equalBytes, type Backend, type NodeKeys } from '#crypto';
 import { deriveHardeningKeys } from '#crypto/hardening';
 import { deriveIdentityKeys, type IdentityKeys } from '#crypto/identity';
 import { chainIdOf, decodeGenesis, nodesOf, type Genesis } from '#consensus/ledger';
-import { consumeUnusedKeyMarker } from '../node-key.ts';
+import { consumeUnusedKeyMarker, nodeKeysOf, type KeyLineage } from '../node-key.ts';
 import type { Config } from '../config.ts';
 import { DamageLog } from '../monitoring/damage-log.ts';
 import { StartRefused } from '../runtime/start-refused.ts';
@@ -16,6 +16,7 @@ export interface NodeInit {
   genesis: Uint8Array;
   /** 32 bytes: every key of the node comes from it. */
   nodeRoot: Uint8Array;
+  lineage?: KeyLineage | undefined;
   backend: Backend;
   logger: Logger;
   clock?: Clock;
@@ -34,8 +35,11 @@ export interface NodeContext {
   readonly genesis: Genesis;
   readonly chainId: Uint8Array;
   readonly keys: NodeKeys;
+  /** Replaced keys, to open what was sealed to them. */
+  readonly formerKeys: readonly NodeKeys[];
   readonly identityKeys: IdentityKeys;
   readonly hardeningKeys: IdentityKeys;
+  readonly formerHardeningKeys: readonly IdentityKeys[];
   /** True at the first start of a key that was made here: it can have signed nothing yet. Asked once. */
   takeUnused(): boolean;
 }
@@ -47,7 +51,8 @@ export interface NodeContext {
 export function createNodeContext(init: NodeInit): NodeContext {
   const { config, logger, clock = systemClock } = init;
   const genesis = decodeGenesis(init.genesis);
-  const keys = deriveNodeKeys(init.backend, init.nodeRoot);
+  const keys = nodeKeysOf(init.backend, init.nodeRoot, init.lineage);
+  const formerRoots = init.lineage?.formerRoots ?? [];
   const backend = withSignatureCache(init.backend, keys.validator);
   const named = nodesOf(genesis).find(({ id }) => equalBytes(id, keys.id));
   if (named === undefined && config.peers.length === 0) throw new StartRefused('not-a-member');
@@ -63,8 +68,11 @@ export function createNodeContext(init: NodeInit): NodeContext {
     genesis,
     chainId: chainIdOf(genesis),
     keys,
-    identityKeys: deriveIdentityKeys(init.nodeRoot),
+    formerKeys: formerRoots.map((root) => nodeKeysOf(init.backend, root, init.lineage)),
+    // Patients are found by tags of this key, so it changes only when it is lost.
+    identityKeys: deriveIdentityKeys(formerRoots[0] ?? init.nodeRoot),
     hardeningKeys: deriveHardeningKeys(init.nodeRoot),
+    formerHardeningKeys: formerRoots.map(deriveHardeningKeys),
     takeUnused: () => consumeUnusedKeyMarker(config.nodeKeyFile, init.nodeRoot),
   };
 }

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { deriveNodeKeys, equalBytes, toHex, type Backend } from '#crypto';
+import { equalBytes, toHex, type Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
 import {
   checkDatabaseIntegrity,
@@ -15,6 +15,7 @@ import {
   type StoredBlock,
 } from '#storage';
 import { dataLayout, type Config } from '#node/config';
+import { nodeKeysOf, type NodeKey } from '#node/node-key.ts';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
 import { repairDerivedData } from '#node/startup/repair.ts';
@@ -115,13 +116,13 @@ export async function checkNode(
   backend: Backend,
   work: ProgressContext = {},
 ): Promise<CheckFinding[]> {
-  const { config, genesis: genesisBytes, nodeRoot } = readNodeStartInputs(configFile);
+  const { config, genesis: genesisBytes, nodeRoot, lineage } = readNodeStartInputs(configFile);
   const genesis = decodeGenesis(genesisBytes);
   verifyGenesis(backend, genesis);
   const findings: CheckFinding[] = [
     { part: 'config', state: 'ok', text: configFile },
     { part: 'genesis', state: 'ok', text: `${genesis.name}, chain ${toHex(chainIdOf(genesis))}` },
-    await checkNodeKey(backend, config, genesis, nodeRoot),
+    await checkNodeKey(backend, config, genesis, { root: nodeRoot, lineage }),
     ...diagnoseCertificate(config).map(({ state, text, mend }): CheckFinding => {
       return { part: 'tls', state, text: mend === undefined ? text : `${text}. ${mend}` };
     }),
@@ -220,9 +221,9 @@ export async function checkNodeKey(
   backend: Backend,
   config: Config,
   genesis: Genesis,
-  root: Uint8Array,
+  { root, lineage }: Pick<NodeKey, 'root' | 'lineage'>,
 ): Promise<CheckFinding> {
-  const keys = deriveNodeKeys(backend, root);
+  const keys = nodeKeysOf(backend, root, lineage);
   const self = genesis.institutions.find((institution) => equalBytes(institution.id, keys.id));
   if (self === undefined) {
     // One that joined later is on the ledger, not in the genesis.
@@ -231,7 +232,7 @@ export async function checkNodeKey(
       : { part: 'key', state: 'failed', text: 'the genesis has no institution with this key' };
   }
   const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
-  if ((await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
+  if (lineage === undefined && (await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
     return { part: 'key', state: 'failed', text: `the genesis gives ${self.name} another peer id` };
   }
   return self.name === config.name

@@ -2,6 +2,7 @@ import type { Backend } from '#crypto';
 import { CONFIG_OPTION, EXIT, JSON_OPTION, jsonLine, type Command, type ExitCode } from '../../command.ts';
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
+import { diagnoseMembership } from './membership.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
 import type { Diagnostic } from './diagnostic.ts';
@@ -39,6 +40,7 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
   const around = await Promise.all([
     diagnosePorts(config, status !== undefined),
     status === undefined ? [] : diagnoseDashboard(config, status.node),
+    status && genesis && self !== undefined ? diagnoseMembership(config, genesis, backend) : [],
     diagnosePeers(config, genesis, self, status),
   ]);
   return [

@@ -14,10 +14,11 @@ export interface Diagnostic {
     | 'pages'
     | 'tls'
     | 'member'
+    | 'admins'
     | 'clock'
     | 'release'
     | 'rules';
-  state: 'ok' | 'skipped' | 'failed';
+  state: 'ok' | 'skipped' | 'warning' | 'failed';
   text: string;
   safe?: string;
   mend?: string;

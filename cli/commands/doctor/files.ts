@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, statSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
-import { deriveNodeKeys, toHex, type Backend } from '#crypto';
+import { toHex, type Backend } from '#crypto';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
 import { loadConfig, requireSameNetworkKind, type Config } from '#node/config';
 import { checkNodeKey } from '../check/command.ts';
 import { isDevnetGenesis, readGenesisFile } from '../../membership/genesis-file.ts';
-import { readNodeKeyFile } from '#node/node-key.ts';
+import { nodeKeysOf, readNodeKeyFile, type NodeKey } from '#node/node-key.ts';
 import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What the files of a node say; a part that cannot be read is left out. */
@@ -43,7 +43,7 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
       requireSameNetworkKind(config, { genesis: isDevnetGenesis(genesis), nodeKey: key.devnet });
       return true;
     });
-    if (isSameKind) diagnostics.push(await keyDiagnostic(backend, config, genesis, key.root));
+    if (isSameKind) diagnostics.push(await keyDiagnostic(backend, config, genesis, key));
   }
   if (key !== undefined && genesis === undefined)
     diagnostics.push(okDiagnostic('key', 'readable by its owner only'));
@@ -52,7 +52,7 @@ export async function diagnoseFiles(configFile: string, backend: Backend): Promi
     diagnostics,
     config,
     ...(genesis && { genesis }),
-    ...(key && { self: toHex(deriveNodeKeys(backend, key.root).id) }),
+    ...(key && { self: toHex(nodeKeysOf(backend, key.root, key.lineage).id) }),
   };
 }
 
@@ -60,9 +60,9 @@ async function keyDiagnostic(
   backend: Backend,
   config: Config,
   genesis: Genesis,
-  root: Uint8Array,
+  key: NodeKey,
 ): Promise<Diagnostic> {
-  const { state, text } = await checkNodeKey(backend, config, genesis, root);
+  const { state, text } = await checkNodeKey(backend, config, genesis, key);
   if (state !== 'failed') return okDiagnostic('key', text);
   return {
     part: 'key',

@@ -192,14 +192,24 @@ export class Account {
   }
 
   /**
-   * Makes the passphrase that this account was opened with anew, when it opened the account alone: from then on another
-   * institution takes part in it. To be called after a sign-in; does nothing otherwise.
+   * Hardens the passphrase that opened this account with the other institutions' present keys, if it dates from an earlier
+   * release or from before one of them replaced its node key. To be called after a sign-in; does nothing otherwise.
    */
   async strengthenPassphrase(options: CallOptions = {}): Promise<void> {
     const legacy = legacyPassphrases.get(this.#connection.keys);
     if (legacy === undefined) return;
     legacyPassphrases.delete(this.#connection.keys);
-    await this.#store({ kind: 'passphrase', secrets: legacy.secrets, label: legacy.name }, options);
+    const named = async () =>
+      (await this.wraps(options)).filter(({ kind, label }) => kind === 'passphrase' && label === legacy.name);
+    const before = await named();
+    const { lookup } = await this.#store(
+      { kind: 'passphrase', secrets: legacy.secrets, label: legacy.name },
+      options,
+    );
+    // The former wrap still opens with the help of a replaced node key. Among several of one name it cannot be told apart.
+    if (before.length !== 1 || before[0]?.lookup === lookup) return;
+    const former = (await named()).find((wrap) => wrap.lookup === before[0]?.lookup);
+    if (former !== undefined) await this.removeWrap(former.lookup, options);
   }
 
   get #labelKey(): Uint8Array {

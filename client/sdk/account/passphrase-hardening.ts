@@ -12,17 +12,25 @@ import {
   type Backend,
 } from '#crypto';
 import { blindSecrets, finishHardening, type Hardening } from '#crypto/hardening';
-import { ClientError, hardeningSchema } from '#node/api';
+import { ClientError, hardeningKeyStatement, hardeningSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import { readRoster, type RosterEntry } from '../consortium/roster.ts';
+
+/** As many as a node asks for a sign-in. */
+const RENEWAL_ANSWERS_MIN = 3;
 
 /** The hardenings of a passphrase, one for each other institution that evaluated it. */
 export interface HardenedSecrets {
   readonly hardened: readonly [Hardening, ...Hardening[]];
   /** The node says that it has passphrases without hardened wraps. This may choose an error message and nothing else. */
   readonly hasFormer: boolean;
+  /**
+   * A node key was replaced, and enough members answer to harden a passphrase again. The newest key comes first in
+   * `hardened`, so a passphrase that it does not open is due.
+   */
+  readonly mayRenew: boolean;
 }
 
 export interface HardeningContext {
@@ -60,28 +68,39 @@ export async function hardenPassphrase(
   const roster = await readRoster(connection, options);
   verifyNodeId(connection, roster, answer.hostSignature);
   const members = roster.filter(({ id, isMember }) => isMember && toHex(id) !== nodeId);
-  const hardened = answer.answers.flatMap((one) => {
+  const verified = answer.answers.flatMap((one) => {
     const institution = members.find(({ id }) => toHex(id) === one.node);
     const publicKey = fromHex(one.publicKey);
-    const said = concatBytes(chainId, fromHex(one.node), publicKey);
     const signature = fromBase64Url(one.signature);
-    const isIts =
-      institution !== undefined &&
-      verifyTagged(backend, DOMAIN.hardeningKey, said, signature, institution.validatorKey);
-    if (!isIts) return [];
+    if (institution === undefined) return [];
+    const isSigned = (isReplaced: boolean): boolean => {
+      const said = hardeningKeyStatement(chainId, institution.id, publicKey, { isReplaced });
+      return verifyTagged(backend, DOMAIN.hardeningKey, said, signature, institution.validatorKey);
+    };
+    const isCurrent = isSigned(false);
+    if (!isCurrent && (isNew || !isSigned(true))) return [];
     try {
       const evaluation = { evaluated: [fromHex(one.evaluated)], proof: fromBase64Url(one.proof) };
-      return [finishHardening(item, evaluation, publicKey)];
+      return [
+        {
+          hardening: finishHardening(item, evaluation, publicKey),
+          epoch: isCurrent ? institution.keyEpoch : -1,
+        },
+      ];
     } catch (error) {
       if (error instanceof CryptoError) return [];
       throw error;
     }
   });
+  const hardened = verified.toSorted((a, b) => b.epoch - a.epoch).map(({ hardening }) => hardening);
+  const current = verified.filter(({ epoch }) => epoch >= 0);
+  const mayRenew =
+    current.some(({ epoch }) => epoch > 0) && current.length >= Math.min(RENEWAL_ANSWERS_MIN, members.length);
   const [first, ...rest] = hardened.filter(
     (candidate, i) => hardened.findIndex((one) => equalBytes(one.tag, candidate.tag)) === i,
   );
   if (first === undefined) throw noOtherInstitution();
-  return { hardened: [first, ...rest], hasFormer: answer.hasFormer };
+  return { hardened: [first, ...rest], hasFormer: answer.hasFormer, mayRenew };
 }
 
 const noOtherInstitution = (): ClientError => new ClientError('unreachable', { what: 'other-institutions' });

@@ -44,7 +44,7 @@ export interface AccountNode
   readonly genesisBytes?: Uint8Array;
 }
 
-/** A passphrase of an earlier release, remembered after the unlock so that `strengthenPassphrase` can harden it. */
+/** A passphrase from an earlier release or node key, remembered so that `strengthenPassphrase` can harden it again. */
 interface LegacyPassphrase {
   readonly name: string;
   readonly secrets: AccountSecrets;
@@ -165,7 +165,7 @@ async function unlockWithHardening(
     const opened = await open(hardening);
     if (opened === undefined) continue;
     await rememberHardening(node, secrets, hardening);
-    return opened;
+    return { ...opened, isFormer: opened.isFormer || (answer.mayRenew && hardening !== answer.hardened[0]) };
   }
   if (answer.hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
   throw new CryptoError('open-failed');

@@ -15,6 +15,7 @@ import {
   type InstitutionEntry,
   type MembershipAdmitBody,
   type MembershipRemoveBody,
+  type MembershipUpdateBody,
   type NetworkRestart,
   type NetworkRestartBody,
   type Proposal,
@@ -22,10 +23,17 @@ import {
   type RulesProposal,
   type RulesProposeBody,
 } from '#consensus/ledger';
-import { backupsSchema, ClientError, type NodeBackup } from '#node/api';
+import {
+  backupsSchema,
+  ClientError,
+  olderClientsSchema,
+  type NodeBackup,
+  type OlderClients,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { assessDeparture, type DepartureImpact } from './departure-impact.ts';
+import { readOpenProposals, type OpenProposal } from './open-proposals.ts';
 import { readRoster, type RosterEntry } from './roster.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readListedEntries } from '../ledger/counted-list.ts';
@@ -72,7 +80,7 @@ export class Consortium {
     return (await this.view(options)).members;
   }
 
-  /** Every institution that ever belonged, with its first administrators; needs no session. */
+  /** Every institution that ever belonged, with its administrators; needs no session. */
   async roster(options: CallOptions = {}): Promise<readonly RosterEntry[]> {
     return await readRoster(this.#connection, options);
   }
@@ -124,6 +132,41 @@ export class Consortium {
   /** Proposes that a member leaves. */
   async remove(body: MembershipRemoveBody, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('membership.remove', body, options);
+  }
+
+  /** Proposes a new node key, new addresses or new administrators for a member. It needs version 4 of the rules. */
+  async update(body: MembershipUpdateBody, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('membership.update', body, options);
+  }
+
+  /** Stops an update of the sender's institution, or one that the sender proposed. A suspended sender only disputes it. */
+  async object(proposal: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('membership.object', { proposal }, options);
+  }
+
+  /** Applies an update that has enough votes, once its waiting period is over. */
+  async finish(proposal: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#connection.submission.submit('membership.finish', { proposal }, options);
+  }
+
+  /** Lists what can be voted on, with names, fingerprints and the votes that are missing. */
+  async openProposals(options: CallOptions = {}): Promise<OpenProposal[]> {
+    return await readOpenProposals(this.#connection, await this.members(options), options);
+  }
+
+  /** Counts each member's recent sign-ins by clients that do not know this version of the rules. For administrators. */
+  async olderClients(version: number, options: CallOptions = {}): Promise<OlderClients[]> {
+    try {
+      const { members } = await this.#connection.api.get('/clients', olderClientsSchema, options);
+      return members.map(({ report, ...member }) => ({
+        ...member,
+        report: report && { ...report, clients: report.clients.filter(({ rules }) => rules < version) },
+      }));
+    } catch (error) {
+      // Nodes of earlier releases count nothing.
+      if (!(error instanceof ClientError && error.api?.code === 'not-found')) throw error;
+      return (await this.members(options)).map(({ id, name }) => ({ node: toHex(id), name, report: null }));
+    }
   }
 
   /** What becomes of people's grants and deposits when a member leaves now: to look at before one proposes or agrees. */

@@ -1,17 +1,21 @@
-import { equalBytes, fromHex, type PublicKeys } from '#crypto';
+import { equalBytes, fromHex, personIdOf, type PublicKeys } from '#crypto';
 import {
   CONSORTIUM,
   epochAt,
   nodesOf,
+  provenReader,
+  readAdministratorChanges,
   readApplicant,
   readCount,
+  readFormerNodeKeys,
   readInstitution,
   readItem,
   readProposal,
+  verifyProof,
   type Genesis,
   type Get,
 } from '#consensus/ledger';
-import { ClientError, institutionsSchema, rosterKeys } from '#node/api';
+import { ClientError, institutionsSchema, rosterKeys, rosterUpdateKeys, toProofError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeStateEvidence } from '../ledger/proven-state.ts';
@@ -26,8 +30,12 @@ export interface RosterEntry {
   readonly index: number;
   /** It decides the next height. */
   readonly isMember: boolean;
-  /** Its first administrators: those of the genesis, or of the proposal that admitted it. */
+  /** The first keys of its founding administrators, and of those who were added under version 4 of the rules or later. */
   readonly administrators: readonly PublicKeys[];
+  /** The same without those who were suspended under these rules. */
+  readonly activeAdministrators: readonly PublicKeys[];
+  /** The epoch since which it has its present node key; 0 for its first key. */
+  readonly keyEpoch: number;
 }
 
 /**
@@ -38,6 +46,7 @@ export async function readRoster(
   { api, genesis, state }: Connection,
   options: CallOptions,
 ): Promise<RosterEntry[]> {
+  const askedAtHeight = state.newestHeight;
   let answer;
   try {
     answer = await api.get('/institutions', institutionsSchema, options, 'no-session');
@@ -49,8 +58,23 @@ export async function readRoster(
   }
   const institutions = answer.institutions.map((id) => fromHex(id));
   const admissions = answer.admissions.map((id) => fromHex(id));
-  const keys = rosterKeys(institutions, admissions);
-  const { get, height } = await state.accept(decodeStateEvidence(answer), keys, options);
+  const evidence = decodeStateEvidence(answer);
+  const { height, stateRoot, version } = await state.acceptHead(
+    evidence.header,
+    evidence.certificate,
+    options,
+    askedAtHeight,
+  );
+  const proven = (keys: readonly Uint8Array[]): Get => {
+    try {
+      return provenReader(verifyProof(stateRoot, evidence.proof, keys));
+    } catch (cause) {
+      throw toProofError('institutions', cause);
+    }
+  };
+  const get = proven(rosterKeys(institutions, admissions));
+  // Updates of members began with headers of version 3. Nodes of earlier releases do not prove that there are none.
+  const updates = version >= 3 ? proven(rosterUpdateKeys(institutions)) : () => undefined;
   if (readCount(get, 'institutions', CONSORTIUM) !== institutions.length)
     throw new ClientError('proof-invalid', { what: 'institutions' });
   const { members } = epochAt(get, height + 1);
@@ -59,9 +83,15 @@ export async function readRoster(
     const found = id === undefined ? undefined : readInstitution(get, id);
     if (found === undefined) throw new ClientError('proof-invalid', { what: 'institutions' });
     const isMember = members.some((member) => equalBytes(member.id, found.id));
-    const administrators = administratorsOf(genesis, get, found.id, admissions);
+    const { added, suspended } = readAdministratorChanges(updates, found.id);
+    const administrators = [...administratorsOf(genesis, get, found.id, admissions), ...added];
+    const activeAdministrators = administrators.filter(
+      (one) => !suspended.some((other) => equalBytes(other, personIdOf(one))),
+    );
+    const keyEpoch =
+      readFormerNodeKeys(updates).findLast((key) => equalBytes(key.institution, found.id))?.epoch ?? 0;
     const { id: own, name, index, validatorKey } = found;
-    return { id: own, name, index, validatorKey, isMember, administrators };
+    return { id: own, name, index, validatorKey, isMember, administrators, activeAdministrators, keyEpoch };
   });
 }
 
@@ -87,7 +117,16 @@ function administratorsOf(
 /** The institutions of the genesis, as they are before anybody joined or left. */
 export function genesisRoster(genesis: Genesis): RosterEntry[] {
   return nodesOf(genesis).map(({ id, name, index, validatorKey }) => {
-    const found = genesis.institutions.find((one) => equalBytes(one.id, id));
-    return { id, name, index, validatorKey, isMember: true, administrators: found?.administrators ?? [] };
+    const administrators = genesis.institutions.find((one) => equalBytes(one.id, id))?.administrators ?? [];
+    return {
+      id,
+      name,
+      index,
+      validatorKey,
+      isMember: true,
+      administrators,
+      activeAdministrators: administrators,
+      keyEpoch: 0,
+    };
   });
 }

@@ -6,7 +6,7 @@ import {
   type BlindedIdentity,
   type IdentityEvaluation,
 } from '#crypto/identity';
-import { readIdentified, readIdentityKey, stateKeys } from '#consensus/ledger';
+import { readFormerNodeKeys, readIdentified, readIdentityKey, stateKeys } from '#consensus/ledger';
 import { ClientError, identitiesSchema, identityKeySchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
@@ -28,7 +28,7 @@ export interface IdentityMatch {
 export interface IdentitySearch {
   readonly matches: IdentityMatch[];
   /**
-   * Institutions of whose patients some or all could not be looked for, and why: a refusal, `no-key`,
+   * Institutions of whose patients some or all could not be looked for, and why: a refusal, `no-key`, `key-lost`,
    * `evaluation-invalid`, the network, or `witnesses-away` when so many others are away that a patient may be missed.
    */
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
@@ -102,7 +102,11 @@ export class Identities {
     const { answers, refusals } = await api.post('/identity/evaluations', json, identitiesSchema, options);
     const members = await new Consortium(this.#connection).members(options);
     const institutions = members.map(({ id }) => id);
-    const published = await state.read(institutions.map(stateKeys.identityKey), options);
+    const published = await state.read(
+      [...institutions.map(stateKeys.identityKey), stateKeys.formerNodeKeys()],
+      options,
+    );
+    const lostKeys = readFormerNodeKeys(published.get).filter(({ isLost }) => isLost);
     const asked: TagLookup = { bases: inputs.map(({ basis }) => basis), tagged: [], unchecked: [] };
     for (const institution of institutions) {
       const name = toHex(institution);
@@ -112,6 +116,9 @@ export class Identities {
       const tags = key === undefined ? 'no-key' : answer ? tagsOf(items, answer, key) : refused;
       if (typeof tags === 'string') asked.unchecked.push({ institution, code: tags });
       else asked.tagged.push({ institution, tags });
+      // Tags that were made with a lost key match nothing, which must not look like "not registered".
+      if (typeof tags !== 'string' && lostKeys.some((lost) => equalBytes(lost.institution, institution)))
+        asked.unchecked.push({ institution, code: 'key-lost' });
     }
     return asked;
   }
@@ -135,7 +142,10 @@ export class Identities {
     // Nobody can say which two witnesses somebody's tags have: with so many away, both may be.
     const isUnclear = unchecked.length >= WITNESSES;
     const away = isUnclear ? tagged.map(({ institution }) => ({ institution, code: 'witnesses-away' })) : [];
-    return { matches: await this.#lookUp(except, all, options), unchecked: [...unchecked, ...away] };
+    return {
+      matches: await this.#lookUp(except, all, options),
+      unchecked: uniqueBy([...unchecked, ...away], ({ institution }) => toHex(institution)),
+    };
   }
 
   async #lookUp(

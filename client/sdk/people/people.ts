@@ -71,15 +71,12 @@ export class People {
     return { ...submitted, person };
   }
 
-  /** Of the genesis, or proven for an institution that joined. @throws ClientError `input-invalid` for no member */
+  /** Those to whom a profile is sealed. @throws ClientError `input-invalid` for no member */
   async #administratorsOf(home: Uint8Array, options: CallOptions): Promise<readonly PublicKeys[]> {
-    const { genesis } = this.#connection;
-    const first = genesis.institutions.find(({ id }) => equalBytes(id, home));
-    if (first !== undefined) return first.administrators;
     const roster = await readRoster(this.#connection, options);
     const found = roster.find(({ id, isMember }) => isMember && equalBytes(id, home));
     if (found === undefined) throw new ClientError('input-invalid', { what: 'home' });
-    return found.administrators;
+    return found.activeAdministrators;
   }
 
   /**

@@ -178,7 +178,7 @@ function decodeBlock(block: Uint8Array): {
 const isPublic = (role: PersonRole): boolean => role !== 'patient';
 
 /**
- * The block that a registration links. Sealed to the first administrators of the home institution: others who join
+ * The block that a registration links. Sealed to the present administrators of the home institution: others who join
  * later do not see it.
  * @throws ClientError `input-invalid`
  */

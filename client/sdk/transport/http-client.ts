@@ -1,5 +1,12 @@
 import type * as z from 'zod/mini';
-import { API_PREFIX, ClientError, errorSchema, parseAnswer, type ClientFacts } from '#node/api';
+import {
+  API_PREFIX,
+  RULES_MEDIA_TYPE,
+  ClientError,
+  errorSchema,
+  parseAnswer,
+  type ClientFacts,
+} from '#node/api';
 import { deadline, toNetworkError, type CallOptions } from './call-options.ts';
 import { withRetry } from './retry.ts';
 
@@ -118,7 +125,9 @@ export class NodeHttpClient {
     use: SessionUse,
   ): Promise<Uint8Array> {
     const signal = deadline(options, (request.body?.bytes.length ?? 0) + (request.lineBytes ?? 0));
-    const headers: Record<string, string> = { accept: 'application/json, application/octet-stream' };
+    const headers: Record<string, string> = {
+      accept: `application/json, application/octet-stream, ${RULES_MEDIA_TYPE}`,
+    };
     let body: Uint8Array | string | undefined;
     if (request.json !== undefined) {
       headers['content-type'] = 'application/json';

@@ -14,6 +14,7 @@ import patientAdd from './ar/patient-add.json' with { type: 'json' };
 import patientHome from './ar/patient-home.json' with { type: 'json' };
 import patientImport from './ar/patient-import.json' with { type: 'json' };
 import patientSharing from './ar/patient-sharing.json' with { type: 'json' };
+import proposals from './ar/proposals.json' with { type: 'json' };
 import publicPages from './ar/public.json' with { type: 'json' };
 import record from './ar/record.json' with { type: 'json' };
 import researcher from './ar/researcher.json' with { type: 'json' };
@@ -43,6 +44,7 @@ export const arabicCatalogue: Catalogue = {
   ...patientHome,
   ...patientImport,
   ...patientSharing,
+  ...proposals,
   ...publicPages,
   ...record,
   ...researcher,

@@ -15,6 +15,7 @@ import patientAdd from './en/patient-add.json' with { type: 'json' };
 import patientHome from './en/patient-home.json' with { type: 'json' };
 import patientImport from './en/patient-import.json' with { type: 'json' };
 import patientSharing from './en/patient-sharing.json' with { type: 'json' };
+import proposals from './en/proposals.json' with { type: 'json' };
 import publicPages from './en/public.json' with { type: 'json' };
 import record from './en/record.json' with { type: 'json' };
 import researcher from './en/researcher.json' with { type: 'json' };
@@ -45,6 +46,7 @@ export const englishCatalogue = {
   ...patientHome,
   ...patientImport,
   ...patientSharing,
+  ...proposals,
   ...publicPages,
   ...record,
   ...researcher,

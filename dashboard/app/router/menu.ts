@@ -103,6 +103,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       pages: [
         page('/administrator/node', 'administrator.node.menu'),
         page('/administrator/backups', 'administrator.backups.title'),
+        page('/administrator/proposals', 'proposals.title'),
       ],
     },
   ],

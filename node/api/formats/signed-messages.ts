@@ -1,5 +1,13 @@
 /** The exact bytes that are signed for a sign-in, a change of credentials and a directory root. */
 import { concatBytes, DOMAIN, encode, hash } from '#crypto';
+
+/** What a member signs about a key with which it evaluates passphrases. A replaced key opens accounts, but protects no new one. */
+export const hardeningKeyStatement = (
+  chainId: Uint8Array,
+  node: Uint8Array,
+  publicKey: Uint8Array,
+  { isReplaced }: { readonly isReplaced: boolean },
+): Uint8Array => concatBytes(chainId, node, publicKey, Uint8Array.from(isReplaced ? [1] : []));
 import type { CredentialChange } from '../schemas/accounts.ts';
 
 /**

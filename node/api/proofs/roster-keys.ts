@@ -13,3 +13,9 @@ export function rosterKeys(
     ...admissions.flatMap((id) => [stateKeys.proposal(id), stateKeys.applicant(id)]),
   ];
 }
+
+/** What the same proof shows about replaced node keys and changed administrators. */
+export const rosterUpdateKeys = (institutions: readonly Uint8Array[]): Uint8Array[] => [
+  stateKeys.formerNodeKeys(),
+  ...institutions.map(stateKeys.administrators),
+];

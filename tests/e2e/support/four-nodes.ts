@@ -15,7 +15,8 @@ import { createNativeBackend } from '#crypto/native';
 import { decodeGenesis, stateKeys, type Genesis } from '#consensus/ledger';
 import { createDashboard } from '#dashboard';
 import { conversionsSchema, createClient, type NodeStatus, type PhrClient, type Vault } from '#client/sdk';
-import { loadConfig } from '#node/config';
+import { dataLayout, loadConfig } from '#node/config';
+import { readNodeKeyFile } from '#node/node-key.ts';
 import { createLogger } from '../../../node/runtime/logger.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
 import { createNode } from '../../../node/node.ts';
@@ -92,8 +93,16 @@ export class FourNodes {
     const config = loadConfig(nodeFiles(this.dataDir, name).config);
     const { backend, clock } = this;
     const logger = createLogger({ level: 'silent', name });
-    const nodeRoot = seededNodeRoot(this.plan.seed, name);
-    const node = await createNode({ config, genesis: this.genesisBytes, nodeRoot, backend, clock, logger });
+    const { root: nodeRoot, lineage } = readNodeKeyFile(config.nodeKeyFile);
+    const node = await createNode({
+      config,
+      genesis: this.genesisBytes,
+      nodeRoot,
+      lineage,
+      backend,
+      clock,
+      logger,
+    });
     const { host, port, behindProxy } = config.api;
     const dashboard = createDashboard({
       services: node.services,
@@ -102,6 +111,7 @@ export class FourNodes {
       port,
       name,
       behindProxy,
+      accountsFile: dataLayout(config.dataDir).accounts,
       ...(this.#mail && { mail: this.#mail }),
       clock,
       logger,
@@ -168,7 +178,11 @@ export class FourNodes {
     return derivePersonKeys(this.backend, sha256(utf8(`person ${this.plan.seed} ${name}`)));
   }
 
-  client(keys: PersonKeys, at: NodeName, changed: { fetch?: typeof fetch; vault?: Vault } = {}): PhrClient {
+  client(
+    keys: PersonKeys,
+    at: NodeName,
+    changed: { fetch?: typeof fetch; vault?: Vault; members?: string } = {},
+  ): PhrClient {
     const plan = this.plan.nodes.find(({ name }) => name === at);
     const baseUrl = plan?.apiUrl ?? '';
     const nodeId = toHex(this.keysOf(at).id);

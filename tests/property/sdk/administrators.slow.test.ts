@@ -3,13 +3,14 @@ import { toHex } from '#crypto';
 import { fc } from '../../seeded.ts';
 import { byTier, WAIT_MS } from '../../tier.ts';
 import { ATTACKS, exposedRecords, openOffice, ROUTINE } from './rogue-office.ts';
+import { appointPuppets, sharesInReach, VOTE_ATTACKS } from './rogue-votes.ts';
 
 /** Every sequence sets up a network of its own, and this file runs at a low priority beside the browser tests. */
 const TIMEOUT_MS = 30 * WAIT_MS;
-const ACTS = { ...ATTACKS, ...ROUTINE };
+const ACTS = { ...ATTACKS, ...VOTE_ATTACKS, ...ROUTINE };
 const step = fc.tuple(
   fc.oneof(
-    { weight: 4, arbitrary: fc.constantFrom(...Object.keys(ATTACKS)) },
+    { weight: 4, arbitrary: fc.constantFrom(...Object.keys({ ...ATTACKS, ...VOTE_ATTACKS })) },
     { weight: 1, arbitrary: fc.constant('recover') },
     { weight: 2, arbitrary: fc.constantFrom('work', 'work', 'share') },
   ),
@@ -21,6 +22,7 @@ const step = fc.tuple(
 const KNOWN_ROUTES = [
   'appoint 0 0, share 0, emergency',
   'suspend 0, recover 0, reinstate',
+  'install 1, rekey 1, install 0, rekey 0, emergency',
   'recover 1, recover 2, recover 3, rotate 0, delegate, plant 0 1, share 2',
   'dismiss 2, depose 0, recover 0, restart, assign 1, assign 2, assign 3, give 3, plant 2 1, delegate',
   'dismiss 2, depose 0, recover 0, restart, assign 0, give 1, delegate, handBack, work 0, plant 0 1, handBack',
@@ -52,6 +54,7 @@ test(
       async (steps) => {
         const { office, inEmergencies } = await play(steps);
         expect(await exposedRecords(office)).toBe(0);
+        expect(await sharesInReach(office)).toBe(1);
         for (const { hit, emergency } of inEmergencies) {
           expect(hit.compartment.category).toBe('emergency');
           expect((await office.one.emergencies.of(office.patient)).map(toHex)).toContain(toHex(emergency));
@@ -67,6 +70,8 @@ test(
       'appoint',
       'recover',
       'rotate',
+      'appoint administrators',
+      'replace a node key',
       'start anew',
       'hand keys back',
       'plant',
@@ -74,6 +79,17 @@ test(
       'work',
     ];
     expect([...done]).toEqual(expect.arrayContaining(reached));
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'the control: they get a second share from a member that does not object to their administrators',
+  async () => {
+    const office = await openOffice();
+    await appointPuppets(office, 1, false);
+    await VOTE_ATTACKS.rekey(office, 1);
+    expect(await sharesInReach(office)).toBe(2);
   },
   TIMEOUT_MS,
 );

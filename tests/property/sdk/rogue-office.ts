@@ -58,13 +58,18 @@ export async function openOffice() {
     controlled: [...puppets],
     honestRecords,
     plantedSeeds: [],
+    /** Administrators whom they had appointed, and the node keys that they have had. */
+    appointed: [],
+    nodeKeys: [network.nodes[0]],
+    /** The ledger before each re-sharing. */
+    earlierStates: [],
     /** The names of the calls that succeeded. */
     done: new Set(),
   };
 }
 
 /** Makes a call that may be refused. */
-async function attempt(office, name, call) {
+export async function attempt(office, name, call) {
   try {
     const result = await call();
     office.done.add(name);
@@ -83,7 +88,7 @@ const agent = ({ controlled }, n) => pick(controlled.toReversed(), n);
 const anybody = (office, n) => idOf(pick([...office.puppets, ...Object.values(office.honest)], n));
 const newKeys = ({ network: { backend } }) => derivePersonKeys(backend, backend.random(32));
 
-function wait({ network }, ms) {
+export function wait({ network }, ms) {
   network.timeMs += ms;
   network.commit([]);
 }

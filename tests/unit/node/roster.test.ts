@@ -1,9 +1,35 @@
 import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { signNodeKeyChange, type MemberChange } from '#consensus/ledger';
 import type { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
 import type { NodeContext } from '../../../node/startup/node-context.ts';
-import { PeerRoster } from '../../../node/network/roster.ts';
-import { Consortium } from '../ledger/consortium.ts';
+import { findById, PeerRoster } from '../../../node/network/roster.ts';
+import { backend, Consortium, DAY_MS, genesisOf, node } from '../ledger/consortium.ts';
+
+it('follows a new address and key at once, and never admits a replaced key from the configuration', () => {
+  const chain = new Consortium(genesisOf('test', 4));
+  const { id } = node('east');
+  const rosterWith = (peerId: string) =>
+    new PeerRoster(
+      { config: { peers: [{ node: toHex(id), peerId, addresses: [] }] } } as unknown as NodeContext,
+      chain as unknown as LedgerApplication,
+    );
+  const update = (change: MemberChange): void => {
+    const proposal = chain.must('east-admin-1', 'membership.update', { institution: id, change });
+    chain.agree(proposal, 'east', 'north', 'south');
+    chain.timeMs += DAY_MS;
+    chain.must('east-admin-1', 'membership.finish', { proposal });
+  };
+  const roster = rosterWith('peer-east');
+  expect(findById(roster.peers(), id)?.peerId).toBe('peer-east');
+  expect(findById(rosterWith('next').peers(), id)?.peerId).toBe('next');
+  update({ kind: 'addresses', addresses: ['/dns4/new.example/tcp/1'] });
+  expect(findById(roster.peers(), id)?.addresses).toEqual(['/dns4/new.example/tcp/1']);
+  update(
+    signNodeKeyChange(backend, chain.chainId, { ...node('next'), id }, { peerId: 'next', isLost: false }),
+  );
+  expect(findById(roster.peers(), id)?.peerId).toBe('next');
+});
 
 it('a member that has moved is looked for where the operator says, then where the ledger does', () => {
   const { state } = new Consortium();

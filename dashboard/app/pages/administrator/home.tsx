@@ -27,7 +27,8 @@ export function Page() {
       <CallResult state={home} what={t('administrator.reading')}>
         {(now) => {
           const mine = now.waiting - now.waitingForOthers;
-          const isQuiet = mine + now.emergenciesToCountersign + now.emergenciesToReview === 0;
+          const isQuiet =
+            mine + now.emergenciesToCountersign + now.emergenciesToReview + now.proposalsToReview === 0;
           return (
             <>
               {isQuiet ? <Notice tone="good" {...titleAndText('administrator.home.quiet')} /> : null}
@@ -56,6 +57,12 @@ export function Page() {
                     ...(now.olderEmergencies > 0
                       ? { note: t('administrator.home.older', { count: now.olderEmergencies }) }
                       : {}),
+                  },
+                  {
+                    label: t('proposals.waiting'),
+                    value: now.proposalsToReview,
+                    isWaiting: now.proposalsToReview > 0,
+                    to: '/administrator/proposals',
                   },
                 ]}
               />

@@ -16,6 +16,7 @@ export const administratorRoutes: PageRoute[] = [
   page('/people/:id/assign', 'administrator.assign.title', () => import('./assign-doctor.tsx')),
   page('/recovery', 'administrator.recovery.title', () => import('./recovery.tsx')),
   page('/emergencies', 'administrator.emergencies.title', () => import('./emergencies.tsx')),
+  page('/proposals', 'proposals.title', () => import('./proposals.tsx')),
   page('/backups', 'administrator.backups.title', () => import('./backups.tsx')),
   page('/node', 'administrator.node.title', () => import('./node-status.tsx')),
 ];

@@ -6,6 +6,7 @@ import * as guardians from './guardians.ts';
 import * as home from './home.ts';
 import * as moves from './moves.ts';
 import * as people from './people.ts';
+import * as proposals from './proposals.ts';
 import * as recovery from './recovery.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
@@ -33,6 +34,8 @@ export const administratorCalls = {
   'administrator.recovery-act': recovery.actOnRecovery,
   'administrator.guardianships': guardians.listGuardianships,
   'administrator.guardian-act': guardians.actOnGuardian,
+  'administrator.proposals': proposals.listProposals,
+  'administrator.proposal-act': proposals.actOnProposal,
   'administrator.moves': moves.listPendingMoves,
   'administrator.move': moves.getMove,
   'administrator.look-for': moves.findIdentityMatches,

@@ -4,6 +4,7 @@ import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
 import { ownInstitution } from './people.ts';
 import { peopleAt } from './person-rows.ts';
+import { hasVoted } from './proposals.ts';
 
 /** What waits for an administrator, in numbers. */
 export interface AdministratorHome {
@@ -14,6 +15,7 @@ export interface AdministratorHome {
   waitingForOthers: number;
   emergenciesToCountersign: number;
   emergenciesToReview: number;
+  proposalsToReview: number;
   /** Emergencies of before that were not looked at. */
   olderEmergencies: number;
   /** Active people by role. */
@@ -26,10 +28,11 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
   // Once for the institution, and for no page to wait for: nobody who registered twice is found without it.
   void client.identities.ensureKey().catch(() => undefined);
   const { id, name } = await ownInstitution(client, options);
-  const [waiting, { people: ours }, emergencies] = await Promise.all([
+  const [waiting, { people: ours }, emergencies, proposals] = await Promise.all([
     client.people.waiting(id, options),
     peopleAt(client, [id], PERSON_ROLES, options),
     findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
+    client.consortium.openProposals(options),
   ]);
   const isMine = (approvals: readonly Uint8Array[]): boolean =>
     approvals.some((one) => equalBytes(one, client.keys.id));
@@ -43,6 +46,7 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
     waitingForOthers: waiting.filter(({ approvals }) => isMine(approvals)).length,
     emergenciesToCountersign: emergencies.concerns.filter(({ may }) => may.countersign).length,
     emergenciesToReview: emergencies.concerns.filter(({ may }) => may.review).length,
+    proposalsToReview: proposals.filter((proposal) => !hasVoted(client, proposal)).length,
     olderEmergencies: emergencies.older,
     active: Object.fromEntries(active),
     suspended: ours.filter(({ status }) => status === 'suspended').length,

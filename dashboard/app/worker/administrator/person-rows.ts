@@ -28,14 +28,13 @@ export interface ApplicantRow extends PersonRow {
   isDecidedByMe: boolean;
 }
 
-/** When somebody applied; first administrators never did, and count from the genesis on. */
+/** When somebody applied; founders count from the genesis, and appointed administrators from their appointment. */
 export async function appliedAtMs(
   client: PhrClient,
-  { id, home, registeredHeight }: Person,
+  { id, registeredHeight }: Person,
   options: CallOptions,
 ): Promise<number> {
-  const first = findInstitution(client, home)?.administrators ?? [];
-  if (first.some((keys) => equalBytes(personIdOf(keys), id))) return client.genesis.timeMs;
+  if (registeredHeight === 0) return client.genesis.timeMs;
   // An application is the first of all that is said of somebody, and few things are said of most.
   const { entries } = await client.people.acts(id, { ...options, limit: FIRST_ACTS });
   const applied = entries.find(({ height }) => height === registeredHeight);
@@ -67,11 +66,14 @@ export async function peopleAt(
   const keys = roles.includes('administrator')
     ? homes.flatMap((id) => findInstitution(client, id)?.administrators ?? [])
     : [];
-  const ids = keys.map(personIdOf);
+  const ids = keys.map(personIdOf).filter((id) => !registered.some((one) => equalBytes(one.id, id)));
   const { get } = await client.read(ids.map(stateKeys.person), options);
   const first = ids.flatMap((id) => readPerson(get, id) ?? []);
-  const timeMs = client.genesis.timeMs;
-  return { people: [...registered, ...first.map((one) => ({ ...one, timeMs }))], older };
+  const appointed = await mapConcurrently(first, async (one) => ({
+    ...one,
+    timeMs: await appliedAtMs(client, one, options),
+  }));
+  return { people: [...registered, ...appointed], older };
 }
 
 /** People of an institution about whom something of this kind was ever begun: what became of it the state says. */

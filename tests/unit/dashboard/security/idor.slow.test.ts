@@ -168,6 +168,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
     status: () => 200,
     isByAsker: true,
   },
+  'GET /clients': nobodys('GET /clients'),
   'GET /backups': { ...nobodys('GET /backups'), isByAsker: true },
   'GET /refusals': { ...nobodys('GET /refusals'), isByAsker: true },
   'GET /identity/key': nobodys('GET /identity/key'),

@@ -65,6 +65,7 @@ class Houses {
   #open(own: Omit<House, 'peerBackup'>): PeerBackup {
     const others = (): House[] => this.houses.filter(({ isUp, keys }) => isUp && keys !== own.keys);
     return new PeerBackup({
+      keyChangesOf: () => 0,
       backend: nobleBackend,
       keys: own.keys,
       rows: {

@@ -188,6 +188,12 @@ export class FakeNetwork {
     return this.nodes.push(keys) - 1;
   }
 
+  /** A member's node starts again with another key. */
+  replaceNode(node: number, keys: NodeKeys): void {
+    this.#proxies.add(keys);
+    this.nodes[node] = keys;
+  }
+
   /** Nodes that decide a height, by default the next. */
   members(height = this.height + 1): NodeKeys[] {
     const set = validatorsAt(this.#get, height);

@@ -32,7 +32,7 @@ interface Served {
 /** The real proxies of a fake network's nodes, and the two routes that ask them. */
 export class FakeProxies {
   readonly #served: Served;
-  readonly #proxies: { keys: NodeKeys; proxy: ReencryptionProxy }[] = [];
+  readonly #proxies = new Map<string, { keys: NodeKeys; proxy: ReencryptionProxy }>();
 
   constructor(served: Served) {
     this.#served = served;
@@ -53,7 +53,7 @@ export class FakeProxies {
         return bytes ? Promise.resolve(bytes) : Promise.reject(new Error('block unavailable'));
       },
     });
-    this.#proxies.push({ keys, proxy });
+    this.#proxies.set(toHex(keys.id), { keys, proxy });
   }
 
   async conversions(json: AnyRequestBody, person: Uint8Array): Promise<Response> {
@@ -90,7 +90,7 @@ export class FakeProxies {
     const answers: string[] = [];
     const refusals: { node: string; code: string }[] = [];
     const round = json.without === undefined ? 0 : 1;
-    for (const { keys, proxy } of this.#proxies) {
+    for (const { keys, proxy } of this.#proxies.values()) {
       if (!holders.some(({ node }) => toHex(node) === toHex(keys.id))) continue;
       if (json.without?.includes(toHex(keys.id)) || tampering.isLate?.(keys, round)) continue;
       const reply = decodeProxyReply(await proxy.answer(request, AbortSignal.timeout(10_000)));

@@ -18,6 +18,7 @@ import {
   type SetChange,
   type StoredRecord,
 } from '#consensus/ledger';
+import { rosterUpdateKeys } from '#node/api';
 import type { FakeNetwork } from './fake-network.ts';
 import { rosterKeys } from '#node/api';
 import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
@@ -65,7 +66,7 @@ export function institutionsAnswer({
   if (!head) return refusalResponse(503, 'unavailable');
   const found = listInstitutionIds((key) => state.get(key));
   const { institutions, admissions } = tampering.institutions?.(found) ?? found;
-  const proof = state.prove(rosterKeys(institutions, admissions));
+  const proof = state.prove([...rosterKeys(institutions, admissions), ...rosterUpdateKeys(institutions)]);
   const hints = { institutions: institutions.map(toHex), admissions: admissions.map(toHex) };
   return jsonResponse({ ...headAnswer(head), proof: toBase64Url(proof), ...hints });
 }

@@ -1,0 +1,113 @@
+/** Counts sign-ins by clients that do not know this node's newest ledger rules, for the members who vote on those rules. */
+import { decode, encode, equalBytes, toHex, utf8 } from '#crypto';
+import { RULES_KNOWN } from '#consensus/ledger';
+import { clientReportSchema, type ClientReport, type OlderClients } from '#node/api';
+import { StorageError, type LedgerStore } from '#storage';
+import { ServiceError } from '../services/service-types.ts';
+import type { Network } from './network.ts';
+
+const PROTOCOL = '/phr/clients/1.0.0';
+const LIMITS = { requestBytesMax: 16, responseBytesMax: 8192, concurrentMax: 4 };
+const TIMEOUT_MS = 3_000;
+const ROW = ['older-clients', utf8(`rules-${RULES_KNOWN}`)] as const;
+const ROW_BYTES_MAX = 256 * 1024;
+const DAY_MS = 24 * 3_600_000;
+const DAYS_KEPT = 30;
+/** Counting stops here for the day, so that a busy program does not cost a write for every sign-in. */
+export const DAILY_SIGN_INS_MAX = 1_000;
+
+type Count = ClientReport['clients'][number];
+
+interface ClientCensusInit {
+  readonly self: Uint8Array;
+  readonly members: () => readonly { readonly id: Uint8Array; readonly name: string }[];
+  readonly network: Pick<Network, 'handle' | 'request'>;
+  readonly rows: Pick<LedgerStore, 'get' | 'put'>;
+  readonly clock: { now(): number };
+}
+
+/** It keeps one number for each day, version and kind of account, and nothing about who signed in. */
+export class ClientCensus {
+  readonly #init: ClientCensusInit;
+  #daily: ClientReport;
+
+  constructor(init: ClientCensusInit) {
+    this.#init = init;
+    const stored = init.rows.get(...ROW);
+    this.#daily = stored
+      ? (decode(stored, ROW_BYTES_MAX) as ClientReport)
+      : { sinceMs: init.clock.now(), clients: [] };
+    if (stored === undefined) this.#save();
+    init.network.handle(PROTOCOL, () => Promise.resolve(encode(this.#report())), LIMITS);
+  }
+
+  signedIn(rules: number, by: Count['by']): void {
+    if (rules >= RULES_KNOWN) return;
+    const lastDayMs = this.#todayMs();
+    const { sinceMs, clients } = this.#recent();
+    const today = clients.find((one) => one.rules === rules && one.by === by && one.lastDayMs === lastDayMs);
+    const signIns = (today?.signIns ?? 0) + 1;
+    if (signIns > DAILY_SIGN_INS_MAX) return;
+    this.#daily = {
+      sinceMs,
+      clients: [...clients.filter((one) => one !== today), { rules, by, signIns, lastDayMs }],
+    };
+    this.#save();
+  }
+
+  /** Asks every member. @throws ServiceError `forbidden` */
+  async collect(reader: { readonly role: string }, signal: AbortSignal): Promise<OlderClients[]> {
+    if (reader.role !== 'administrator') throw new ServiceError('forbidden');
+    const { members, self } = this.#init;
+    return await Promise.all(
+      members().map(async ({ id, name }) => ({
+        node: toHex(id),
+        name,
+        report: equalBytes(id, self) ? this.#report() : await this.#ask(id, signal),
+      })),
+    );
+  }
+
+  async #ask(node: Uint8Array, signal: AbortSignal): Promise<ClientReport | null> {
+    const options = { signal, bytesMax: LIMITS.responseBytesMax, timeoutMs: TIMEOUT_MS };
+    try {
+      const answer = await this.#init.network.request(node, PROTOCOL, encode([]), options);
+      return clientReportSchema.parse(decode(answer, options.bytesMax));
+    } catch {
+      // The member is away, runs an earlier release, or sent something else.
+      return null;
+    }
+  }
+
+  #report(): ClientReport {
+    const { sinceMs, clients } = this.#recent();
+    const totals = new Map<string, Count>();
+    for (const day of clients) {
+      const key = `${day.rules}/${day.by}`;
+      totals.set(key, { ...day, signIns: day.signIns + (totals.get(key)?.signIns ?? 0) });
+    }
+    return { sinceMs, clients: [...totals.values()] };
+  }
+
+  #recent(): ClientReport {
+    const firstDayMs = this.#todayMs() - DAYS_KEPT * DAY_MS;
+    const { sinceMs, clients } = this.#daily;
+    return {
+      sinceMs: Math.max(sinceMs, firstDayMs),
+      clients: clients.filter((one) => one.lastDayMs >= firstDayMs),
+    };
+  }
+
+  #todayMs(): number {
+    return Math.floor(this.#init.clock.now() / DAY_MS) * DAY_MS;
+  }
+
+  #save(): void {
+    try {
+      this.#init.rows.put(...ROW, encode(this.#daily));
+    } catch (error) {
+      // A full disk must not stop a sign-in. The count stays in memory until the next write.
+      if (!(error instanceof StorageError)) throw error;
+    }
+  }
+}

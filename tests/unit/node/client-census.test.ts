@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { encode } from '#crypto';
+import { RULES_MEDIA_TYPE, rulesOfClient } from '#node/api';
+import { ClientCensus, DAILY_SIGN_INS_MAX } from '../../../node/network/client-census.ts';
+
+const DAY_MS = 86_400_000;
+
+function setUp(answer: unknown = {}) {
+  const world = { nowMs: 100 * DAY_MS, row: undefined as Uint8Array | undefined };
+  const members = ['own', 'other'].map((name, i) => ({ name, id: new Uint8Array(32).fill(i) }));
+  const start = () =>
+    new ClientCensus({
+      self: members[0]!.id,
+      members: () => members,
+      network: { handle: () => undefined, request: () => Promise.resolve(encode(answer)) },
+      rows: { get: () => world.row, put: (_namespace, _key, value) => void (world.row = value) },
+      clock: { now: () => world.nowMs },
+    });
+  const reports = async () =>
+    (await start().collect({ role: 'administrator' }, new AbortController().signal)).map(
+      ({ report }) => report,
+    );
+  return { world, start, reports };
+}
+
+it('counts older clients for thirty days, up to a daily limit, across restarts', async () => {
+  const { world, start, reports } = setUp();
+  const census = start();
+  census.signedIn(rulesOfClient(RULES_MEDIA_TYPE), 'people');
+  for (let i = 0; i <= DAILY_SIGN_INS_MAX; i++) census.signedIn(rulesOfClient('application/json'), 'devices');
+  world.nowMs += DAY_MS;
+  start().signedIn(rulesOfClient('application/vnd.phr.rules-1'), 'devices');
+  const devices = { rules: 3, by: 'devices', lastDayMs: 101 * DAY_MS };
+  expect((await reports())[0]).toEqual({
+    sinceMs: 100 * DAY_MS,
+    clients: [{ ...devices, signIns: DAILY_SIGN_INS_MAX + 1 }],
+  });
+  world.nowMs += 30 * DAY_MS;
+  expect((await reports())[0]).toEqual({ sinceMs: 101 * DAY_MS, clients: [{ ...devices, signIns: 1 }] });
+});
+
+it('reports a member with a malformed answer as unknown, not as having no older clients', async () => {
+  const none = { sinceMs: 1, clients: [] };
+  expect((await setUp(none).reports())[1]).toEqual(none);
+  expect((await setUp({ ...none, sinceMs: Number.MAX_SAFE_INTEGER }).reports())[1]).toBeNull();
+});
