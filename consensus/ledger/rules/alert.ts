@@ -9,6 +9,7 @@ import {
   STATE,
   type AnchorBody,
 } from '../schema/index.ts';
+import { listCovers } from './cover.ts';
 import {
   allDistinct,
   includesId,
@@ -27,6 +28,8 @@ const setConsent: Rule<'alert.consent'> = (run, { body: { patient, isOn } }) => 
   requirePatientOrGuardian(run, patient);
   const kept = isOn ? standingNotices(run.state.get, patient) : { open: [], mailed: [] };
   STATE.notices.write(run.state, patient, { ...kept, isOn });
+  // Doctors who were named as cover under earlier rules are mailed too.
+  listCovers(run, patient);
   return { patient, audit: {} };
 };
 

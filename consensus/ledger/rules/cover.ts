@@ -1,8 +1,9 @@
 import { equalBytes, toHex } from '#crypto';
 import { COVER_LIFETIME_MS_MAX, COVERS_MAX } from '../bounds.ts';
-import { readCovers, STATE, type Cover } from '../schema/index.ts';
+import { readCovers, RULES, STATE, type Cover } from '../schema/index.ts';
 import {
   allDistinct,
+  append,
   includesId,
   isInCharge,
   isPatientOrGuardian,
@@ -21,6 +22,17 @@ function putCovers({ state }: Run, patient: Uint8Array, covers: Cover[]): void {
 /** Covers of the patient that are not over by time. */
 function runningCovers({ state, context }: Run, patient: Uint8Array): Cover[] {
   return readCovers(state.get, patient).filter(({ untilMs }) => context.timeMs < untilMs);
+}
+
+/** Enters the patient once in the list of each doctor who covers for her, where that doctor's worklist finds her. */
+export function listCovers(run: Run, patient: Uint8Array): void {
+  const { state, context, rules } = run;
+  if (rules < RULES.alerts) return;
+  for (const { doctor } of runningCovers(run, patient)) {
+    if (STATE.covered.read(state.get, patient, doctor) !== undefined) continue;
+    STATE.covered.write(state, patient, doctor, { height: context.height });
+    append(state, 'covered-by', doctor, patient);
+  }
 }
 
 /**
@@ -46,6 +58,7 @@ const createCover: Rule<'cover.create'> = (run, { body }) => {
   require(others.length + doctors.length <= COVERS_MAX, 'too-many-covers', { max: COVERS_MAX });
   const added = doctors.map((doctor) => ({ doctor, by: sender.id, untilMs, height: context.height }));
   putCovers(run, patient, [...others, ...added]);
+  listCovers(run, patient);
   return { patient, persons: [...doctors], audit: {} };
 };
 

@@ -118,6 +118,11 @@ const correct: Rule<'person.correct'> = (run, { body }) => {
   return outcome(person, person.id);
 };
 
+const setPhone: Rule<'person.phone'> = ({ state, sender }, { body }) => {
+  STATE.phone.write(state, sender.id, body);
+  return { patient: null, audit: null };
+};
+
 /** Only founding administrators are active without approvals. Everybody else keeps the name that was approved. */
 const mayNameSelf = ({ approvals }: Person): boolean => approvals.length === 0;
 
@@ -210,4 +215,5 @@ export const PERSON_RULES = {
   'person.suspend': suspend,
   'person.reinstate': reinstate,
   'person.correct': correct,
+  'person.phone': setPhone,
 };

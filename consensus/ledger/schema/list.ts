@@ -10,6 +10,8 @@ export const LISTS = [
   // Requests for assignments of an institution's patients, for its administrators.
   'assignment-requests-at',
   'patients-of',
+  // Patients for whom a doctor was ever named as cover, from `RULES.alerts` on.
+  'covered-by',
   'requests-of',
   'requests-to',
   'requests-from',

@@ -73,6 +73,13 @@ export const PERSON_KINDS = {
     },
     about: decision.about,
   }),
+  'person.phone': kind({
+    by: ['doctor', 'administrator'],
+    since: RULES.phones,
+    /** A block that anybody who is signed in can read; null withdraws the number. */
+    body: { phone: linkOrNull },
+    about: ({ sender }: Sent) => sender,
+  }),
   'device.enrol': kind({
     by: ['patient'],
     body: {
@@ -108,6 +115,7 @@ export const PERSON_STATE = {
     },
     PERSONS_REMEMBERED_MAX,
   ),
+  phone: at<[person: Id]>('phone', 1).holds(64, { phone: linkOrNull }),
   nonce: at<[sender: Id]>('nonce', 1).holds(16, { count: countShape }),
   /** The patient whom an institution approved under this tag of an identity. */
   identifier: at<[home: Id, identifier: Uint8Array]>('identifier', 2).holdsId(),

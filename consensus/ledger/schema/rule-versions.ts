@@ -39,6 +39,8 @@ export const RULES = {
   memberUpdates: 4,
   /** A patient's profile can be replaced, and a founding administrator can set her own, by `person.correct`. */
   corrections: 4,
+  /** Doctors and administrators publish a work phone number by `person.phone`. */
+  phones: 4,
   /** Notices of urgent records, limits for devices, and acknowledgements. */
   alerts: 4,
 } as const;

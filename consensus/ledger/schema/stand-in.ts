@@ -71,6 +71,8 @@ export const STAND_IN_STATE = {
   covers: at<[patient: Id]>('covers', 1).holds(COVERS_MAX * 160, {
     covers: listShape(coverShape, 0, COVERS_MAX),
   }),
+  /** Says that the patient is in the doctor's list `covered-by`, so that weekly cover does not make the list grow. */
+  covered: at<[patient: Id, doctor: Id]>('covered', 2).holds(32, { height: heightShape }),
   guardians: at<[patient: Id]>('guardians', 1).holds(GUARDIANS_MAX * 320, {
     guardianships: listShape(guardianshipShape, 0, GUARDIANS_MAX),
   }),

@@ -66,8 +66,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: 'e6b53d0cebbc012f7be0f0708eee6245ad23d5b51806037478ad10d7a002a538',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 69 } },
+    root: 'd9735a21c05fff2d3c10c2f4cc11b44cdcc631610af1f15e44f91dac23a14667',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 70 } },
     refusals: 102,
   },
   'rules-4-genesis.chain': {

@@ -56,6 +56,7 @@ test('whatever a transaction links is kept by all and goes with its patient, hea
       "person.suspend: 1 of maria",
       "person.reinstate: 1 of suspended of north",
       "person.correct: 1 of maria",
+      "person.phone: 1 of alice",
       "keyring.update: 1 of maria",
       "keyring.give: 1 of maria",
       "grant.request: 1 of maria",

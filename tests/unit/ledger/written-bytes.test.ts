@@ -131,23 +131,24 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   expect(rows).toHaveLength(added.length);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-    person.correct 05b3a7588d28559b
-    keyring.give 9db60572e24e4f76
-    grant.extend 3ff5f0bbe6eb332f
-    recovery.endorse 89ee6cd37c3a5b9e
-    guardianship.accept e4f80094c2ab7cab
-    erasure.request 7d155499acb272cd
-    erasure.cancel 766ec2bd17382355
-    emergency.confirm ce63f78ebc71e0bf
-    alert.consent f7cac2ab05a3a52a
-    alert.limits e22210ac3ef07980
-    alert.acknowledge c748b19eda0dab72
-    membership.update fb14f8e4ef5c29b3
-    membership.object ad085933485479de
-    membership.finish 215c73c0c21b3297
-    network.restart 4d7362de5b1ab70a
-    recovery.prove da8e5abe8f80961b
-    alert.mailed 95f24fc2248de9d1
+    person.correct f45679ae73d8d2ba
+    person.phone 0c98cf1b4e2c087a
+    keyring.give 0a3105f9b46fbe40
+    grant.extend 83daaea52ebc75c1
+    recovery.endorse 884308008ea4be8b
+    guardianship.accept bac9d9be926d4541
+    erasure.request 1f24914bf869152e
+    erasure.cancel 8e03baa48a01c9cc
+    emergency.confirm 8b899f384d829451
+    alert.consent 5a06dd1b07e29d65
+    alert.limits c48ab0cb86c02aaf
+    alert.acknowledge f89906e7681ad98d
+    membership.update 01305b556b13b260
+    membership.object 26d4c6d7cfe329d6
+    membership.finish 4d3c0db734436203
+    network.restart 0dd0ac48001e5f26
+    recovery.prove db4ff96e9229003f
+    alert.mailed 6fa77ac0966f0522
     "
   `);
 });

@@ -215,6 +215,7 @@ export function bodyOf(
     'person.erase': () => ({ patient: id }),
     'person.move': () => ({ patient: id, home: node('west').id, profile: null }),
     'person.correct': () => ({ person: id, profile: link('profile'), identifiers: [id32('corrected')] }),
+    'person.phone': () => ({ phone: link('phone') }),
     'person.receive': () => ({ person: id, identifiers: [] }),
     'recovery.share': () => chain.recoveryDeposit(patient, 3),
     'recovery.unshare': () => ({}),

@@ -72,6 +72,7 @@ test('who may do what under version 1: towards the own patient / towards another
     person.suspend        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.reinstate      unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    person.phone          unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
     device.revoke         unknown       inactive      + / patient   patient       role          role          role          role          role          role          role          role          inactive
     assignment.request    unknown       inactive      + / no        + / no        role          exists / +    +             exists        +             role          role          role          inactive
@@ -149,6 +150,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     person.suspend        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.reinstate      unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
+    person.phone          unknown       inactive      role          role          role          +             +             +             +             role          role          +             inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
     device.revoke         unknown       inactive      + / patient   patient       role          role          role          role          role          role          role          role          inactive
     assignment.request    unknown       inactive      + / no        + / no        role          exists / +    +             exists        +             role          role          role          inactive

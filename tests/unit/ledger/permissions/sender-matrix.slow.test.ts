@@ -82,6 +82,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'recovery.prove': () => ({ signature: new Uint8Array(64) }),
     'person.move': () => ({ patient: nobody, home: node(HOME).id, profile: null }),
     'person.correct': () => ({ person: nobody, profile: link('profile'), identifiers: null }),
+    'person.phone': () => ({ phone: link('phone') }),
     'person.receive': () => ({ person: nobody, identifiers: [] }),
     'record.erase': () => ({ patient: nobody, records: [id32('none')] }),
     'grant.request': () => ({ patient: nobody, to: doctor, message: null }),
@@ -214,6 +215,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     person.suspend        person-unknown
     person.reinstate      person-unknown
     person.correct        rules-not-in-force
+    person.phone          rules-not-in-force
     device.enrol          ok
     device.revoke         device-unknown
     assignment.request    person-unknown
@@ -287,6 +289,7 @@ test('the answers towards nobody that differ under the newest rules', () => {
   expect(`\n${changed.join('\n')}\n`).toMatchInlineSnapshot(`
     "
     person.correct        person-unknown
+    person.phone          ok
     keyring.give          person-unknown
     grant.extend          person-unknown
     recovery.endorse      person-unknown

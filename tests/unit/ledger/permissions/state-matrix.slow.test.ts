@@ -103,6 +103,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
     person.correct |  |  |  |  |
+    person.phone |  |  |  | - | -
     device.enrol | patient guardian | guardian | guardian | - | -
     device.revoke | patient |  |  | - | -
     assignment.request | patient guardian cover delegate |  |  |  |
@@ -180,6 +181,7 @@ test('who may do what towards a patient under the newest rules, in every state o
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
     person.correct | administrator |  |  |  |
+    person.phone | custodian cover doctor delegate administrator | custodian cover doctor delegate administrator | custodian cover doctor delegate administrator | - | -
     device.enrol | patient guardian | guardian | guardian | - | -
     device.revoke | patient |  |  | - | -
     assignment.request | patient guardian cover delegate |  |  |  |

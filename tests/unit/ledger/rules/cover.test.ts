@@ -4,7 +4,9 @@ import {
   COVER_LIFETIME_MS_MAX,
   readAudit,
   readAuditCount,
+  readCount,
   readCovers,
+  RULES,
 } from '#consensus/ledger';
 import { DAY_MS, id32, link, person, standardConsortium, type Consortium } from '../consortium.ts';
 
@@ -28,6 +30,17 @@ function covered(): Consortium {
 }
 
 describe('cover', () => {
+  test('from before version 4 enters the doctor’s list as soon as he can be mailed', () => {
+    const chain = covered();
+    const listed = (): number => readCount(chain.get, 'covered-by', person('bob').id);
+    const fromHeight = chain.height + 40;
+    chain.agree(chain.must('north-admin-1', 'rules.propose', { version: RULES.alerts, fromHeight }), 'north', 'east', 'south');
+    chain.advance(fromHeight);
+    expect(listed()).toBe(0);
+    chain.must('maria', 'alert.consent', { patient: maria, isOn: true });
+    expect(listed()).toBe(1);
+  });
+
   test('lets several doctors act for a patient by one act, and receive keys', () => {
     const chain = standardConsortium();
     expect(chain.send('carol', 'grant.create', chain.grant('maria', 'rita', 2))).toBe('not-permitted');

@@ -44,6 +44,7 @@ const VERSION_4_STEPS: typeof STEPS = [
   ['north-admin-1', 'recovery.endorse', 'tom'],
   ['north-admin-1', 'network.restart'],
   ['north-admin-1', 'person.correct'],
+  ['north-admin-1', 'person.phone'],
   ['north-admin-1', 'membership.object'],
   ['north-admin-1', 'membership.finish', 'tom'],
 ];
