@@ -1,5 +1,12 @@
 import { toHex, type CID, type CompartmentName } from '#crypto';
-import { ACCESS_ITEMS_MAX, STATE, type Grant, type GrantRequest } from '#consensus/ledger';
+import {
+  ACCESS_ITEMS_MAX,
+  readGuardianships,
+  STATE,
+  stateKeys,
+  type Grant,
+  type GrantRequest,
+} from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import {
@@ -107,21 +114,31 @@ export class Sharing {
     ).entries.toReversed();
   }
 
-  /** The newest requests that this person got or sent, answered ones too. */
+  /** The newest requests that this person got or sent, answered ones too. A guardian passes `person` for her ward's. */
   async newestRequests(
     direction: RequestDirection,
-    options: NewestOptions = {},
+    { person, ...options }: NewestOptions & { readonly person?: Uint8Array } = {},
   ): Promise<NewestItems<GrantRequest>> {
     const { keys, state } = this.#connection;
-    const lists = [{ list: LISTS[direction], owner: keys.id }];
+    const lists = [{ list: LISTS[direction], owner: person ?? keys.id }];
     const { entries: ids, older } = await readNewest(this.#connection, lists, options);
     return { entries: await state.entries(STATE.request, ids, options), older };
   }
 
   /** Why a request of this person was refused; undefined when no reason was given. */
   async refusal(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
-    if (!request.reason) return undefined;
-    return await this.#note(request.reason, request.to, options);
+    const { reason, to, patient } = request;
+    if (!reason) return undefined;
+    // The patient and her guardians can refuse too, and the request does not say who did.
+    const { get } = await this.#connection.state.read([stateKeys.guardians(patient)], options);
+    for (const author of [to, patient, ...readGuardianships(get, patient).map(({ guardian }) => guardian)]) {
+      try {
+        return await this.#note(reason, author, options);
+      } catch (error) {
+        if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+      }
+    }
+    throw new ClientError('record-invalid', { what: 'sealed text' });
   }
 
   /** What the requester wrote; undefined when nothing. */

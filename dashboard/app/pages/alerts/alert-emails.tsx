@@ -5,6 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { AlertEmails } from '../../worker/alerts/calls.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { textFor } from '../patient/ward-text.ts';
 
 /** The patient's switch for e-mails about urgent values. `patient` is empty for her own record. */
 export function AlertEmailsPanel({ patient = '' }: { patient?: string }) {
@@ -16,17 +17,22 @@ export function AlertEmailsPanel({ patient = '' }: { patient?: string }) {
   );
 }
 
-export function AlertEmailsSwitch(props: { patient: string; view: AlertEmails; onChanged: () => void }) {
-  const { patient, view, onChanged } = props;
+export function AlertEmailsSwitch(props: {
+  title?: string;
+  patient: string;
+  view: AlertEmails;
+  onChanged: () => void;
+}) {
+  const { patient, view, onChanged, title = textFor(patient, 'urgent.emails.title') } = props;
   const action = useAction('alerts.set-emails');
   const set = async (isOn: boolean): Promise<void> => {
     if (await action.run({ patient, isOn })) onChanged();
   };
   return (
-    <Panel title={t('urgent.emails.title')} icon="message">
-      <p role="status">{t(view.isOn ? 'urgent.emails.on' : 'urgent.emails.off')}</p>
-      {view.hasDoctor ? null : <p>{t('urgent.emails.no-doctor')}</p>}
-      <p class="soft small">{t('urgent.emails.privacy')}</p>
+    <Panel title={title} icon="message">
+      <p role="status">{textFor(patient, view.isOn ? 'urgent.emails.on' : 'urgent.emails.off')}</p>
+      {view.hasDoctor ? null : <p>{textFor(patient, 'urgent.emails.no-doctor')}</p>}
+      <p class="soft small">{textFor(patient, 'urgent.emails.privacy')}</p>
       <ActionStatus of={action} />
       <div class="actions">
         <Button

@@ -7,10 +7,13 @@ import type { DoctorAt, PatientAlerts as View } from '../../worker/alerts/calls.
 import { personNameText } from '../common/name-text.ts';
 import { AlertEmailsSwitch } from './alert-emails.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
+import { textFor } from '../patient/ward-text.ts';
 
 interface PatientAlertsProps {
   /** Empty for the reader's own record; a guardian passes the ward's id. */
   patient?: string;
+  /** The ward's name, on a page that is about several people. */
+  name?: string;
   /** Shows only the alert that this record belongs to, if it raised one. */
   record?: string;
 }
@@ -19,7 +22,7 @@ interface PatientAlertsProps {
  * A patient's urgent values: what to do, who has been told, and who has seen them. It also invites her to turn on alert e-mails
  * until she has decided. It renders nothing when there is nothing to say.
  */
-export function PatientAlerts({ patient = '', record }: PatientAlertsProps) {
+export function PatientAlerts({ patient = '', name, record }: PatientAlertsProps) {
   const state = useCall('chart.alerts', { patient });
   if (state.kind === 'loading') return null;
   if (state.kind === 'failed')
@@ -30,29 +33,37 @@ export function PatientAlerts({ patient = '', record }: PatientAlertsProps) {
   const alerts = view.alerts.filter(({ records }) => record === undefined || records.includes(record));
   const open = alerts.filter(({ seenBy }) => seenBy === null);
   const seen = alerts.filter(({ seenBy }) => seenBy !== null);
+  const titled = (title: string): string => (name === undefined ? title : t('ward.titled', { name, title }));
   const isInvited = view.hasDoctor && !view.isChosen && (record === undefined || open.length > 0);
   return (
     <>
       {open.length === 0 ? null : (
         <div class="urgent-box" role="alert" ref={record === undefined ? null : reveal}>
-          <Panel title={t('urgent.patient.title')} icon="urgent">
+          <Panel title={titled(t('urgent.patient.title'))} icon="urgent">
             <AlertRows alerts={open} />
             <p>
-              <strong>{t('urgent.patient.unwell')}</strong>
+              <strong>{textFor(patient, 'urgent.patient.unwell')}</strong>
             </p>
-            <p>{t('urgent.patient.otherwise')}</p>
-            <Told view={view} />
+            <p>{textFor(patient, 'urgent.patient.otherwise')}</p>
+            <Told patient={patient} view={view} />
             <p class="soft">{t('urgent.patient.not-emergency')}</p>
           </Panel>
         </div>
       )}
       {seen.length === 0 ? null : (
-        <Panel title={t('urgent.patient.seen.title')} icon="view">
+        <Panel title={titled(t('urgent.patient.seen.title'))} icon="view">
           <AlertRows alerts={seen} />
-          <p class="soft">{t('urgent.patient.seen.advice')}</p>
+          <p class="soft">{textFor(patient, 'urgent.patient.seen.advice')}</p>
         </Panel>
       )}
-      {isInvited ? <AlertEmailsSwitch patient={patient} view={view} onChanged={state.reload} /> : null}
+      {isInvited ? (
+        <AlertEmailsSwitch
+          title={titled(textFor(patient, 'urgent.emails.title'))}
+          patient={patient}
+          view={view}
+          onChanged={state.reload}
+        />
+      ) : null}
     </>
   );
 }
@@ -87,10 +98,10 @@ function AlertRows({ alerts }: { alerts: View['alerts'] }) {
 }
 
 /** An e-mail counts as sent only when the doctor's institution has said so on the ledger. */
-function Told({ view: { hasDoctor, isRaised, mailed } }: { view: View }) {
-  if (!hasDoctor) return <p>{t('urgent.told.no-doctor')}</p>;
-  if (!isRaised) return <p>{t('urgent.told.off')}</p>;
-  if (mailed.length === 0) return <p>{t('urgent.told.not-yet')}</p>;
+function Told({ patient, view: { hasDoctor, isRaised, mailed } }: { patient: string; view: View }) {
+  if (!hasDoctor) return <p>{textFor(patient, 'urgent.told.no-doctor')}</p>;
+  if (!isRaised) return <p>{textFor(patient, 'urgent.told.off')}</p>;
+  if (mailed.length === 0) return <p>{textFor(patient, 'urgent.told.not-yet')}</p>;
   return (
     <>
       {mailed.map((doctor) => (

@@ -98,7 +98,9 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
           label:
             kind === 'patient'
               ? t('doctor.request.to.patient', { home })
-              : t('doctor.request.to.doctor', { name: personNameText(name, id), home }),
+              : kind === 'guardian'
+                ? t('ward.request.to', { id: id.slice(0, 8) })
+                : t('doctor.request.to.doctor', { name: personNameText(name, id), home }),
           ...(speciality === '' ? {} : { hint: currentLocale().speciality(speciality) }),
         }))}
       />

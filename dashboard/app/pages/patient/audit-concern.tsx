@@ -6,6 +6,8 @@ import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { t } from '../../i18n/translate.ts';
 import { personNameText } from '../common/name-text.ts';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
+import { patientBase } from '../record/chart-location.ts';
+import { textFor } from './ward-text.ts';
 
 const REMEDY_PAGES = {
   account: '/account',
@@ -16,6 +18,9 @@ const REMEDY_PAGES = {
   doctor: '/patient/doctors',
   message: '/patient/messages',
 };
+
+/** The remedies that a guardian has on her ward's pages. */
+const WARD_REMEDIES: ReadonlySet<string> = new Set(['request', 'doctor', 'message']);
 
 /** The page that ends the kind of access behind an entry, unless that access is a share. */
 function remedyFor({ kind, isOwn, actorRole, grant }: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {
@@ -29,7 +34,11 @@ function remedyFor({ kind, isOwn, actorRole, grant }: AuditEntryView): (keyof ty
 
 /** What a patient can do about an entry that she does not recognise. */
 export function AuditConcern({ row }: { row: AuditEntryView }) {
-  const grants = useCall('patient.grants', undefined);
+  const { ward } = row;
+  const remedies = [...remedyFor(row), 'message' as const].filter(
+    (remedy) => ward === '' || WARD_REMEDIES.has(remedy) || (remedy === 'account' && row.isOwn),
+  );
+  const grants = useCall('patient.grants', { patient: ward });
   const { asked, ask, height, changed, ...answer } = useConfirmation<GrantRow>(grants.reload);
   const [running] = splitActiveAndPast(grants.kind === 'ready' ? grants.value : [], changed);
   const involved = running.filter(({ delegate }) => delegate === row.actor || delegate === row.subject);
@@ -49,21 +58,26 @@ export function AuditConcern({ row }: { row: AuditEntryView }) {
             }
           />
         ))}
-        {[...remedyFor(row), 'message' as const].map((remedy) => (
+        {remedies.map((remedy) => (
           <ListRow
             key={remedy}
-            to={REMEDY_PAGES[remedy]}
-            title={t(`patient.line.unknown.${remedy}`)}
+            to={REMEDY_PAGES[remedy].replace('/patient', patientBase(ward))}
+            title={textFor(ward, `patient.line.unknown.${remedy}`)}
             action={<Icon name="next" />}
           />
         ))}
       </List>
-      <p>{t('patient.line.unknown.text')}</p>
+      <p>{textFor(ward, 'patient.line.unknown.text')}</p>
       <p>
         <Literal isCode>{row.transaction}</Literal>
       </p>
       {asked === undefined ? null : (
-        <RevokeDialog name={nameOf(asked)} call="patient.revoke" input={{ grant: asked.id }} {...answer} />
+        <RevokeDialog
+          name={nameOf(asked)}
+          call="patient.revoke"
+          input={{ grant: asked.id, patient: ward }}
+          {...answer}
+        />
       )}
     </Panel>
   );

@@ -11,6 +11,8 @@ import { actorText, auditEntryText } from './audit-text.ts';
 import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { chartLocation, patientBase } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
 
 interface AuditEntryProof {
   row: AuditEntryView;
@@ -21,12 +23,15 @@ interface AuditEntryProof {
 const RECORDS_SHOWN_MAX = 64;
 
 export function Page({ parameters }: PageProps) {
-  const state = useCall('patient.line', { position: Number(parameters['position']) });
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
+  const state = useCall('patient.line', { patient, position: Number(parameters['position']) });
   return (
     <PageLayout title={t('patient.line.title')}>
+      <WardBar chart={chart} />
       <CallResult state={state}>{(view) => <AuditEntryDetails {...view} />}</CallResult>
       <p>
-        <Link to="/patient/accesses">{t('design.back')}</Link>
+        <Link to={`${chart.base}/accesses`}>{t('design.back')}</Link>
       </p>
     </PageLayout>
   );
@@ -47,7 +52,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${row.assurance}`) },
             row.records.length !== 0 && {
               label: t('patient.line.records'),
-              value: <Records ids={row.records} />,
+              value: <Records patient={row.ward} ids={row.records} />,
             },
           ]}
         />
@@ -75,8 +80,8 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
 }
 
 /** By what they are: a number says nothing of what somebody has read. */
-function Records({ ids }: { ids: readonly string[] }) {
-  const state = useCall('record.some', { patient: '', ids: ids.slice(0, RECORDS_SHOWN_MAX) });
+function Records({ patient, ids }: { patient: string; ids: readonly string[] }) {
+  const state = useCall('record.some', { patient, ids: ids.slice(0, RECORDS_SHOWN_MAX) });
   return (
     <CallResult state={state}>
       {(rows) => (
@@ -84,10 +89,10 @@ function Records({ ids }: { ids: readonly string[] }) {
           {rows.map(({ id, read }) => (
             <li key={id}>
               {read === null ? (
-                <a href={`/patient/records/${id}`}>{t('clinical.untitled')}</a>
+                <a href={`${patientBase(patient)}/records/${id}`}>{t('clinical.untitled')}</a>
               ) : (
                 <>
-                  <ResourceRow read={read} href={`/patient/records/${id}`} />
+                  <ResourceRow read={read} href={`${patientBase(patient)}/records/${id}`} />
                   <span class="line-facts">{formatPhrase(read.time)}</span>
                 </>
               )}

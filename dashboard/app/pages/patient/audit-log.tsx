@@ -25,15 +25,26 @@ import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
+import type { PageProps } from '../../router/route.ts';
+import { chartLocation, patientBase } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
+import { textFor } from './ward-text.ts';
 
 type Filter = 'seen' | 'others' | 'all';
 
-export function Page() {
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
   const [limit, setLimit] = useState(2 * SHOW_MORE_COUNT);
-  const state = useCall('patient.audit', { limit });
+  const state = useCall('patient.audit', { limit, patient });
   const [filter, setFilter] = useState<Filter>('others');
   return (
-    <PageLayout title={t('patient.accesses.title')} lead={t('patient.accesses.lead')} isWide>
+    <PageLayout
+      title={textFor(patient, 'patient.accesses.title')}
+      lead={textFor(patient, 'patient.accesses.lead')}
+      isWide
+    >
+      <WardBar chart={chart} />
       <Chips<Filter>
         label={t('patient.accesses.filter')}
         value={filter}
@@ -54,9 +65,9 @@ export function Page() {
             <ShowMore older={view.older} onMore={() => setLimit(2 * view.rows.length)} />
             {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
             <Refused refusals={view.refusals} />
-            <DownloadAuditLog />
+            <DownloadAuditLog patient={patient} />
             <Notice title={t('patient.accesses.certainty.title')}>
-              <p>{t('patient.accesses.certainty.text')}</p>
+              <p>{textFor(patient, 'patient.accesses.certainty.text')}</p>
             </Notice>
           </>
         )}
@@ -97,7 +108,7 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
   return (
     <li>
       {rows.length === 1 ? (
-        <a class="line-title" href={`/patient/accesses/${newest.position}`}>
+        <a class="line-title" href={`${patientBase(newest.ward)}/accesses/${newest.position}`}>
           {auditEntryText(newest)}
         </a>
       ) : (
@@ -106,7 +117,7 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
           <ul class="lines">
             {rows.map((row) => (
               <li key={row.position}>
-                <a href={`/patient/accesses/${row.position}`}>{auditEntryText(row)}</a>
+                <a href={`${patientBase(newest.ward)}/accesses/${row.position}`}>{auditEntryText(row)}</a>
                 <Time atMs={row.timeMs} />
               </li>
             ))}
@@ -153,10 +164,10 @@ function Refused({ refusals }: { refusals: readonly RefusalRow[] }) {
   );
 }
 
-function DownloadAuditLog() {
+function DownloadAuditLog({ patient }: { patient: string }) {
   const file = useAction('patient.audit-file');
   const save = async (format: 'proof' | 'csv' | 'fhir'): Promise<void> => {
-    const made = await file.run({ format });
+    const made = await file.run({ format, patient });
     if (made !== undefined) saveFile(made);
   };
   return (

@@ -2,6 +2,7 @@ import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import { hasTranslation, t } from '../../i18n/translate.ts';
 import type { TranslationKey } from '../../i18n/catalogue-en.ts';
 import { personNameText } from '../common/name-text.ts';
+import { textFor } from './ward-text.ts';
 
 type ActKey = Extract<TranslationKey, `patient.act.${string}`>;
 
@@ -11,10 +12,10 @@ const SEEING = new Set(['access.request', 'access.search', 'access.report', 'eme
 export const isViewingEntry = ({ kind }: AuditEntryView): boolean => SEEING.has(kind);
 
 /** Who did it; somebody without a name by role and institution. */
-export function actorText({ actorName, actorRole, actorHome, actor, isOwn }: AuditEntryView): string {
+export function actorText({ actorName, actorRole, actorHome, actor, isOwn, ward }: AuditEntryView): string {
   if (isOwn) return t('clinical.you');
   if (actorName !== '') return actorName;
-  if (actorRole === 'device') return t('patient.accesses.device', { id: actor.slice(0, 8) });
+  if (actorRole === 'device') return textFor(ward, 'patient.accesses.device', { id: actor.slice(0, 8) });
   if (actorRole === 'administrator') return t('patient.accesses.administrator', { home: actorHome });
   return personNameText('', actor);
 }
@@ -25,5 +26,5 @@ export function auditEntryText(row: AuditEntryView): string {
   const subject = row.subject === '' ? '' : personNameText(row.subjectName, row.subject);
   const key = `patient.act.${row.kind}${row.action === '' ? '' : `.${row.action}`}`;
   const facts = { name, subject, kind: row.kind, count: row.records.length };
-  return t(hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
+  return textFor(row.ward, hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
 }

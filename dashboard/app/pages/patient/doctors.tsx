@@ -12,6 +12,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
+import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
 
 interface Asked {
   act: 'accept' | 'end';
@@ -56,6 +57,7 @@ export function Page({ parameters }: PageProps) {
         }
       </CallResult>
       {asked === undefined ? null : <Confirm asked={asked} patient={patient} {...answer} />}
+      {chart.reader === 'guardian' ? <AlertEmailsPanel patient={chart.chartRef.patient} /> : null}
     </PageLayout>
   );
 }

@@ -18,6 +18,7 @@ import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { WardNews } from './ward-news.tsx';
 
 export function Page() {
   const home = useCall('patient.home', undefined);
@@ -35,6 +36,7 @@ export function Page() {
   return (
     <PageLayout title={title} lead={t('patient.home.lead')} isWide actions={actions}>
       <PatientAlerts />
+      <WardNews />
       <CallResult state={home}>
         {(view) => (
           <>

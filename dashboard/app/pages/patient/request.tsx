@@ -22,14 +22,21 @@ import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText, studyRow } from '../sharing/request-details.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
+import { chartLocation, patientBase } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
+import { textFor } from './ward-text.ts';
 
 type RequestView = OutputOf<'patient.request'>;
 
 export function Page({ parameters }: PageProps) {
   const state = useCall('patient.request', { id: parameters['id'] ?? '' });
   const { height, onDone } = useCommit(state.reload);
+  // The request says whose record it is about.
+  const ward = state.kind === 'ready' ? state.value.ward : '';
+  const chart = chartLocation({ patient: ward });
   return (
-    <PageLayout title={t('patient.request.title')}>
+    <PageLayout title={textFor(ward, 'patient.request.title')}>
+      <WardBar chart={chart} />
       <CommitNotice height={height} what={t('patient.request.refused')} />
       <CallResult state={state}>
         {(request) => (
@@ -42,7 +49,7 @@ export function Page({ parameters }: PageProps) {
         )}
       </CallResult>
       <p>
-        <Link to="/patient/requests">{t('design.back')}</Link>
+        <Link to={`${chart.base}/requests`}>{t('design.back')}</Link>
       </p>
     </PageLayout>
   );
@@ -72,7 +79,7 @@ function Facts({ request }: { request: RequestView }) {
             label: t('patient.request.message'),
             value:
               message === '' ? (
-                t('patient.request.message.none')
+                t(request.isMessageSealed ? 'ward.request.sealed' : 'patient.request.message.none')
               ) : (
                 <span class="said">
                   <Literal>{message}</Literal>
@@ -93,7 +100,10 @@ function Answer({ request, onRefused }: { request: RequestView; onRefused: OnCom
   return (
     <>
       <div class="actions">
-        <Link kind="primary" to={`/patient/sharing/new?request=${request.id}&to=${request.from}`}>
+        <Link
+          kind="primary"
+          to={`${patientBase(request.ward)}/sharing/new?request=${request.id}&to=${request.from}`}
+        >
           {t('sharing.request.approve')}
         </Link>
       </div>

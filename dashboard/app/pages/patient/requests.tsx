@@ -9,12 +9,19 @@ import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { requestStatusText } from '../sharing/request-details.tsx';
 import { personNameText } from '../common/name-text.ts';
+import type { PageProps } from '../../router/route.ts';
+import { chartLocation } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
+import { textFor } from './ward-text.ts';
 
-export function Page() {
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
   const [limit, setLimit] = useState(SHOW_MORE_COUNT);
-  const state = useCall('patient.requests', { limit });
+  const state = useCall('patient.requests', { limit, patient });
   return (
-    <PageLayout title={t('patient.requests.title')} lead={t('patient.requests.lead')}>
+    <PageLayout title={t('patient.requests.title')} lead={textFor(patient, 'patient.requests.lead')}>
+      <WardBar chart={chart} />
       <CallResult state={state}>
         {({ rows: requests, older }) =>
           requests.length === 0 ? (
@@ -23,7 +30,11 @@ export function Page() {
             <>
               {Object.entries(groupsOf(requests)).map(([group, some]) =>
                 some.length === 0 && group !== 'open' ? null : (
-                  <Group key={group} title={t(`patient.requests.${group as GroupName}`)} requests={some} />
+                  <Group
+                    key={group}
+                    title={textFor(patient, `patient.requests.${group as GroupName}`)}
+                    requests={some}
+                  />
                 ),
               )}
               <ShowMore older={older} onMore={() => setLimit(limit + SHOW_MORE_COUNT)} />

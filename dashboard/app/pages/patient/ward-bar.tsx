@@ -1,11 +1,19 @@
 import { Link, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { currentPath } from '../../router/location.ts';
+import { taskCounts } from '../../state/tasks.ts';
 import { useCall } from '../../state/use-call.ts';
 import { personNameText } from '../common/name-text.ts';
 import type { ChartLocation } from '../record/chart-location.ts';
 
-const SECTIONS = { record: '', doctors: '/doctors', sharing: '/sharing', messages: '/messages' } as const;
+export const WARD_SECTIONS = [
+  ['', 'ties.guardian.section.record'],
+  ['/doctors', 'ties.guardian.section.doctors'],
+  ['/sharing', 'ties.guardian.section.sharing'],
+  ['/requests', 'patient.requests.title'],
+  ['/accesses', 'ward.patient.accesses.title'],
+  ['/messages', 'ties.guardian.section.messages'],
+] as const;
 
 /** Tells a guardian whose record a page is about, and links to that person's other pages. Nothing for other readers. */
 export function WardBar({ chart }: { chart: ChartLocation }) {
@@ -19,17 +27,19 @@ function Bar({ patient, base }: { patient: string; base: string }) {
   return (
     <Notice title={title}>
       <nav class="actions no-print" aria-label={title}>
-        {(['record', 'doctors', 'sharing', 'messages'] as const).map((section) =>
-          currentPath.value === base + SECTIONS[section] ? (
-            <strong key={section} aria-current="page">
-              {t(`ties.guardian.section.${section}`)}
+        {WARD_SECTIONS.map(([path, label]) => {
+          const count = taskCounts.value[base + path] ?? 0;
+          const text = count === 0 ? t(label) : t('ward.section.count', { label: t(label), count });
+          return currentPath.value === base + path ? (
+            <strong key={path} aria-current="page">
+              {text}
             </strong>
           ) : (
-            <Link key={section} to={base + SECTIONS[section]}>
-              {t(`ties.guardian.section.${section}`)}
+            <Link key={path} to={base + path}>
+              {text}
             </Link>
-          ),
-        )}
+          );
+        })}
       </nav>
     </Notice>
   );

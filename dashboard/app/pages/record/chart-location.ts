@@ -21,6 +21,9 @@ export function chartLocation({ patient = '', grant }: PageProps['parameters']):
     : { reader: 'guardian', chartRef, base: `/patient/wards/${patient}` };
 }
 
+/** Where the pages of a patient are, for herself (an empty `ward`) or for her guardian. */
+export const patientBase = (ward: string): string => chartLocation({ patient: ward }).base;
+
 /** The chart's own page. */
 export const chartPath = ({ reader, base }: ChartLocation): string =>
   reader === 'patient' ? '/patient/records' : base;

@@ -26,7 +26,7 @@ interface RequestValues {
   title: string;
   /** As scanned or pasted, one a line. */
   cards: string;
-  /** The doctor of one patient; undefined for the patients themselves. */
+  /** The doctor or guardian of one patient; undefined for the patients themselves. */
   doctor: { id: string; name: string } | undefined;
   message: string;
 }
@@ -176,7 +176,7 @@ const whoStep = (): WizardStep<RequestValues> => ({
   ],
 });
 
-/** The patient, or one of her doctors by name. */
+/** The patient, a guardian, or one of her doctors by name. */
 function RecipientFields(props: {
   patient: string;
   doctor: RequestValues['doctor'];
@@ -191,13 +191,15 @@ function RecipientFields(props: {
           name="whom"
           label={t('researcher.ask.whom')}
           value={doctor?.id ?? patient}
-          onChange={(chosen) => onChange(people.find(({ id, kind }) => id === chosen && kind === 'doctor'))}
+          onChange={(chosen) => onChange(people.find(({ id, kind }) => id === chosen && kind !== 'patient'))}
           choices={people.map(({ id, kind, name, home }) => ({
             value: id,
             label:
               kind === 'doctor'
                 ? t('researcher.ask.whom.doctor', { name: name || shortId(id), home })
-                : t('researcher.ask.whom.patient'),
+                : kind === 'guardian'
+                  ? t('ward.request.to', { id: shortId(id) })
+                  : t('researcher.ask.whom.patient'),
           }))}
         />
       )}

@@ -108,6 +108,11 @@ export const alertCalls = {
     return true;
   },
   'chart.alerts': getPatientAlerts,
+  /** For a guardian who is mailed before she has been given the keys. */
+  'ward.alerts-open': async (context: WorkerContext, input: { patient: string }) => {
+    const { client, patient, options } = await requireWriteAccess(context, input.patient);
+    return (await client.alerts.notices(patient, options)).open.length > 0;
+  },
   'alerts.emails': getAlertEmails,
   'alerts.set-emails': async (context: WorkerContext, input: { patient: string; isOn: boolean }) => {
     const { client, patient, options } = await requireWriteAccess(context, input.patient);

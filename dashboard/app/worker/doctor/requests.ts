@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import type { GrantRequest, PersonRole } from '#consensus/ledger';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
@@ -97,9 +97,9 @@ function unreadable(error: unknown): string {
   throw error;
 }
 
-/** Who can be asked about a patient: herself, and the doctors in charge of her. */
+/** Who can be asked about a patient: her guardians, herself, and the doctors in charge of her. */
 export interface RequestRecipient extends Professional {
-  kind: 'patient' | 'doctor';
+  kind: 'patient' | 'guardian' | 'doctor';
 }
 
 export async function listRequestRecipients(
@@ -112,7 +112,21 @@ export async function listRequestRecipients(
   const person = await client.people.find(patient, options);
   const isPatient = person?.role === ('patient' satisfies PersonRole) && person.status === 'active';
   if (!isPatient) throw new ClientError('not-found', { what: 'patient' });
-  const assignments = await client.care.assignments(patient, options);
+  const [assignments, guardianships] = await Promise.all([
+    client.care.assignments(patient, options),
+    client.guardians.of(patient, options),
+  ]);
+  // A guardian without the keys has nothing to share.
+  const readers = guardianships.length === 0 ? [] : await client.care.readers(patient, options);
+  const guardians = guardianships
+    .filter(({ guardian }) => readers.some(({ id, hasKeys }) => hasKeys && equalBytes(id, guardian)))
+    .map(({ guardian }): RequestRecipient => ({
+      id: toHex(guardian),
+      name: '',
+      kind: 'guardian',
+      home: '',
+      speciality: '',
+    }));
   const doctors = await Promise.all(
     assignments
       .filter(({ status, doctor }) => status === 'active' && toHex(doctor) !== toHex(client.keys.id))
@@ -123,7 +137,11 @@ export async function listRequestRecipients(
       }),
   );
   const home = institutionDisplayName(client, person.home);
-  return [{ id: input.patient, name: '', kind: 'patient', home, speciality: '' }, ...doctors.flat()];
+  return [
+    ...guardians,
+    { id: input.patient, name: '', kind: 'patient', home, speciality: '' },
+    ...doctors.flat(),
+  ];
 }
 
 export async function requestAccess(

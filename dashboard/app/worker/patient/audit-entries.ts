@@ -21,7 +21,10 @@ export interface AuditEntryView {
   actorRole: string;
   /** Name of the institution. */
   actorHome: string;
+  /** The reader did it. */
   isOwn: boolean;
+  /** Hex id of the reader's ward; empty in the reader's own history. */
+  ward: string;
   subject: string;
   subjectName: string;
   records: string[];
@@ -49,7 +52,7 @@ export async function loadAuditEntries(
 ): Promise<AuditEntryPage & { height: number }> {
   const { client, patient, options } = chart;
   const { entries, height, older: before } = await client.audit.newest(patient, { ...options, limit });
-  const own = entries.filter(({ actor }) => equalBytes(actor, patient));
+  const own = entries.filter(({ actor }) => equalBytes(actor, client.keys.id));
   const more =
     before > 0 && own.length > limit / 2
       ? await client.audit.newest(patient, { ...options, limit: FURTHER * limit, before })
@@ -68,12 +71,14 @@ export async function describeAuditEntries(
   const { client, patient, options } = chart;
   const ids = rows.flatMap(({ actor, subject }) => [actor, subject]);
   const who = await lookUpPeople(client, ids, options);
-  const own = toHex(patient);
+  const [own, reader] = [toHex(patient), toHex(client.keys.id)];
   // Another patient acts for her only as a guardian.
   const isAboutGuardian = ({ actor, kind }: NumberedAuditLine): boolean =>
     (toHex(actor) !== own && who(actor).role === 'patient') || kind.startsWith('guardianship.');
-  const guardians = rows.some(isAboutGuardian) ? await guardianNames(chart) : undefined;
-  const nameOf = (id: string): string => guardians?.get(id) ?? who(id).name;
+  const guardians = own !== reader || rows.some(isAboutGuardian) ? await guardianNames(chart) : undefined;
+  // Each side of a guardianship is told the other's name, so what a guardian reads there is her ward's.
+  const names = own === reader ? guardians : new Map([[own, guardians?.get(reader) ?? '']]);
+  const nameOf = (id: string): string => names?.get(id) ?? who(id).name;
   return rows.map((row): AuditEntryView => {
     const [actor, subject] = [toHex(row.actor), row.subject === null ? '' : toHex(row.subject)];
     return {
@@ -84,7 +89,8 @@ export async function describeAuditEntries(
       actorName: nameOf(actor),
       actorRole: who(actor).role,
       actorHome: who(actor).home,
-      isOwn: actor === own,
+      isOwn: actor === reader,
+      ward: own === reader ? '' : own,
       subject,
       subjectName: nameOf(subject),
       records: row.records.map(toHex),

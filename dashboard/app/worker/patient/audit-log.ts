@@ -3,7 +3,8 @@ import { auditCsv, auditRange, ClientError, verifyAudit, type NodeRefusal } from
 import { institutionDisplayName, lookUpPeople } from '../directory.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import type { ChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import {
   describeAuditEntries,
   loadAuditEntries,
@@ -28,11 +29,15 @@ export interface AuditView extends AuditEntryPage {
   proof: ProofView;
 }
 
-export async function getAuditLog(context: WorkerContext, { limit }: { limit: number }): Promise<AuditView> {
-  const chart = ownChartAccess(context);
+export async function getAuditLog(
+  context: WorkerContext,
+  input: WriteTarget & { limit: number },
+): Promise<AuditView> {
+  const chart = await requireWriteAccess(context, input.patient);
   const [{ height, ...rows }, refusals] = await Promise.all([
-    loadAuditEntries(chart, limit),
-    chart.client.audit.refusals(chart.options),
+    loadAuditEntries(chart, input.limit),
+    // A node tells only the patient herself what it has refused.
+    input.patient ? [] : chart.client.audit.refusals(chart.options),
   ]);
   return {
     ...rows,
@@ -61,9 +66,9 @@ async function refusalRows(chart: ChartAccess, refusals: readonly NodeRefusal[])
 /** "I don't recognise this": what to show the institution, and whether an access can be stopped at once. */
 export async function getAuditEntryProof(
   context: WorkerContext,
-  input: { position: number },
+  input: WriteTarget & { position: number },
 ): Promise<{ row: AuditEntryView; signers: string[]; blockHash: string }> {
-  const chart = ownChartAccess(context);
+  const chart = await requireWriteAccess(context, input.patient);
   const before = Number.isSafeInteger(input.position) ? input.position + 1 : 0;
   const { entries } = await chart.client.audit.newest(chart.patient, { ...chart.options, limit: 1, before });
   const [row] = await describeAuditEntries(chart, entries);
@@ -76,9 +81,9 @@ export async function getAuditEntryProof(
 /** The list as a file: one that proves itself without a network, a table, or FHIR for other systems. */
 export async function exportAuditLog(
   context: WorkerContext,
-  input: { format: 'proof' | 'csv' | 'fhir' },
+  input: WriteTarget & { format: 'proof' | 'csv' | 'fhir' },
 ): Promise<{ name: string; mediaType: string; bytes: Uint8Array }> {
-  const { client, patient, options } = ownChartAccess(context);
+  const { client, patient, options } = await requireWriteAccess(context, input.patient);
   if (input.format === 'proof') {
     const bytes = await client.audit.export(patient, options);
     return { name: 'who-has-seen-my-data.phr-proof', mediaType: 'application/octet-stream', bytes };

@@ -8,6 +8,7 @@ import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from '../messaging/consult.ts';
+import { countWardTasks } from './ward-tasks.ts';
 
 export interface PatientHome {
   proof: ProofView;
@@ -49,7 +50,7 @@ async function waitingFor(
 ): Promise<Pick<PatientHome, 'requests' | 'assignments' | 'emergencies'>> {
   const { client, patient, options } = chart;
   const [requests, assignments, emergencies] = await Promise.all([
-    countOpenRequests(client, options),
+    countOpenRequests(client, options, patient),
     client.care.assignments(patient, options),
     emergenciesNow(chart),
   ]);
@@ -61,10 +62,11 @@ async function waitingFor(
 }
 
 export async function countPatientTasks(context: WorkerContext): Promise<Record<string, number>> {
-  const [{ emergencies, requests, assignments }, unread, threads] = await Promise.all([
+  const [{ emergencies, requests, assignments }, unread, threads, wards] = await Promise.all([
     waitingFor(ownChartAccess(context)),
     unreadMessages(context),
     listConsultThreads(context),
+    countWardTasks(context),
   ]);
   const own = context.signedIn().person.id;
   return {
@@ -73,6 +75,7 @@ export async function countPatientTasks(context: WorkerContext): Promise<Record<
     '/patient/emergency': emergencies,
     '/patient/requests': requests,
     '/patient/doctors': assignments,
+    ...wards,
   };
 }
 

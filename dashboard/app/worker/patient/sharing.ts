@@ -4,7 +4,7 @@ import { ClientError, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
 import { lookUpPeople, readableProfile } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { getIncomingRequest } from '../sharing/incoming-requests.ts';
+import { getIncomingRequest, isForReader, readRequestMessage } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { requestedStudy, splitStudyMessage } from '../sharing/study-request.ts';
@@ -21,10 +21,12 @@ export interface GrantRow extends GivenShare {
 
 export interface RequestRow {
   id: string;
+  /** Hex id of the reader's ward; empty for a request about the reader. */
+  ward: string;
   from: string;
   fromName: string;
   fromRole: string;
-  /** Who was asked in her place; null when she was herself. */
+  /** Who else was asked; null when the reader can answer it. */
   asked: { id: string; name: string } | null;
   /** Institution of who asks. */
   home: string;
@@ -63,15 +65,17 @@ export async function listGrants(context: WorkerContext, whose?: WriteTarget): P
 /** The newest requests to see something, answered ones too, and those that went to her doctors. */
 export async function listPatientRequests(
   context: WorkerContext,
-  { limit }: { limit: number },
+  { limit, patient }: WriteTarget & { limit: number },
 ): Promise<{ rows: RequestRow[]; older: number }> {
-  const chart = ownChartAccess(context);
+  const chart = await requireWriteAccess(context, patient);
   const newest = (direction: 'received' | 'about') =>
-    chart.client.sharing.newestRequests(direction, { ...chart.options, limit });
+    chart.client.sharing.newestRequests(direction, { ...chart.options, limit, person: chart.patient });
   const [toHer, aboutHer] = await Promise.all([newest('received'), newest('about')]);
+  // A guardian also gets requests about her wards, which belong on their pages.
+  const hers = toHer.entries.filter((one) => equalBytes(one.patient, chart.patient));
   const toOthers = aboutHer.entries.filter(({ to }) => !equalBytes(to, chart.patient));
   const older = Math.max(toHer.older, aboutHer.older);
-  return { rows: await requestRows(chart, [...toHer.entries, ...toOthers]), older };
+  return { rows: await requestRows(chart, [...hers, ...toOthers]), older };
 }
 
 async function requestRows(
@@ -80,25 +84,31 @@ async function requestRows(
 ): Promise<RequestRow[]> {
   const ids = requested.flatMap(({ from, to }) => (equalBytes(to, patient) ? [from] : [from, to]));
   const who = await lookUpPeople(client, ids, options);
-  const rows = requested.map(({ id, from, to, status, timeMs, height, grant }) => ({
-    id: toHex(id),
-    from: toHex(from),
-    fromName: who(from).name,
-    fromRole: who(from).role,
-    home: who(from).home,
-    asked: equalBytes(to, patient) ? null : { id: toHex(to), name: who(to).name },
-    status,
-    timeMs,
-    height,
-    grant: grant === null ? '' : toHex(grant),
-  }));
+  const rows = requested.map((request) => {
+    const { id, from, to, status, timeMs, height, grant } = request;
+    return {
+      id: toHex(id),
+      ward: equalBytes(request.patient, client.keys.id) ? '' : toHex(request.patient),
+      from: toHex(from),
+      fromName: who(from).name,
+      fromRole: who(from).role,
+      home: who(from).home,
+      asked: isForReader(client, request) ? null : { id: toHex(to), name: who(to).name },
+      status,
+      timeMs,
+      height,
+      grant: grant === null ? '' : toHex(grant),
+    };
+  });
   return rows.toSorted((one, other) => other.timeMs - one.timeMs);
 }
 
 export async function getPatientRequest(
   context: WorkerContext,
   input: { id: string },
-): Promise<RequestRow & { study: Study | null; message: string; speciality: string }> {
+): Promise<
+  RequestRow & { study: Study | null; message: string; isMessageSealed: boolean; speciality: string }
+> {
   const chart = ownChartAccess(context);
   const { client, options } = chart;
   const found = await getIncomingRequest(client, input.id, options);
@@ -106,9 +116,11 @@ export async function getPatientRequest(
   if (row === undefined) throw new ClientError('not-found', { what: 'request' });
   const person = await client.people.find(found.from, options);
   const profile = person === undefined ? null : await readableProfile(client, person, options);
+  const message = await readRequestMessage(client, found, options);
   return {
     ...row,
-    ...splitStudyMessage((await client.sharing.message(found, options)) ?? ''),
+    ...splitStudyMessage(message ?? ''),
+    isMessageSealed: message === null,
     speciality: profile?.speciality ?? '',
   };
 }

@@ -1,10 +1,10 @@
 import { equalBytes } from '#crypto';
-import { readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
+import { guardianKeys, readGuardians, readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { transaction } from '../rpc/context.ts';
 
-/** One request to the reader, by the id that the page has of it. @throws ClientError `not-found` */
+/** One request to the reader, or to a patient whose guardian she is. @throws ClientError `not-found` */
 export async function getIncomingRequest(
   client: PhrClient,
   id: string,
@@ -13,9 +13,30 @@ export async function getIncomingRequest(
   const key = parseHexId(id);
   const { get } = await client.read([stateKeys.request(key)], options);
   const found = readRequest(get, key);
-  if (found === undefined || !equalBytes(found.to, client.keys.id))
+  if (found === undefined || !(await mayAnswer(client, found, options)))
     throw new ClientError('not-found', { what: 'request' });
   return found;
+}
+
+async function mayAnswer(
+  client: PhrClient,
+  { to, patient }: GrantRequest,
+  options: CallOptions,
+): Promise<boolean> {
+  if (equalBytes(to, client.keys.id)) return true;
+  if (!equalBytes(to, patient)) return false;
+  const { get } = await client.read(guardianKeys(patient), options);
+  return readGuardians(get, patient, Date.now()).some((id) => equalBytes(id, client.keys.id));
+}
+
+/** What the requester wrote. Null if it is sealed to somebody else: a guardian cannot open what was sent to her ward. */
+export async function readRequestMessage(
+  client: PhrClient,
+  request: GrantRequest,
+  options: CallOptions,
+): Promise<string | null> {
+  if (request.message !== null && !equalBytes(request.to, client.keys.id)) return null;
+  return (await client.sharing.message(request, options)) ?? '';
 }
 
 export const refuseRequest = transaction(
@@ -29,11 +50,24 @@ export const refuseRequest = transaction(
 /** What is still open behind so many newer requests is on their page, and not in its count. */
 const REQUESTS_LOOKED_AT = 128;
 
-/** How many of the newest requests to this person wait for an answer. */
-export async function countOpenRequests(client: PhrClient, options: CallOptions): Promise<number> {
-  const { entries } = await client.sharing.newestRequests('received', {
+/** Whether a request is for the patient's side to answer, as opposed to one of her doctors or another guardian. */
+export const isForReader = (client: PhrClient, { to, patient }: GrantRequest): boolean =>
+  equalBytes(to, patient) || equalBytes(to, client.keys.id);
+
+/** How many of the newest requests wait for this person's answer: all that she got, or those about one `patient`. */
+export async function countOpenRequests(
+  client: PhrClient,
+  options: CallOptions,
+  patient?: Uint8Array,
+): Promise<number> {
+  const isWard = patient !== undefined && !equalBytes(patient, client.keys.id);
+  const { entries } = await client.sharing.newestRequests(isWard ? 'about' : 'received', {
     ...options,
+    ...(isWard && { person: patient }),
     limit: REQUESTS_LOOKED_AT,
   });
-  return entries.filter(({ status }) => status === 'open').length;
+  return entries.filter(
+    (one) =>
+      one.status === 'open' && isForReader(client, one) && equalBytes(one.patient, patient ?? one.patient),
+  ).length;
 }

@@ -1,6 +1,6 @@
 import type { CallOptions, PhrClient } from '#client/sdk';
 import { purposeOf, studyPurpose, type Study } from '#client/clinical';
-import { getIncomingRequest } from './incoming-requests.ts';
+import { getIncomingRequest, readRequestMessage } from './incoming-requests.ts';
 
 /** The message of a request, apart from the study that a researcher's program puts in front of it. */
 export function splitStudyMessage(text: string): { study: Study | null; message: string } {
@@ -19,5 +19,5 @@ export async function requestedStudy(
   options: CallOptions,
 ): Promise<Study | null> {
   const found = await getIncomingRequest(client, request, options);
-  return splitStudyMessage((await client.sharing.message(found, options)) ?? '').study;
+  return splitStudyMessage((await readRequestMessage(client, found, options)) ?? '').study;
 }

@@ -67,14 +67,17 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(PATIENT, '/patient/download', '/patient/sealed', '/patient/guardians', '/patient/messages'),
     ['/patient/messages/:person', { who: PATIENT, path: `/patient/messages/${id(DOCTOR)}` }],
     ['/patient/wards/:patient', { who: GUARDIAN, path: inCare }],
-    ...['doctors', 'sharing', 'sharing/new', 'messages'].map((page): [string, RouteVisit] => [
-      `/patient/wards/:patient/${page}`,
-      { who: GUARDIAN, path: `${inCare}/${page}` },
-    ]),
+    ...['doctors', 'sharing', 'sharing/new', 'messages', 'requests', 'accesses'].map(
+      (page): [string, RouteVisit] => [
+        `/patient/wards/:patient/${page}`,
+        { who: GUARDIAN, path: `${inCare}/${page}` },
+      ],
+    ),
     [
       '/patient/wards/:patient/messages/:person',
       { who: GUARDIAN, path: `${inCare}/messages/${id('elena-petrova')}` },
     ],
+    ['/patient/wards/:patient/accesses/:position', { who: GUARDIAN, path: `${inCare}/accesses/0` }],
     ['/patient/wards/:patient/records/:id', { who: GUARDIAN, path: found.wardRecord }],
     ['/patient/wards/:patient/records/:id/node', { who: GUARDIAN, path: `${found.wardRecord}/node` }],
     ['/patient/wards/:patient/series/:code', { who: GUARDIAN, path: `${inCare}/series/8867-4` }],

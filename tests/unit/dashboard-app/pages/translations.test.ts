@@ -44,6 +44,13 @@ describe('the words', () => {
     expect(Object.keys(arabic).filter((key) => !(key in english) && !isOfTheNode(key))).toEqual([]);
   });
 
+  it('of a ward’s access history never call the record the guardian’s', () => {
+    const keys = Object.keys(english).filter((key) => key.startsWith('patient.act.'));
+    expect(
+      keys.filter((key) => /\byour\b/i.test(JSON.stringify(english[`ward.${key}`] ?? english[key]))),
+    ).toEqual([]);
+  });
+
   it('are all there in Arabic', () => {
     expect(Object.keys(english).filter((key) => arabic[key] === undefined)).toEqual([]);
   });

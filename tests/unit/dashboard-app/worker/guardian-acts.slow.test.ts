@@ -3,6 +3,7 @@ import { fromHex, toHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import {
@@ -64,6 +65,63 @@ it('a guardian shares the patient’s record, not her own, and stops the share',
   expect(await failureCode(open(1))).toBe('grant-revoked');
 });
 
+it('a guardian declines a request that went to the patient, and the sender reads why', async () => {
+  const { bob, maria, network } = clinic;
+  const { request } = await bob.sharing.requestAccess({
+    patient: maria.keys.id,
+    to: maria.keys.id,
+    message: 'May I?',
+  });
+  const [hers, id] = [contextOf(gwen), toHex(request)];
+  expect(await patientCalls['patient.request'](hers, { id })).toMatchObject({
+    ward: patient,
+    asked: null,
+    isMessageSealed: true,
+  });
+  const stranger = contextOf(await registerAndApprove(network, 'yara', 'patient'));
+  expect(await failureCode(patientCalls['patient.request'](stranger, { id }))).toBe('not-found');
+  await patientCalls['patient.refuse'](hers, { id, reason: 'Ask me instead' });
+  expect(await bob.sharing.refusal((await bob.sharing.sent())[0]!)).toBe('Ask me instead');
+});
+
+it('a request to a guardian is listed with the ward, not as her own, and she grants it', async () => {
+  const [hers, his] = [contextOf(gwen), contextOf(clinic.bob, 'doctor')];
+  const [first] = await doctorCalls['doctor.who-to-ask'](his, { patient });
+  expect(first).toMatchObject({ kind: 'guardian', id: idOf(gwen) });
+  const { id } = await doctorCalls['doctor.request-access'](his, {
+    patient,
+    to: first!.id,
+    message: 'May I?',
+  });
+  expect(await patientCalls['patient.waiting'](hers)).toMatchObject({
+    '/patient/requests': 0,
+    [`/patient/wards/${patient}/requests`]: 1,
+  });
+  expect((await patientCalls['patient.requests'](hers, { limit: 9 })).rows).toEqual([]);
+  expect(await patientCalls['patient.request'](hers, { id })).toMatchObject({ message: 'May I?' });
+  const terms = { categories: ['vital-signs'], months: [NOVEMBER], purpose: 'TREAT', message: '' };
+  await patientCalls['patient.share'](hers, {
+    ...terms,
+    patient,
+    request: id,
+    delegate: idOf(clinic.bob),
+    expiresAtMs: Date.now() + DAY_MS,
+  });
+  const { rows } = await patientCalls['patient.requests'](hers, { patient, limit: 9 });
+  expect(rows.find((row) => row.id === id)).toMatchObject({ status: 'granted', asked: null });
+});
+
+it('a guardian reads and saves the ward’s access history, in which only her own acts are hers', async () => {
+  const hers = contextOf(gwen);
+  const { rows } = await patientCalls['patient.audit'](hers, { patient, limit: 99 });
+  expect(new Set(rows.filter(({ isOwn }) => isOwn).map(({ actor }) => actor))).toEqual(new Set([idOf(gwen)]));
+  const { position, transaction } = rows.find(({ kind }) => kind === 'access.request')!;
+  const { row } = await patientCalls['patient.line'](hers, { patient, position });
+  expect(row).toMatchObject({ actor: idOf(clinic.bob), ward: patient });
+  const { bytes } = await patientCalls['patient.audit-file'](hers, { patient, format: 'csv' });
+  expect(new TextDecoder().decode(bytes)).toContain(transaction);
+});
+
 it('a guardian accepts a doctor, who can then read, and ends the care', async () => {
   const { bob, maria, administrators } = clinic;
   const input = { patient, doctor: idOf(bob) };
@@ -111,10 +169,13 @@ it('a guardian asks to erase one record, and nothing is erased yet', async () =>
 
 it('somebody who is not the guardian gets none of these pages', async () => {
   const stranger = contextOf(await registerAndApprove(clinic.network, 'zoe', 'patient'));
+  const input = { patient, limit: 9 };
   for (const call of [
     patientCalls['patient.doctors'],
     patientCalls['patient.grants'],
+    patientCalls['patient.requests'],
+    patientCalls['patient.audit'],
     messagingCalls['contact.people'],
   ])
-    expect(await failureCode(call(stranger, { patient }))).toBe('no-access');
+    expect(await failureCode(call(stranger, input))).toBe('no-access');
 });

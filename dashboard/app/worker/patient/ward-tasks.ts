@@ -1,0 +1,36 @@
+import { equalBytes, toHex } from '#crypto';
+import { ClientError } from '#client/sdk';
+import { countUnread } from '../messaging/unread.ts';
+import { requireWriteAccess } from '../record/resolve-access.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { countOpenRequests } from '../sharing/incoming-requests.ts';
+
+/** What waits for a guardian, by the ward's page where it is. */
+export async function countWardTasks(context: WorkerContext): Promise<Record<string, number>> {
+  const { client, options } = callerOf(context);
+  const wards = await client.guardians.wards(client.keys.id, options);
+  return Object.fromEntries((await Promise.all(wards.map((ward) => tasksOf(context, toHex(ward))))).flat());
+}
+
+async function tasksOf(context: WorkerContext, ward: string): Promise<[path: string, count: number][]> {
+  try {
+    const { client, patient, options } = await requireWriteAccess(context, ward);
+    const readers = await client.care.readers(patient, options);
+    if (!readers.some(({ id, hasKeys }) => hasKeys && equalBytes(id, client.keys.id))) return [];
+    const [requests, assignments, conversations] = await Promise.all([
+      countOpenRequests(client, options, patient),
+      client.care.assignments(patient, options),
+      countUnread(context, patient),
+    ]);
+    const base = `/patient/wards/${ward}`;
+    return [
+      [`${base}/requests`, requests],
+      [`${base}/doctors`, assignments.filter(({ status }) => status === 'proposed').length],
+      [`${base}/messages`, conversations.reduce((sum, { unread }) => sum + unread, 0)],
+    ];
+  } catch (error) {
+    // The list of wards also has past and proposed ones.
+    if (error instanceof ClientError && error.code === 'no-access') return [];
+    throw error;
+  }
+}
