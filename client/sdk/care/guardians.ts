@@ -18,6 +18,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { openGuardianshipName, storeGuardianshipNames } from './guardian-names.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { readStandingCovers, type CoveredPatient } from './standing-cover.ts';
 
 /** Who acts in whose place: guardians for patients, doctors for doctors. */
 export class Guardians {
@@ -123,6 +124,20 @@ export class Guardians {
 
   async endCover(patient: Uint8Array, doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('cover.end', { patient, doctor }, options);
+  }
+
+  /**
+   * Lists the patients for whom this doctor covers now, or only `patient`. Cover that was named before rules version 4 is
+   * found by `patient`, and enters the list when the patient decides on alert e-mails.
+   */
+  async covering({ patient, ...options }: CallOptions & { readonly patient?: Uint8Array } = {}): Promise<
+    CoveredPatient[]
+  > {
+    const connection = this.#connection;
+    const patients = patient
+      ? [patient]
+      : await readCountedList(connection, 'covered-by', connection.keys.id, options);
+    return await readStandingCovers(connection, patients, options);
   }
 
   /** Cover that was named and not ended; what is over by time may still be in the list. */

@@ -22,6 +22,7 @@ import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
 import { openSealedReason, storeSealedReason, type EmergencyReasonText } from './reason.ts';
 import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import { readWorkPhone, storeWorkPhone } from './work-phone.ts';
 
 /** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
 export class Emergencies {
@@ -33,6 +34,21 @@ export class Emergencies {
   constructor(connection: Connection, upkeep: EmergencySummaryUpdater) {
     this.#connection = connection;
     this.#upkeep = upkeep;
+  }
+
+  /**
+   * Publishes the work phone number of this doctor or administrator; an empty text withdraws it. Anybody who has an account
+   * can read it, and nodes keep earlier numbers. Needs rules version 4.
+   * @throws ClientError `input-invalid` unless it has at least three digits and at most 60 characters
+   */
+  async setPhone(text: string, options: CallOptions = {}): Promise<Submitted> {
+    const phone = await storeWorkPhone(this.#connection, text, options);
+    return await this.#connection.submission.submit('person.phone', { phone }, options);
+  }
+
+  /** Returns the work phone number that a doctor or an administrator has published, if any. */
+  async phone(person: Uint8Array, options: CallOptions = {}): Promise<string | undefined> {
+    return await readWorkPhone(this.#connection, person, options);
   }
 
   /**

@@ -1,6 +1,6 @@
 import { computed, signal } from '@preact/signals';
 import type { Alert } from '../worker/account/alerts.ts';
-import { urgentAlerts } from './worklist.ts';
+import { urgentAlerts, worklist } from './worklist.ts';
 
 /** The doctor's home, whose count is that of her open alerts. */
 export const WORKLIST_PATH = '/doctor';
@@ -11,7 +11,7 @@ export const countedTasks = signal<Readonly<Record<string, number>>>({});
 /** How much waits for the person, by the page where it is. */
 export const taskCounts = computed<Readonly<Record<string, number>>>(() => ({
   ...countedTasks.value,
-  [WORKLIST_PATH]: urgentAlerts.value.length,
+  [WORKLIST_PATH]: urgentAlerts.value.length + (worklist.value?.hidden?.length ?? 0),
 }));
 
 /** Before that nobody can say that nothing waits. */

@@ -40,7 +40,8 @@ async function refreshOnce(): Promise<void> {
   const show = (list: typeof worklist.value): void => {
     if (session.peek() === now) worklist.value = list;
   };
-  const onPart = (part: Worklist): void => show({ ...part, isWhole: worklist.peek()?.isWhole ?? false });
+  const onPart = (part: Worklist): void =>
+    show({ ...worklist.peek(), ...part, isWhole: worklist.peek()?.isWhole ?? false });
   try {
     show(await call('alerts.worklist', undefined, { onPart }));
   } catch {

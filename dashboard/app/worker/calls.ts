@@ -8,6 +8,7 @@ import { doctorCalls } from './doctor/calls.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
 import { patientCalls } from './patient/calls.ts';
+import { phoneCalls } from './phones.ts';
 import { recordCalls } from './record/calls.ts';
 import { researcherCalls } from './researcher/calls.ts';
 
@@ -20,6 +21,7 @@ const calls = {
   ...messagingCalls,
   ...recordCalls,
   ...patientCalls,
+  ...phoneCalls,
   ...doctorCalls,
   ...researcherCalls,
   ...administratorCalls,

@@ -15,6 +15,8 @@ export async function playAlerts({ cast, report, signal }: ScenarioContext): Pro
     const reading = measure(sign, { value }, { subject: `Patient/${toHex(patient)}`, effective });
     return await own.records.upload({ patient, records: [resourceRecord(reading)] }, { signal });
   };
+  // Ofcom reserves this range of numbers for fiction.
+  await doctor.emergencies.setPhone('+44 20 7946 0123', { signal });
   await own.alerts.setNotices(patient, true, { signal });
   const limits = { [HEART_RATE.code]: { low: 45, high: 120 } };
   await cast.waitForHeight(

@@ -8,6 +8,7 @@ import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
 import { EmailNotificationsPanel } from './email-notifications.tsx';
 import { BrowserNotifications } from './browser-notifications.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { WorkPhonePanel } from './work-phone.tsx';
 
 const SECTIONS = [
   ['/account/passkeys', 'passkeys'],
@@ -61,6 +62,9 @@ export function Page() {
               <p>{t('account.card.text')}</p>
               <Link to="/patient/card">{t('account.card.show')}</Link>
             </Panel>
+          ) : null}
+          {person.state === 'active' && ['doctor', 'administrator'].includes(person.role) ? (
+            <WorkPhonePanel />
           ) : null}
           <BrowserNotifications />
           {person.state === 'active' && person.role === 'patient' ? <AlertEmailsPanel /> : null}

@@ -8,12 +8,14 @@ import { t } from '../../i18n/translate.ts';
 import { connectionState } from '../../state/network.ts';
 import { chartPath, urgentAlerts, worklist } from '../../state/worklist.ts';
 import type { AlertView } from '../../worker/alerts/alert-view.ts';
+import type { HiddenAlert } from '../../worker/alerts/hidden-alerts.ts';
 import type { ChartScan } from '../../worker/alerts/scan-chart.ts';
 import { patientNameText } from '../common/name-text.ts';
+import { PatientDoctors } from '../doctor/phone-list.tsx';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 
-const nameOf = ({ person, patient }: ChartScan): string => patientNameText(person, patient);
+const nameOf = ({ person, patient }: ChartScan | HiddenAlert): string => patientNameText(person, patient);
 
 const charts = (): ChartScan[] => worklist.value?.charts ?? [];
 
@@ -26,13 +28,15 @@ function Nothing({ text }: { text: string }) {
 
 export function UrgentPanel() {
   const alerts = urgentAlerts.value;
+  const hidden = worklist.value?.hidden ?? [];
+  const count = alerts.length + hidden.length;
   const unchecked = charts().filter(({ isIncomplete }) => isIncomplete);
   const isStale = worklist.value?.isStale === true || connectionState.value === 'lost';
   return (
-    <div class={alerts.length > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
+    <div class={count > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
       <Panel title={t('urgent.title')} icon="urgent">
         {isStale ? <Notice tone="halt" text={t('urgent.stale')} /> : null}
-        {alerts.length === 0 && unchecked.length === 0 ? <Nothing text={t('urgent.none')} /> : null}
+        {count === 0 && unchecked.length === 0 ? <Nothing text={t('urgent.none')} /> : null}
         {alerts.length === 0 ? null : (
           <List>
             {alerts.map(({ chart, alert }) => (
@@ -40,11 +44,29 @@ export function UrgentPanel() {
             ))}
           </List>
         )}
+        {hidden.map((alert) => (
+          <HiddenNotice key={alert.patient} alert={alert} />
+        ))}
         {unchecked.length === 0 ? null : (
           <Notice tone="halt" text={t('urgent.unchecked', { names: listText(unchecked.map(nameOf)) })} />
         )}
       </Panel>
     </div>
+  );
+}
+
+/** It has no "Acknowledge": that would take the value off the lists of the doctors who can see it. */
+function HiddenNotice({ alert }: { alert: HiddenAlert }) {
+  return (
+    <Notice tone="halt" title={t('urgent.hidden', { name: nameOf(alert) })}>
+      <p class="soft">
+        <Ago atMs={alert.timeMs} />
+      </p>
+      <p>
+        {t(`urgent.hidden.${alert.reason}`)} {t('urgent.hidden.advice')}
+      </p>
+      <PatientDoctors patient={alert.patient} />
+    </Notice>
   );
 }
 
@@ -76,6 +98,7 @@ function UrgentRow({ chart, alert }: { chart: ChartScan; alert: AlertView }) {
         <Literal>{nameOf(chart)}</Literal>
       </a>{' '}
       {chart.grant === null ? null : <Tag>{t('urgent.covering')}</Tag>}
+      {chart.isCovering ? <Tag>{t('urgent.cover')}</Tag> : null}
       {isCorrected ? <Tag>{t('urgent.corrected')}</Tag> : null}
     </ListRow>
   );

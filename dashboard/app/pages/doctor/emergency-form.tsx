@@ -25,6 +25,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCredentials } from '../account/use-credentials.ts';
 import { Reauthenticate } from '../account/reauthenticate.tsx';
 import { PatientPicker } from './patient-picker.tsx';
+import { PatientDoctors } from './phone-list.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 
@@ -157,7 +158,11 @@ function Questions({ values, onChange, onChecked }: Asked) {
 function NoSummaryNotice({ patient }: { patient: string }) {
   const state = useCall('doctor.emergency-place', { patient });
   if (state.kind !== 'ready' || state.value.isShared) return null;
-  return <Notice tone="halt" {...titleAndText('doctor.emergency.absent')} />;
+  return (
+    <Notice tone="halt" {...titleAndText('doctor.emergency.absent')}>
+      <PatientDoctors patient={patient} />
+    </Notice>
+  );
 }
 
 const reasonText = (reason: (typeof REASONS)[number]): string =>

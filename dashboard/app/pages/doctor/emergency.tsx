@@ -29,6 +29,7 @@ import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
 import { EmergencyForm } from './emergency-form.tsx';
+import { ApproversPanel, PatientDoctors } from './phone-list.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ResourceRow, ResourceTags } from '../record/resource-row.tsx';
 import { PrintButton, ReceiptsPanel } from '../record/receipts.tsx';
@@ -87,6 +88,7 @@ export function Page() {
           <Opened opened={opened.content} />
         </FocusOnMount>
       )}
+      {mine.some(({ phase }) => phase === 'waiting') ? <ApproversPanel /> : null}
       {list(t('doctor.emergency.now'), mine.filter(isMoving))}
       {opened === undefined ? null : (
         <ReceiptsPanel
@@ -184,6 +186,12 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
         </p>
       )}
       <EmergencyReasonQuote text={row.text} />
+      {isMine && isMoving(row) ? (
+        <div class="sheet">
+          <h3>{t('phone.doctors')}</h3>
+          <PatientDoctors patient={row.patient} />
+        </div>
+      ) : null}
       {phase === 'open' && isMine ? (
         <div class="stack sheet">
           {row.expiresAtMs === null ? null : <Countdown untilMs={row.expiresAtMs} onOver={onEnded} />}

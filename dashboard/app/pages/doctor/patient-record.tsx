@@ -12,6 +12,8 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
   const banner = useCall('doctor.whose', { patient });
+  const isCovering = banner.kind === 'ready' && banner.value.isCovering;
+  const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
   const actions = (
     <>
       <Link to={`${chart.base}/search`} kind="secondary" icon="search">
@@ -23,7 +25,7 @@ export function Page({ parameters }: PageProps) {
       <MenuButton
         kind="secondary"
         items={[
-          { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` },
+          ...(isCovering ? [] : [message]),
           { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` },
           { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
         ]}

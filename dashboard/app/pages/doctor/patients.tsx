@@ -137,10 +137,10 @@ function List({ patients }: { patients: readonly PatientRow[] }) {
         { label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
         {
           label: t('doctor.column.state'),
-          cell: ({ id, state }) => (
+          cell: ({ id, state, isCovering }) => (
             <>
               <Tag tone={state === 'in-charge' ? 'good' : state === 'ended' ? 'plain' : 'wait'}>
-                {t(`doctor.patients.${state}`)}
+                {t(isCovering && state === 'in-charge' ? 'urgent.cover' : `doctor.patients.${state}`)}
               </Tag>{' '}
               {urgent.has(id) ? <LevelTag level="urgent" /> : null}
             </>

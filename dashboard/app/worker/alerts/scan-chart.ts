@@ -13,10 +13,12 @@ const REVIEW_MS = 7 * DAY_MS;
 /** A scan overlaps the one before by this much, since the browser's clock is not the ledger's. */
 const OVERLAP_MS = 2 * DAY_MS;
 
-/** A patient whom the doctor is in charge of, or covers under the share `grant`. Ids are hex. */
+/** A patient whom the doctor is in charge of, covers for, or reads under the share `grant`. Ids are hex. */
 export interface WatchedChart {
   patient: string;
   grant: string | null;
+  /** The doctor was named as cover, so the patient's appointments are not hers. */
+  isCovering?: boolean;
   person: PatientIdentityView;
 }
 
@@ -54,7 +56,7 @@ export const hasWork = ({ alerts, silent, review, appointments, isIncomplete }: 
 /** The first scan of a record goes through all of it, so that an alert is found however old it is. */
 export async function scanChart(
   access: ChartAccess,
-  { grant, person }: WatchedChart,
+  { grant, person, isCovering }: WatchedChart,
   before: ChartScan | undefined,
 ): Promise<ChartWork & Pick<WatchedChart, 'person'>> {
   const { client, patient, options } = access;
@@ -66,7 +68,7 @@ export async function scanChart(
   const [{ silent, nextMs }, outside, appointments] = await Promise.all([
     client.alerts.silentDevices(source, options),
     unreviewed(access, grant, nowMs),
-    grant === null ? appointmentsAhead(access, nowMs) : [],
+    grant === null && !isCovering ? appointmentsAhead(access, nowMs) : [],
   ]);
   const review = outside.filter(({ recordId }) => !urgent.has(toHex(recordId)));
   const work: ChartWork = {

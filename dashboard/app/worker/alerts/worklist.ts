@@ -1,30 +1,27 @@
 /**
- * A doctor's worklist: what needs her attention, for her own patients and for those whom she covers under a running share.
+ * A doctor's worklist: what needs her attention, for every patient about whom she is mailed.
  * It is refreshed after every block, so it searches only the records whose change token has moved.
  */
-import { toHex } from '#crypto';
-import { readRunningGrants, stateKeys } from '#consensus/ledger';
-import { ClientError, mapConcurrently, type KnownValue, type PhrClient } from '#client/sdk';
+import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
 import { changeTokens } from '../cache/change-tokens.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
-import { doctorAssignments, listChartAccess } from '../record/chart-access.ts';
-import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
+import { listChartAccess } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { shareState } from '../sharing/given-shares.ts';
-import { receivedShares } from '../sharing/received-shares.ts';
+import { findHiddenAlerts, readOpenNotices, type HiddenAlert } from './hidden-alerts.ts';
 import { hasWork, NO_WORK, scanChart, type ChartScan, type WatchedChart } from './scan-chart.ts';
+import { watchedCharts } from './watched-charts.ts';
 
 /** Cache key of the last scans. Increase its number when the shape of a scan changes. */
-const CACHE_KEY = 'worklist 1';
+const CACHE_KEY = 'worklist 2';
 const SCANS_CONCURRENT = 24;
-/** A share of neither has no values to watch, and searching it would only fill the patient's audit log. */
-const WATCHED_CATEGORIES: ReadonlySet<string> = new Set(['vital-signs', 'laboratory']);
 /** A scan that failed is tried again after this long. */
 const RETRY_MS = 20_000;
 
 export interface Worklist {
   /** Only the charts that have something to show. */
   charts: ChartScan[];
+  /** Known only once the list is whole. */
+  hidden?: HiddenAlert[];
   /** False while charts are still being searched. */
   isWhole: boolean;
 }
@@ -32,11 +29,12 @@ export interface Worklist {
 export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const [own, cached = []] = await Promise.all([
-    ownCharts(context),
+  const [watched, cached = []] = await Promise.all([
+    watchedCharts(context),
     loadCachedView<ChartScan[]>(client, CACHE_KEY),
   ]);
-  const charts = [...own, ...(await coveredCharts(context, new Set(own.map(({ patient }) => patient))))];
+  const noticed = await readOpenNotices(client, watched, options);
+  const charts = watched.filter(({ isReadable }) => isReadable);
   const known = new Map<string, KnownValue>();
   const accesses = charts.map(({ patient }) => listChartAccess(context, patient, known));
   const patients = accesses.map(({ patient }) => patient);
@@ -81,48 +79,8 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   };
   await mapConcurrently(stale, scanOne, SCANS_CONCURRENT);
   if (stale.length > 0 || scans.length !== cached.length) saveCachedView(client, CACHE_KEY, scans);
-  return listOf(true);
+  const done = scans.filter((scan) => scan !== undefined);
+  return { ...listOf(true), hidden: await findHiddenAlerts(client, noticed, done, options) };
 }
 
 const keyOf = ({ patient, grant }: WatchedChart): string => grant ?? patient;
-
-async function ownCharts(context: WorkerContext): Promise<WatchedChart[]> {
-  return (await doctorAssignments(context))
-    .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
-    .map(({ patient }) => ({ patient: toHex(patient), grant: null, person: UNNAMED_PATIENT }));
-}
-
-/** The ledger lets the holder of a running grant acknowledge, and nodes mail her. */
-async function coveredCharts(context: WorkerContext, own: ReadonlySet<string>): Promise<WatchedChart[]> {
-  const { client } = context.signedIn();
-  const shares = (await receivedShares(client, { signal: context.signal })).filter(
-    ({ grant, terms }) =>
-      shareState(grant) === 'running' &&
-      !own.has(toHex(grant.patient)) &&
-      (terms?.compartments.some(({ compartment }) => WATCHED_CATEGORIES.has(compartment.name.category)) ??
-        true),
-  );
-  const running = await runningGrants(
-    client,
-    shares.map(({ grant }) => grant.patient),
-    context.signal,
-  );
-  return shares
-    .filter(({ grant }) => running.has(toHex(grant.id)))
-    .map(({ grant, letter }) => ({
-      patient: toHex(grant.patient),
-      grant: toHex(grant.id),
-      person: { name: letter.patient, born: letter.born },
-    }));
-}
-
-async function runningGrants(
-  client: PhrClient,
-  patients: readonly Uint8Array[],
-  signal: AbortSignal,
-): Promise<Set<string>> {
-  if (patients.length === 0) return new Set();
-  const { get } = await client.read(patients.map(stateKeys.runningGrants), { signal });
-  const all = patients.flatMap((patient) => readRunningGrants(get, patient, Date.now()));
-  return new Set(all.map(({ grant }) => toHex(grant)));
-}

@@ -24,7 +24,7 @@ const ROWS_CONCURRENT = 48;
 const FIRST_ROWS = 12;
 
 /** Cache key of the last list. Increase its number when the shape of a row changes. */
-export const PATIENT_LIST_CACHE_KEY = 'patients 4';
+export const PATIENT_LIST_CACHE_KEY = 'patients 5';
 
 export interface PatientRow {
   id: string;
@@ -32,6 +32,7 @@ export interface PatientRow {
   home: string;
   /** `waiting`: the patient has accepted, her keys are still on the way; or has not accepted yet. */
   state: 'in-charge' | 'waiting' | 'proposed' | 'ended';
+  isCovering: boolean;
   sinceHeight: number;
   /** The record's change token when this row was built. */
   mark: string;
@@ -129,20 +130,29 @@ export async function patientRows(context: WorkerContext): Promise<PatientRow[]>
     unconfirmedAmong(context, patients),
   ]);
   return await Promise.all(
-    assignments.map(async ({ patient, status, hasKeys, changedHeight }, i): Promise<PatientRow> => {
-      const state =
-        status === 'active' ? (hasKeys ? 'in-charge' : 'waiting') : status === 'ended' ? 'ended' : 'proposed';
-      const person = await client.people.find(patient, { signal: context.signal });
-      return {
-        id: toHex(patient),
-        person: UNNAMED_PATIENT,
-        home: person === undefined ? '' : institutionDisplayName(client, person.home),
-        state,
-        sinceHeight: changedHeight,
-        mark: marks[i] ?? '',
-        isSealedOut: state === 'in-charge' && (outdated[i] === true || unconfirmed.has(toHex(patient))),
-      };
-    }),
+    assignments.map(
+      async ({ patient, status, hasKeys, changedHeight, isCovering = false }, i): Promise<PatientRow> => {
+        const state =
+          status === 'active'
+            ? hasKeys
+              ? 'in-charge'
+              : 'waiting'
+            : status === 'ended'
+              ? 'ended'
+              : 'proposed';
+        const person = await client.people.find(patient, { signal: context.signal });
+        return {
+          id: toHex(patient),
+          person: UNNAMED_PATIENT,
+          home: person === undefined ? '' : institutionDisplayName(client, person.home),
+          state,
+          isCovering,
+          sinceHeight: changedHeight,
+          mark: marks[i] ?? '',
+          isSealedOut: state === 'in-charge' && (outdated[i] === true || unconfirmed.has(toHex(patient))),
+        };
+      },
+    ),
   );
 }
 

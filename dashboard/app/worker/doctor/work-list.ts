@@ -26,7 +26,7 @@ const NEW_MS = 7 * DAY_MS;
 const LISTED_MS = 62 * DAY_MS;
 
 /** Cache key of the last list. Increase its number when the shape of a row changes. */
-const WORK = 'work 4';
+const WORK = 'work 5';
 
 interface News {
   /** Records of the last seven days. */
@@ -90,9 +90,10 @@ export async function workList(
 export async function getPatientBanner(
   context: WorkerContext,
   input: { patient: string },
-): Promise<BannerView> {
+): Promise<BannerView & { isCovering: boolean }> {
   const chart = await requireInCharge(context, input.patient);
-  return identityBanner((await cachedPatientIdentity(chart)) ?? (await loadPatientIdentity(chart)));
+  const person = (await cachedPatientIdentity(chart)) ?? (await loadPatientIdentity(chart));
+  return { ...identityBanner(person), isCovering: chart.isCovering };
 }
 
 const byNews = (rows: readonly WorkListRow[]): WorkListRow[] =>

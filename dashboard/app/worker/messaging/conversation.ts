@@ -61,6 +61,8 @@ async function conversationContext(
 ): Promise<ConversationContext> {
   if (isDoctor(context)) {
     const chart = await requireInCharge(context, person);
+    // The patient has conversations only with her own doctors, and would never see the message.
+    if (chart.isCovering) throw new ClientError('no-access', { what: 'not in charge' });
     return { chart, doctor: chart.client.keys.id, isOpen: true };
   }
   const chart = await requireWriteAccess(context, ward);

@@ -32,7 +32,9 @@ export async function conversationPairs(
   const { client, person } = context.signedIn();
   const isDoctors = person.role === 'doctor';
   const all = isDoctors
-    ? (await doctorAssignments(context)).filter(({ status, hasKeys }) => status === 'active' && hasKeys)
+    ? (await doctorAssignments(context)).filter(
+        ({ status, hasKeys, isCovering }) => status === 'active' && hasKeys && !isCovering,
+      )
     : await client.care.assignments(ward ?? client.keys.id, { signal: context.signal });
   return all
     .filter(({ status }) => status === 'active' || status === 'ended')

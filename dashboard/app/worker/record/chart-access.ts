@@ -37,12 +37,32 @@ export function listChartAccess(
   return { ...chart, options: { ...chart.options, reports: 'openings', ...(known && { known }) } };
 }
 
-/** Assignments of the signed-in doctor, with whether her keys have come. */
-export async function doctorAssignments(
-  context: WorkerContext,
-): Promise<(Assignment & { hasKeys: boolean })[]> {
+/** A doctor's tie to a patient. Cover counts as an active assignment while it lasts. */
+interface DoctorAssignment extends Pick<Assignment, 'patient' | 'doctor' | 'status' | 'changedHeight'> {
+  hasKeys: boolean;
+  isCovering?: true;
+}
+
+/** The signed-in doctor's assignments and cover, one for each patient. */
+export async function doctorAssignments(context: WorkerContext): Promise<DoctorAssignment[]> {
   const { client } = context.signedIn();
-  return await client.care.patients(client.keys.id, { signal: context.signal });
+  const options = { signal: context.signal };
+  const [assigned, covered] = await Promise.all([
+    client.care.patients(client.keys.id, options),
+    client.guardians.covering(options),
+  ]);
+  const all = new Map<string, DoctorAssignment>(assigned.map((one) => [toHex(one.patient), one]));
+  for (const { patient, doctor, height: changedHeight, hasKeys } of covered)
+    if (all.get(toHex(patient))?.status !== 'active')
+      all.set(toHex(patient), {
+        patient,
+        doctor,
+        status: 'active',
+        changedHeight,
+        hasKeys,
+        isCovering: true,
+      });
+  return [...all.values()];
 }
 
 /** Hex ids of the patients of whom the signed-in doctor is in charge now. */
@@ -51,11 +71,16 @@ export async function patientsInCharge(context: WorkerContext): Promise<Set<stri
   return new Set(active.map(({ patient }) => toHex(patient)));
 }
 
-/** @throws ClientError `no-access` unless the doctor is in charge now */
-export async function requireInCharge(context: WorkerContext, patient: string): Promise<ChartAccess> {
+/** @throws ClientError `no-access` unless the doctor is in charge now, or covers for somebody who is */
+export async function requireInCharge(
+  context: WorkerContext,
+  patient: string,
+): Promise<ChartAccess & { isCovering: boolean }> {
   const chart = patientChartAccess(context, patient);
   const { client, options } = chart;
   const assignment = await client.care.assignment(chart.patient, client.keys.id, options);
-  if (assignment?.status !== 'active') throw new ClientError('no-access', { what: 'not in charge' });
-  return chart;
+  if (assignment?.status === 'active') return { ...chart, isCovering: false };
+  const [cover] = await client.guardians.covering({ ...options, patient: chart.patient });
+  if (cover?.hasKeys !== true) throw new ClientError('no-access', { what: 'not in charge' });
+  return { ...chart, isCovering: true };
 }

@@ -64,6 +64,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'entry.cancel-appointment': ['pages/record/record-actions.tsx', 'agreed'],
   'entry.strike': ['pages/record/record-actions.tsx', 'agreed'],
   'doctor.add-note': ['pages/doctor/add-note.tsx', 'stored'],
+  'phone.set': ['pages/account/work-phone.tsx', 'agreed'],
   'alerts.set-limits': ['pages/alerts/limits.tsx', 'agreed'],
   'alerts.set-emails': ['pages/alerts/alert-emails.tsx', 'list'],
   'alerts.acknowledge': ['pages/alerts/acknowledge-button.tsx', 'list'],

@@ -34,7 +34,12 @@ describe('cover', () => {
     const chain = covered();
     const listed = (): number => readCount(chain.get, 'covered-by', person('bob').id);
     const fromHeight = chain.height + 40;
-    chain.agree(chain.must('north-admin-1', 'rules.propose', { version: RULES.alerts, fromHeight }), 'north', 'east', 'south');
+    chain.agree(
+      chain.must('north-admin-1', 'rules.propose', { version: RULES.alerts, fromHeight }),
+      'north',
+      'east',
+      'south',
+    );
     chain.advance(fromHeight);
     expect(listed()).toBe(0);
     chain.must('maria', 'alert.consent', { patient: maria, isOn: true });

@@ -24,8 +24,9 @@ const NONE = undefined;
 export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.home', NONE, 60, 600],
   ['then', 'patient.waiting', NONE, 60, 5_500],
-  ['then', 'chart.alerts', OWN, 30, 160],
-  ['then', 'alerts.emails', OWN, 20, 110],
+  ['then', 'chart.alerts', OWN, 10, 70],
+  ['then', 'ward.alerts-open', OWN, 10, 70],
+  ['then', 'alerts.emails', OWN, 10, 70],
   ['then', 'record.latest', OWN, 20, 160],
   ['then', 'record.newest', { ...OWN, count: 60 }, 20, 110],
   ['then', 'record.list', { ...OWN, count: 60 }, 30, 500],
@@ -34,7 +35,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.node-view', { ...OWN, record: '$record' }, 20, 110],
   ['then', 'record.some', { ...OWN, ids: [] }, 20, 110],
   ['then', 'record.course', { ...OWN, record: '$record' }, 10, 80],
-  ['then', 'entry.allergens', OWN, 20, 110],
+  ['then', 'entry.allergens', OWN, 10, 70],
   ['then', 'entry.has', { ...OWN, kind: 'allergy' }, 20, 110],
   ['then', 'contact.people', NONE, 20, 110],
   ['then', 'contact.conversation', { person: '$dora', count: 50 }, 30, 150],
@@ -56,9 +57,9 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['olga', 'contact.unread-advice', NONE, 10, 70],
   ['dora', 'doctor.waiting', NONE, 40, 5_500],
   ['then', 'doctor.home', NONE, 40, 160],
-  ['then', 'alerts.worklist', NONE, 60, 700],
+  ['then', 'alerts.worklist', NONE, 20, 70],
   ['then', 'alerts.limits-missing', HERS, 10, 70],
-  ['then', 'alerts.limits', HERS, 30, 160],
+  ['then', 'alerts.limits', HERS, 30, 110],
   ['then', 'doctor.patients', NONE, 30, 120],
   ['then', 'doctor.whose', HERS, 40, 240],
   ['then', 'entry.misses-summary', HERS, 10, 70],
@@ -76,6 +77,9 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['then', 'record.open', { ...SHARED, record: '$record' }, 30, 130],
   ['bob', 'doctor.emergencies', PAGE, 40, 260],
   ['bob', 'doctor.emergency-place', HERS, 20, 70],
+  ['then', 'phone.of-doctors', HERS, 10, 70],
+  ['then', 'phone.of-approvers', NONE, 10, 70],
+  ['then', 'phone.own', NONE, 10, 70],
   ['rita', 'researcher.studies', NONE, 20, 90],
   ['rita', 'researcher.requests', NONE, 10, 70],
   ['rita', 'researcher.accesses', PAGE, 30, 180],
@@ -152,8 +156,8 @@ export const WRITE_BUDGETS: readonly Page[] = [
     'administrator 0 0',
     'administrator.correct',
     { id: '$olga', profile: { given: 'Olga', family: 'Berg' } },
-    15,
-    90,
+    10,
+    70,
   ],
   ['administrator 0 0', 'administrator.assign', { ...HERS, doctor: '$bob' }, 10, 70],
   ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
@@ -187,7 +191,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
-    entry.add entry.cancel-appointment contact.mark-read
+    phone.set entry.add entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review

@@ -1,0 +1,52 @@
+import { equalBytes } from '#crypto';
+import {
+  inChargeKeys,
+  inChargeOf,
+  readCovers,
+  readerKeys,
+  readPerson,
+  stateKeys,
+  wasGivenKeys,
+  type Cover,
+  type Get,
+} from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** A patient for whom the caller covers now. */
+export interface CoveredPatient extends Cover {
+  readonly patient: Uint8Array;
+  /** False if whoever named the doctor did not give her the keys. */
+  readonly hasKeys: boolean;
+}
+
+/** The caller's cover for each of these patients, unless it has run out or whoever named her is no longer in charge. */
+export async function readStandingCovers(
+  { state, keys, clock }: Connection,
+  patients: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<CoveredPatient[]> {
+  if (patients.length === 0) return [];
+  const nowMs = clock.now();
+  const running = (get: Get, patient: Uint8Array): Cover[] =>
+    readCovers(get, patient).filter(({ doctor, untilMs }) => equalBytes(doctor, keys.id) && nowMs < untilMs);
+  // The second read must see the same covers as the first.
+  const once = { known: new Map(), ...options };
+  const first = await state.read(patients.map(stateKeys.covers), once);
+  const named = patients.filter((patient) => running(first.get, patient).length > 0);
+  if (named.length === 0) return [];
+  const wanted = named.flatMap((patient) => [
+    ...inChargeKeys(patient),
+    ...readerKeys(patient, keys.id),
+    ...readCovers(first.get, patient).map(({ by }) => stateKeys.person(by)),
+  ]);
+  const { get } = await state.read(wanted, once);
+  const isActive = (id: Uint8Array): boolean => readPerson(get, id)?.status === 'active';
+  return named
+    .filter((patient) => inChargeOf(get, patient, nowMs, isActive).some((id) => equalBytes(id, keys.id)))
+    .map((patient) => ({
+      ...running(get, patient).reduce((a, b) => (b.untilMs > a.untilMs ? b : a)),
+      patient,
+      hasKeys: wasGivenKeys(get, patient, keys.id, nowMs),
+    }));
+}

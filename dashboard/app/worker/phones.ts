@@ -1,0 +1,66 @@
+/** Work phone numbers: one's own, and those that a doctor needs in an emergency. */
+import { equalBytes } from '#crypto';
+import { inChargeKeys, inChargeOf, type Person } from '#consensus/ledger';
+import { ClientError, mapConcurrently } from '#client/sdk';
+import { peopleAt } from './administrator/person-rows.ts';
+import { describeProfessional, ownPerson, parseHexId, type Professional } from './directory.ts';
+import { callerOf, transaction, type WorkerContext } from './rpc/context.ts';
+
+export interface PhoneRow extends Professional {
+  /** Empty if there is none, or it could not be loaded. */
+  phone: string;
+}
+
+/** The patient's other doctors: those in charge, then those who cover. */
+async function listDoctorPhones(context: WorkerContext, input: { patient: string }): Promise<PhoneRow[]> {
+  const { client, options } = callerOf(context);
+  const patient = parseHexId(input.patient);
+  const { get } = await client.read(inChargeKeys(patient), options);
+  const others = inChargeOf(get, patient, Date.now()).filter((id) => !equalBytes(id, client.keys.id));
+  const people = await mapConcurrently(others, (id) => client.people.find(id, options));
+  const rows = await phoneRows(
+    context,
+    people.flatMap((person) => (person?.role === 'doctor' ? person : [])),
+  );
+  return [...new Map(rows.map((row) => [row.id, row])).values()];
+}
+
+/** The administrators who can approve this doctor's emergency access and have published a number. */
+async function listApproverPhones(context: WorkerContext): Promise<PhoneRow[]> {
+  const { client, options } = callerOf(context);
+  const { home } = await ownPerson(client, options);
+  const { people } = await peopleAt(client, [home], ['administrator'], options);
+  return (await phoneRows(context, people)).filter(({ phone }) => phone !== '');
+}
+
+async function phoneRows(context: WorkerContext, people: readonly Person[]): Promise<PhoneRow[]> {
+  const { client, options } = callerOf(context);
+  const active = people.filter(({ status }) => status === 'active');
+  return await mapConcurrently(active, async (person) => {
+    const [who, phone = ''] = await Promise.all([
+      describeProfessional(client, person, options),
+      client.emergencies.phone(person.id, options).catch(ignoreMissingBlock),
+    ]);
+    return { ...who, phone };
+  });
+}
+
+/** One number that no node can deliver must not hide the others. */
+function ignoreMissingBlock(error: unknown): undefined {
+  if (error instanceof ClientError && error.api?.code === 'block-unavailable') return undefined;
+  throw error;
+}
+
+async function getOwnPhone(context: WorkerContext): Promise<string> {
+  const { client, options } = callerOf(context);
+  return (await client.emergencies.phone(client.keys.id, options).catch(ignoreMissingBlock)) ?? '';
+}
+
+export const phoneCalls = {
+  'phone.own': getOwnPhone,
+  'phone.set': transaction(({ client, options }, { phone }: { phone: string }) =>
+    client.emergencies.setPhone(phone, options),
+  ),
+  'phone.of-doctors': listDoctorPhones,
+  'phone.of-approvers': listApproverPhones,
+};
