@@ -71,7 +71,7 @@ async function succeeds(command: ReturnType<typeof phr>): Promise<string> {
 async function vote(words: Words, voters: PersonKeys[], at?: NodeName): Promise<void> {
   for (const [i, voter] of voters.entries()) {
     const out = await succeeds(type('vote', voter, words, at));
-    expect(field(out, 'missing').split(' ')[0]).toBe(String(voters.length - 1 - i || 'none'));
+    expect(field(out, 'missing')).toMatch(i === voters.length - 1 ? 'none' : /^at least \d vote/);
   }
 }
 
@@ -243,7 +243,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
       expect(await type('vote', voter, { ...words, FINGERPRINT: '0123456789abcdef' })).toMatchObject({
         code: 2,
       });
-      expect((await type('finish', voter, words)).err).toContain('needs 4 more votes');
+      expect((await type('finish', voter, words)).err).toContain('needs at least 4 more votes');
       await vote(words, [...office.north, ...office.south]);
       expect((await type('finish', voter, words)).err).toContain('The waiting period ends');
     }

@@ -33,7 +33,7 @@ export function proposalDetails(proposal: OpenProposal): string {
     ['fingerprint', fingerprint ?? ''],
     ...(proposal.kind === 'update' ? updateRows(proposal.update) : []),
     ['votes', counts.join(', ')],
-    ['missing', missing === 0 ? 'none' : plural(missing, 'vote')],
+    ['missing', missing === 0 ? 'none' : `at least ${plural(missing, 'vote')}`],
     ['expires', minuteText(openUntilMs)],
   ];
   return rows.map(([label, text]) => (text === '' ? '' : `${label.padEnd(12)} ${text}\n`)).join('');

@@ -93,7 +93,8 @@ export async function object(client: PhrClient, args: CommandContext): Promise<E
 export async function finish(client: PhrClient, args: CommandContext): Promise<ExitCode> {
   const proposal = await findUpdate(client, args.options.requiredId('proposal'), args);
   const { id, update, missing, isWaiting } = proposal;
-  if (missing > 0) throw new Error(`The proposal needs ${plural(missing, 'more vote')}. Nothing was sent.`);
+  if (missing > 0)
+    throw new Error(`The proposal needs at least ${plural(missing, 'more vote')}. Nothing was sent.`);
   // An idle network's newest block can be a minute old.
   if (isWaiting && Date.now() < update.finishFromMs)
     throw new Error(`The waiting period ends at ${minuteText(update.finishFromMs)}. Nothing was sent.`);

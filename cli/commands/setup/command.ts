@@ -22,7 +22,7 @@ Asks for whatever the options leave open, then creates the administrators' keys,
 systemd unit and, for a public dashboard, an nginx site. It overwrites nothing and ends with the next steps. Without a
 terminal, you must give --name, --announce and two administrators.
 
-Founding a network takes at least four institutions, each with two administrators.`,
+Founding a network takes at least four institutions, each with two administrators. We advise a third.`,
   options: {
     '--name <name>': 'short name of the institution',
     '--dir <directory>': 'a new directory for the key, configuration and data (default: node)',

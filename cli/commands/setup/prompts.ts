@@ -53,7 +53,7 @@ export async function promptForSetup(io: CliIo, options: Options): Promise<Setup
   });
   const announce = await answer({
     option: 'announce',
-    text: 'Name or IP address under which the others reach this machine. It cannot be changed later: prefer a name',
+    text: 'Name or IP address under which the others reach this machine. Changing it takes a vote: prefer a name',
     faultOf: (text) =>
       ADDRESS.test(text) || isIP(text) !== 0 || HOST_NAME.test(text)
         ? undefined

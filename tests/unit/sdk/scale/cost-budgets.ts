@@ -92,6 +92,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['administrator 0 0', 'administrator.doctors', NONE, 20, 80],
   ['administrator 0 0', 'administrator.recoveries', NONE, 20, 70],
   ['administrator 0 0', 'administrator.guardianships', NONE, 20, 80],
+  ['administrator 0 0', 'administrator.proposals', NONE, 20, 80],
   ['administrator 0 0', 'administrator.moves', NONE, 20, 80],
   ['ada', 'auditor.waiting', NONE, 20, 100],
   ['ada', 'auditor.events', { filter: EVENTS, shown: 50 }, 80, 810],
@@ -198,7 +199,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     patient.emergency-end patient.invite patient.enrol patient.revoke-device doctor.give-keys patient.renew-keys doctor.refuse-request
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
-    administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
+    administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
   'runs until it is stopped': 'start gateway fhir devnet',
 };
