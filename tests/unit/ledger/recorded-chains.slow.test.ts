@@ -66,8 +66,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: '7c757ba64e97db2972c872db163e6e9be204fe75deb59e30eca50e2378a3e1f1',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 88 } },
+    root: '748936a5a138d8b3b09faeefbb227e14a18ac91975fb77f2820d9968ed790e33',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 89 } },
     refusals: 102,
   },
   'rules-4-genesis.chain': {

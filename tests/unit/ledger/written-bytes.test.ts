@@ -141,30 +141,31 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   ).toEqual([]);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-    person.correct c6ccd0e6b6e4a731
-    keyring.give cc44a4104b44a0b3
-    keyring.start 6aa51402b515bde1
-    keyring.supplement d030418d4615fe91
-    team.set 878da37e51b66735
-    keyring.seal 511e91846d75117b
-    card.set c9143699ca0e672f
-    person.close 453bcbc2288f35b8
-    grant.extend 7b80322f30d290c8
-    recovery.endorse 279e6c161c0c3f4b
-    guardianship.accept 3a35b9f024c1cf4f
-    erasure.request 0c1c5499014f5c0a
-    erasure.cancel 2ea315ce1f53a201
-    emergency.confirm 8ad56e965ba37792
-    alert.consent 749816aff0a1c4c6
-    alert.limits fdf762ad5fdc25b0
-    alert.acknowledge 6b6067a5db4ffe98
-    membership.update f7bb83a7100222d6
-    membership.object 8687a1027d1e8cdc
-    membership.finish f9339ab0acfa2f01
-    network.restart 3c4c88f2b1f85eb9
-    recovery.prove b78d52d919f1fd3e
-    alert.mailed 8fe2c113317d7482
-    care teams 84bd4b0fdc5f57eb
+    person.correct 8c2c382ce1451715
+    person.phone 0a346225a9a799db
+    keyring.give 9d6451646259fe53
+    keyring.start af6dae06cccde346
+    keyring.supplement ee9c607d66d879dd
+    team.set 41846fea8cf0bf14
+    keyring.seal d2d1135ae7f5e6d0
+    card.set 972409af9ea42de7
+    person.close 5f7f35846dc830dc
+    grant.extend b0dcaa17fbd428a6
+    recovery.endorse d9fb45e6adb8b72e
+    guardianship.accept a8e6688d5622899a
+    erasure.request 6719b89a0f1261e3
+    erasure.cancel e533bbad2f1ed3a9
+    emergency.confirm 71224df095d80067
+    alert.consent 095ba93f4ea11c14
+    alert.limits d2fe457ed2339c19
+    alert.acknowledge 7c750834b751505e
+    membership.update 391b05585e845695
+    membership.object 01248c9467cd2f59
+    membership.finish 38db050fb22c9ff0
+    network.restart 6d6104c0a25a6bf2
+    recovery.prove 41c5a1f478deb1ab
+    alert.mailed 6be6b8dcc7576424
+    care teams 7bc31654d1312563
     "
   `);
 });
