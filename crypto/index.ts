@@ -74,7 +74,7 @@ export {
   type Scope,
   type GenerationSecret,
 } from './generation/generation.ts';
-export { openInnerLock } from './generation/lock.ts';
+export { innerKeyFromSeed, openInnerLock } from './generation/lock.ts';
 export {
   LOCK_CAPSULE_BYTES,
   openLockedBox,
@@ -201,7 +201,6 @@ export {
   networkKeyIdOf,
   verifyNewKeyDeal,
 } from './network-key/dealing.ts';
-export { emergencyInnerKey } from './network-key/inner-key.ts';
 export {
   answerUnlock,
   combineUnlockAnswers,

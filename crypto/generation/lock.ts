@@ -45,12 +45,24 @@ export async function openInnerLock(
 ): Promise<Uint8Array | undefined> {
   if (box.length !== BOX_BYTES) return undefined;
   const cipherText = cipherTextOf(box);
+  const shared = await openedCapsule(cipherText, keys);
+  return shared
+    ? innerKeyOf(shared, label, cipherText)
+    : (innerKeyFromSeed(keys.secretKey, label, box) ?? undefined);
+}
+
+/**
+ * As `openInnerLock`, from an X-Wing seed alone; null for a malformed box. Nodes give out this w for the emergency service's
+ * boxes. Unlike the shared secret it is bound to the label, so it is useless for a box that was copied from another patient.
+ */
+export function innerKeyFromSeed(seed: Uint8Array, label: Uint8Array, box: Uint8Array): Uint8Array | null {
+  if (box.length !== BOX_BYTES) return null;
+  const cipherText = cipherTextOf(box);
   try {
-    const shared = (await openedCapsule(cipherText, keys)) ?? xWing.decapsulate(cipherText, keys.secretKey);
-    return innerKeyOf(shared, label, cipherText);
+    return innerKeyOf(xWing.decapsulate(cipherText, seed), label, cipherText);
   } catch {
     // X25519 refuses a point of low order.
-    return undefined;
+    return null;
   }
 }
 

@@ -1,7 +1,7 @@
 import {
   answerUnlock,
   concatBytes,
-  emergencyInnerKey,
+  innerKeyFromSeed,
   encode,
   equalBytes,
   sealUnlockAnswer,
@@ -55,7 +55,7 @@ export class Unlocker {
     const { request, key, requester, own } = this.#authorize(id);
     const innerKeys = request.items.map(({ label }, item) => {
       const box = boxes[item];
-      return box === undefined ? null : emergencyInnerKey(own.seed, label, box);
+      return box === undefined ? null : innerKeyFromSeed(own.seed, label, box);
     });
     const context = unlockContextOf(chainId, request, key);
     const answer = { ...answerUnlock(backend, context, own.index, own.share), innerKeys };

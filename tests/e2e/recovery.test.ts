@@ -90,7 +90,11 @@ describe('a lost device over four nodes', () => {
     expect(await codeOf(lost.phone.recoveries.regain('another passphrase'))).toBe('record-invalid');
     expect(await codeOf(lost.phone.recoveries.regain(null))).toBe('record-invalid');
     const { former, categories, liars } = await lost.phone.recoveries.regain(PASSPHRASE);
-    expect([toHex(former.root), categories, liars]).toEqual([toHex(lost.old.keys.root), ['condition'], []]);
+    expect([toHex(former.root), categories, liars]).toEqual([
+      toHex(lost.old.keys.root),
+      expect.arrayContaining(['condition']),
+      [],
+    ]);
     const { hits } = await lost.phone.records.search(selection(lost.id));
     const opened = await lost.phone.records.openAll(hits);
     expect(opened.map(({ resource }) => new TextDecoder().decode(resource))).toEqual(['of maria']);

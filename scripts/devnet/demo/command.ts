@@ -16,8 +16,8 @@ export const demoCommand: Command = {
   name: 'demo',
   summary: 'run the whole story on four nodes and check every step',
   description: `
-Starts four nodes with fresh data on free ports, runs eleven steps with each person in a separate process, and prints one
-line for each step. The exit code is 0 only if all steps pass.`,
+Starts four nodes with fresh data on free ports, runs twelve steps, and prints one line for each. The last step
+sets the nodes' clocks a year ahead. The exit code is 0 only if all steps pass.`,
   options: {
     '--data <directory>': `where the data goes; deleted if all steps pass (default: ${join(DATA_DEFAULT, 'demo')})`,
     '--port <port>': 'first port to try',

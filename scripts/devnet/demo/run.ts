@@ -12,6 +12,7 @@ import { faultsStep } from './step-08-faults.ts';
 import { revokeStep } from './step-09-revoke.ts';
 import { auditStep } from './step-10-audit.ts';
 import { canariesStep } from './step-11-canaries.ts';
+import { teamsStep } from './step-12-teams.ts';
 import { DemoAssertionError, type DemoStep } from './step.ts';
 import type { DemoContext } from './context.ts';
 
@@ -27,6 +28,7 @@ export const DEMO_STEPS: readonly DemoStep[] = [
   revokeStep,
   auditStep,
   canariesStep,
+  teamsStep,
 ];
 
 export type StepOutcome = { number: number; title: string; ms: number } & (

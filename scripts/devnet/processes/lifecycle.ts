@@ -28,13 +28,18 @@ export function requireNode(dataDir: string, name: string): NodePlan {
 }
 
 /** Starts one node that does not run. @throws DevnetError `already-running` */
-export function startDevnetNode(dataDir: string, name: string, entry: string = NODE_ENTRY): ProcessId {
+export function startDevnetNode(
+  dataDir: string,
+  name: string,
+  entry: string = NODE_ENTRY,
+  clockAheadMs = 0,
+): ProcessId {
   const node = requireNode(dataDir, name);
   const known = requireDevnetState(dataDir).processes.get(name);
   if (known !== undefined && processState(known) !== 'gone') {
     throw new DevnetError('already-running', [`${name} runs as pid ${known.pid}`]);
   }
-  const id = spawnNode(dataDir, node, entry);
+  const id = spawnNode(dataDir, node, entry, clockAheadMs);
   recordProcess(dataDir, name, id);
   return id;
 }

@@ -35,9 +35,14 @@ export function nodeFiles(dataDir: string, name: string): NodeFiles {
  * Starts one node as a process of its own group, so that Ctrl-C at the terminal reaches the devnet first, which then
  * ends its nodes in order. The process goes on when the devnet's own process ends (`--detach`).
  */
-export function spawnNode(dataDir: string, node: NodePlan, entry: string = NODE_ENTRY): ProcessId {
+export function spawnNode(
+  dataDir: string,
+  node: NodePlan,
+  entry: string = NODE_ENTRY,
+  clockAheadMs = 0,
+): ProcessId {
   const { config } = nodeFiles(dataDir, node.name);
-  return spawnPhr(dataDir, node.name, ['start', '--config', config], entry);
+  return spawnPhr(dataDir, node.name, ['start', '--config', config], entry, clockAheadMs);
 }
 
 /** Starts `phr` as one of the devnet's processes, with a folder for what it says. */
@@ -46,24 +51,34 @@ export function spawnPhr(
   name: string,
   words: readonly string[],
   entry: string = NODE_ENTRY,
+  clockAheadMs = 0,
 ): ProcessId {
   const files = nodeFiles(dataDir, name);
   mkdirSync(files.directory, { recursive: true });
   const out = openSync(files.log, 'a', 0o600);
   const err = openSync(files.stderr, 'a', 0o600);
+  // The node itself has no setting for a false time.
+  const clock =
+    clockAheadMs === 0
+      ? []
+      : ['--import', `data:text/javascript,const {now}=Date;Date.now=()=>now()+${clockAheadMs}`];
   try {
-    const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', entry, ...words], {
-      cwd: ROOT,
-      detached: true,
-      stdio: ['ignore', out, err],
-      // Compiled code is kept between starts: four nodes share two cores.
-      env: {
-        PATH: process.env['PATH'] ?? '',
-        NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
-        // For tests that look into a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
-        NODE_OPTIONS: process.env['PHR_DEVNET_NODE_OPTIONS'] ?? '',
+    const child = spawn(
+      process.execPath,
+      ['--disable-warning=ExperimentalWarning', ...clock, entry, ...words],
+      {
+        cwd: ROOT,
+        detached: true,
+        stdio: ['ignore', out, err],
+        // Compiled code is kept between starts: four nodes share two cores.
+        env: {
+          PATH: process.env['PATH'] ?? '',
+          NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
+          // For tests that look into a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
+          NODE_OPTIONS: process.env['PHR_DEVNET_NODE_OPTIONS'] ?? '',
+        },
       },
-    });
+    );
     child.unref();
     if (child.pid === undefined) throw new DevnetError('node-ended', [`${name} could not be started`]);
     return identifyProcess(child.pid);

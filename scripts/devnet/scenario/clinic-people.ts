@@ -2,7 +2,7 @@ import { emptyProfile, type Profile } from '#client/sdk';
 import { seededDraws } from './seeded-random.ts';
 
 /** Who lives in the scenario `clinic`. Invented people; two of the charts are of Synthea. */
-export type ClinicRole = 'patient' | 'doctor' | 'researcher' | 'auditor' | 'administrator';
+export type ClinicRole = 'patient' | 'doctor' | 'staff' | 'researcher' | 'auditor' | 'administrator';
 /** What becomes of the application: `half` is approved by the first of two administrators. */
 export type ApplicationOutcome = 'active' | 'pending' | 'half' | 'refused' | 'suspended';
 
@@ -65,6 +65,8 @@ const OTHERS = [
   person('henrik-solberg', 'researcher', 'east', { field: 'Epidemiology' }),
   person('sana-iqbal', 'researcher', 'west', { field: 'Pharmacology' }),
   person('ada-nilsen', 'auditor', 'north', { field: 'Data protection' }),
+  person('nils-ekberg', 'staff', 'south', { field: 'Nursing' }),
+  person('rosa-marin', 'staff', 'west', { field: 'Reception' }),
 ] as const;
 
 /** People whose applications were not simply approved. */

@@ -13,6 +13,8 @@ import { playEmergencies } from './play-emergencies.ts';
 import { playMessages } from './play-messages.ts';
 import { playGrants, playRequests } from './play-sharing.ts';
 import { wearableMonth } from './clinic-wearables.ts';
+import { playTeams } from './play-teams.ts';
+import { approvalsNeeded } from '#consensus/ledger';
 
 const GUARDIANSHIP_MS = 365 * DAY_MS;
 
@@ -64,7 +66,7 @@ async function playCare(context: ScenarioContext, wearableDays = WEARABLE_DAYS):
   await playGuardians(context);
   await playAssignments(context);
   await playCharts(context);
-  await Promise.all([playWearables(context, wearableDays), playDocuments(context)]);
+  await Promise.all([playWearables(context, wearableDays), playDocuments(context), playTeams(context)]);
   await playMessages(context);
   await playGrants(context);
   await playAlerts(context);
@@ -113,7 +115,7 @@ async function playPeople({ cast, plan, report, signal }: ScenarioContext): Prom
         signal,
         ...(identifiers.length === 0 ? {} : { identifiers }),
       });
-      if (person.role === 'doctor' && person.outcome !== 'half')
+      if (approvalsNeeded(person.role) === 2 && person.outcome !== 'half')
         await cast.client(second.account).people.approve(id, { signal });
     }),
   );

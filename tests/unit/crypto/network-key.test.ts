@@ -7,7 +7,7 @@ import {
   dealNewKey,
   deriveNodeKeys,
   DOMAIN,
-  emergencyInnerKey,
+  innerKeyFromSeed,
   emergencyServiceKeys,
   isUnlockAnswerSigned,
   joinNetworkSeeds,
@@ -118,8 +118,8 @@ test('an emergency box gives its inner key under its own label only', () => {
   const box = concatBytes(new Uint8Array(16), cipherText, other);
   const label = bytesOf('label');
   const w = kdf(DOMAIN.lockInner, sharedSecret, [label, cipherText], 32);
-  expect(emergencyInnerKey(seed, label, box)).toEqual(w);
-  expect(emergencyInnerKey(seed, other, box)).not.toEqual(w);
+  expect(innerKeyFromSeed(seed, label, box)).toEqual(w);
+  expect(innerKeyFromSeed(seed, other, box)).not.toEqual(w);
   for (const bad of [box.subarray(1), new Uint8Array(box.length)])
-    expect(emergencyInnerKey(seed, label, bad)).toBeNull();
+    expect(innerKeyFromSeed(seed, label, bad)).toBeNull();
 });

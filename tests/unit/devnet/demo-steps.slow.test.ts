@@ -53,8 +53,8 @@ describe('the demo', () => {
     expect(outcomeText(outcomes[4]!)).toMatch(/UNTRUE.*broken/);
   });
 
-  it('has eleven steps that depend on earlier ones only', () => {
-    expect(DEMO_STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+  it('has twelve steps that depend on earlier ones only', () => {
+    expect(DEMO_STEPS.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
     for (const { number, needs } of DEMO_STEPS) expect(needs.every((need) => need < number)).toBe(true);
   });
 

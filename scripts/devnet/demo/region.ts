@@ -1,0 +1,77 @@
+/** The people of the care teams' story, as clients in the demo's own process, with a clock that the story can move. */
+import { readFileSync } from 'node:fs';
+import { derivePersonKeys, fromHex, type Backend, type PersonKeys } from '#crypto';
+import { createClient, type PhrClient } from '#client/sdk';
+import { poll } from '../poll.ts';
+import { genesisFile } from '../prepare.ts';
+import { startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
+import { waitReady } from '../processes/readiness.ts';
+import { seededPersonKeys } from '../seeded-keys.ts';
+import type { DemoContext } from './context.ts';
+import { assertThat } from './step.ts';
+
+const CATCH_UP_TIMEOUT_MS = 60_000;
+
+export class Region {
+  readonly #demo: DemoContext;
+  readonly #backend: Backend;
+  #aheadMs = 0;
+
+  constructor(demo: DemoContext, backend: Backend) {
+    this.#demo = demo;
+    this.#backend = backend;
+  }
+
+  newKeys(): PersonKeys {
+    return derivePersonKeys(this.#backend, this.#backend.random(32));
+  }
+
+  /** A person on a new device, at the node of `home`. */
+  client(keys: PersonKeys, home: string): PhrClient {
+    const { plan, dataDir } = this.#demo;
+    return createClient({
+      baseUrl: plan.nodes.find(({ name }) => name === home)?.apiUrl ?? '',
+      nodeId: this.#demo.nodeId(home),
+      genesis: new Uint8Array(readFileSync(genesisFile(dataDir))),
+      backend: this.#backend,
+      keys,
+      clock: { now: () => Date.now() + this.#aheadMs },
+    });
+  }
+
+  administrators(home: string): [PhrClient, PhrClient] {
+    const one = (n: number): PhrClient =>
+      this.client(seededPersonKeys(this.#backend, this.#demo.plan.seed, `${home}-admin-${n}`), home);
+    return [one(1), one(2)];
+  }
+
+  /** Registers somebody, and has both administrators approve her. */
+  async hire(role: 'doctor' | 'staff', home: string): Promise<PhrClient> {
+    const { signal } = this.#demo;
+    const person = this.client(this.newKeys(), home);
+    await person.people.register({ role, home: fromHex(this.#demo.nodeId(home)) }, { signal });
+    for (const administrator of this.administrators(home))
+      await administrator.people.approve(person.keys.id, { signal });
+    return person;
+  }
+
+  /** Waits until the node of `client` has all that the node of `other` has. */
+  async catchUp(client: PhrClient, other: PhrClient): Promise<void> {
+    const { signal } = this.#demo;
+    const { height } = await other.head({ signal });
+    const head = await poll(
+      async () => ((await client.head({ signal })).height >= height ? true : undefined),
+      { timeoutMs: CATCH_UP_TIMEOUT_MS, signal },
+    );
+    assertThat(head !== undefined, `block ${height} at another node`, 'not there in time');
+  }
+
+  /** Restarts the nodes with their clocks set ahead, and does the same for the clients. */
+  async travel(aheadMs: number): Promise<void> {
+    const { dataDir, nodeNames } = this.#demo;
+    await stopNodes(dataDir);
+    this.#aheadMs = aheadMs;
+    for (const name of nodeNames) startDevnetNode(dataDir, name, undefined, aheadMs);
+    await waitReady(dataDir, nodeNames);
+  }
+}

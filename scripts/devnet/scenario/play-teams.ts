@@ -1,0 +1,42 @@
+import type { PhrClient } from '#client/sdk';
+import { toHex } from '#crypto';
+import { foundTeam } from '../found-team.ts';
+import type { ScenarioContext } from './play-clinic.ts';
+
+/** A practice enrols a patient who has no account, and refers her to a ward of another institution. */
+export async function playTeams({ cast, report, signal }: ScenarioContext): Promise<void> {
+  const options = { signal };
+  const office = (home: string): [PhrClient, PhrClient] => [
+    cast.client(`${home}-admin-1`),
+    cast.client(`${home}-admin-2`),
+  ];
+  const [doctor, desk] = [cast.client('elena-petrova'), cast.client('rosa-marin')];
+  const consultant = cast.client('noor-jansen');
+  const [practice, ward] = await Promise.all([
+    foundTeam('Harbour Road Practice', office('west'), [doctor, desk], options),
+    foundTeam('Respiratory Ward', office('south'), [consultant, cast.client('nils-ekberg')], options),
+  ]);
+  const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02', sex: 'female' } as const;
+  const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
+  const { identifiers } = await desk.identities.check(desk.keys.id, identity, options);
+  const { patient, card } = await desk.cards.enrol(
+    { profile, identifiers, team: practice, emergency: true },
+    options,
+  );
+  await doctor.createResource(
+    {
+      resourceType: 'AllergyIntolerance',
+      clinicalStatus: {
+        coding: [
+          { system: 'http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical', code: 'active' },
+        ],
+      },
+      code: { text: 'Penicillin' },
+      patient: { reference: `Patient/${toHex(patient)}` },
+    },
+    { patient, signal },
+  );
+  await cast.waitForHeight('elena-petrova', (await consultant.head(options)).height, signal);
+  await doctor.carePeriods.open({ patient, team: ward }, options);
+  report(`Erna Vogel was enrolled at a desk and referred to the Respiratory Ward; her card is ${card}`);
+}
