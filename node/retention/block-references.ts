@@ -45,12 +45,19 @@ export class BlockReferences {
 
   /**
    * Rows by which `owner` of `person` keeps the blocks. Who links as an attachment what is somebody else's already gains
-   * no say over it. A body that went with another record comes back for a record that lives.
+   * no say over it. A body that went with another record comes back for a record that lives. Key boxes are kept like bodies,
+   * or their sender could link them under another account first, and destroy a generation by erasing that account.
    */
-  link(owner: Uint8Array, person: Uint8Array, cids: readonly CID[], claim: ReferenceKind): PrivateRow[] {
+  link(
+    owner: Uint8Array,
+    person: Uint8Array,
+    cids: readonly CID[],
+    claim: ReferenceKind,
+    areKeys = false,
+  ): PrivateRow[] {
     const rows = cids.flatMap((cid): PrivateRow[] => {
       const digest = digestOf(cid);
-      if (claim === REFERENCE_KIND.attachment && this.#isOfAnother(digest, person)) return [];
+      if (claim === REFERENCE_KIND.attachment && !areKeys && this.#isOfAnother(digest, person)) return [];
       const comesBack =
         claim === REFERENCE_KIND.body && this.#store.get(ERASED, digest)?.[0] === REFERENCE_KIND.body;
       return [

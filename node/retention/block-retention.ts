@@ -208,7 +208,7 @@ export class BlockRetention {
     switch (one.kind) {
       case 'keep':
         return [
-          ...references.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment),
+          ...references.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment, one.areKeys),
           ...this.#ofTheGone(one),
         ];
       case 'record': {

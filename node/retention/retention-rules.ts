@@ -6,6 +6,7 @@ import {
   personConcerned,
   readCount,
   readDeal,
+  readGenerations,
   readGrant,
   readGrantIds,
   readHeld,
@@ -18,8 +19,14 @@ import {
 
 /** What a committed transaction does to the blocks that nodes keep. Ids are 32 bytes. */
 export type RetentionEffect =
-  /** `owner` keeps these blocks, on behalf of `person`. */
-  | { readonly kind: 'keep'; readonly owner: Uint8Array; readonly person: Uint8Array; readonly cids: CID[] }
+  /** `owner` keeps these blocks, on behalf of `person`; key boxes even if somebody else linked them first. */
+  | {
+      readonly kind: 'keep';
+      readonly owner: Uint8Array;
+      readonly person: Uint8Array;
+      readonly cids: CID[];
+      readonly areKeys?: boolean;
+    }
   /** A record's header is kept; its body is what the header says, once it is here. */
   | { readonly kind: 'record'; readonly owner: Uint8Array; readonly person: Uint8Array; readonly header: CID }
   /** The newest of a `slot` (a person's deposit) takes the place of the one before and its deals; null: there is none. */
@@ -33,6 +40,8 @@ export type RetentionEffect =
   | { readonly kind: 'release'; readonly owner: Uint8Array; readonly person: Uint8Array }
   /** All that is kept for a person goes. */
   | { readonly kind: 'forget'; readonly person: Uint8Array };
+
+const SEALING_KINDS = /^(?:keyring\.|care\.open)/;
 
 /** The effects of one transaction; `hash` is its id. `state` is that of its block or any later one. */
 export function retentionEffects(
@@ -99,7 +108,7 @@ export function retentionEffects(
     case 'emergency.allow': {
       const person = transaction.body.patient;
       return [
-        { kind: 'keep', owner: hash, person, cids: attachmentsOf(transaction) },
+        { kind: 'keep', owner: hash, person, cids: attachmentsOf(transaction), areKeys: true },
         ...newestOf('emergency.share', person, { boxes: null, sealed: null }),
       ];
     }
@@ -111,7 +120,10 @@ export function retentionEffects(
       const cids = attachmentsOf(transaction);
       if (cids.length === 0) return [];
       const person = personConcerned(transaction, (key) => state.get(key));
-      return [{ kind: 'keep', owner: hash, person, cids }];
+      const isCommitted = readGenerations((key) => state.get(key), person) !== undefined;
+      const areKeys =
+        transaction.kind === 'team.change' || (isCommitted && SEALING_KINDS.test(transaction.kind));
+      return [{ kind: 'keep', owner: hash, person, cids, areKeys }];
     }
   }
 }

@@ -24,6 +24,7 @@ import { openBlockstore, openLedgerStore } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { genesisOf } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { newestSerial } from '../sdk/support/generations.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -225,6 +226,26 @@ describe('what a node keeps', () => {
     await clinic.maria.erasure.erase(clinic.maria.keys.id, [recordId]);
     await node.follow();
     expect(await node.holds(header)).toBe(false);
+  });
+
+  test('a key box stays when its sender linked it under another account first, and erases that', async () => {
+    const node = await openNode(clinic);
+    const { network, maria, alice } = clinic;
+    const puppet = await registerAndApprove(network, 'puppet', 'patient');
+    const [box] = await alice.put([{ codec: 'raw', bytes: utf8('a key box') }]);
+    for (const [sender, { id: patient }] of [
+      [puppet, puppet.keys],
+      [alice, maria.keys],
+    ])
+      await sender.submit('keyring.update', {
+        patient,
+        entries: [{ recipient: patient, box }],
+        kitSerial: newestSerial(network, patient),
+      });
+    await node.follow();
+    await puppet.erasure.erasePerson(puppet.keys.id);
+    await node.follow();
+    expect(await node.holds(box)).toBe(true);
   });
 
   test('what a deletion left undone is done later, also after a restart', async () => {
