@@ -3,7 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fromHex } from '#crypto';
 import { axeViolations } from '../support/page-checks.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
-import { navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
+import { signInWithForm } from '../support/dashboard-fixture.ts';
+import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, pickOption, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
 
@@ -132,7 +133,8 @@ describe('a guardian', () => {
     await second.guardians.confirm(patient, guardian);
     await first.people.suspend(patient);
     const page = await time.window('north');
-    await signInToHome(page, 'pia', 'patient');
+    // A suspended account has no home page.
+    await signInWithForm(page, 'pia', JOURNEY_PASSPHRASE);
     await page.getByText(uiText('alerts.suspended'), { exact: true }).waitFor();
     await page.reload();
     await page.getByText(uiText('alerts.guardianship.from')).waitFor();

@@ -168,7 +168,7 @@ describe('a lost phone', () => {
     await typeInto(page.getByLabel(uiText('public.sign-in.name')), 'maria-new');
     await typeInto(page.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }), JOURNEY_PASSPHRASE);
     await typeInto(page.getByLabel(uiText('public.passphrase.again')), JOURNEY_PASSPHRASE);
-    await press(page, uiText('account.passphrase.title'));
+    await press(page, uiText('account.passphrase.action'));
     await page.getByText(uiText('account.passphrase.changed')).waitFor();
     await press(page, uiText('design.continue'));
     await page.getByText(uiText('patient.home.lead')).waitFor();
