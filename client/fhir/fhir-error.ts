@@ -1,4 +1,5 @@
 import type { Resource } from '#client/clinical';
+import { ClientError } from '#client/sdk';
 
 /** http://hl7.org/fhir/R4/valueset-issue-type.html, as far as this server uses it. */
 export type OutcomeIssueCode =
@@ -61,6 +62,9 @@ export const fhirError = (
   expression?: string,
 ): FhirError => new FhirError(status, { code, diagnostics, expression });
 
+export const notFound = (key: string): FhirError =>
+  fhirError(404, 'not-found', `there is no ${key.slice(0, 128)}`);
+
 export const operationOutcome = (issues: readonly OutcomeIssue[]): Resource => ({
   resourceType: 'OperationOutcome',
   issue: issues.map(({ severity = 'error', code, diagnostics, expression }) => ({
@@ -70,3 +74,20 @@ export const operationOutcome = (issues: readonly OutcomeIssue[]): Resource => (
     ...(expression === undefined ? {} : { expression: [expression] }),
   })),
 });
+
+/** What the network said, in words that hold nothing of a record. */
+export function toFhirError(error: unknown): FhirError {
+  if (error instanceof FhirError) return error;
+  const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
+  if (code === 'no-access')
+    return fhirError(403, 'forbidden', 'this account has no keys for records of this kind and month');
+  const isAway =
+    error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
+  return isAway
+    ? new FhirError(
+        503,
+        { code: 'transient', diagnostics: `the network does not answer (${code}): try again` },
+        { 'retry-after': '5' },
+      )
+    : fhirError(500, 'exception', `this failed here: ${code}`);
+}

@@ -5,5 +5,6 @@ export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts'
 export { FhirError } from './fhir-error.ts';
 export { parseRegisteredClients } from './auth/registered-clients.ts';
 export { PatientRegistration, type RegisteredPatient } from './account/patient-registration.ts';
+export { SharedStore } from './account/shared-store.ts';
 export { FhirRouter, type FhirRouterInit } from './router.ts';
 export { FhirServer } from './server.ts';

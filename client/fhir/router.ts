@@ -1,33 +1,38 @@
 import { buildPatientBanner, createRecordContext, textOf, type Resource } from '#client/clinical';
+import { SerialQueue } from '#client/sdk';
 import { AccessScopes } from './auth/access.ts';
-import type { AccountHolder, FhirAccount } from './account/account.ts';
+import type { AccountHolder } from './account/account.ts';
+import { discloseAmong } from './account/disclosure.ts';
+import { RecordSet, type FhirRepository } from './account/record-set.ts';
+import { isRecordOwner } from './account/resource-view.ts';
+import { runBatch } from './handlers/batch.ts';
+import { isReadEntry, parseRequestBundle } from './handlers/bundle-entries.ts';
 import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
-import { WriteHandlers } from './handlers/write-handlers.ts';
+import { isWriteMethod, write } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { fhirError, type FhirError } from './fhir-error.ts';
 import {
   everythingOperation,
   lastNOperation,
   operationParameters,
+  summaryOperation,
   validateOperation,
 } from './handlers/operations.ts';
-import { ReadHandlers } from './handlers/read-handlers.ts';
+import { history, instanceHistory, read, search } from './handlers/read-handlers.ts';
 import { isSupportedType } from './search/parameters.ts';
 import {
   SubscriptionManager,
   type SubscriptionAuthorizer,
   type SubscriptionManagerInit,
 } from './subscriptions/subscription-manager.ts';
-import { TransactionHandler } from './handlers/transaction.ts';
-
-const ID = /^[A-Za-z0-9.-]{1,64}$/;
+import { runTransaction } from './handlers/transaction.ts';
+import { RESOURCE_ID } from './write/resource-draft.ts';
 
 /** Of all that the account may read; there are no groups. */
 const EXPORT = /^(?:Patient\/)?\$export$/;
 
-export interface FhirRouterInit {
-  readonly account: FhirAccount;
+export interface FhirRouterInit extends FhirRepository {
   /** The most that anybody may do here, as SMART scopes; all that the account can unless it is given. */
   readonly scopes?: string;
   readonly version: string;
@@ -42,27 +47,18 @@ export class FhirRouter {
   readonly #version: string;
   readonly #most: AccessScopes;
   readonly #startedMs = Date.now();
-  readonly #account: FhirAccount;
-  readonly #readHandlers: ReadHandlers;
-  readonly #writeHandlers: WriteHandlers;
-  readonly #transactions: TransactionHandler;
+  readonly #repository: FhirRepository;
+  /** Writes take turns, so that a condition, a free id or a version still holds when the write is committed. */
+  readonly #writes = new SerialQueue();
   readonly #exports: BulkExports;
   readonly #subscriptions: SubscriptionManager;
 
-  constructor({ account, scopes, version, notify, onFailure }: FhirRouterInit) {
+  constructor({ scopes, version, notify, onFailure, ...repository }: FhirRouterInit) {
     this.#version = version;
-    this.#account = account;
+    this.#repository = repository;
     this.#most = scopes === undefined ? AccessScopes.whole : new AccessScopes(scopes);
-    this.#readHandlers = new ReadHandlers(this.#account);
-    this.#writeHandlers = new WriteHandlers(this.#account, this.#readHandlers);
-    this.#exports = new BulkExports(account, this.#readHandlers);
-    this.#subscriptions = new SubscriptionManager({
-      ...notify,
-      onFailure,
-      account,
-      readHandlers: this.#readHandlers,
-    });
-    this.#transactions = new TransactionHandler(this.#writeHandlers, (request) => this.#route(request));
+    this.#exports = new BulkExports(repository);
+    this.#subscriptions = new SubscriptionManager({ ...notify, onFailure, repository });
   }
 
   /** Loads the stored subscriptions and starts delivering to those that `authority` still allows. */
@@ -73,25 +69,29 @@ export class FhirRouter {
   async close(): Promise<void> {
     this.#exports.stop();
     await this.#subscriptions.stop();
-    await this.#account.close();
+    await this.#writes.drained();
+    await this.#repository.account.close();
   }
 
   /** By name, for the person who chooses one. */
   async patients(request: FhirRequest): Promise<{ id: string; name: string }[]> {
-    const asker = { signal: request.signal, access: AccessScopes.whole };
-    const charts = await this.#account.views(await this.#account.patients(asker), 'person', asker);
-    return [...charts].map(([id, { all }]) => {
-      const context = createRecordContext(
-        all.map(({ resource }) => resource),
-        { nowMs: Date.now() },
-      );
+    const records = new RecordSet(this.#repository, { ...request, access: AccessScopes.whole });
+    const { sent } = await discloseAmong(
+      records,
+      await records.charts(await records.patients(), 'person'),
+      (charts) => ({
+        sent: [...charts.values()].flatMap(({ all }) => all.filter(isRecordOwner)),
+      }),
+    );
+    return sent.map(({ patient: id, resource }) => {
+      const context = createRecordContext([resource], { nowMs: Date.now() });
       const names = [buildPatientBanner(context).name, textOf(context.patient?.['birthDate'])];
       return { id, name: names.filter(Boolean).join(', ') || id };
     });
   }
 
   holder(request: FhirRequest): Promise<AccountHolder | undefined> {
-    return this.#account.holder(request);
+    return this.#repository.account.holder(request);
   }
 
   /** What needs no token: it says nothing of anybody. */
@@ -108,31 +108,49 @@ export class FhirRouter {
     const method = request.method === 'HEAD' ? 'GET' : request.method;
     const [type = '', ...rest] = request.path.split('/');
     if (FhirRouter.isPublic(request)) return { status: 200, resource: this.#capability(request) };
-    if (request.path === '' && method === 'POST') return await this.#transactions.run(request);
+    const records = new RecordSet(this.#repository, request);
+    if (request.path === '' && method === 'POST') return await this.#bundle(records, request);
     if (EXPORT.test(request.path) && (method === 'GET' || method === 'POST'))
-      return this.#exports.start(request);
+      return await this.#exports.start(request);
     if (type === 'bulk' && (method === 'GET' || method === 'DELETE')) return this.#exports.answer(request);
     if (type === 'Subscription') return await this.#subscriptions.answer(request);
     if (request.path === '' && method === 'GET' && request.query.size > 0)
-      return await this.#readHandlers.search(request, undefined);
-    if (request.path === '_search' && method === 'POST')
-      return await this.#readHandlers.search(formOf(request), undefined);
-    if (request.path === '_history' && method === 'GET') return await this.#readHandlers.histories(request);
+      return await search(records, request);
+    if (request.path === '_search' && method === 'POST') return await search(records, formOf(request));
+    if (request.path === '_history' && method === 'GET') return await history(records, request);
     if (!isSupportedType(type)) throw unknownPath(request);
     if (method === 'POST' && rest.at(-1) === '_search')
-      return await this.#get({ ...formOf(request), method: 'GET' }, type, rest.slice(0, -1));
-    if (method === 'GET') return await this.#get(request, type, rest);
-    const [id] = rest;
+      return await get(records, { ...formOf(request), method: 'GET' }, type, rest.slice(0, -1));
+    if (method === 'GET') return await get(records, request, type, rest);
     const last = rest.at(-1) ?? '';
     if (method === 'POST' && last === '$validate') return validateOperation(request, type);
     if (method === 'POST' && last.startsWith('$'))
-      return await this.#get({ ...request, query: operationParameters(request), method: 'GET' }, type, rest);
-    if (method === 'POST' && id === undefined) return await this.#writeHandlers.create(request, type);
-    if ((method === 'PUT' || method === 'PATCH') && rest.length <= 1)
-      return await this.#writeHandlers.update(request, type, id);
-    if (method === 'DELETE' && id !== undefined && rest.length === 1)
-      return await this.#writeHandlers.remove(request, type, id);
+      return await get(
+        records,
+        { ...request, query: operationParameters(request), method: 'GET' },
+        type,
+        rest,
+      );
+    if (isWriteMethod(method)) return await this.#inTurn(request, () => write(records, request, type));
     throw fhirError(405, 'not-supported', `no ${method} at /${request.path.slice(0, 128)}`);
+  }
+
+  async #bundle(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
+    const context = { records, request, route: (call: FhirRequest) => this.#route(call) };
+    const { type, entries } = parseRequestBundle(context);
+    const run = (): Promise<object[]> => (type === 'batch' ? runBatch : runTransaction)(context, entries);
+    const entry = await (entries.every(isReadEntry) ? run() : this.#inTurn(request, run));
+    return {
+      status: 200,
+      resource: { resourceType: 'Bundle', type: `${type}-response`, ...(entry.length > 0 && { entry }) },
+    };
+  }
+
+  #inTurn<T>({ signal }: FhirRequest, task: () => Promise<T>): Promise<T> {
+    return this.#writes.run(() => {
+      signal.throwIfAborted();
+      return task();
+    });
   }
 
   #capability({ base, access }: FhirRequest): Resource {
@@ -143,26 +161,31 @@ export class FhirRouter {
       isSignedIn: access.scopes !== '',
     });
   }
+}
 
-  async #get(request: FhirRequest, type: string, rest: readonly string[]): Promise<FhirResponse> {
-    const [id, what, version] = rest;
-    if (id === undefined) return await this.#readHandlers.search(request, type);
-    if (id === '_history' && what === undefined) return await this.#readHandlers.histories(request, type);
-    if (request.path === 'Patient/$everything')
-      return await everythingOperation(this.#readHandlers, request, await this.#account.patients(request));
-    if (request.path === 'Observation/$lastn') return await lastNOperation(this.#readHandlers, request);
-    if (!ID.test(id)) throw fhirError(404, 'not-found', 'this is no id');
-    if (what === undefined) return await this.#readHandlers.read(request, type, id);
-    if (what === '_history' && rest.length <= 3)
-      return await this.#readHandlers.history(request, [type, id], version);
-    if (type === 'Patient' && rest.length === 2) {
-      if (what === '$everything') return await everythingOperation(this.#readHandlers, request, [id]);
-      if (what === '$summary') return await this.#readHandlers.summary(request, id);
-      if (isSupportedType(what)) return await this.#readHandlers.search(request, what, id);
-      if (what === '*') return await this.#readHandlers.search(request, undefined, id);
-    }
-    throw unknownPath(request);
+async function get(
+  records: RecordSet,
+  request: FhirRequest,
+  type: string,
+  rest: readonly string[],
+): Promise<FhirResponse> {
+  const [id, what, version] = rest;
+  if (id === undefined) return await search(records, request, type);
+  if (id === '_history' && what === undefined) return await history(records, request, type);
+  if (request.path === 'Patient/$everything') return await everythingOperation(records, request);
+  if (request.path === 'Observation/$lastn') return await lastNOperation(records, request);
+  if (!RESOURCE_ID.test(id)) throw fhirError(404, 'not-found', 'this is no id');
+  if (what === undefined) return await read(records, request, [type, id]);
+  if (what === '_history' && version === undefined)
+    return await instanceHistory(records, request, [type, id]);
+  if (what === '_history' && rest.length === 3) return await read(records, request, [type, id], version);
+  if (type === 'Patient' && rest.length === 2) {
+    if (what === '$everything') return await everythingOperation(records, request, id);
+    if (what === '$summary') return await summaryOperation(records, request, id);
+    if (isSupportedType(what)) return await search(records, request, what, id);
+    if (what === '*') return await search(records, request, undefined, id);
   }
+  throw unknownPath(request);
 }
 
 const unknownPath = ({ path }: FhirRequest): FhirError =>

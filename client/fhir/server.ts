@@ -1,10 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ClientError } from '#client/sdk';
 import { convertFhirXml } from '#client/clinical';
 import { LocalServer, readBody } from '../local-server.ts';
 import { AccessScopes } from './auth/access.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
-import { FhirError, fhirError, operationOutcome } from './fhir-error.ts';
+import { FhirError, fhirError, operationOutcome, toFhirError } from './fhir-error.ts';
 import type { RegisteredClient } from './auth/registered-clients.ts';
 import { FhirRouter } from './router.ts';
 import { OAuthServer } from './auth/oauth-server.ts';
@@ -23,8 +22,8 @@ const CROSS_ORIGIN = {
   'access-control-allow-origin': '*',
   'access-control-allow-methods': 'GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS',
   'access-control-allow-headers':
-    'accept, authorization, cache-control, content-type, if-match, if-none-exist, if-none-match, prefer, x-requested-with, x-security-context',
-  'access-control-expose-headers': 'content-location, etag, last-modified, location',
+    'accept, authorization, cache-control, content-type, if-match, if-none-exist, if-none-match, prefer, x-confirm-namesake, x-requested-with, x-security-context',
+  'access-control-expose-headers': 'content-location, etag, last-modified, location, retry-after',
   'access-control-max-age': '86400',
 };
 
@@ -74,7 +73,7 @@ export class FhirServer extends LocalServer {
       send(response, { ...(await answered), isXml });
     } catch (error) {
       if (gone.signal.aborted) return;
-      const refused = error instanceof FhirError ? error : toFhirError(error);
+      const refused = toFhirError(error);
       if (refused.status >= 500) this.#init.onFailure(error);
       const { status, issues, headers } = refused;
       send(response, { status, headers, resource: operationOutcome(issues), isXml });
@@ -163,22 +162,6 @@ function checkFormat(accepted: string): void {
       'not-supported',
       'this server answers as application/fhir+json or application/fhir+xml',
     );
-}
-
-/** What the network said, in words that hold nothing of a record. */
-function toFhirError(error: unknown): FhirError {
-  const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
-  if (code === 'no-access')
-    return fhirError(403, 'forbidden', 'this account has no keys for records of this kind and month');
-  const isAway =
-    error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
-  return isAway
-    ? new FhirError(
-        503,
-        { code: 'transient', diagnostics: `the network does not answer (${code}): try again` },
-        { 'retry-after': '5' },
-      )
-    : fhirError(500, 'exception', `this failed here: ${code}`);
 }
 
 function send(response: ServerResponse, answer: FhirResponse & { readonly isXml: boolean }): void {

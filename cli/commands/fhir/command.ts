@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import type { FhirAccount } from '#client/fhir';
+import { CryptoError } from '#crypto';
+import type { SharedStore } from '#client/fhir';
+import type { PhrClient } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
 import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCode } from '../../command.ts';
 import { obtainPassphrase } from '../../passphrase.ts';
@@ -33,8 +35,13 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
       'queues encrypted audit entries while the network has no quorum; without it, reads that need an entry get a 503',
     '--data <directory>':
       'write-only mode: serve the patients enrolled in this "phr gateway" directory instead of an account',
-    '--number-system <uri>':
-      "identifier system of the hospital's patient numbers, which name those enrolments",
+    '--number-system <uri>': {
+      description:
+        'identifier system in which a value belongs to one patient only; no other identifier selects a patient for a write. With --data, the first one names the enrolments',
+      repeatable: true,
+    },
+    '--shared <directory>':
+      "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet",
     '--registrar <account>':
       "an administrator's account, with which programs can register patients for the doctor",
     '--registrar-passphrase-file <file>':
@@ -51,18 +58,25 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   const url = options.text('url');
   if (url !== undefined && !/^https?:\/\/[^\s?#]+\/fhir$/.test(url))
     throw new UsageError('--url takes an address such as https://records.hospital.example/fhir');
+  const numberSystems = options.list('number-system');
+  if (numberSystems.some((system) => !/^[^\s,|]+$/.test(system)))
+    throw new UsageError(
+      '--number-system takes one URI, such as urn:oid:1.2.3; repeat the option for several',
+    );
   const { token, isNew } = tokenOf(args);
   const { FhirServer, parseRegisteredClients, PersonAccount, FhirRouter } = await import('#client/fhir');
   const clients = readOAuthClients(args, parseRegisteredClients);
   const onFailure = (error: unknown): void =>
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
-  const personAccount = async (): Promise<FhirAccount> => {
+  const personAccount = async () => {
     const queue = options.path('audit-queue');
     const client = await connectPerson(args, queue === undefined ? undefined : openOfflineDirectory(queue));
-    return new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
+    const shared = await openSharedStore(client, args);
+    const account = new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
+    return { account, shared, numberSystems };
   };
   const served =
-    options.text('data') === undefined ? { account: await personAccount() } : await enrolledAccount(args);
+    options.text('data') === undefined ? await personAccount() : await enrolledAccount(args, numberSystems);
   const router = new FhirRouter({
     ...served,
     version: nodeVersion,
@@ -89,6 +103,23 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   }
 }
 
+async function openSharedStore(
+  { keys }: PhrClient,
+  { options }: CommandArgs,
+): Promise<SharedStore | undefined> {
+  const directory = options.path('shared');
+  if (directory === undefined) return undefined;
+  const fhir = await import('#client/fhir');
+  try {
+    return await fhir.SharedStore.open(openOfflineDirectory(directory), keys);
+  } catch (error) {
+    if (!(error instanceof CryptoError)) throw error;
+    throw new UsageError(
+      '--shared holds a file that this account cannot decrypt: give each server a directory of its own',
+    );
+  }
+}
+
 /** Where notifications may go, and the file in which subscriptions outlive this process. */
 function subscriptionOptions({ options, io }: CommandArgs) {
   const origins = (options.text('notify') ?? '').split(',').filter((one) => one !== '');
@@ -110,7 +141,9 @@ function subscriptionOptions({ options, io }: CommandArgs) {
 }
 
 /** The patients who have enrolled this hospital's system, as a gateway: it writes for them and reads nothing. */
-async function enrolledAccount({ options, io }: CommandArgs) {
+async function enrolledAccount({ options, io }: CommandArgs, numberSystems: readonly string[]) {
+  if (options.text('shared') !== undefined)
+    throw new UsageError('--shared needs an account, so it cannot be used with --data');
   const [{ ENROLLED_SCOPES, EnrolledAccount }, { createGatewayClient, listEnrolments, openEnrolments }] =
     await Promise.all([import('#client/fhir'), import('#client/gateway')]);
   const directory = options.requiredPath('data');
@@ -129,7 +162,9 @@ async function enrolledAccount({ options, io }: CommandArgs) {
       client: createGatewayClient(enrolment, backend),
     }));
   return {
-    account: new EnrolledAccount(patients, options.text('number-system')),
+    account: new EnrolledAccount(patients, numberSystems[0]),
+    // Without a system, the names of the enrolments are identifiers that have none.
+    numberSystems: [numberSystems[0] ?? ''],
     scopes: ENROLLED_SCOPES,
   };
 }

@@ -7,13 +7,7 @@ import {
   type UploadRecord,
 } from '#client/sdk';
 import type { Resource } from '#client/clinical';
-import {
-  ChartCache,
-  unprovenChartView,
-  type ChartScope,
-  type ChartView,
-  type ChartViews,
-} from './chart-cache.ts';
+import { ChartCache, type ChartScope, type ChartView, type ChartViews } from './chart-cache.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { PatientRegistration } from './patient-registration.ts';
@@ -26,7 +20,7 @@ const PERSON_MS = 5_000;
 const FEW_PATIENTS = 16;
 
 /** Audit lines that are sent for one block: a first search needs hundreds. */
-const LINES_TOGETHER = 32;
+export const LINES_TOGETHER = 32;
 /** How often queued audit lines are sent. */
 const FLUSH_EVERY_MS = 10_000;
 
@@ -42,15 +36,20 @@ export interface FhirAccount {
   holder(options: CallOptions): Promise<AccountHolder | undefined>;
   /** Hex ids. */
   patients(asker: FhirCaller): Promise<readonly string[]>;
-  /** Records of these patients, by their ids. */
+  /** Records of these patients, by their ids. Writes no audit line: see `report`. */
   views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews>;
   /**
-   * Must resolve before these resources leave the server: it writes their audit lines. An export always gets lines; an
-   * opening does unless the record has one of the last hour.
+   * Writes the audit lines for sending these resources, or for a search if there are none. An export always gets lines;
+   * anything else does unless the same client caused one within the last hour.
    */
-  report(views: readonly ResourceView[], action: 'open' | 'export', options: CallOptions): Promise<void>;
-  /** Registers whom a new Patient describes and gives her id (hex); absent where patients do that themselves. */
-  readonly register?: (resource: Resource, place: string, options: CallOptions) => Promise<string>;
+  report(
+    patient: string,
+    views: readonly ResourceView[],
+    action: 'open' | 'export',
+    caller: FhirCaller,
+  ): Promise<void>;
+  /** Absent where patients register themselves. */
+  readonly registration?: Pick<PatientRegistration, 'register' | 'finish'>;
   /** Writes into this patient's record. */
   clientFor(patient: string): PhrClient;
   /** What the ledger says of a record, whosever it is. */
@@ -78,7 +77,7 @@ export class PersonAccount implements FhirAccount {
   readonly #client: PhrClient;
   readonly #charts = new Map<string, ChartCache>();
 
-  readonly register?: NonNullable<FhirAccount['register']>;
+  readonly registration?: NonNullable<FhirAccount['registration']>;
   readonly #onFailure: (error: unknown) => void;
   #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
   readonly #closed = new AbortController();
@@ -91,10 +90,12 @@ export class PersonAccount implements FhirAccount {
     this.#onFailure = onFailure;
     this.#flushing = this.#flushQueued();
     if (registration !== undefined)
-      this.register = async (...args) => {
-        const id = await registration.register(...args);
-        this.#patients = { ids: [], untilMs: 0 };
-        return id;
+      this.registration = {
+        register: (...args) =>
+          registration.register(...args).finally(() => {
+            this.#patients = { ids: [], untilMs: 0 };
+          }),
+        finish: (applicants) => registration.finish(applicants),
       };
   }
 
@@ -115,9 +116,11 @@ export class PersonAccount implements FhirAccount {
 
   /** Hex ids, as the ledger said a moment ago. */
   async patients(asker: FhirCaller): Promise<readonly string[]> {
-    if (performance.now() >= this.#patients.untilMs) {
+    while (performance.now() >= this.#patients.untilMs) {
+      const expired = this.#patients;
       const ids = await this.#patientsNow(asker);
-      this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
+      // A list that was read while somebody was being registered may lack her.
+      if (this.#patients === expired) this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
     }
     const { ids } = this.#patients;
     const { patient } = asker.access;
@@ -136,42 +139,41 @@ export class PersonAccount implements FhirAccount {
 
   async views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews> {
     const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
-    const batched = { ...options, together: LINES_TOGETHER };
-    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => {
-      try {
-        return [patient, await this.#chart(patient).view(scope, batched, ageMs)];
-      } catch (error) {
-        if (patients.length === 1 || ledgerRefusalOf(error) === undefined) throw unreported(error);
-        // One patient whose audit line is refused must not close the records of the others.
-        return [patient, unprovenChartView(patient, [])];
-      }
-    };
-    // Each of these small views waits for a block, so many go side by side.
-    return new Map(await mapConcurrently(patients, viewOf, scope === 'person' ? LINES_TOGETHER : undefined));
+    const unreported = { ...options, reports: 'on-disclosure' } as const;
+    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => [
+      patient,
+      await this.#chart(patient).view(scope, unreported, ageMs),
+    ];
+    return new Map(await mapConcurrently(patients, viewOf));
   }
 
   async report(
+    name: string,
     views: readonly ResourceView[],
     action: 'open' | 'export',
-    options: CallOptions,
+    caller: FhirCaller,
   ): Promise<void> {
     const { keys, records } = this.#client;
-    const batched = { ...options, together: LINES_TOGETHER };
-    const reportOne = async ([name, some]: [string, ResourceView[]]): Promise<void> => {
-      const ids = some.flatMap(({ kept }) => kept.versions.flatMap(({ recordId }) => recordId ?? []));
-      if (ids.length === 0 || name === toHex(keys.id)) return;
-      const patient = fromHex(name);
-      if (action === 'export') return await records.report(patient, ids.map(fromHex), action, batched);
-      await records.reopened(
-        ids.map((id) => ({ patient, recordId: fromHex(id) })),
-        batched,
+    if (name === toHex(keys.id)) return;
+    const patient = fromHex(name);
+    const ids = views
+      .flatMap(({ kept }) => kept.versions.flatMap(({ recordId }) => recordId ?? []))
+      .map(fromHex);
+    const { kind, id } = caller.access.principal;
+    const batched = { ...caller, together: LINES_TOGETHER };
+    try {
+      if (action === 'open')
+        await records.disclosed({ patient, records: ids, recipient: `${kind} ${id}` }, batched);
+      else if (ids.length > 0) await records.report(patient, ids, action, batched);
+    } catch (error) {
+      const refusal = ledgerRefusalOf(error);
+      if (refusal === undefined) throw error;
+      throw fhirError(
+        403,
+        'forbidden',
+        `this record is not served, because the ledger refuses its audit line (${refusal})`,
       );
-    };
-    await Promise.all([...Map.groupBy(views, ({ patient }) => patient)].map(reportOne)).catch(
-      (error: unknown) => {
-        throw unreported(error);
-      },
-    );
+    }
   }
 
   clientFor(): PhrClient {
@@ -232,12 +234,4 @@ export class PersonAccount implements FhirAccount {
     }
     return chart;
   }
-}
-
-/** Reading submits nothing but audit lines, so a refusal by the ledger is about one of them. */
-function unreported(error: unknown): unknown {
-  const refusal = ledgerRefusalOf(error);
-  if (refusal === undefined) return error;
-  const diagnostics = `this record is not served, because the ledger refuses its audit line (${refusal})`;
-  return fhirError(403, 'forbidden', diagnostics);
 }

@@ -2,7 +2,15 @@ import { fromHex, toHex } from '#crypto';
 import { CATEGORIES, exportEntriesOf, isObject, textOf, withOrigin, type Resource } from '#client/clinical';
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import { parseExactJson } from '../format/exact-json.ts';
-import { buildResourceViews, type ResourceView, type StoredResource } from './resource-view.ts';
+import { marked } from '../write/meta-tags.ts';
+import { isShared } from './subjects.ts';
+import {
+  buildResourceView,
+  buildResourceViews,
+  versionViews,
+  type ResourceView,
+  type StoredResource,
+} from './resource-view.ts';
 
 interface Indexed {
   readonly all: readonly ResourceView[];
@@ -21,6 +29,8 @@ export interface ChartView extends Indexed {
   readonly isComplete: boolean;
   /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
   readonly lacksKeys?: boolean;
+  /** Deletions, without content, of the resources that have left the record since this process first read it. */
+  readonly erased?: readonly ResourceView[];
 }
 
 /** By the patient's hex id. */
@@ -52,6 +62,9 @@ export class ChartCache {
   readonly #patient: Uint8Array;
   readonly #opened = new Map<string, readonly Resource[]>();
   readonly #known = new Map<ChartScope, Known>();
+  /** The keys of the patient's own resources in the last complete view. */
+  #keys: readonly string[] = [];
+  #erased: readonly ResourceView[] = [];
   #refreshed: Promise<unknown> = Promise.resolve();
   #checkedMs: number;
   /** Here, so far. */
@@ -106,9 +119,30 @@ export class ChartCache {
     }
     const kept = groupVersions(hits, this.#opened);
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
-    const chart = { ...indexResources(all), height, isComplete: complete, lacksKeys: gap !== undefined };
+    const indexed = indexResources(all);
+    if (scope === 'all' && complete) await this.#noteErasures(indexed, options);
+    const chart = {
+      ...indexed,
+      height,
+      isComplete: complete,
+      lacksKeys: gap !== undefined,
+      erased: this.#erased,
+    };
     this.#known.set(scope, { chart, mark, atMs: seenMs() });
     return chart;
+  }
+
+  async #noteErasures({ all, byKey }: Indexed, options: CallOptions): Promise<void> {
+    const gone = this.#keys.filter((key) => !byKey.has(key));
+    // Not earlier than the `transactionTime` of any export that still had them.
+    const timeMs = gone.length === 0 ? 0 : (await this.#client.head(options)).time + 1;
+    const deletions = gone.map((key) => {
+      const [resourceType = '', id = ''] = key.split('/');
+      const kept = { id, versions: [{ resource: marked({ resourceType }, 'deleted'), timeMs }] };
+      return buildResourceView({ patient: toHex(this.#patient), key, kept });
+    });
+    this.#erased = [...this.#erased.filter(({ key }) => !byKey.has(key)), ...deletions];
+    this.#keys = all.flatMap(({ key, resource }) => (isShared(resource) ? [] : key));
   }
 
   /** A search finds an erased record until somebody tries to open it; here it was opened before. */
@@ -130,7 +164,7 @@ export function unprovenChartView(patient: string, kept: readonly StoredResource
   return { ...indexResources(buildResourceViews(patient, kept, Date.now())), height: 0, isComplete: false };
 }
 
-function indexResources(whole: readonly ResourceView[]): Indexed {
+export function indexResources(whole: readonly ResourceView[]): Indexed {
   const all = whole.filter(({ isDeleted }) => !isDeleted);
   return {
     all,
@@ -142,10 +176,29 @@ function indexResources(whole: readonly ResourceView[]): Indexed {
 
 /** As if the record held nothing else: no answer, condition or reference leads to the rest. */
 export function filterChartView(chart: ChartView, isSeen: (type: string) => boolean): ChartView {
-  if ([...chart.byType.keys()].every(isSeen)) return chart;
-  const seen = [...chart.byKey.values()].filter(({ resource }) => isSeen(resource.resourceType));
-  return { ...chart, ...indexResources(seen) };
+  if (isSeen('*')) return chart;
+  const seen = (views: Iterable<ResourceView>): ResourceView[] =>
+    [...views].filter(({ resource }) => isSeen(resource.resourceType));
+  return { ...chart, ...indexResources(seen(chart.byKey.values())), erased: seen(chart.erased ?? []) };
 }
+
+/** The record as it stood at a time. Later pages of a list are cut from this, so that updates do not shift them. */
+export function chartAsOf(chart: ChartView, timeMs: number): ChartView {
+  const isOlder = ({ updatedMs }: ResourceView): boolean => updatedMs <= timeMs;
+  const views = [...chart.byKey.values()];
+  if (views.every(isOlder)) return chart;
+  return {
+    ...chart,
+    ...indexResources(
+      views.flatMap((view) => (isOlder(view) ? view : (versionViews(view).findLast(isOlder) ?? []))),
+    ),
+  };
+}
+
+export const latestUpdateMs = (charts: ChartViews): number =>
+  [...charts.values()]
+    .flatMap(({ byKey, erased = [] }) => [...byKey.values(), ...erased])
+    .reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0);
 
 const ownKeysOf = ({ kept }: ResourceView): string[] =>
   kept.versions.map(({ resource: { resourceType, id } }) => `${resourceType}/${textOf(id) ?? ''}`);

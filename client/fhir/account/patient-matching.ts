@@ -1,118 +1,148 @@
-import { textOf, type Resource } from '#client/clinical';
-import type { ChartViews } from './chart-cache.ts';
-import { identifierKeys, withoutServerMetadata } from '../write/resource-draft.ts';
-import { canonicalJson } from '../format/exact-json.ts';
+/** Decides which patient a write is about. Anything short of certainty is refused, because it could reach a wrong record. */
+import {
+  isSamePerson,
+  objectsOf,
+  PERSON_SYSTEM,
+  shareBirthDate,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import { fhirError } from '../fhir-error.ts';
-import type { ResourceView } from './resource-view.ts';
+import { createMatcher, foldText } from '../search/matchers.ts';
+import type { FhirSearchQuery } from '../search/query-parser.ts';
+import { patientAliases, type ResourceView } from './resource-view.ts';
 
-/** Whom a request means. What does not name one patient beyond doubt is refused, as it could go into a wrong record. */
-export class PatientMatcher {
-  readonly #people: ChartViews;
-  readonly #base: string;
-  /** Serves her own record, which does not say who she is: the first to say it is believed. */
-  readonly #nameless: string | undefined;
-  /** By the draft that had them registered a moment ago. */
-  readonly #registered: ReadonlyMap<Resource, string>;
-  /** By what the record says of who she is: who sends the same again means the same patient. */
-  readonly #byContent = new Map<string, Set<string>>();
-  /** By `system|value`, and by the value alone for who asks without a system. */
-  readonly #byNumber = new Map<string, Set<string>>();
+export const DECLARE_SYSTEM =
+  'only identifier systems that the operator lists in --number-system identify a patient';
 
-  /** @param init.own the patient whose account this is */
-  constructor(
-    people: ChartViews,
-    init: { base: string; own: string | undefined; registered?: ReadonlyMap<Resource, string> },
-  ) {
-    const { base, own, registered = new Map<Resource, string>() } = init;
-    this.#people = people;
-    this.#base = base;
-    this.#registered = registered;
-    for (const [patient, { byType }] of people)
-      for (const { resource } of byType.get('Patient') ?? []) {
-        note(this.#byContent, sayingOf(resource), patient);
-        for (const number of identifierKeys(resource))
-          for (const key of [number, number.slice(number.indexOf('|') + 1)])
-            note(this.#byNumber, key, patient);
-      }
-    this.#nameless = own !== undefined && this.#isUnnamed(own) ? own : undefined;
+/** The identifiers whose systems the operator has declared unique. */
+export class PatientNumbers {
+  readonly #systems: ReadonlySet<string>;
+
+  constructor(systems: readonly string[] = []) {
+    this.#systems = new Set([PERSON_SYSTEM, ...systems]);
   }
 
-  /** Whether nobody here is whom this new Patient describes. */
-  isStranger(resource: Resource, place: string): boolean {
-    return this.#nameless === undefined && this.#known(resource, place) === undefined;
-  }
-
-  get all(): readonly string[] {
-    return [...this.#people.keys()];
-  }
-
-  /** People register themselves; what others write of them is matched by their numbers. */
-  person(resource: Resource, place: string): string {
-    const known = this.#known(resource, place);
-    if (known !== undefined && !isSameBirthDate(resource, this.#patientView(known)?.resource))
-      throw fhirError(
-        422,
-        'conflict',
-        `${place}: the patient with this identifier was born on another day`,
-        `${place}.birthDate`,
-      );
-    const patient = known ?? this.#nameless;
-    if (patient !== undefined) return patient;
-    throw fhirError(
-      422,
-      'not-found',
-      `${place}: no patient of this account has one of these identifiers; patients register at their institution`,
-      `${place}.identifier`,
+  /** The current numbers in a Patient or a Reference. After a merge, an old number belongs to two Patients. */
+  of({ identifier }: JsonObject): JsonObject[] {
+    return objectsOf(identifier).filter(
+      ({ system, value, use }) =>
+        typeof value === 'string' && use !== 'old' && this.#systems.has(textOf(system) ?? ''),
     );
   }
 
-  /** What is known of whom a Patient turns out to be; undefined when the record does not say it yet. */
-  patientView(resource: Resource, place: string): ResourceView | undefined {
-    const patient = this.person(resource, place);
-    return patient === this.#nameless || (this.#registered.has(resource) && this.#isUnnamed(patient))
-      ? undefined
-      : this.#patientView(patient);
+  keysOf(holder: JsonObject): string[] {
+    return this.of(holder).map(({ system, value }) => JSON.stringify([system, value]));
   }
 
-  #known(resource: Resource, place: string): string | undefined {
-    return (
-      this.#registered.get(resource) ??
-      this.byIdentifiers(identifierKeys(resource), place) ??
-      singlePatient([...(this.#byContent.get(sayingOf(resource)) ?? [])], place)
+  share(a: JsonObject, b: JsonObject): boolean {
+    return this.keysOf(a).some((key) => this.keysOf(b).includes(key));
+  }
+
+  /** Whether both have a number in one system, and no value of that system in common. */
+  differ(a: JsonObject, b: JsonObject): boolean {
+    const valuesIn = ({ identifier }: JsonObject, system: unknown): unknown[] =>
+      objectsOf(identifier).flatMap((one) => (one['system'] === system ? [one['value']] : []));
+    return this.of(a).some(
+      ({ system }) =>
+        this.of(b).some((other) => other['system'] === system) &&
+        !valuesIn(a, system).some((value) => valuesIn(b, system).includes(value)),
     );
   }
 
-  #isUnnamed = (patient: string): boolean => this.#patientView(patient)?.createdMs === 0;
-
-  /** By a reference such as `Patient/12` or `Patient?identifier=urn:hospital|7`. */
-  at(reference: string, place: string): string | undefined {
-    const [, id, query] = /^Patient(?:\/([^/?]+)|\?identifier=(.+))$/.exec(this.relative(reference)) ?? [];
-    if (query !== undefined) return this.byIdentifiers([decoded(query)], place);
-    return id !== undefined && this.#people.has(id) ? id : undefined;
+  /** Whether a condition found this Patient by id or by number, rather than by something that others may share. */
+  areSelectedBy({ filters }: FhirSearchQuery, person: Resource): boolean {
+    return filters.some(({ parameter, modifier, values }) => {
+      if (modifier !== undefined) return false;
+      if (parameter.name !== 'identifier') return parameter.name === '_id';
+      return values.some((value) => this.of(person).some(createMatcher(parameter, undefined, value)));
+    });
   }
-
-  /** @throws FhirError when these are numbers of several patients */
-  byIdentifiers(numbers: readonly string[], place: string): string | undefined {
-    return singlePatient(
-      numbers.flatMap((number) => [...(this.#byNumber.get(number) ?? [])]),
-      place,
-    );
-  }
-
-  relative(reference: string): string {
-    return reference.startsWith(`${this.#base}/`) ? reference.slice(this.#base.length + 1) : reference;
-  }
-
-  #patientView = (patient: string): ResourceView | undefined =>
-    this.#people.get(patient)?.byKey.get(`Patient/${patient}`);
 }
 
-const note = (map: Map<string, Set<string>>, key: string, patient: string): void =>
-  void map.set(key, (map.get(key) ?? new Set()).add(patient));
+/** Finds patients among all those of the account. */
+export class PatientMatcher {
+  readonly #numbers: PatientNumbers;
+  readonly #people: readonly ResourceView[];
+  readonly #byNumber = new Map<string, string[]>();
 
-const sayingOf = (resource: Resource): string => canonicalJson(withoutServerMetadata(resource));
+  constructor(people: readonly ResourceView[], numbers: PatientNumbers) {
+    this.#numbers = numbers;
+    this.#people = people;
+    for (const { patient, resource } of people) {
+      // A record cannot claim another account's id.
+      const own = objectsOf(resource['identifier']).filter(({ system }) => system !== PERSON_SYSTEM);
+      for (const key of numbers.keysOf({ identifier: [...own, { system: PERSON_SYSTEM, value: patient }] }))
+        this.#byNumber.set(key, [...(this.#byNumber.get(key) ?? []), patient]);
+    }
+  }
 
-/** @throws FhirError when they are several */
+  /** The accounts that have one of the numbers in a Patient or a Reference. */
+  byNumbers(holder: JsonObject): string[] {
+    return this.#numbers.keysOf(holder).flatMap((key) => this.#byNumber.get(key) ?? []);
+  }
+
+  hasAlias(id: string): boolean {
+    return this.#people.some((view) => patientAliases(view).includes(id));
+  }
+
+  /** The patients who may be this person by name and date of birth, even if only the year is known. */
+  namesakesOf(person: Resource): ResourceView[] {
+    return this.#people.filter(({ resource }) => areNamesakes(person, resource));
+  }
+}
+
+export const areNamesakes = (a: Resource, b: Resource): boolean =>
+  shareBirthDate(a, b) !== false && shortNames(a).some((name) => shortNames(b).includes(name));
+
+/** The first and last word of each name, because middle names are often left out. */
+const shortNames = (person: Resource): string[] =>
+  objectsOf(person['name']).flatMap(({ given, family, text }) => {
+    const parts = [given, family].flat().flatMap((part) => textOf(part) ?? []);
+    const words = foldText(parts.join(' ') || (textOf(text) ?? '')).match(/[\p{L}\p{N}]+/gu);
+    return words === null ? [] : `${words[0]} ${words.at(-1)}`;
+  });
+
+/**
+ * Refuses a Patient who seems to be somebody other than the stored one. A correction is accepted where enough else agrees.
+ * @param foundBy how the request named the stored one. Two senders can choose the same alias for different people.
+ */
+export function requireSamePerson(
+  sent: Resource,
+  stored: Resource,
+  {
+    numbers,
+    foundBy,
+    place,
+  }: { numbers: PatientNumbers; foundBy: 'account' | 'alias' | 'number'; place: string },
+): void {
+  const looksSame = isSamePerson({ ...sent, identifier: undefined }, stored);
+  const advice = 'to correct her details, update Patient/<account number>';
+  if (numbers.differ(sent, stored) && !(foundBy === 'account' && looksSame))
+    throw fhirError(
+      409,
+      'conflict',
+      `${place}: this patient has another number in the same system; ${advice}`,
+      `${place}.identifier`,
+    );
+  if (foundBy === 'number' && shareBirthDate(sent, stored) === false)
+    throw fhirError(
+      422,
+      'conflict',
+      `${place}: the patient with this number has another date of birth; ${advice}`,
+      `${place}.birthDate`,
+    );
+  if (foundBy === 'alias' && !looksSame && !numbers.share(sent, stored))
+    throw fhirError(
+      409,
+      'conflict',
+      `${place}: the patient with this id has another name or date of birth; ${advice}`,
+      `${place}.id`,
+    );
+}
+
+/** @throws FhirError 412 when they are several */
 export function singlePatient(patients: readonly string[], place: string): string | undefined {
   const [one, ...others] = new Set(patients);
   if (others.length === 0) return one;
@@ -122,18 +152,4 @@ export function singlePatient(patients: readonly string[], place: string): strin
     `${place} names several patients: refer to one as Patient/<id>`,
     place,
   );
-}
-
-/** One may know the year alone. */
-function isSameBirthDate(a: Resource, b: Resource | undefined): boolean {
-  const [one, other] = [textOf(a['birthDate']), textOf(b?.['birthDate'])];
-  return one === undefined || other === undefined || one.startsWith(other) || other.startsWith(one);
-}
-
-function decoded(query: string): string {
-  try {
-    return decodeURIComponent(query);
-  } catch {
-    return query;
-  }
 }

@@ -1,11 +1,35 @@
-import { derivePersonKeys, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
-import { objectsOf, textOf, type Resource } from '#client/clinical';
+import { derivePersonKeys, equalBytes, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
+import { objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
-import { identifierKeys, withoutServerMetadata } from '../write/resource-draft.ts';
 import { canonicalJson } from '../format/exact-json.ts';
-import { fhirError } from '../fhir-error.ts';
+import { FhirError, fhirError } from '../fhir-error.ts';
 
 const ROOT_BYTES = 32;
+const HOUR_MS = 3_600_000;
+/** The number of duplicate checks that a node answers for one institution in an hour. */
+export const CHECKS_PER_HOUR_MAX = 240;
+
+/** A Patient whom the server does not know. */
+export interface Applicant {
+  readonly resource: Resource;
+  readonly place: string;
+  /** Her identifiers in the systems that are declared unique. */
+  readonly numbers: readonly JsonObject[];
+  /** The server's own patients who have her name and could have her date of birth. */
+  readonly namesakes: readonly string[];
+  /** Whether an account with her name and date of birth is known to be somebody else's. */
+  isDistinctFrom(this: void, patient: string): boolean;
+}
+
+interface Application {
+  readonly client: PhrClient;
+  readonly profile: Profile;
+  /** Until it has been handed to `keep`. */
+  recoveryCode: string | undefined;
+  /** The tags by which later checks find her; undefined until she has been checked. */
+  identifiers?: readonly Uint8Array[];
+  isAccepted?: boolean;
+}
 
 /** For whoever hands the patient her code. */
 export interface RegisteredPatient {
@@ -28,103 +52,199 @@ export interface PatientRegistrationInit {
 
 /**
  * Registers whom a program of the hospital creates, as its office would: with an account of her own, whose keys are
- * forgotten here as soon as the doctor has those to her record.
+ * forgotten here as soon as her Patient is stored.
  */
 export class PatientRegistration {
   readonly #init: PatientRegistrationInit;
-  /** By what they say: whoever sends it again after a failure means the same patient. */
-  readonly #unfinished = new Map<string, PhrClient>();
-  /** Their ids: what else the request asked for may have been refused, and nothing written of who they are. */
-  readonly #registered = new Map<string, string>();
+  /** Accounts whose Patient is not stored yet. A request that is sent again after a failure continues with them. */
+  readonly #unfinished = new Map<string, Application>();
+  /** The checks of the current hour, with the accounts that each refused applicant matched. */
+  #hour = { endMs: 0, checks: 0, matches: new Map<string, readonly string[]>() };
 
   constructor(init: PatientRegistrationInit) {
     this.#init = init;
   }
 
-  /** Gives the id (hex) of the new account. @throws FhirError 409 for who is registered already, 422 without a name */
-  async register(resource: Resource, place: string, options: CallOptions): Promise<string> {
-    const { administrator, doctor } = this.#init;
-    const profile = profileOf(resource, place);
-    const name = canonicalJson(withoutServerMetadata(resource));
-    const known = this.#registered.get(name);
-    if (known !== undefined) return known;
-    const patient = this.#unfinished.get(name) ?? this.#accountFor(profile);
-    this.#unfinished.set(name, patient);
-    const { id } = patient.keys;
-    const person =
-      (await administrator.people.find(id, options)) ?? (await this.#apply(patient, profile, place, options));
-    if (person.status === 'pending') {
-      const identifiers = await this.#identifiersOf(id, profile, place, options);
-      await administrator.people.approve(id, { ...options, ...(identifiers && { identifiers }) });
-    }
-    if ((await administrator.care.assignment(id, doctor.keys.id, options)) === undefined)
-      await administrator.care.assign(id, doctor.keys.id, options);
-    // The Patient resource of the request becomes the record's owner.
-    await patient.care.acceptAssignment(doctor.keys.id, options);
-    await patient.signOut(options);
-    this.#unfinished.delete(name);
-    this.#registered.set(name, toHex(id));
-    return toHex(id);
-  }
-
-  #accountFor({ birthDate, family, given }: Profile): PhrClient {
-    const { clientOf, doctor, keep } = this.#init;
-    const root = doctor.backend.random(ROOT_BYTES);
-    const patient = clientOf(derivePersonKeys(doctor.backend, root));
-    const id = toHex(patient.keys.id);
-    keep({ id, name: `${given} ${family}`, birthDate, recoveryCode: recoveryCodeOf(root) });
-    return patient;
-  }
-
-  async #apply(
-    patient: PhrClient,
-    profile: Profile,
-    place: string,
-    options: CallOptions,
-  ): Promise<{ readonly status: string }> {
-    const { nodeId: home } = this.#init.doctor;
+  /**
+   * Approves nobody until all have passed the duplicate check.
+   * @returns the hex ids of the new accounts
+   * @throws FhirError 409 for a possible duplicate, 422 without a name, 429 when this hour's checks are used up
+   */
+  async register(applicants: readonly Applicant[], options: CallOptions): Promise<string[]> {
+    if (Date.now() >= this.#hour.endMs)
+      this.#hour = { endMs: Date.now() + HOUR_MS, checks: 0, matches: new Map() };
+    for (const one of applicants)
+      requireNoDuplicate(one, [...one.namesakes, ...(this.#hour.matches.get(keyOf(one)) ?? [])]);
+    const due = applicants.filter(
+      (one) => isCheckable(profileOf(one)) && this.#unfinished.get(keyOf(one))?.identifiers === undefined,
+    );
+    if (due.length > CHECKS_PER_HOUR_MAX)
+      throw fhirError(413, 'too-costly', `a transaction registers at most ${CHECKS_PER_HOUR_MAX} patients`);
+    if (this.#hour.checks + due.length > CHECKS_PER_HOUR_MAX) throw this.#throttled();
+    const applications: Application[] = [];
     try {
-      return (await patient.people.register({ role: 'patient', home, profile }, options)).person;
+      for (const applicant of applicants) applications.push(await this.#apply(applicant, options));
     } catch (error) {
-      if (!(error instanceof ClientError) || error.facts['what'] !== 'profile') throw error;
+      if (error instanceof FhirError)
+        for (const applicant of applicants) await this.#withdraw(applicant, options);
+      throw error;
+    }
+    const tagged = new Set<string>();
+    for (const application of applications) {
+      // The ledger gives a tag to one patient, so of two namesakes only the first has it.
+      const tags = (application.identifiers ?? []).map(toHex).join();
+      if (tagged.has(tags)) application.identifiers = [];
+      tagged.add(tags);
+      await this.#admit(application, options);
+    }
+    return applications.map(({ client }) => toHex(client.keys.id));
+  }
+
+  /** Forgets their keys, once their records say who they are. */
+  finish(applicants: readonly Applicant[]): void {
+    for (const applicant of applicants) this.#unfinished.delete(keyOf(applicant));
+  }
+
+  /** Institutions answer a duplicate check only about an application that is on the ledger. */
+  async #apply(applicant: Applicant, options: CallOptions): Promise<Application> {
+    const { administrator, doctor } = this.#init;
+    const application = this.#unfinished.get(keyOf(applicant)) ?? this.#newApplication(applicant);
+    this.#unfinished.set(keyOf(applicant), application);
+    const { client, profile } = application;
+    try {
+      if ((await administrator.people.find(client.keys.id, options)) === undefined)
+        await client.people.register({ role: 'patient', home: doctor.nodeId, profile }, options);
+      application.identifiers ??= isCheckable(profile)
+        ? await this.#check(applicant, application, options)
+        : [];
+      return application;
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      if (error.facts['code'] === 'limit-reached') throw this.#limitReached();
+      const { place } = applicant;
+      if (error.code === 'no-access')
+        throw fhirError(
+          503,
+          'transient',
+          `${place}: too few institutions answer the check for duplicates`,
+          place,
+        );
+      if (error.code !== 'input-invalid') throw error;
       throw fhirError(
         422,
         'value',
-        `${place}: a name has at most 80 characters, in one line`,
+        `${place}: a name needs letters, and has at most 80 characters in one line`,
         `${place}.name`,
       );
     }
   }
 
-  /** By which she is found again; undefined when too little is known of her. */
-  async #identifiersOf(
-    id: Uint8Array,
-    { birthDate, family, given }: Profile,
-    place: string,
+  #newApplication(applicant: Applicant): Application {
+    const { clientOf, doctor } = this.#init;
+    const root = doctor.backend.random(ROOT_BYTES);
+    return {
+      client: clientOf(derivePersonKeys(doctor.backend, root)),
+      profile: profileOf(applicant),
+      recoveryCode: recoveryCodeOf(root),
+    };
+  }
+
+  async #check(
+    applicant: Applicant,
+    { client, profile }: Application,
     options: CallOptions,
-  ): Promise<Uint8Array[] | undefined> {
-    const { identities, people } = this.#init.administrator;
-    if (birthDate === '' || given === NO_NAME) return undefined;
+  ): Promise<Uint8Array[]> {
+    const { identities, nodeId } = this.#init.administrator;
     await identities.ensureKey(options);
-    const identity = { familyName: family, givenNames: given, birthDate };
-    const { identifiers, matches } = await identities.check(id, identity, options);
-    if (matches.length === 0) return identifiers;
-    await people.refuse(id, undefined, options);
-    // No account number: it links a name to everything on the ledger, for life.
-    throw fhirError(
-      409,
-      'duplicate',
-      `${place}: somebody with this name and date of birth is registered already; an administrator assigns the doctor`,
-      place,
-    );
+    const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
+    this.#hour.checks += 1;
+    const { identifiers, matches, unchecked } = await identities.check(client.keys.id, identity, options);
+    if (unchecked.some(({ code }) => code === 'limit-reached')) throw this.#limitReached();
+    const accounts = matches.map(({ person }) => toHex(person));
+    this.#hour.matches.set(keyOf(applicant), accounts);
+    requireNoDuplicate(applicant, accounts);
+    return matches.some(({ institution }) => equalBytes(institution, nodeId)) ? [] : identifiers;
+  }
+
+  async #admit(application: Application, options: CallOptions): Promise<void> {
+    const { administrator, doctor, keep } = this.#init;
+    const { client, profile, recoveryCode, identifiers = [], isAccepted = false } = application;
+    if (isAccepted) return;
+    const { id } = client.keys;
+    if (recoveryCode !== undefined)
+      keep({
+        id: toHex(id),
+        name: `${profile.given} ${profile.family}`,
+        birthDate: profile.birthDate,
+        recoveryCode,
+      });
+    application.recoveryCode = undefined;
+    if ((await administrator.people.find(id, options))?.status === 'pending')
+      await administrator.people.approve(id, { ...options, ...(identifiers.length > 0 && { identifiers }) });
+    if ((await administrator.care.assignment(id, doctor.keys.id, options)) === undefined)
+      await administrator.care.assign(id, doctor.keys.id, options);
+    // The Patient resource of the request becomes the record's owner.
+    await client.care.acceptAssignment(doctor.keys.id, options);
+    application.isAccepted = true;
+    await client.signOut(options);
+  }
+
+  /** Closes an application, so that it does not wait in the administrators' list. */
+  async #withdraw(applicant: Applicant, options: CallOptions): Promise<void> {
+    const { people } = this.#init.administrator;
+    const application = this.#unfinished.get(keyOf(applicant));
+    if (application?.recoveryCode === undefined) return;
+    const { id } = application.client.keys;
+    this.#unfinished.delete(keyOf(applicant));
+    if ((await people.find(id, options))?.status === 'pending') await people.refuse(id, undefined, options);
+  }
+
+  /** The institution's administrators and other servers use the same allowance. */
+  #limitReached(): FhirError {
+    this.#hour.checks = CHECKS_PER_HOUR_MAX;
+    return this.#throttled();
+  }
+
+  #throttled(): FhirError {
+    const diagnostics = `an institution can check ${CHECKS_PER_HOUR_MAX} new patients an hour for duplicates: send this again later`;
+    const seconds = Math.max(1, Math.ceil((this.#hour.endMs - Date.now()) / 1000));
+    return new FhirError(429, { code: 'throttled', diagnostics }, { 'retry-after': String(seconds) });
   }
 }
+
+/** Names no account number, which would link a name to everything on the ledger, for life. */
+function requireNoDuplicate({ isDistinctFrom, place }: Applicant, accounts: readonly string[]): void {
+  if (accounts.every(isDistinctFrom)) return;
+  const advice =
+    'If it is the same person, have an administrator assign the doctor, then add the number with PUT. ' +
+    'If not, send this again with the header X-Confirm-Namesake: true';
+  throw fhirError(
+    409,
+    'duplicate',
+    `${place}: somebody with this name and date of birth is registered already. ${advice}`,
+    place,
+  );
+}
+
+/** Stays the same if a sender adds an address or a telephone number before it tries again. */
+function keyOf(applicant: Applicant): string {
+  const { family, given } = profileOf(applicant);
+  return canonicalJson([
+    family,
+    given,
+    applicant.resource['birthDate'],
+    applicant.numbers.map(({ system, value }) => [system, value]),
+  ]);
+}
+
+/** The check across institutions needs a given name and a full date of birth. */
+const isCheckable = ({ birthDate, given }: Profile): boolean => birthDate !== '' && given !== NO_NAME;
 
 /** Of who has one name alone. */
 const NO_NAME = '-';
 
 /** What an administrator would see of an application. */
-function profileOf(resource: Resource, place: string): Profile {
+function profileOf({ resource, place, numbers }: Applicant): Profile {
   const names = objectsOf(resource['name']);
   const name = names.find(({ use }) => use === 'official') ?? names[0] ?? {};
   const words = (textOf(name['text']) ?? '').trim().split(/\s+/);
@@ -135,7 +255,7 @@ function profileOf(resource: Resource, place: string): Profile {
     throw fhirError(422, 'required', `${place} needs a name to be registered`, `${place}.name`);
   const birthDate = textOf(resource['birthDate']) ?? '';
   const sex = (['female', 'male', 'other', 'unknown'] as const).find((one) => one === resource['gender']);
-  const [number = ''] = identifierKeys(resource).map((one) => one.slice(one.indexOf('|') + 1));
+  const number = textOf(numbers[0]?.['value']) ?? '';
   return {
     family,
     given: other.join(' ').trim() || NO_NAME,

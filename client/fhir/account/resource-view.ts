@@ -3,6 +3,9 @@ import {
   isObject,
   isSamePerson,
   objectsOf,
+  originOf,
+  parseReference,
+  PERSON_SYSTEM,
   textOf,
   toR4,
   type JsonObject,
@@ -10,8 +13,15 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { Hit } from '#client/sdk';
-import { mapReferences } from '../format/exact-json.ts';
-import { clientAssignedId, isMarkedDeleted } from '../write/meta-tags.ts';
+import { mapReferences, splitVersion } from '../format/exact-json.ts';
+import {
+  aliasesOf,
+  clientAssignedId,
+  isMarkedDeleted,
+  isWrittenHere,
+  withoutServerTags,
+} from '../write/meta-tags.ts';
+import { hasSeveralSubjects, isShared, mapSubjects, subjectPathOf, subjectReferences } from './subjects.ts';
 
 /** One version of a resource, as it was kept. */
 export interface StoredResourceVersion {
@@ -36,143 +46,215 @@ export interface ResourceView {
   /** `Type/id`. */
   readonly key: string;
   readonly resource: Resource;
-  /** Hex id of the account whose record it is of. */
+  /** Hex id of the account whose record holds it, or `NO_PATIENT`. */
   readonly patient: string;
   readonly createdMs: number;
   readonly updatedMs: number;
-  /** It is there no more, but its id and its past are. */
+  /** A deleted resource keeps its id and its history. */
   readonly isDeleted: boolean;
   readonly kept: StoredResource;
+  /** Gives a stored version the references that callers see. */
+  readonly link: (stored: Resource) => Resource;
 }
 
-type Refer = (reference: string, from: Resource) => string;
+/** Stands for the patient of a resource in the `SharedStore`. */
+export const NO_PATIENT = '';
 
 /**
  * A record as one server would have it. Its resources came from many systems with ids of their own: here each has one id,
- * and what refers to another by an old id, as `urn:uuid:` or by an identifier refers to the id that it has here.
- * Whose record it is says the account: `Patient/<account>` is the patient, whatever her numbers elsewhere.
+ * and a reference by an old id, by `urn:uuid:` or by an identifier is rewritten to it. `Patient/<account>` is the patient.
  */
 export function buildResourceViews(
   patient: string,
   all: readonly StoredResource[],
   nowMs: number,
 ): ResourceView[] {
-  const newest = all.map((kept) => [kept, newestOf(kept).resource] as const);
-  const context = createRecordContext(
-    newest.map(([, resource]) => resource),
-    { nowMs },
-  );
-  const standing = newest.filter(([, resource]) => !context.isSuperseded(resource));
+  const context = createRecordContext(all.map(newestResource), { nowMs });
+  // An import may reuse an id, but it does not replace what a client wrote here.
+  const isMaintained = (kept: StoredResource): boolean =>
+    wasWrittenHere(kept) &&
+    (kept.versions.length > 1 || clientAssignedId(newestResource(kept)) !== undefined);
+  const standing = all.filter((kept) => isMaintained(kept) || !context.isSuperseded(newestResource(kept)));
   const self = `Patient/${patient}`;
-  const keys = keysOf(standing, self, context);
-  const refer = referencesIn(standing, keys, self, context);
-  const views = standing.flatMap(([kept, resource]) => {
-    const key = keys.get(kept) ?? '';
-    // Several hospitals wrote down who she is: the newest word of it stands for all.
-    return key === self && resource !== context.patient ? [] : [buildResourceView(patient, key, kept, refer)];
-  });
-  return views.some(({ key }) => key === self) ? views : [placeholderPatient(patient), ...views];
+  const [person, ...duplicates] = ownPatients(standing, context);
+  const keys = keysOf(standing);
+  for (const kept of person === undefined ? [] : [person, ...duplicates]) keys.set(kept, self);
+  const link = createLinker(keys, self, context);
+  const views = [...keys]
+    .filter(([kept]) => !duplicates.includes(kept))
+    .map(([kept, key]) => buildResourceView({ patient, key, kept, link }));
+  return person === undefined ? [placeholderPatient(patient), ...views] : views;
 }
 
-const newestOf = ({ versions }: StoredResource): StoredResourceVersion => {
+export function buildResourceView(
+  init: Pick<ResourceView, 'patient' | 'key' | 'kept'> & Partial<Pick<ResourceView, 'link'>>,
+): ResourceView {
+  const { patient, key, kept, link = (stored) => stored } = init;
+  const { resource: stored, timeMs } = newestVersion(kept);
+  const { resourceType, id: _, meta, ...rest } = withoutServerTags(link(stored));
+  const version = { versionId: String(kept.versions.length), lastUpdated: new Date(timeMs).toISOString() };
+  return {
+    key,
+    resource: {
+      resourceType,
+      id: key.slice(resourceType.length + 1),
+      meta: { ...(isObject(meta) && meta), ...version },
+      ...rest,
+    },
+    patient,
+    createdMs: createdMs(kept),
+    updatedMs: timeMs,
+    isDeleted: isMarkedDeleted(stored),
+    kept,
+    link,
+  };
+}
+
+/** Each version as it was served while it was current, oldest first. */
+export const versionViews = (view: ResourceView): ResourceView[] =>
+  view.kept.versions.map((_, i, all) =>
+    i === all.length - 1
+      ? view
+      : buildResourceView({ ...view, kept: { ...view.kept, versions: all.slice(0, i + 1) } }),
+  );
+
+export function newestVersion({ versions }: StoredResource): StoredResourceVersion {
   const newest = versions.at(-1);
   if (newest === undefined) throw new Error('a resource without a version');
   return newest;
-};
-
-type Standing = readonly (readonly [StoredResource, Resource])[];
-
-function keysOf(standing: Standing, self: string, { patient }: RecordContext): Map<StoredResource, string> {
-  const chosen = new Map<string, StoredResource>();
-  for (const [kept, resource] of standing) {
-    const key = `${resource.resourceType}/${clientAssignedId(resource) ?? kept.id}`;
-    const other = chosen.get(key);
-    // Two programs chose the same at the same time: it stays with the first.
-    if (other === undefined || createdMs(kept) < createdMs(other)) chosen.set(key, kept);
-  }
-  const keys = new Map([...chosen].map(([key, kept]) => [kept, key]));
-  return new Map(
-    standing.map(([kept, resource]) => {
-      const { resourceType: type } = resource;
-      const isSelf = type === 'Patient' && patient !== null && isSamePerson(resource, patient);
-      return [kept, isSelf ? self : (keys.get(kept) ?? `${type}/${kept.id}`)];
-    }),
-  );
 }
+
+export const newestResource = (kept: StoredResource): Resource => newestVersion(kept).resource;
+
+/** Whether the server made this Patient up, because the record has none that it can read. */
+export const isPlaceholder = (view: ResourceView): boolean => view.createdMs === 0;
+
+/** A record can also hold the Patient of a relative. */
+export const isRecordOwner = ({ key, patient }: ResourceView): boolean => key === `Patient/${patient}`;
+
+/** The ids under which clients have sent this Patient. */
+export const patientAliases = ({ kept }: ResourceView): string[] => [
+  ...new Set(kept.versions.flatMap(({ resource }) => aliasesOf(resource))),
+];
+
+/** One copy of each shared resource: the one with the longest history, which the others were copied from. */
+export function withoutCopies(views: readonly ResourceView[]): ResourceView[] {
+  const originals = new Map<string, ResourceView>();
+  for (const view of views.filter(({ resource }) => isShared(resource)).toSorted(originalFirst))
+    if (!originals.has(view.key)) originals.set(view.key, view);
+  return views.filter((view) => !isShared(view.resource) || originals.get(view.key) === view);
+}
+
+const originalFirst = (a: ResourceView, b: ResourceView): number =>
+  Number(b.patient === NO_PATIENT) - Number(a.patient === NO_PATIENT) ||
+  b.kept.versions.length - a.kept.versions.length ||
+  a.createdMs - b.createdMs;
 
 const createdMs = ({ versions }: StoredResource): number => versions[0]?.timeMs ?? 0;
 
-/** By whatever name the record calls its resources. */
-function referencesIn(
-  standing: Standing,
+const wasWrittenHere = ({ versions }: StoredResource): boolean =>
+  versions.some(({ resource }) => isWrittenHere(resource));
+
+/** The Patients that describe the record's owner. The first stands for all: the one that clients maintain here, if any. */
+function ownPatients(standing: readonly StoredResource[], { patient }: RecordContext): StoredResource[] {
+  const people = standing.filter((kept) => newestResource(kept).resourceType === 'Patient');
+  const [maintained] = people.filter(wasWrittenHere).toSorted((a, b) => createdMs(a) - createdMs(b));
+  const first = maintained ?? people.find((kept) => toR4(newestResource(kept)) === patient);
+  if (first === undefined) return [];
+  // Earlier versions count, so that correcting a date of birth does not turn her imports into somebody else's.
+  const isOwner = (kept: StoredResource): boolean =>
+    first.versions.some(({ resource }) => isSamePerson(toR4(newestResource(kept)), toR4(resource)));
+  return [first, ...people.filter((kept) => kept !== first && isOwner(kept))];
+}
+
+function keysOf(standing: readonly StoredResource[]): Map<StoredResource, string> {
+  const keys = new Map<StoredResource, string>();
+  const taken = new Set<string>();
+  // If two programs chose one id at the same time, the first keeps it.
+  for (const kept of standing.toSorted((a, b) => createdMs(a) - createdMs(b) || (a.id < b.id ? -1 : 1))) {
+    const resource = newestResource(kept);
+    const type = resource.resourceType;
+    const wanted = `${type}/${clientAssignedId(resource) ?? kept.id}`;
+    keys.set(kept, taken.has(wanted) || type === 'Patient' ? `${type}/${kept.id}` : wanted);
+    taken.add(wanted);
+  }
+  return keys;
+}
+
+function createLinker(
   keys: ReadonlyMap<StoredResource, string>,
   self: string,
   context: RecordContext,
-): Refer {
-  const names = new Map<string, string>();
-  const keyOf = new Map<Resource | undefined, string>();
-  for (const [kept, resource] of standing) {
-    const key = keys.get(kept) ?? '';
-    const { resourceType: type } = resource;
-    names.set(`${type}/${kept.id}`, key);
-    for (const { system, value } of objectsOf(resource['identifier']))
-      names.set(`${type}?identifier=${textOf(system) ?? ''}|${textOf(value) ?? ''}`, key);
-    keyOf.set(toR4(resource), key);
+): ResourceView['link'] {
+  /** Undefined for a name that several resources have. */
+  const byName = new Map<string, string | undefined>();
+  const byResource = new Map<Resource | undefined, string>();
+  const subjects = new Set<unknown>();
+  for (const [kept, key] of keys) {
+    const resource = newestResource(kept);
+    const type = resource.resourceType;
+    const conditions = objectsOf(resource['identifier']).map((one) => conditionFor(type, one));
+    for (const name of [`${type}/${kept.id}`, ...conditions])
+      byName.set(name, byName.has(name) && byName.get(name) !== key ? undefined : key);
+    const uuid = `urn:uuid:${textOf(resource['id']) ?? kept.id}`;
+    if (!byName.has(uuid)) byName.set(uuid, key);
+    byResource.set(toR4(resource), key);
+    for (const { reference } of subjectReferences(resource)) subjects.add(reference);
   }
-  return (reference, from) => {
-    const plain = reference.replace(/\/_history\/[^/]+$/, '');
-    const known = keyOf.get(context.resolve(plain, from)) ?? names.get(plain);
-    if (known !== undefined) return known;
-    return plain.startsWith('Patient/') && !context.isSomebodyElse(plain, from) ? self : reference;
+
+  /** References that this server stored are final, except that it names a resource of the same record by its UUID. */
+  const linkResolved = (reference: string): string => {
+    const [plain, version] = splitVersion(reference);
+    return plain.startsWith('urn:uuid:') ? (byName.get(plain) ?? plain) + version : reference;
+  };
+  const linkForeign = (reference: string, from: Resource): string => {
+    const [plain] = splitVersion(reference);
+    const known = byResource.get(context.resolve(plain, from)) ?? byName.get(plain);
+    // The version numbers of another server mean nothing here.
+    if (known !== undefined) return known === plain ? reference : known;
+    const isOwner =
+      parseReference(plain).type === 'Patient' &&
+      subjects.has(reference) &&
+      !context.isSomebodyElse(plain, from);
+    return isOwner ? self : reference;
+  };
+  /** Whether a subject that names no resource of a server means the owner of the record. */
+  const meansOwner = (subject: JsonObject, from: Resource): boolean => {
+    const { reference, identifier, type = 'Patient' } = subject;
+    if (type !== 'Patient' || !/^(?:$|#|urn:|Patient\?)/.test(textOf(reference) ?? '')) return false;
+    if (isObject(identifier) && byName.get(conditionFor('Patient', identifier)) === self) return true;
+    // An imported file can hold other people's entries, whereas a writer here has chosen this record.
+    const isOtherNumber =
+      isObject(identifier) &&
+      originOf(from).file !== undefined &&
+      objectsOf(context.patient?.['identifier']).some(({ system }) => system === identifier['system']);
+    return !hasSeveralSubjects(from.resourceType) && !isOtherNumber && !context.isSomebodyElse(subject, from);
+  };
+
+  return (stored) => {
+    const refer = isWrittenHere(stored)
+      ? linkResolved
+      : (reference: string) => linkForeign(reference, stored);
+    const linked = withDefaultSubject(mapReferences(stored, refer) as Resource, self);
+    return mapSubjects(linked, (subject) =>
+      meansOwner(subject, stored) ? { ...subject, reference: self } : subject,
+    );
   };
 }
 
-/** A version as callers see it. */
-export function buildVersionView(
-  { key, kept, resource }: Pick<ResourceView, 'key' | 'kept' | 'resource'>,
-  version: number,
-): Resource | undefined {
-  const one = kept.versions[version - 1];
-  if (one === undefined) return undefined;
-  if (version === kept.versions.length) return resource;
-  return withServerMetadata(one, key, version, (reference) => reference);
+const conditionFor = (type: string, { system, value }: JsonObject): string =>
+  `${type}?identifier=${textOf(system) ?? ''}|${textOf(value) ?? ''}`;
+
+/** A resource without a subject is about the owner of its record, and a search by patient must find it. */
+function withDefaultSubject(resource: Resource, reference: string): Resource {
+  const path = subjectPathOf(resource.resourceType);
+  const isImplied = (path === 'subject' || path === 'patient' || path === 'for') && !isShared(resource);
+  const isMissing = isImplied && (resource[path] ?? resource['patient']) === undefined;
+  return isMissing ? { ...resource, [path]: { reference } } : resource;
 }
 
-function buildResourceView(patient: string, key: string, kept: StoredResource, refer: Refer): ResourceView {
-  const newest = newestOf(kept);
-  return {
-    key,
-    resource: withServerMetadata(newest, key, kept.versions.length, refer),
-    patient,
-    createdMs: createdMs(kept),
-    updatedMs: newest.timeMs,
-    isDeleted: isMarkedDeleted(newest.resource),
-    kept,
-  };
-}
-
-function withServerMetadata(
-  { resource, timeMs }: StoredResourceVersion,
-  key: string,
-  version: number,
-  refer: Refer,
-): Resource {
-  const { resourceType, id: _, meta, ...rest } = resource;
-  const lastUpdated = new Date(timeMs).toISOString();
-  return {
-    resourceType,
-    id: key.slice(resourceType.length + 1),
-    meta: { ...(isObject(meta) ? meta : {}), versionId: String(version), lastUpdated },
-    ...(mapReferences(rest, (reference) => refer(reference, resource)) as JsonObject),
-  };
-}
-
-/** Whose record says nothing of who she is. */
 function placeholderPatient(patient: string): ResourceView {
-  const resource = {
-    resourceType: 'Patient',
-    identifier: [{ system: 'urn:phr-mesh:person', value: patient }],
-  };
+  const resource = { resourceType: 'Patient', identifier: [{ system: PERSON_SYSTEM, value: patient }] };
   const kept = { id: patient, versions: [{ resource, timeMs: 0 }] };
-  return buildResourceView(patient, `Patient/${patient}`, kept, (reference) => reference);
+  return buildResourceView({ patient, key: `Patient/${patient}`, kept });
 }

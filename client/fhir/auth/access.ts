@@ -1,3 +1,4 @@
+import { elementsOf } from '#client/clinical';
 import { fhirError } from '../fhir-error.ts';
 
 /** What a scope can allow, by its letter: create, read, update, delete, search. */
@@ -23,14 +24,24 @@ const covers = (wide: Scope, narrow: Scope): boolean =>
   (wide.type === '*' || wide.type === narrow.type) &&
   narrow.letters.every((letter) => wide.letters.includes(letter));
 
-/** Of the scopes asked for, those at these levels that are understood, and within `most` where it is given. */
+function intersection(a: Scope, b: Scope): string | undefined {
+  const type = a.type === '*' ? b.type : a.type;
+  const letters = a.letters.filter((letter) => b.letters.includes(letter)).join('');
+  const overlaps = a.level === b.level && (b.type === '*' || b.type === type) && letters !== '';
+  return overlaps ? `${a.level}/${type}.${letters}` : undefined;
+}
+
+/** The requested scopes that are understood and at these levels, each cut down to its part within `most`. */
 export function grantedScopes(asked: string, levels: readonly string[], most?: string): readonly string[] {
   const within = most?.split(' ').flatMap((text) => parseScope(text) ?? []);
-  return [...new Set(asked.split(/\s+/))].filter((text) => {
+  const granted = asked.split(/\s+/).flatMap((text) => {
     const scope = parseScope(text);
-    if (scope === undefined || !levels.includes(scope.level)) return false;
-    return within?.some((wide) => covers(wide, scope)) ?? true;
+    if (scope === undefined || !levels.includes(scope.level)) return [];
+    if (scope.type !== '*' && elementsOf(scope.type) === undefined) return [];
+    if (within === undefined || within.some((wide) => covers(wide, scope))) return text;
+    return within.flatMap((wide) => intersection(scope, wide) ?? []);
   });
+  return [...new Set(granted)];
 }
 
 /** Who presented a token. Subscriptions belong to a principal and stop with it. */
@@ -70,6 +81,11 @@ export class AccessScopes {
   /** An app that asked who let it in. */
   get knowsUser(): boolean {
     return this.scopes.split(' ').includes('fhirUser');
+  }
+
+  /** Whether this caller manages the subscriptions and exports of a principal. The server's token manages all. */
+  owns({ kind, id }: Principal): boolean {
+    return this.principal.kind === 'owner' || (this.principal.kind === kind && this.principal.id === id);
   }
 
   /** As far as `most` allows it too. */

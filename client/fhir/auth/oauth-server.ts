@@ -152,9 +152,8 @@ export class OAuthServer {
     if (asked !== 'authorization_code' && asked !== 'refresh_token')
       throw new OAuthError('unsupported_grant_type', 'see grant_types_supported');
     const isRenewal = asked === 'refresh_token';
-    const approved = isRenewal
-      ? this.#renewals.take(form.get('refresh_token') ?? '')
-      : this.#approvedBy(form);
+    const refreshToken = form.get('refresh_token') ?? '';
+    const approved = isRenewal ? this.#renewals.find(refreshToken) : this.#approvedBy(form);
     // Apps without keys leave their name out when they renew.
     const known = this.#clients.find(approved?.clientId ?? '');
     const isNameless = isRenewal && (known === undefined || !RegisteredClients.isConfidential(known));
@@ -162,7 +161,10 @@ export class OAuthServer {
     const clientId = named === '' && isNameless ? approved?.clientId : named;
     if (approved === undefined || approved.clientId !== clientId)
       throw new OAuthError('invalid_grant', 'this is not good, or not good any more');
-    return await this.#appToken(approved, request);
+    if (!isRenewal) return await this.#appToken(approved, approved.scopes, request);
+    const scopes = renewedScopes(form.get('scope') ?? '', approved.scopes);
+    this.#renewals.take(refreshToken);
+    return await this.#appToken(approved, scopes, request);
   }
 
   /** @throws OAuthError for a bad proof, and for who has keys or a secret and shows none */
@@ -203,17 +205,24 @@ export class OAuthServer {
     return code?.challenge === challenge && code.redirectUri === form.get('redirect_uri') ? code : undefined;
   }
 
-  async #appToken(approved: AppApproval, request: FhirRequest): Promise<FhirResponse> {
+  /** @param granted the scopes of this access token; the refresh token keeps all that were approved */
+  async #appToken(
+    approved: AppApproval,
+    granted: readonly string[],
+    request: FhirRequest,
+  ): Promise<FhirResponse> {
     const { clientId, scopes, patient, principal } = approved;
-    const scope = scopes.join(' ');
+    const scope = granted.join(' ');
+    // `launch/patient` alone tells the app whom to show, and does not confine `user/` scopes.
+    const only = scopes.some(isPatientScope) ? patient : undefined;
     const isRenewed = scopes.includes('offline_access') || scopes.includes('online_access');
     const renewal = { clientId, scopes, patient, principal };
     return tokenResponse(
       {
-        access_token: this.#apps.issue(new AccessScopes(scope, patient, principal), principal.endMs),
+        access_token: this.#apps.issue(new AccessScopes(scope, only, principal), principal.endMs),
         scope,
         ...(patient === undefined ? {} : { patient }),
-        ...(scopes.includes('openid') ? { id_token: await this.#identityToken(approved, request) } : {}),
+        ...(granted.includes('openid') ? { id_token: await this.#identityToken(approved, request) } : {}),
         ...(isRenewed ? { refresh_token: this.#renewals.issue(renewal, principal.endMs) } : {}),
       },
       Math.min(APP_TOKEN_MS, principal.endMs - Date.now()),
@@ -320,7 +329,22 @@ function isAllowedRedirect(redirectUri: string, client: RegisteredClient | undef
 function appScopes(asked: string, client: RegisteredClient | undefined): string[] {
   const context = asked.split(/\s+/).filter((scope) => CONTEXTS.includes(scope));
   const granted = grantedScopes(asked, ['patient', 'user'], client?.scope);
-  return granted.length === 0 ? [] : [...context, ...granted];
+  // A token is confined to a patient as a whole, and its scopes must say so.
+  const confined = granted.some(isPatientScope)
+    ? granted.map((scope) => scope.replace(/^user/, 'patient'))
+    : granted;
+  return granted.length === 0 ? [] : [...new Set([...context, ...confined])];
+}
+
+const isPatientScope = (scope: string): boolean => scope.startsWith('patient/');
+
+/** A refresh may ask for fewer scopes, and never gets more (RFC 6749, section 6). */
+function renewedScopes(asked: string, approved: readonly string[]): readonly string[] {
+  if (asked.trim() === '') return approved;
+  const context = asked.split(/\s+/).filter((scope) => CONTEXTS.includes(scope) && approved.includes(scope));
+  const granted = grantedScopes(asked, ['patient', 'user'], approved.join(' '));
+  if (granted.length === 0) throw new OAuthError('invalid_scope', 'none of this was approved');
+  return [...context, ...granted];
 }
 
 function redirection(to: string, parameters: Record<string, string>): FhirResponse {

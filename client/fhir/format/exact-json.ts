@@ -12,7 +12,7 @@ interface ExactJson {
 const exact = JSON as unknown as ExactJson;
 
 /** Only such numbers are written otherwise by a machine. */
-const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|\d{16}|-0[\s,}\]]/;
+const HAS_INEXACT = /\d\.\d*0[\s,}\]]|\d[eE]|[\d.]{16}|0\.0{6}|-0[\s,}\]]/;
 
 /** Keeps decimals as they were written: 5.10 says more than 5.1 (http://hl7.org/fhir/R4/datatypes.html#decimal). @throws SyntaxError */
 export function parseExactJson(text: string): unknown {
@@ -30,7 +30,7 @@ export function exactJsonNumber(value: unknown): number | undefined {
 
 /** Attachments name what they hold by `url`. */
 const isReference = (name: string, text: string): boolean =>
-  name === 'reference' || (name === 'url' && /^(?:urn:uuid:|Binary\/)/.test(text));
+  name === 'reference' || (name === 'url' && /^urn:uuid:|(?:^|\/)Binary\//.test(text));
 
 /** A copy in which every text that leads to a resource is what `refer` makes of it. */
 export function mapReferences(value: unknown, refer: (reference: string) => string): unknown {
@@ -42,6 +42,22 @@ export function mapReferences(value: unknown, refer: (reference: string) => stri
       typeof child === 'string' && isReference(name, child) ? refer(child) : mapReferences(child, refer),
     ]),
   );
+}
+
+/** The texts that `mapReferences` maps. */
+export function listReferences(value: unknown): Set<string> {
+  const found = new Set<string>();
+  mapReferences(value, (reference) => {
+    found.add(reference);
+    return reference;
+  });
+  return found;
+}
+
+/** A reference without its version, and the `/_history/n` that followed it, if any. */
+export function splitVersion(reference: string): [plain: string, version: string] {
+  const at = reference.includes('?') ? -1 : reference.search(/\/_history\/[^/]+$/);
+  return at < 0 ? [reference, ''] : [reference.slice(0, at), reference.slice(at)];
 }
 
 /** The same text for the same statement, in whatever order its members stand. */

@@ -1,20 +1,26 @@
 import { textOf, type JsonObject, type Resource } from '#client/clinical';
+import { tryParseStoredResource } from '../account/chart-cache.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 
-const isJson = (type: string | undefined): boolean => type === undefined || /json/i.test(type);
-
 /** A resource, or for a Binary the bytes themselves: http://hl7.org/fhir/R4/binary.html#rest */
-export function parseResourceBody({ body, header }: FhirRequest, type: string): JsonObject {
+export function parseResourceBody({ body, header, path }: FhirRequest, type: string): JsonObject {
   const contentType = header('content-type');
-  if (type !== 'Binary' || contentType === undefined || isJson(contentType)) return parseObjectBody(body);
+  if (type !== 'Binary' || contentType === undefined) return parseObjectBody(body);
   const context = header('x-security-context');
-  return {
-    resourceType: 'Binary',
-    contentType: contentType.split(';')[0],
-    data: Buffer.from(body).toString('base64'),
-    ...(context === undefined ? {} : { securityContext: { reference: context } }),
-  };
+  const isResource =
+    /fhir\+json/i.test(contentType) ||
+    (/json/i.test(contentType) && tryParseStoredResource(body)?.resourceType === type);
+  const [, id] = path.split('/');
+  const binary = isResource
+    ? parseObjectBody(body)
+    : {
+        resourceType: type,
+        ...(id !== undefined && { id }),
+        contentType,
+        data: Buffer.from(body).toString('base64'),
+      };
+  return { ...(context !== undefined && { securityContext: { reference: context } }), ...binary };
 }
 
 /** Whether the caller wants what is in a Binary, and not the resource around it. */

@@ -1,19 +1,17 @@
 import type { Resource } from '#client/clinical';
-import type { AccessScopes } from '../auth/access.ts';
-import type { FhirAccount } from '../account/account.ts';
-import { parseDateSpan } from '../search/element-values.ts';
+import type { Principal } from '../auth/access.ts';
+import { RecordSet, type FhirRepository } from '../account/record-set.ts';
+import { withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { FhirError, fhirError, operationOutcome } from '../fhir-error.ts';
+import { FhirError, fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { operationParameters } from './operations.ts';
-import type { ReadHandlers } from './read-handlers.ts';
 import { subsetResource } from '../search/search.ts';
-import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
+import { SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { TokenStore } from '../auth/token-store.ts';
 
 /** How long an export can be fetched after it was asked for. */
 const KEPT_MS = 60 * 60_000;
-/** The type of the files that the manifest lists under `error`. */
-const WARNINGS = 'OperationOutcome';
 const RUNNING_MAX = 4;
 /** Of one file: each is made whole when it is fetched. */
 const LINES_MAX = 10_000;
@@ -23,6 +21,8 @@ const FORMATS = new Set([NDJSON, 'application/ndjson', 'ndjson']);
 const PARAMETERS = new Set(['_outputFormat', '_since', '_type', '_elements', 'patient']);
 
 interface ExportFile {
+  /** The list of the manifest in which it stands. */
+  readonly list: 'output' | 'deleted' | 'error';
   readonly type: string;
   readonly lines: readonly Resource[];
 }
@@ -30,7 +30,9 @@ interface ExportFile {
 interface ExportJob {
   readonly request: string;
   readonly startedMs: number;
-  /** Of who asked: nobody with another patient fetches it. */
+  /** Everything written before this time is in the export, so it is a safe `_since` for the next one. */
+  readonly transactionMs: number;
+  readonly principal: Principal;
   readonly patient: string | undefined;
   readonly stopped: AbortController;
   progress: string;
@@ -43,25 +45,26 @@ interface ExportParameters {
   readonly sinceMs: number;
   readonly elements: readonly string[];
   readonly patients: readonly string[];
+  readonly ignored: readonly string[];
 }
 
 /** Exports of whole records in the background, as files: https://hl7.org/fhir/uv/bulkdata/export.html */
 export class BulkExports {
-  readonly #account: FhirAccount;
-  readonly #readHandlers: ReadHandlers;
+  readonly #repository: FhirRepository;
   readonly #jobs = new TokenStore<ExportJob>(KEPT_MS);
   readonly #running = new Set<ExportJob>();
 
-  constructor(account: FhirAccount, readHandlers: ReadHandlers) {
-    this.#account = account;
-    this.#readHandlers = readHandlers;
+  constructor(repository: FhirRepository) {
+    this.#repository = repository;
   }
 
   /** Begins one. @throws FhirError */
-  start(request: FhirRequest): FhirResponse {
+  async start(request: FhirRequest): Promise<FhirResponse> {
     if (!/respond-async/.test(request.header('prefer') ?? ''))
       throw fhirError(400, 'invalid', 'an export takes the header Prefer: respond-async');
-    const asked = parseExportParameters(request);
+    const asked = await parseExportParameters(new RecordSet(this.#repository, request), request);
+    // Records carry the time of their block, which can be behind this machine's clock.
+    const transactionMs = (await this.#repository.account.ledgerTimeMs(request)) + 1;
     if (this.#running.size >= RUNNING_MAX)
       throw new FhirError(
         429,
@@ -72,12 +75,14 @@ export class BulkExports {
     const job: ExportJob = {
       request: `${request.publicBase}/${request.path}${query}`,
       startedMs: Date.now(),
+      transactionMs,
+      principal: request.access.principal,
       patient: request.access.patient,
       stopped: new AbortController(),
       progress: 'begun',
     };
     this.#running.add(job);
-    void this.#run(job, asked, request.access)
+    void this.#run(job, asked, { ...request, signal: job.stopped.signal })
       .catch((error: unknown) => {
         job.failure = error instanceof Error ? error : new Error('an export failed', { cause: error });
       })
@@ -85,46 +90,50 @@ export class BulkExports {
     return { status: 202, headers: { 'content-location': `${request.base}/bulk/${this.#jobs.issue(job)}` } };
   }
 
-  async #run(job: ExportJob, asked: ExportParameters, access: AccessScopes): Promise<void> {
-    const asker = { access, signal: job.stopped.signal };
-    const all = await this.#account.patients(asker);
-    const patients = asked.patients.length === 0 ? all : all.filter((id) => asked.patients.includes(id));
-    const byType = new Map<string, Resource[]>();
+  async #run(job: ExportJob, asked: ExportParameters, caller: FhirRequest): Promise<void> {
+    const { patients, sinceMs, types, elements, ignored } = asked;
+    const warnings = ignored.map((name): OutcomeIssue => ({
+      code: 'not-supported',
+      diagnostics: `${name.slice(0, 64)} was ignored`,
+    }));
+    const isAsked = ({ resource: { resourceType }, updatedMs, isDeleted }: ResourceView): boolean =>
+      updatedMs >= sinceMs &&
+      (!isDeleted || sinceMs > 0) &&
+      (types?.includes(resourceType) ?? caller.access.allows(resourceType, 'r'));
+    const exported: ResourceView[][] = [];
     for (const [i, patient] of patients.entries()) {
       job.progress = `${i} of ${patients.length} patients`;
-      const { all: record, isComplete } = await this.#readHandlers.patientChart(asker, patient);
-      if (!isComplete) {
-        const diagnostics = `some records of Patient/${patient} could not be read`;
-        const outcome = operationOutcome([{ severity: 'warning', code: 'incomplete', diagnostics }]);
-        byType.set(WARNINGS, [...(byType.get(WARNINGS) ?? []), outcome]);
-      }
-      const exported = record.filter(
-        ({ resource, updatedMs }) =>
-          updatedMs >= asked.sinceMs && asked.types?.includes(resource.resourceType) !== false,
-      );
-      await this.#account.report(exported, 'export', asker);
-      for (const { resource } of exported) {
-        const { resourceType: type } = resource;
-        const lines = byType.get(type) ?? [];
-        byType.set(type, lines);
-        lines.push(
-          subsetResource(resource, { summary: 'false', elements: elementsOf(type, asked.elements) }),
-        );
-      }
+      const [chart] = (await new RecordSet(this.#repository, caller).searchable([patient])).values();
+      if (chart?.isComplete !== true)
+        warnings.push({
+          code: 'incomplete',
+          diagnostics: `some records of Patient/${patient} could not be read`,
+        });
+      const views = [...(chart?.byKey.values() ?? []), ...(chart?.erased ?? [])].filter(isAsked);
+      await this.#repository.account.report(patient, views, 'export', caller);
+      exported.push(views);
     }
-    job.files = [...byType].flatMap(([type, lines]) =>
-      Array.from({ length: Math.ceil(lines.length / LINES_MAX) }, (_, i) => ({
-        type,
-        lines: lines.slice(i * LINES_MAX, (i + 1) * LINES_MAX),
-      })),
+    const { output = [], deleted = [] } = Object.groupBy(withoutCopies(exported.flat()), ({ isDeleted }) =>
+      isDeleted ? 'deleted' : 'output',
     );
+    const subset = ({ resource }: ResourceView): Resource =>
+      subsetResource(resource, { summary: 'false', elements: elementsOf(resource.resourceType, elements) });
+    job.files = [
+      ...filesOf('output', output.map(subset)),
+      ...filesOf('deleted', deleted.map(deletionBundle)),
+      ...filesOf(
+        'error',
+        warnings.map((issue) => operationOutcome([{ ...issue, severity: 'warning' }])),
+      ),
+    ];
   }
 
   /** Its state, one of its files, or its end. @throws FhirError 404 */
   answer(request: FhirRequest): FhirResponse {
     const [, id = '', file, ...rest] = request.path.split('/');
     const job = this.#jobs.find(id);
-    if (job === undefined || job.patient !== request.access.patient || rest.length > 0)
+    const { access } = request;
+    if (job === undefined || !access.owns(job.principal) || job.patient !== access.patient || rest.length > 0)
       throw fhirError(404, 'not-found', 'there is no such export, or not any more');
     if (file !== undefined) return fileOf(job, file, request);
     if (request.method === 'DELETE') {
@@ -143,6 +152,21 @@ export class BulkExports {
   }
 }
 
+const deletionBundle = ({ key }: ResourceView): Resource => ({
+  resourceType: 'Bundle',
+  type: 'transaction',
+  entry: [{ request: { method: 'DELETE', url: key } }],
+});
+
+const filesOf = (list: ExportFile['list'], resources: readonly Resource[]): ExportFile[] =>
+  [...Map.groupBy(resources, ({ resourceType }) => resourceType)].flatMap(([type, lines]) =>
+    Array.from({ length: Math.ceil(lines.length / LINES_MAX) }, (_, i) => ({
+      list,
+      type,
+      lines: lines.slice(i * LINES_MAX, (i + 1) * LINES_MAX),
+    })),
+  );
+
 /** An element of one type is named with it: `Patient.name`. */
 const elementsOf = (type: string, all: readonly string[]): string[] =>
   all.flatMap((element) => {
@@ -153,23 +177,23 @@ const elementsOf = (type: string, all: readonly string[]): string[] =>
 function fileOf(job: ExportJob, name: string, { access }: FhirRequest): FhirResponse {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined) throw fhirError(404, 'not-found', 'there is no such file');
-  if (file.type !== WARNINGS) access.require(file.type, 'r');
+  if (file.list === 'output') access.require(file.type, 'r');
   const content = file.lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   return { status: 200, text: { mediaType: NDJSON, content } };
 }
 
 function manifestOf(job: ExportJob, files: readonly ExportFile[], address: string): FhirResponse {
-  const listed = files.map(({ type, lines }, i) => ({
-    type,
-    url: `${address}/${i}.ndjson`,
-    count: lines.length,
-  }));
+  const listed = (wanted: ExportFile['list']): object[] =>
+    files.flatMap(({ list, type, lines }, i) =>
+      list === wanted ? { type, url: `${address}/${i}.ndjson`, count: lines.length } : [],
+    );
   const manifest = {
-    transactionTime: new Date(job.startedMs).toISOString(),
+    transactionTime: new Date(job.transactionMs).toISOString(),
     request: job.request,
     requiresAccessToken: true,
-    output: listed.filter(({ type }) => type !== WARNINGS),
-    error: listed.filter(({ type }) => type === WARNINGS),
+    output: listed('output'),
+    deleted: listed('deleted'),
+    error: listed('error'),
   };
   return {
     status: 200,
@@ -179,30 +203,28 @@ function manifestOf(job: ExportJob, files: readonly ExportFile[], address: strin
 }
 
 /** @throws FhirError that names the parameter */
-function parseExportParameters(request: FhirRequest): ExportParameters {
+async function parseExportParameters(records: RecordSet, request: FhirRequest): Promise<ExportParameters> {
   const parameters = operationParameters(request);
   const refuse = (name: string, diagnostics: string): never => {
     throw fhirError(400, 'not-supported', diagnostics, name);
   };
-  const unknown = [...parameters.keys()].find((name) => !PARAMETERS.has(name));
+  const ignored = [...new Set(parameters.keys())].filter((name) => !PARAMETERS.has(name));
+  const [unknown] = ignored;
   if (unknown !== undefined && !prefersLenient(request))
     refuse(unknown, `an export takes ${[...PARAMETERS].join(', ')}`);
   if (!FORMATS.has(parameters.get('_outputFormat') ?? NDJSON))
     refuse('_outputFormat', `_outputFormat is ${NDJSON}`);
   const listed = (name: string): string[] =>
     parameters.getAll(name).flatMap((text) => text.split(',').filter((one) => one !== ''));
-  const types = listed('_type');
-  for (const type of types) {
-    if (!isSupportedType(type)) refuse('_type', `there is no ${type.slice(0, 64)} here`);
-    request.access.require(type, 'r');
-  }
-  if (!SUPPORTED_RESOURCE_TYPES.some((type) => request.access.allows(type, 'r')))
-    request.access.require('*', 'r');
-  const since = parameters.get('_since');
-  return {
-    types: types.length === 0 ? undefined : types,
-    sinceMs: since === null ? 0 : (parseDateSpan(since)?.fromMs ?? refuse('_since', '_since takes a time')),
-    elements: listed('_elements'),
-    patients: listed('patient').map((reference) => reference.split('/').at(-1) ?? ''),
-  };
+  const { access } = request;
+  const types = parseTypes(parameters);
+  for (const type of types ?? []) access.require(type, 'r', 's');
+  if (!SUPPORTED_RESOURCE_TYPES.some((type) => access.allows(type, 'r') && access.allows(type, 's')))
+    access.require('*', 'r', 's');
+  const named = new Set<string>();
+  for (const reference of listed('patient'))
+    named.add(await records.requirePatient(records.relative(reference).replace(/^Patient\//, '')));
+  if (parameters.has('patient') && named.size === 0) refuse('patient', 'patient is empty');
+  const patients = named.size === 0 ? await records.patients() : [...named];
+  return { types, sinceMs: parseSince(parameters), elements: listed('_elements'), patients, ignored };
 }

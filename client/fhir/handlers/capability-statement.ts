@@ -19,7 +19,7 @@ const INTERACTIONS: readonly (readonly [code: string, scope: ScopeInteraction, d
   ['read', 'r'],
   ['vread', 'r'],
   ['history-instance', 'r'],
-  ['history-type', 'r'],
+  ['history-type', 's'],
   ['search-type', 's'],
   ['create', 'c'],
   ['update', 'u'],
@@ -100,9 +100,14 @@ function resourceOf(type: string, most: AccessScopes): object {
     })),
     versioning: 'versioned-update',
     readHistory: most.allows(type, 'r'),
-    updateCreate: most.allows(type, 'u') && most.allows(type, 'c') && type !== 'Patient',
+    updateCreate: most.allows(type, 'u') && most.allows(type, 'c'),
     ...(most.allows(type, 's')
-      ? { conditionalCreate: true, conditionalRead: 'not-match', conditionalUpdate: true }
+      ? {
+          conditionalCreate: true,
+          conditionalRead: 'not-match',
+          conditionalUpdate: true,
+          conditionalDelete: 'single',
+        }
       : {}),
     referencePolicy: ['literal', 'logical', 'resolves', 'local'],
     ...(most.allows(type, 's') ? searchOf(type) : {}),

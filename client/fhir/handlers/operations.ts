@@ -1,14 +1,22 @@
 import { isObject, objectsOf, textOf, type JsonObject } from '#client/clinical';
 import { parseObjectBody, requireValidResource } from '../write/resource-draft.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
-import { FhirError, fhirError, operationOutcome } from '../fhir-error.ts';
-import { searchBundle } from './response-bundles.ts';
+import { FhirError, fhirError, notFound, operationOutcome } from '../fhir-error.ts';
+import { patientSummaryBundle, searchBundle } from './response-bundles.ts';
 import { tokenValues } from '../search/element-values.ts';
-import { parsePagingQuery, parseSince, type ReadHandlers } from './read-handlers.ts';
-import { createMatcher, matchesAnyValue, parameterValues } from '../search/matchers.ts';
-import { latestUpdateMs } from '../search/search.ts';
+import { createMatcher, matchesAnyValue } from '../search/matchers.ts';
+import { includedBy, searchCharts, stablePage } from '../search/search.ts';
 import { searchParametersFor } from '../search/parameters.ts';
-import type { ResourceView } from '../account/resource-view.ts';
+import {
+  parseFhirSearch,
+  parsePagingQuery,
+  parseSince,
+  parseTypes,
+  singleValue,
+} from '../search/query-parser.ts';
+import { disclose, discloseAmong } from '../account/disclosure.ts';
+import type { RecordSet } from '../account/record-set.ts';
+import { isRecordOwner, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 
 /** What an operation is asked with: in the address, and as the resource Parameters when it is sent by POST. */
 export function operationParameters({ method, query, body }: FhirRequest): URLSearchParams {
@@ -16,9 +24,18 @@ export function operationParameters({ method, query, body }: FhirRequest): URLSe
   if (method !== 'POST' || body.length === 0) return parameters;
   for (const one of objectsOf(parseObjectBody(body)['parameter'])) {
     const value = Object.entries(one).find(([name]) => name.startsWith('value'))?.[1];
-    const text = isObject(value) ? textOf(value['reference']) : textOf(value);
+    const plain = isObject(value) ? value['reference'] : value;
+    const text = typeof plain === 'number' || typeof plain === 'boolean' ? String(plain) : textOf(plain);
     const name = textOf(one['name']);
-    if (name !== undefined && text !== undefined) parameters.append(name, text);
+    // Leaving out a parameter such as `patient` would widen the answer.
+    if (name === undefined || text === undefined)
+      throw fhirError(
+        400,
+        'value',
+        'each parameter needs a name and a primitive value or a literal reference',
+        name,
+      );
+    parameters.append(name, text);
   }
   return parameters;
 }
@@ -42,32 +59,57 @@ const resourceIn = (body: JsonObject): unknown =>
 
 /** Whole records: http://hl7.org/fhir/R4/patient-operation-everything.html */
 export async function everythingOperation(
-  readHandlers: ReadHandlers,
+  records: RecordSet,
   request: FhirRequest,
-  patients: readonly string[],
+  id?: string,
 ): Promise<FhirResponse> {
-  request.access.require('Patient', 'r');
-  const { query: asked } = request;
-  const types = asked.get('_type')?.split(',');
-  const query = parsePagingQuery(asked);
+  const { query: asked, access } = request;
+  access.require('Patient', id === undefined ? 's' : 'r');
+  const types = parseTypes(asked);
+  for (const type of types ?? []) if (type !== 'Patient') access.require(type, 's');
+  const paging = parsePagingQuery(asked, ['_type', '_since', 'start', 'end', '_elements', '_summary']);
+  const query = asked.has('_count') ? paging : { ...paging, count: Number.MAX_SAFE_INTEGER };
   const sinceMs = parseSince(asked);
-  const charts = await Promise.all(patients.map((patient) => readHandlers.patientChart(request, patient)));
-  const isCared = caredBetween(asked.get('start'), asked.get('end'));
+  const isCared = caredBetween(singleValue(asked, 'start'), singleValue(asked, 'end'));
   const isAsked = (view: ResourceView): boolean =>
+    (isRecordOwner(view) || access.allows(view.resource.resourceType, 's')) &&
     (types?.includes(view.resource.resourceType) ?? true) &&
     view.updatedMs >= sinceMs &&
-    view.createdMs <= (query.untilMs ?? Number.POSITIVE_INFINITY) &&
     isCared(view);
-  const all = charts.flatMap((chart) => chart.all).filter(isAsked);
-  const paged = asked.has('_count') ? query : { ...query, count: all.length };
-  const matches = all.slice(paged.offset, paged.offset + paged.count);
-  await readHandlers.auditReads(matches, request);
-  const found = { matches, included: [], total: all.length, untilMs: query.untilMs ?? latestUpdateMs(all) };
-  return { status: 200, resource: searchBundle(request, paged, found, charts) };
+  const named = id === undefined ? await records.patients() : [await records.requirePatient(id)];
+  const { resource } = await discloseAmong(records, await records.charts(named), (charts) => {
+    const page = stablePage(charts, query, (past) =>
+      withoutCopies([...past.values()].flatMap(({ all }) => all).filter(isAsked)),
+    );
+    return {
+      sent: page.matches,
+      named,
+      resource: searchBundle(request, query, { ...page, included: [] }, [...charts.values()]),
+    };
+  });
+  return { status: 200, resource };
+}
+
+export async function summaryOperation(
+  records: RecordSet,
+  { access, publicBase }: FhirRequest,
+  id: string,
+): Promise<FhirResponse> {
+  // A summary of a part would say of the rest that nothing is known.
+  access.require('*', 'r', 's');
+  const patient = await records.requirePatient(id);
+  const chart = await records.chart(patient);
+  if (chart === undefined) throw notFound(`Patient/${id}`);
+  const resource = patientSummaryBundle(publicBase, patient, chart, Date.now());
+  const sent = objectsOf(resource['entry']).flatMap(
+    ({ fullUrl }) => chart.byKey.get(records.relative(textOf(fullUrl) ?? '')) ?? [],
+  );
+  await disclose(records, { sent });
+  return { status: 200, resource };
 }
 
 /** By the date that a search of its type takes; what has none is there whenever. */
-function caredBetween(start: string | null, end: string | null): (view: ResourceView) => boolean {
+function caredBetween(start: string | undefined, end: string | undefined): (view: ResourceView) => boolean {
   const bounds = [start && `ge${start}`, end && `le${end}`].filter((bound) => typeof bound === 'string');
   return ({ resource }) => {
     const date = searchParametersFor(resource.resourceType).get('date');
@@ -77,28 +119,48 @@ function caredBetween(start: string | null, end: string | null): (view: Resource
 }
 
 /** The last results of each code: http://hl7.org/fhir/R4/observation-operation-lastn.html */
-export async function lastNOperation(
-  readHandlers: ReadHandlers,
-  request: FhirRequest,
-): Promise<FhirResponse> {
+export async function lastNOperation(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
+  const { access } = request;
+  access.require('Observation', 's');
   const parameters = new URLSearchParams(request.query);
-  const max = parameters.get('max') ?? '1';
+  const max = singleValue(parameters, 'max') ?? '1';
   if (!/^[1-9]\d{0,3}$/.test(max)) throw fhirError(400, 'value', 'max takes a number', 'max');
   parameters.delete('max');
-  if (!parameters.has('_sort')) parameters.set('_sort', '-date');
-  const { found, query, charts } = await readHandlers.searchAll(request, 'Observation', parameters);
-  const counts = new Map<string, number>();
-  const code = searchParametersFor('Observation').get('code');
-  const matches = found.filter(({ resource, patient }) => {
-    const [token] = code === undefined ? [] : parameterValues(resource, code).flatMap(tokenValues);
-    const name = `${patient} ${token?.system ?? ''}|${token?.code ?? token?.texts[0] ?? ''}`;
-    counts.set(name, (counts.get(name) ?? 0) + 1);
-    return (counts.get(name) ?? 0) <= Number(max);
-  });
-  await readHandlers.auditReads(matches, request);
-  const last = { matches, included: [], total: matches.length, untilMs: latestUpdateMs(matches) };
-  return {
-    status: 200,
-    resource: searchBundle(request, { ...query, count: matches.length, offset: 0 }, last, charts),
+  // Any other order would change which results are the last.
+  parameters.set('_sort', '-date');
+  const { query, charts: selected } = await records.select(parseFhirSearch('Observation', parameters, false));
+  const { resource } = await discloseAmong(
+    records,
+    await records.searchable([...selected.keys()]),
+    (charts) => {
+      const { all, untilMs } = searchCharts({ charts, access }, { ...query, count: 0 });
+      const matches = groupByCode(all).flatMap((group) => group.slice(0, Number(max)));
+      const included = includedBy(charts, matches, query);
+      const whole = { ...query, count: matches.length, offset: 0 };
+      const bundle = searchBundle(request, whole, { all: matches, matches, included, untilMs }, [
+        ...charts.values(),
+      ]);
+      return { sent: [...matches, ...included], named: query.patients, resource: bundle };
+    },
+  );
+  return { status: 200, resource };
+}
+
+/** A patient's results are of one test if they share any coding, even through a third result. Keeps their order. */
+function groupByCode(views: readonly ResourceView[]): ResourceView[][] {
+  const namesOf = ({ resource, patient, key }: ResourceView): string[] => {
+    const tokens = tokenValues(resource['code']);
+    const codes = tokens.flatMap(({ system, code }) => (code === undefined ? [] : `${system}|${code}`));
+    return (codes.length > 0 ? codes : [tokens.at(-1)?.texts[0] ?? key]).map((name) => `${patient} ${name}`);
   };
+  const parents = new Map<string, string>();
+  const rootOf = (name = ''): string => {
+    let root = name;
+    while (parents.has(root)) root = parents.get(root) ?? '';
+    return root;
+  };
+  for (const [first, ...others] of views.map(namesOf))
+    for (const other of others)
+      if (rootOf(other) !== rootOf(first)) parents.set(rootOf(other), rootOf(first));
+  return [...Map.groupBy(views, (view) => rootOf(namesOf(view)[0])).values()];
 }

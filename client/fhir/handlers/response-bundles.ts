@@ -1,8 +1,7 @@
 import type { ChartView } from '../account/chart-cache.ts';
 import type { FhirRequest } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
-import { isMarkedDeleted } from '../write/meta-tags.ts';
-import { subsetResource, type SearchMatches } from '../search/search.ts';
+import { subsetResource, type Page, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import type { ResourceView } from '../account/resource-view.ts';
 import { encodeSummary, type Resource } from '#client/clinical';
@@ -44,7 +43,7 @@ export function searchBundle(
     id: crypto.randomUUID(),
     meta: { lastUpdated: new Date().toISOString(), ...proofTagOf(charts) },
     type: 'searchset',
-    total: found.total,
+    total: found.all.length,
     link: linksOf(place, query, found),
     ...(entry.length === 0 ? {} : { entry }),
   };
@@ -52,8 +51,9 @@ export function searchBundle(
 
 /** The part of a Bundle's `meta` that says whether these records were read completely. */
 export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly object[] } {
-  if (charts.length === 0) return {};
   const height = Math.min(...charts.map((chart) => chart.height));
+  // No record was searched: at most the shared store, which has no proof.
+  if (!Number.isFinite(height)) return {};
   const proof = charts.every(({ isComplete }) => isComplete)
     ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
     : { code: 'incomplete', display: 'There may be more' };
@@ -63,16 +63,16 @@ export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly objec
 function linksOf(
   { base, path, query: asked }: Place,
   { offset, count, summary }: FhirSearchQuery,
-  { total, untilMs }: Pick<SearchMatches, 'total' | 'untilMs'>,
+  { all: { length: total }, untilMs }: Page,
 ) {
   const link = (relation: string, changes: Record<string, number> = {}) => {
     const parameters = new URLSearchParams(asked);
     for (const [name, value] of Object.entries(changes)) parameters.set(name, String(value));
     const text = parameters.toString();
-    return { relation, url: `${base}/${path.replace(/\/_search$/, '')}${text === '' ? '' : `?${text}`}` };
+    return { relation, url: `${base}/${path.replace(/\/?_search$/, '')}${text === '' ? '' : `?${text}`}` };
   };
   const isCounted = summary === 'count' || count === 0;
-  const page = (at: number) => ({ _count: count, _offset: at, _until: untilMs });
+  const page = (at: number) => ({ _count: count, _offset: at, _until: untilMs, _length: total });
   return [
     link('self'),
     ...(isCounted || offset + count >= total ? [] : [link('next', page(offset + count))]),
@@ -80,32 +80,30 @@ function linksOf(
   ];
 }
 
-/** One version of a resource, as it was. */
-export interface HistoryVersion {
-  readonly key: string;
-  /** From 1. */
-  readonly version: number;
-  readonly timeMs: number;
-  readonly resource: Resource;
+/** http://hl7.org/fhir/R4/http.html#history */
+export function historyBundle(place: Place, query: FhirSearchQuery, page: Page): Resource {
+  const entry = page.matches.map((view) => historyEntry(place.base, view));
+  const link = linksOf(place, query, page);
+  return {
+    resourceType: 'Bundle',
+    type: 'history',
+    total: page.all.length,
+    link,
+    ...(entry.length > 0 && { entry }),
+  };
 }
 
-/** http://hl7.org/fhir/R4/http.html#history, the newest first. */
-export function historyBundle(
-  place: Place,
-  all: readonly HistoryVersion[],
-  query: FhirSearchQuery,
-): Resource {
-  const sorted = all.toSorted((a, b) => b.timeMs - a.timeMs || b.version - a.version);
-  const entry = sorted.slice(query.offset, query.offset + query.count).map(({ key, version, resource }) => {
-    const fullUrl = `${place.base}/${key}`;
-    if (isMarkedDeleted(resource))
-      return { fullUrl, request: { method: 'DELETE', url: key }, response: { status: '204' } };
-    const [method, status] = version === 1 ? ['POST', '201'] : ['PUT', '200'];
-    return { fullUrl, resource, request: { method, url: key }, response: { status } };
-  });
-  const untilMs = query.untilMs ?? sorted[0]?.timeMs ?? 0;
-  const link = linksOf(place, query, { total: all.length, untilMs });
-  return { resourceType: 'Bundle', type: 'history', total: all.length, link, entry };
+/** A version as the request that made it. */
+export function historyEntry(
+  base: string,
+  { key, resource, kept, isDeleted }: ResourceView,
+  hasContent = true,
+): object {
+  const fullUrl = `${base}/${key}`;
+  if (isDeleted) return { fullUrl, request: { method: 'DELETE', url: key }, response: { status: '204' } };
+  const [method, url, status] =
+    kept.versions.length === 1 ? ['POST', resource.resourceType, '201'] : ['PUT', key, '200'];
+  return { fullUrl, ...(hasContent && { resource }), request: { method, url }, response: { status } };
 }
 
 /** An International Patient Summary of a record: http://hl7.org/fhir/uv/ips/OperationDefinition/summary */

@@ -1,7 +1,11 @@
-import { fromHex, toHex } from '#crypto';
-import type { FhirAccount } from '../account/account.ts';
-import { parseResourceBody } from './binary.ts';
-import { parseJsonBody, requireValidResource, type ResourceDraft } from '../write/resource-draft.ts';
+/** Create, update, patch and delete, alone or as entries of a Bundle. */
+import { fromHex } from '#crypto';
+import { textOf } from '#client/clinical';
+import { disclose } from '../account/disclosure.ts';
+import { LEDGER_ID, underId, type RecordSet } from '../account/record-set.ts';
+import { isPlaceholder, NO_PATIENT, patientAliases, type ResourceView } from '../account/resource-view.ts';
+import { FhirError, fhirError } from '../fhir-error.ts';
+import { normalizeLists } from '../format/structure.ts';
 import {
   etagOf,
   resourceResponse,
@@ -10,188 +14,215 @@ import {
   type FhirRequest,
   type FhirResponse,
 } from '../request-response.ts';
-import { FhirError, fhirError } from '../fhir-error.ts';
+import { parseCondition, type FhirSearchQuery } from '../search/query-parser.ts';
+import { conditionMatches, singleMatch, withoutEqualShared } from '../write/conditions.ts';
 import { applyJsonPatch } from '../write/json-patch.ts';
 import { markDeleted } from '../write/meta-tags.ts';
-import type { ReadHandlers } from './read-handlers.ts';
-import type { ResourceView } from '../account/resource-view.ts';
-import { normalizeLists } from '../format/structure.ts';
-import { ResourceWriter, type ResourceWriteResult } from '../write/resource-writer.ts';
+import {
+  parseJsonBody,
+  requireValidResource,
+  RESOURCE_ID,
+  type ResourceDraft,
+} from '../write/resource-draft.ts';
+import { ResourceWriter } from '../write/resource-writer.ts';
+import { parseResourceBody } from './binary.ts';
+import { requireCurrent } from './read-handlers.ts';
 
 /** One write, as a request or an entry of a Bundle asks for it. */
-interface DraftInit extends Pick<ResourceDraft, 'place' | 'fullUrl'> {
+export interface WriteRequest extends Pick<ResourceDraft, 'method' | 'id' | 'place' | 'fullUrls'> {
   readonly type: string;
-  /** The preconditions `If-Match` and `If-None-Exist`. */
-  readonly ifMatch?: string | undefined;
-  readonly ifNoneExist?: string | undefined;
+  /** The resource, or the operations of a patch. */
+  readonly value: unknown;
+  readonly condition: FhirSearchQuery | undefined;
+  readonly ifMatch: string | undefined;
+  readonly ifNoneMatch: string | undefined;
 }
 
-/** What a resource is to be changed into, or how. */
-export type ResourceChange = { readonly value: unknown } | { readonly operations: unknown };
+export const isWriteMethod = (method: string): method is WriteRequest['method'] =>
+  ['POST', 'PUT', 'PATCH', 'DELETE'].includes(method);
 
-/** Calls that write. */
-export class WriteHandlers {
-  readonly #account: FhirAccount;
-  readonly #readHandlers: ReadHandlers;
-  readonly #writer: ResourceWriter;
-
-  constructor(account: FhirAccount, readHandlers: ReadHandlers) {
-    this.#account = account;
-    this.#readHandlers = readHandlers;
-    this.#writer = new ResourceWriter(account);
-  }
-
-  async create(request: FhirRequest, type: string): Promise<FhirResponse> {
-    const draft = await this.newDraft(request, {
-      type,
-      value: parseResourceBody(request, type),
-      place: type,
-      ifNoneExist: request.header('if-none-exist'),
-    });
-    return await this.#answer(request, draft);
-  }
-
-  /** PUT and PATCH. */
-  async update(request: FhirRequest, type: string, id?: string): Promise<FhirResponse> {
-    const change =
-      request.method === 'PATCH'
-        ? { operations: parseJsonBody(request.body) }
-        : { value: parseResourceBody(request, type) };
-    const draft = await this.changedDraft(request, {
-      type,
-      id,
-      query: request.query.toString(),
-      change,
-      place: type,
-      ifMatch: request.header('if-match'),
-    });
-    return await this.#answer(request, draft);
-  }
-
-  async #answer(request: FhirRequest, draft: ResourceDraft): Promise<FhirResponse> {
-    const [written] = await this.#writer.write([draft], request);
-    if (written === undefined) throw new Error('nothing came of a draft');
-    const { resource } = written.view;
-    const location = locationHeader(request.base, written.view);
-    const answer = resourceResponse(resource, writeStatusCode(draft, written), { location });
-    if (shouldReturnResource(request, resource.resourceType)) return answer;
-    return { status: answer.status, headers: answer.headers ?? {} };
-  }
-
-  write(drafts: readonly ResourceDraft[], request: FhirRequest): Promise<ResourceWriteResult[]> {
-    return this.#writer.write(drafts, request);
-  }
-
-  /** @throws FhirError 412 when more than one fits the condition */
-  async newDraft(request: FhirRequest, init: DraftInit & { value: unknown }): Promise<ResourceDraft> {
-    const { type, value, place, fullUrl, ifNoneExist } = init;
-    request.access.require(type, 'c');
-    const resource = requireValidResource(normalizeLists(value), type, place);
-    const existing =
-      ifNoneExist === undefined ? undefined : await this.#one(request, type, ifNoneExist, place);
-    if (existing !== undefined && shouldReturnResource(request, type))
-      await this.#readHandlers.auditReads([existing], request);
-    return { resource, place, fullUrl, existing };
-  }
-
-  /** By id, or by a search that finds one or, for a new resource, none. */
-  async changedDraft(
-    request: FhirRequest,
-    init: DraftInit & { id: string | undefined; query: string; change: ResourceChange },
-  ): Promise<ResourceDraft> {
-    const { type, id, query, change, place, fullUrl, ifMatch } = init;
-    const isPatch = 'operations' in change;
-    // Operations can ask what is there.
-    request.access.require(type, 'u', ...(isPatch ? (['r'] as const) : []));
-    const given = isPatch ? undefined : requireValidResource(normalizeLists(change.value), type, place);
-    const replaces =
-      id === undefined
-        ? await this.#one(request, type, query, place)
-        : await this.#readHandlers[isPatch ? 'find' : 'findIncludingDeleted'](type, id, request);
-    if (isPatch && replaces !== undefined) await this.#readHandlers.auditReads([replaces], request);
-    const resource = given ?? requireValidResource(patchedBy(change, replaces, place), type, place);
-    if (replaces === undefined) request.access.require(type, 'c');
-    if (id !== undefined && resource['id'] !== id)
-      throw fhirError(400, 'invalid', `${place}.id must be ${id}`, `${place}.id`);
-    requireVersion(ifMatch, replaces, place);
-    // A patient has the number of her account, whatever others call her.
-    const chosenId = replaces === undefined && type !== 'Patient' ? id : undefined;
-    return { resource, place, fullUrl, replaces, chosenId };
-  }
-
-  async #one(
-    request: FhirRequest,
-    type: string,
-    query: string,
-    place: string,
-  ): Promise<ResourceView | undefined> {
-    const parameters = new URLSearchParams(query.replace(/^[^?]*\?/, ''));
-    if (parameters.size === 0) throw fhirError(412, 'invalid', `${place}: the condition is empty`);
-    const { found } = await this.#readHandlers.searchAll(request, type, parameters);
-    if (found.length > 1)
-      throw fhirError(412, 'multiple-matches', `${place}: more than one ${type} fits the condition`);
-    return found[0];
-  }
-
-  /** Erased for good by the patient; others mark it as entered in error, and it is seen here no more. */
-  async remove(request: FhirRequest, type: string, id: string): Promise<FhirResponse> {
-    const { patient, records, draft } = await this.removable(request, type, id);
-    if (draft !== undefined) await this.#writer.write([draft], request);
-    if (records.length > 0)
-      await this.#account.clientFor(patient).erasure.erase(fromHex(patient), records, request);
-    return { status: 204 };
-  }
-
-  /** What a deletion does: nothing when it was deleted before. @throws FhirError for who may not */
-  async removable(
-    request: FhirRequest,
-    type: string,
-    id: string,
-  ): Promise<{ patient: string; records: Uint8Array[]; draft?: ResourceDraft }> {
-    request.access.require(type, 'd');
-    const view = await this.#readHandlers.find(type, id, request).catch((error: unknown) => {
-      if (error instanceof FhirError && error.status === 410) return undefined;
-      throw error;
-    });
-    if (view === undefined) return { patient: '', records: [] };
-    requireVersion(request.header('if-match'), view, view.key);
-    const records = view.kept.versions.flatMap(({ hit }) => hit?.recordId ?? []);
-    const { patient } = view;
-    if (patient === toHex(this.#account.clientFor(patient).keys.id) && records.length > 0)
-      return { patient, records };
-    const resource = markDeleted(view.resource);
-    if (resource !== undefined)
-      return { patient, records: [], draft: { resource, replaces: view, place: type } };
+/** @throws FhirError for a condition that the method does not take, which must not be ignored */
+export function parseWriteRequest(
+  { method, path, query, header }: Pick<FhirRequest, 'method' | 'path' | 'query' | 'header'>,
+  init: Pick<WriteRequest, 'value' | 'place' | 'fullUrls'>,
+): WriteRequest {
+  const { place } = init;
+  const [type = '', id, ...rest] = path.split('/');
+  if (!isWriteMethod(method) || rest.length > 0 || (method === 'POST' && id !== undefined))
     throw fhirError(
-      403,
-      'forbidden',
-      `only the patient deletes a ${type}: it can not be marked as entered in error`,
+      405,
+      'not-supported',
+      `${place}: no ${method.slice(0, 16)} at /${path.slice(0, 128)}`,
+      place,
     );
+  const isSearch = method !== 'POST' && id === undefined;
+  const ifNoneExist = header('if-none-exist');
+  const hasCriteria = [...query.keys()].some((name) => !name.startsWith('_'));
+  if ((hasCriteria && !isSearch) || (ifNoneExist !== undefined && method !== 'POST'))
+    throw fhirError(
+      400,
+      'invalid',
+      `${place}: a create takes its condition in If-None-Exist, and other writes in place of the id`,
+      place,
+    );
+  const text = isSearch ? query.toString() : ifNoneExist;
+  const condition = text === undefined ? undefined : parseCondition(type, text, place);
+  return {
+    ...init,
+    method,
+    type,
+    id,
+    condition,
+    ifMatch: header('if-match'),
+    ifNoneMatch: header('if-none-match'),
+  };
+}
+
+export async function write(records: RecordSet, request: FhirRequest, type: string): Promise<FhirResponse> {
+  const { method, body, base } = request;
+  const value =
+    method === 'DELETE'
+      ? undefined
+      : method === 'PATCH'
+        ? parseJsonBody(body)
+        : parseResourceBody(request, type);
+  const draft = await draftOf(records, parseWriteRequest(request, { value, place: type, fullUrls: [] }));
+  if (draft === undefined) return { status: 204 };
+  const writer = new ResourceWriter(records, request);
+  const prepared = await writer.prepare([draft]);
+  await writer.commit([prepared]);
+  const result = await writer.resultOf(prepared, draft);
+  if (result.status === 204) return result;
+  const answer = resourceResponse(result.view.resource, result.status, {
+    location: locationHeader(base, result.view),
+  });
+  return shouldReturnResource(request, type)
+    ? answer
+    : { status: answer.status, headers: answer.headers ?? {} };
+}
+
+/**
+ * Checks a write and finds what it changes. Undefined for a delete that has nothing left to do.
+ * @param deleted keys that the same transaction deletes
+ */
+export async function draftOf(
+  records: RecordSet,
+  asked: WriteRequest,
+  deleted?: ReadonlySet<string>,
+): Promise<ResourceDraft | undefined> {
+  const { method, type, condition, place, fullUrls } = asked;
+  const { access } = records.caller;
+  // The operations of a patch can test what is there.
+  access.require(type, ...({ POST: ['c'], PUT: ['u'], PATCH: ['u', 'r'], DELETE: ['d'] } as const)[method]);
+  if (condition !== undefined && type !== 'Patient') access.require(type, 's');
+  const matches = condition === undefined ? [] : await conditionMatches(records, condition, deleted);
+  if (method === 'DELETE') return await deletionDraft(records, asked, singleMatch(matches, place));
+  if (method !== 'POST') return await updateDraft(records, asked, singleMatch(matches, place));
+  const resource = requireValidResource(normalizeLists(asked.value), type, place);
+  return {
+    method,
+    resource,
+    place,
+    fullUrls,
+    condition,
+    existing: singleMatch(withoutEqualShared(matches), place),
+  };
+}
+
+async function updateDraft(
+  records: RecordSet,
+  asked: WriteRequest,
+  match: ResourceView | undefined,
+): Promise<ResourceDraft> {
+  const { method, type, condition, place, fullUrls } = asked;
+  const replaces = asked.id === undefined ? match : await records.find(type, asked.id);
+  let { value } = asked;
+  if (method === 'PATCH') {
+    const view = requireCurrent(replaces, asked.id === undefined ? `such ${type}` : `${type}/${asked.id}`);
+    await disclose(records, { sent: [view] });
+    value = applyJsonPatch(underId(view, asked.id).resource, value);
   }
+  const resource = requireValidResource(normalizeLists(value), type, place);
+  const id = textOf(resource['id']);
+  const isOtherMatch =
+    match !== undefined && ![undefined, match.resource['id'], ...patientAliases(match)].includes(id);
+  if (isOtherMatch || (asked.id ?? id) !== id)
+    throw fhirError(
+      400,
+      'invalid',
+      `${place}.id must be that of the resource which the address names`,
+      `${place}.id`,
+    );
+  requireVersion(asked, replaces);
+  if (replaces === undefined) {
+    records.caller.access.require(type, 'c');
+    if (id !== undefined) await requireFreeId(records, type, id, place);
+  }
+  return { method, resource, place, fullUrls, condition, replaces, id };
 }
 
-/** @throws FhirError 404 when there is nothing to patch */
-function patchedBy(change: ResourceChange, replaces: ResourceView | undefined, place: string): unknown {
-  if (!('operations' in change)) return change.value;
-  if (replaces === undefined) throw fhirError(404, 'not-found', `${place}: there is nothing to change`);
-  return applyJsonPatch(replaces.resource, change.operations);
+/** An id is unique on the server, including the records that the caller cannot see. */
+async function requireFreeId(records: RecordSet, type: string, id: string, place: string): Promise<void> {
+  if (!RESOURCE_ID.test(id))
+    throw fhirError(
+      400,
+      'value',
+      `${place}.id takes up to 64 letters, digits, hyphens and dots`,
+      `${place}.id`,
+    );
+  if (type === 'Patient') return;
+  const isRecord =
+    LEDGER_ID.test(id) &&
+    (await records.repository.account.entryOf(fromHex(id), records.caller)) !== undefined;
+  const isHolder =
+    type === 'Practitioner' && (await records.repository.account.holder(records.caller))?.id === id;
+  if (isRecord || isHolder || (await records.copies(`${type}/${id}`)).length > 0)
+    throw fhirError(409, 'duplicate', `${place}: this id is taken`, `${place}.id`);
 }
 
-/** @throws FhirError when the caller knows another version than what is there */
-function requireVersion(ifMatch: string | undefined, view: ResourceView | undefined, place: string): void {
-  if (ifMatch === undefined) return;
-  const version = view && etagOf(view.resource);
-  if (version !== undefined && ifMatch.replace(/^W\//, '').replaceAll('"', '') === version.slice(3, -1))
-    return;
+/** The patient erases a resource for good. Anybody else marks it as entered in error. */
+async function deletionDraft(
+  records: RecordSet,
+  asked: WriteRequest,
+  match: ResourceView | undefined,
+): Promise<ResourceDraft | undefined> {
+  const { method, type, id, place } = asked;
+  let replaces = match;
+  try {
+    if (id !== undefined) replaces = requireCurrent(await records.find(type, id), `${type}/${id}`);
+  } catch (error) {
+    if (!(error instanceof FhirError) || error.status !== 410) throw error;
+  }
+  if (replaces === undefined) return undefined;
+  requireVersion(asked, replaces);
+  const { patient, key } = replaces;
+  const isRemovable =
+    patient === NO_PATIENT
+      ? (await records.copies(key)).length === 1
+      : records.isOwnAccount(patient) && !isPlaceholder(replaces);
+  const resource = isRemovable ? replaces.resource : markDeleted(replaces.resource);
+  if (resource !== undefined) return { method, resource, place, fullUrls: [], replaces };
   throw fhirError(
-    412,
-    'conflict',
-    `${place} is at version ${version ?? 'none'}, not ${ifMatch.slice(0, 32)}`,
+    403,
+    'forbidden',
+    `only the patient deletes a ${type}: it cannot be marked as entered in error`,
+    place,
   );
 }
 
-export const writeStatusCode = ({ replaces }: ResourceDraft, { isKnown }: ResourceWriteResult): 200 | 201 =>
-  replaces !== undefined || isKnown ? 200 : 201;
+/** @throws FhirError 412 unless `If-Match` and `If-None-Match` hold */
+function requireVersion({ ifMatch, ifNoneMatch, place }: WriteRequest, view: ResourceView | undefined): void {
+  const matches = (tag: string): boolean =>
+    view !== undefined &&
+    (tag === '*' ? !view.isDeleted : tag.replaceAll(/^W\/|"/g, '') === versionIdOf(view.resource));
+  if ((ifMatch !== undefined && !matches(ifMatch)) || (ifNoneMatch !== undefined && matches(ifNoneMatch)))
+    throw fhirError(
+      412,
+      'conflict',
+      `${place} ${view === undefined ? 'does not exist' : `is at version ${etagOf(view.resource)}`}`,
+      place,
+    );
+}
 
 export const locationHeader = (base: string, { key, resource }: ResourceView): string =>
   `${base}/${key}/_history/${versionIdOf(resource)}`;

@@ -1,13 +1,17 @@
-import { isObject, textOf, type JsonObject } from '#client/clinical';
+import { exactJsonNumber } from '../format/exact-json.ts';
+import { elementsOf, isObject, textOf, type JsonObject } from '#client/clinical';
 
 /** Every value at a path of element names; lists are gone through, and `effective` finds `effectiveDateTime`. */
 export function valuesAtPath(resource: JsonObject, path: string): unknown[] {
   // Who has no word of it lives: the one parameter that is no element.
   if (path === 'deceased()') return [isDeceased(resource)];
   let here: unknown[] = [resource];
+  let type = textOf(resource['resourceType']) ?? '';
   for (const step of path.split('.')) {
     const [name = '', system] = step.split(/[[\]]/);
-    here = here.filter(isObject).flatMap((object) => [member(object, name)].flat());
+    const names = memberNames(type, name);
+    here = here.filter(isObject).flatMap((object) => names.flatMap((one) => object[one]));
+    type = elementsOf(type)?.get(name)?.type ?? '';
     if (system !== undefined && system !== '')
       here = here.filter((value) => isObject(value) && value['system'] === system);
   }
@@ -17,14 +21,47 @@ export function valuesAtPath(resource: JsonObject, path: string): unknown[] {
 const isDeceased = ({ deceasedBoolean, deceasedDateTime }: JsonObject): boolean =>
   deceasedBoolean === true || deceasedDateTime !== undefined;
 
-function member(object: JsonObject, name: string): unknown {
-  if (Object.hasOwn(object, name)) return object[name];
-  // An element of several types is named with its type (`effective[x]`).
-  const typed = CHOICES.find((type) => Object.hasOwn(object, name + type));
-  return typed === undefined ? undefined : object[name + typed];
+const choices = new Map<string, readonly string[]>();
+
+/** The JSON names of an element: a choice such as `effective[x]` has one for each of its types. */
+export function memberNames(type: string, name: string): readonly string[] {
+  const elements = elementsOf(type);
+  if (elements === undefined || (elements.get(name)?.type ?? '[x]') !== '[x]') return [name];
+  const names =
+    choices.get(`${type}.${name}`) ??
+    [...elements].flatMap(([member, { type: of }]) =>
+      member === name + of.charAt(0).toUpperCase() + of.slice(1) ? member : [],
+    );
+  if (names.length === 0) return [name];
+  choices.set(`${type}.${name}`, names);
+  return names;
 }
 
-const CHOICES = ['DateTime', 'Period', 'Date', 'Instant', 'Timing', 'String', 'Age', 'Range'] as const;
+/** The closed interval that a number, a Quantity or a Range stands for. */
+export interface NumberSpan {
+  readonly low: number;
+  readonly high: number;
+  /** The Quantity that has the unit. */
+  readonly quantity?: unknown;
+}
+
+export function numberSpan(value: unknown): NumberSpan | undefined {
+  const plain = exactJsonNumber(value);
+  if (plain !== undefined) return { low: plain, high: plain };
+  if (!isObject(value)) return undefined;
+  const number = exactJsonNumber(value['value']);
+  if (number === undefined) {
+    const [from, to] = [numberSpan(value['low']), numberSpan(value['high'])];
+    const known = from ?? to;
+    return known && { low: from?.low ?? -Infinity, high: to?.high ?? Infinity, quantity: known.quantity };
+  }
+  // A result of ">100" is above 100, and not equal to it.
+  const comparator = textOf(value['comparator']) ?? '';
+  const step = comparator.endsWith('=') ? 0 : Math.abs(number) * Number.EPSILON || Number.MIN_VALUE;
+  if (comparator.startsWith('>')) return { low: number + step, high: Infinity, quantity: value };
+  if (comparator.startsWith('<')) return { low: -Infinity, high: number - step, quantity: value };
+  return { low: number, high: number, quantity: value };
+}
 
 export interface TokenValue {
   readonly system: string | undefined;
@@ -52,7 +89,7 @@ export function stringValues(value: unknown): string[] {
   if (typeof value === 'string') return [value];
   if (!isObject(value)) return [];
   return Object.entries(value).flatMap(([name, child]) =>
-    name === 'use' || name === 'period' || name === 'type'
+    name === 'id' || name === 'use' || name === 'period' || name === 'type'
       ? []
       : [child].flat().filter((one) => typeof one === 'string'),
   );

@@ -1,14 +1,14 @@
-import { isObject, textOf, type JsonObject } from '#client/clinical';
+import { isObject, parseReference, textOf, type JsonObject } from '#client/clinical';
 import {
   dateSpans,
+  numberSpan,
   parseDateSpan,
   stringValues,
   tokenValues,
   valuesAtPath,
+  type NumberSpan,
   type TimeSpan,
-  type TokenValue,
 } from './element-values.ts';
-import { exactJsonNumber } from '../format/exact-json.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { SearchParameter, SearchParameterKind } from './parameters.ts';
 
@@ -40,16 +40,31 @@ export const matchesAnyValue = (
 export const parameterValues = (resource: JsonObject, { paths, target }: SearchParameter): unknown[] =>
   paths
     .flatMap((path) => (path === '' ? [resource] : valuesAtPath(resource, path)))
-    .filter((value) => target === undefined || mayBe(value, target));
+    .filter((value) => target === undefined || (referencedType(value) ?? target) === target);
 
-/** What does not say where it leads may lead there. */
-function mayBe(reference: unknown, type: string): boolean {
-  const text = isObject(reference) ? textOf(reference['reference']) : undefined;
-  const [, actual] = /(?:^|\/)([A-Z][A-Za-z]+)\/[^/]+(?:\/_history\/[^/]+)?$/.exec(text ?? '') ?? [];
-  return actual === undefined || actual === type;
+/** The type that a Reference leads to, if it says so. */
+export const referencedType = (value: unknown): string | undefined =>
+  isObject(value)
+    ? (parseReference(textOf(value['reference']) ?? '').type ?? textOf(value['type']))
+    : undefined;
+
+/** Splits at each separator that is not escaped, and keeps the escapes: http://hl7.org/fhir/R4/search.html#escaping */
+export function splitEscaped(text: string, separator: ',' | '|' | '$'): string[] {
+  const parts: string[] = [];
+  let start = 0;
+  for (let i = 0; i < text.length; i += 1) {
+    if (text[i] === '\\') i += 1;
+    else if (text[i] === separator) {
+      parts.push(text.slice(start, i));
+      start = i + 1;
+    }
+  }
+  return [...parts, text.slice(start)];
 }
 
-/** @throws FhirError for a value that is none of its kind */
+const unescaped = (text: string): string => text.replaceAll(/\\([$,|\\])/g, '$1');
+
+/** @param text one value, with its escapes @throws FhirError for a value that does not fit the parameter */
 export function createMatcher(
   parameter: SearchParameter,
   modifier: string | undefined,
@@ -60,13 +75,13 @@ export function createMatcher(
     case 'composite':
       return compositeMatcher(parameter, text);
     case 'token':
-      return modifier === 'text' ? textMatcher(text) : tokenMatcher(text);
+      return modifier === 'text' ? textMatcher(unescaped(text)) : tokenMatcher(text);
     case 'string':
-      return stringMatcher(text, modifier);
+      return stringMatcher(unescaped(text), modifier);
     case 'uri':
-      return (value) => value === text;
+      return (value) => value === unescaped(text);
     case 'reference':
-      return modifier === 'identifier' ? identifierMatcher(text) : referenceMatcher(text);
+      return modifier === 'identifier' ? identifierMatcher(text) : referenceMatcher(unescaped(text));
     case 'date':
       return dateMatcher(name, text);
     case 'number':
@@ -76,7 +91,7 @@ export function createMatcher(
 }
 
 function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): ValueMatcher {
-  const values = text.split('$');
+  const values = splitEscaped(text, '$');
   if (values.length !== parts.length)
     throw fhirError(
       400,
@@ -88,32 +103,33 @@ function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): 
   return (value) => isObject(value) && tests.every(([part, test]) => matchesAnyValue(value, part, test));
 }
 
-const folded = (text: string): string => text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
+export const foldText = (text: string): string =>
+  text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
 
 function tokenMatcher(text: string): ValueMatcher {
-  const bar = text.indexOf('|');
-  const [system, code] = bar < 0 ? [undefined, text] : [text.slice(0, bar), text.slice(bar + 1)];
-  const isIt = (token: TokenValue): boolean => {
-    if (token.code === undefined || (code !== '' && token.code !== code)) return false;
-    // A plain code has the system that its element implies.
-    return system === undefined || token.system === undefined || token.system === system;
-  };
-  const isBare = ({ system: own }: TokenValue): boolean => own === undefined;
-  return (value) => tokenValues(value).some((token) => isIt(token) && (system !== '' || isBare(token)));
+  const [first = '', ...rest] = splitEscaped(text, '|').map(unescaped);
+  const [system, code] = rest.length === 0 ? [undefined, first] : [first, rest.join('|')];
+  return (value) =>
+    tokenValues(value).some((token) => {
+      if (token.code === undefined || (code !== '' && token.code !== code)) return false;
+      // Only a plain `code` element has an implied system.
+      return system === undefined || !isObject(value) || (token.system ?? '') === system;
+    });
 }
 
 function textMatcher(text: string): ValueMatcher {
-  const wanted = folded(text);
-  return (value) => tokenValues(value).some(({ texts }) => texts.some((one) => folded(one).includes(wanted)));
+  const wanted = foldText(text);
+  return (value) =>
+    tokenValues(value).some(({ texts }) => texts.some((one) => foldText(one).includes(wanted)));
 }
 
 function stringMatcher(text: string, modifier: string | undefined): ValueMatcher {
   if (modifier === 'exact') return (value) => stringValues(value).includes(text);
-  const wanted = folded(text);
+  const wanted = foldText(text);
   if (modifier === 'contains')
-    return (value) => stringValues(value).some((one) => folded(one).includes(wanted));
+    return (value) => stringValues(value).some((one) => foldText(one).includes(wanted));
   const begins = (one: string, word: string): boolean =>
-    folded(one).startsWith(word) || folded(one).includes(` ${word}`);
+    foldText(one).startsWith(word) || foldText(one).includes(` ${word}`);
   // A name is typed as it is said, `luna mccullough`, and lies in parts.
   const words = wanted.split(/\s+/).filter((word) => word !== '');
   return (value) => {
@@ -124,17 +140,14 @@ function stringMatcher(text: string, modifier: string | undefined): ValueMatcher
   };
 }
 
-/** `Type/id` at the end of a reference, wherever its server is. */
-const placeOf = (reference: string): string => reference.split('/').slice(-2).join('/');
-
+/** The same id on another server is another resource. A value without a version matches every version. */
 function referenceMatcher(text: string): ValueMatcher {
-  const wanted = text.includes('/') ? placeOf(text) : undefined;
+  const wanted = parseReference(text);
   return (value) => {
-    const reference = isObject(value) ? textOf(value['reference']) : textOf(value);
-    if (reference === undefined) return false;
-    return wanted === undefined
-      ? reference === text || reference.endsWith(`/${text}`)
-      : placeOf(reference) === wanted;
+    if (!isObject(value)) return value === text || textOf(value)?.startsWith(`${text}|`) === true;
+    const { key, type, server, version } = parseReference(textOf(value['reference']) ?? '');
+    if (server !== wanted.server || (wanted.version ?? version) !== version) return false;
+    return key === wanted.key || key === `${type}/${text}`;
   };
 }
 
@@ -177,11 +190,12 @@ function compareDate(prefix: Prefix, { fromMs, toMs }: TimeSpan, wanted: TimeSpa
 
 function quantityMatcher(name: string, text: string): ValueMatcher {
   const [prefix, written] = prefixed(text);
-  const [number = '', system = '', unit = ''] = written.split('|');
+  const parts = splitEscaped(written, '|').map(unescaped);
+  const [number = '', system = '', unit = ''] = parts;
   const wanted = /^[+-]?\d{1,20}(?:\.\d{1,20})?(?:[eE][+-]?\d{1,3})?$/.test(number)
     ? Number(number)
     : undefined;
-  if (wanted === undefined)
+  if (wanted === undefined || (parts.length !== 1 && parts.length !== 3))
     throw fhirError(
       400,
       'value',
@@ -192,25 +206,31 @@ function quantityMatcher(name: string, text: string): ValueMatcher {
   const [mantissa = '', exponent = '0'] = number.toLowerCase().split('e');
   const half = 10 ** (Number(exponent) - (mantissa.split('.')[1] ?? '').length) / 2;
   return (value) => {
-    const actual = exactJsonNumber(value) ?? (isObject(value) ? exactJsonNumber(value['value']) : undefined);
-    if (actual === undefined || !compareNumber(prefix, actual, wanted, half)) return false;
-    if (unit === '' || !isObject(value)) return true;
-    const isUnit = value['code'] === unit || (system === '' && value['unit'] === unit);
-    return isUnit && (system === '' || value['system'] === system);
+    const span = numberSpan(value);
+    if (span === undefined || !compareNumber(prefix, span, wanted, half)) return false;
+    const { quantity } = span;
+    if (unit === '' || !isObject(quantity)) return true;
+    const isUnit = quantity['code'] === unit || (system === '' && quantity['unit'] === unit);
+    return isUnit && (system === '' || quantity['system'] === system);
   };
 }
 
-function compareNumber(prefix: Prefix, actual: number, wanted: number, half: number): boolean {
-  const isEqual = Math.abs(actual - wanted) <= half;
+/** Removes the error of binary arithmetic from a sum of decimals. */
+const rounded = (sum: number): number => Number(sum.toPrecision(15));
+
+function compareNumber(prefix: Prefix, { low, high }: NumberSpan, wanted: number, half: number): boolean {
+  const isEqual =
+    (low === wanted && high === wanted) || (low >= rounded(wanted - half) && high < rounded(wanted + half));
+  const slack = Math.abs(wanted) / 10;
   return {
     eq: isEqual,
     ne: !isEqual,
-    gt: actual > wanted,
-    lt: actual < wanted,
-    ge: actual >= wanted,
-    le: actual <= wanted,
-    sa: actual > wanted,
-    eb: actual < wanted,
-    ap: Math.abs(actual - wanted) <= Math.abs(wanted) / 10,
+    gt: high > wanted,
+    lt: low < wanted,
+    ge: high >= wanted,
+    le: low <= wanted,
+    sa: low > wanted,
+    eb: high < wanted,
+    ap: low <= wanted + slack && high >= wanted - slack,
   }[prefix];
 }

@@ -19,7 +19,7 @@ export interface SearchParameter {
   readonly kind: SearchParameterKind;
   /** Elements, as `component.code`; `telecom[phone]` stands for those of that system. */
   readonly paths: readonly string[];
-  /** Of a reference whose element may lead to other types too. */
+  /** The only type that a reference parameter leads to, if that is known. */
   readonly target?: string;
   /** Of a composite: what must be true of one and the same element at its paths. */
   readonly parts?: readonly SearchParameter[];
@@ -39,10 +39,11 @@ const COMPOSITES: Readonly<Record<string, Readonly<Record<string, readonly [stri
   },
 };
 
-/** Parameters that are defined as `where(resolve() is ...)`. */
+/** Parameters that lead to one type only. */
 const TARGETS: Readonly<Record<string, string>> = {
   encounter: 'Encounter',
   location: 'Location',
+  medication: 'Medication',
   patient: 'Patient',
   practitioner: 'Practitioner',
 };
@@ -66,7 +67,7 @@ export function searchParametersFor(type: string): ReadonlyMap<string, SearchPar
   const parameters = new Map<string, SearchParameter>();
   for (const word of rows.get(type) ?? []) {
     const [kind, name = '', paths = name] = word.split(/[:=]/);
-    const target = kind === 'reference' && paths !== name ? TARGETS[name] : undefined;
+    const target = kind === 'reference' ? TARGETS[name] : undefined;
     const parameter = { name, kind: kind as SearchParameterKind, paths: paths.split('|') };
     parameters.set(name, target === undefined ? parameter : { ...parameter, target });
   }

@@ -1,6 +1,13 @@
-import { fhirError } from '../fhir-error.ts';
-import { SEARCH_MODIFIERS } from './matchers.ts';
-import { isSupportedType, searchParametersFor, type SearchParameter } from './parameters.ts';
+import { elementsOf } from '#client/clinical';
+import { FhirError, fhirError } from '../fhir-error.ts';
+import { parseDateSpan } from './element-values.ts';
+import { createMatcher, SEARCH_MODIFIERS, splitEscaped } from './matchers.ts';
+import {
+  isSupportedType,
+  searchParametersFor,
+  SUPPORTED_RESOURCE_TYPES,
+  type SearchParameter,
+} from './parameters.ts';
 
 const COUNT_DEFAULT = 100;
 export const SEARCH_COUNT_MAX = 1_000;
@@ -25,10 +32,11 @@ export interface FhirSearchFilter {
   readonly modifier?: string;
   /** Of `subject:Patient`: what is referred to must be one. */
   readonly target?: string;
-  /** Of `patient.name`: what is referred to is asked. */
-  readonly chained?: { readonly name: string; readonly value: string };
+  /** For `patient.name`: the rest of the chain, for each type that can be searched by it. */
+  readonly chained?: ReadonlyMap<string, FhirSearchFilter>;
   /** Of `_has:Observation:patient:code`: what refers to it by this parameter is asked. */
   readonly from?: string;
+  /** With their escapes. */
   readonly values: readonly string[];
 }
 
@@ -44,14 +52,17 @@ export interface FhirSearchQuery {
   readonly filters: readonly FhirSearchFilter[];
   readonly count: number;
   readonly offset: number;
-  /** Of the first page: later ones leave out what was created since. */
+  /** From the first page: the time at which the list was made, and its length. */
   readonly untilMs: number | undefined;
+  readonly length: number | undefined;
+  /** The only records that can hold a match, once `RecordSet.resolve` has found them. */
+  readonly patients?: readonly string[] | undefined;
   readonly sort: readonly { readonly parameter: SearchParameter; readonly isDescending: boolean }[];
   readonly includes: readonly FhirSearchInclude[];
   readonly reverse: readonly FhirSearchInclude[];
   readonly summary: 'true' | 'false' | 'text' | 'data' | 'count';
   readonly elements: readonly string[];
-  /** Asked for, and not understood: the answer says so. Only when the caller wants it that way. */
+  /** Asked for, and not understood: the answer says so. Empty parameters, and unknown ones if the caller is lenient. */
   readonly ignored: readonly string[];
 }
 
@@ -63,9 +74,57 @@ const refuse = (expression: string, diagnostics: string): never => {
   throw fhirError(400, 'invalid', diagnostics, expression);
 };
 
-/** At the commas that no backslash stands before. */
-const listOf = (value: string): string[] =>
-  (value.match(/(?:\\.|[^,\\])+/g) ?? []).map((one) => one.replaceAll(/\\([$,|\\])/g, '$1'));
+const listOf = (value: string): string[] => splitEscaped(value, ',').filter((one) => one !== '');
+
+/** The value of a parameter that must not be repeated. */
+export function singleValue(parameters: URLSearchParams, name: string): string | undefined {
+  const [value, ...others] = new Set(parameters.getAll(name));
+  return others.length === 0 ? value : refuse(name, `${name} takes one value`);
+}
+
+/** Splits a relative URL at its first question mark. */
+export function splitUrl(url: string): [path: string, query: string] {
+  const [path = '', ...rest] = url.split('?');
+  return [path, rest.join('?')];
+}
+
+/** The types in `_type`, which may be repeated. */
+export function parseTypes(parameters: URLSearchParams): string[] | undefined {
+  const types = [...new Set(parameters.getAll('_type').flatMap(listOf))];
+  const unknown = types.find((one) => !isSupportedType(one));
+  if (unknown !== undefined)
+    throw fhirError(400, 'not-supported', `there is no ${unknown.slice(0, 64)} here`, '_type');
+  return types.length === 0 ? undefined : types;
+}
+
+export function parseSince(parameters: URLSearchParams): number {
+  const since = singleValue(parameters, '_since');
+  if (since === undefined) return 0;
+  return parseDateSpan(since.replace(' ', '+'))?.fromMs ?? refuse('_since', '_since takes a time');
+}
+
+/** The paging of a list that is not a search. @param others the list's own parameters; any further one is refused */
+export function parsePagingQuery(parameters: URLSearchParams, others: readonly string[]): FhirSearchQuery {
+  const unknown = [...parameters.keys()].find(
+    (name) => !FORM.has(name) && !PAGING.includes(name) && !others.includes(name),
+  );
+  if (unknown !== undefined) refuse(unknown, `this request takes only ${['_count', ...others].join(', ')}`);
+  return parseFhirSearch(
+    'Patient',
+    new URLSearchParams([...parameters].filter(([name]) => CONTROLS.has(name))),
+    false,
+  );
+}
+
+/** The search of a conditional write or reference. A missing value would make it match unrelated resources. */
+export function parseCondition(type: string, text: string, place: string): FhirSearchQuery {
+  const query = parseFhirSearch(type, new URLSearchParams(text.replace(/^[^?=]*\?/, '')), false);
+  const lacksValue = ({ values }: FhirSearchFilter): boolean =>
+    values.length === 0 || values.some((value) => splitEscaped(value, '|').at(-1) === '');
+  if (query.filters.length === 0 || query.ignored.length > 0 || query.filters.some(lacksValue))
+    throw fhirError(412, 'invalid', `${place}: the condition is empty, or one of its values is`, place);
+  return query;
+}
 
 /** @throws FhirError that names the parameter */
 export function parseFhirSearch(
@@ -76,37 +135,40 @@ export function parseFhirSearch(
   if (parameters.size > PARAMETERS_MAX) refuse('', `at most ${PARAMETERS_MAX} parameters`);
   const filters: FhirSearchFilter[] = [];
   const ignored: string[] = [];
-  const one = (name: string): string | undefined => parameters.get(name) ?? undefined;
+  const one = (name: string): string | undefined => singleValue(parameters, name);
   for (const [key, value] of parameters) {
-    if (FORM.has(key) || CONTROLS.has(key) || value === '') continue;
-    const filter = parseSearchFilter(type, key, value);
+    if (FORM.has(key) || CONTROLS.has(key)) continue;
+    const filter = value === '' ? undefined : new FilterParser(key, value).parse(type);
     if (filter !== undefined) filters.push(filter);
-    else if (isLenient) ignored.push(key);
+    else if (isLenient || value === '') ignored.push(key);
     else refuse(key, `${type} is not searched by ${key.slice(0, 64)}; metadata lists what it is searched by`);
   }
   const summary = one('_summary') ?? 'false';
-  const until = one('_until');
+  const [until, length] = [one('_until'), one('_length')];
   return {
     type,
     filters,
     count: numberOf('_count', one('_count'), COUNT_DEFAULT),
     offset: numberOf('_offset', one('_offset'), 0),
     untilMs: until === undefined ? undefined : numberOf('_until', until, 0),
-    sort: listOf(one('_sort') ?? '').map((word) => sortOf(type, word)),
+    length: length === undefined ? undefined : numberOf('_length', length, 0),
+    sort: parameters
+      .getAll('_sort')
+      .flatMap(listOf)
+      .map((word) => sortOf(type, word)),
     includes: includesOf(type, parameters, '_include'),
     reverse: includesOf(type, parameters, '_revinclude'),
     summary:
       SUMMARIES.find((known) => known === summary) ??
       refuse('_summary', `_summary takes ${SUMMARIES.join(', ')}`),
-    elements: listOf(one('_elements') ?? ''),
+    elements: parameters.getAll('_elements').flatMap(listOf),
     ignored,
   };
 }
 
+const PAGING = ['_count', '_offset', '_until', '_length'];
 const CONTROLS = new Set([
-  '_count',
-  '_offset',
-  '_until',
+  ...PAGING,
   '_sort',
   '_summary',
   '_elements',
@@ -122,45 +184,73 @@ function numberOf(name: string, text: string | undefined, otherwise: number): nu
 const parameterOf = (type: string, name: string): SearchParameter | undefined =>
   COMMON.get(name) ?? searchParametersFor(type).get(name);
 
-/** Undefined for a parameter that the type does not have. @throws FhirError for a modifier that it does not take */
-export function parseSearchFilter(
-  type: string,
-  key: string,
-  value: string,
-  depth = 0,
-): FhirSearchFilter | undefined {
-  if (key.startsWith('_has:')) return reverseFilter(key, value, depth);
-  const [head = '', ...rest] = key.split('.');
-  const [name = '', modifier] = head.split(':');
-  const parameter = parameterOf(type, name);
-  if (parameter === undefined) return undefined;
-  const values = listOf(value);
-  if (values.length > VALUES_MAX) refuse(key, `at most ${VALUES_MAX} values`);
-  const target = modifier !== undefined && isSupportedType(modifier) ? modifier : undefined;
-  if (target !== undefined && parameter.kind !== 'reference') refuse(key, `${name} refers to nothing`);
-  if (rest.length > 0) {
-    if (parameter.kind !== 'reference' || depth === CHAIN_MAX) refuse(key, `${name} cannot be followed`);
-    const chained = { name: rest.join('.'), value };
-    return { parameter, values, chained, ...(target === undefined ? {} : { target }) };
-  }
-  if (target !== undefined) return { parameter, values, target };
-  if (modifier === undefined) return { parameter, values };
-  if (!SEARCH_MODIFIERS[parameter.kind].includes(modifier))
-    refuse(
-      key,
-      `${name} takes no modifier ${modifier.slice(0, 32)}, but ${SEARCH_MODIFIERS[parameter.kind].join(', ')}`,
-    );
-  if (modifier === 'missing' && value !== 'true' && value !== 'false')
-    refuse(key, `${key} takes true or false`);
-  return { parameter, values, modifier };
-}
+/** Parses one parameter with its whole chain, so that a mistake is refused whether or not any record would reveal it. */
+class FilterParser {
+  readonly #key: string;
+  readonly #values: readonly string[];
+  /** A link without a type leads to every type, so each remainder of the chain is parsed only once for each. */
+  readonly #parsed = new Map<string, FhirSearchFilter | undefined>();
 
-function reverseFilter(key: string, value: string, depth: number): FhirSearchFilter {
-  const [, from = '', name = '', ...rest] = key.split(':');
-  const parameter = isSupportedType(from) ? searchParametersFor(from).get(name) : undefined;
-  if (parameter?.kind !== 'reference' || rest.length === 0 || depth === CHAIN_MAX)
-    return refuse(key, '_has takes Type:reference:parameter, such as _has:Observation:patient:code');
-  return { parameter, from, chained: { name: rest.join(':'), value }, values: [] };
+  constructor(key: string, value: string) {
+    this.#key = key;
+    this.#values = listOf(value);
+    if (this.#values.length > VALUES_MAX) refuse(key, `at most ${VALUES_MAX} values`);
+    if (key.split(/\.|_has:/).length > CHAIN_MAX + 1) refuse(key, `a chain has at most ${CHAIN_MAX} links`);
+  }
+
+  /** Undefined for a parameter that the type does not have. @throws FhirError for a wrong modifier or value */
+  parse(type: string, key = this.#key): FhirSearchFilter | undefined {
+    const name = `${type} ${key}`;
+    if (!this.#parsed.has(name))
+      this.#parsed.set(name, key.startsWith('_has:') ? this.#reverse(key) : this.#forward(type, key));
+    return this.#parsed.get(name);
+  }
+
+  #forward(type: string, key: string): FhirSearchFilter | undefined {
+    const values = this.#values;
+    const [head = '', ...rest] = key.split('.');
+    const [name = '', modifier, ...extra] = head.split(':');
+    const parameter = parameterOf(type, name);
+    if (parameter === undefined || extra.length > 0) return undefined;
+    const isReference = parameter.kind === 'reference';
+    const target = isReference && modifier !== undefined && isSupportedType(modifier) ? modifier : undefined;
+    if (rest.length > 0) {
+      if (!isReference || modifier !== target) return undefined;
+      const only = target ?? parameter.target;
+      const chained = this.#chain(only === undefined ? SUPPORTED_RESOURCE_TYPES : [only], rest.join('.'));
+      return chained && { parameter, values, chained };
+    }
+    if (target !== undefined) return { parameter, values, target };
+    const modifiers = SEARCH_MODIFIERS[parameter.kind];
+    if (modifier !== undefined && !modifiers.includes(modifier))
+      refuse(this.#key, `${name} takes no modifier ${modifier.slice(0, 32)}, but ${modifiers.join(', ')}`);
+    if (modifier !== 'missing') for (const value of values) createMatcher(parameter, modifier, value);
+    else if (!['true', 'false'].includes(values.join())) refuse(this.#key, `${key} takes true or false`);
+    return { parameter, values, ...(modifier !== undefined && { modifier }) };
+  }
+
+  #reverse(key: string): FhirSearchFilter | undefined {
+    const [, from = '', name = '', ...rest] = key.split(':');
+    const parameter = isSupportedType(from) ? searchParametersFor(from).get(name) : undefined;
+    if (parameter?.kind !== 'reference' || rest.length === 0)
+      return refuse(this.#key, '_has takes Type:reference:parameter, such as _has:Observation:patient:code');
+    const chained = this.#chain([from], rest.join(':'));
+    return chained && { parameter, from, chained, values: this.#values };
+  }
+
+  /** One name can be a token in one type and a date in another, so a value need only fit one of them. */
+  #chain(types: readonly string[], key: string): FhirSearchFilter['chained'] {
+    const filters = new Map<string, FhirSearchFilter>();
+    for (const type of types) {
+      try {
+        const filter = this.parse(type, key);
+        if (filter !== undefined) filters.set(type, filter);
+      } catch (error) {
+        if (types.length === 1 || !(error instanceof FhirError)) throw error;
+      }
+    }
+    return filters.size === 0 ? undefined : filters;
+  }
 }
 
 function sortOf(type: string, word: string): FhirSearchQuery['sort'][number] {
@@ -184,6 +274,7 @@ function includesOf(
     const [source = '', parameter = '', target] = text === '*' ? [type, '*'] : text.split(':');
     const isKnown =
       isSupportedType(source) &&
+      (target === undefined || elementsOf(target) !== undefined) &&
       (parameter === '*' || searchParametersFor(source).get(parameter)?.kind === 'reference');
     if (!isKnown) refuse(name, `${name} takes Type:parameter, such as Observation:encounter`);
     return { source, parameter, target, isRepeated };

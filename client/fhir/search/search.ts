@@ -1,91 +1,136 @@
-import { isObject, textOf, type JsonObject, type Resource } from '#client/clinical';
-import { dateSpans, stringValues, tokenValues } from './element-values.ts';
-import type { ChartViews } from '../account/chart-cache.ts';
-import { createMatcher, matchesAnyValue, parameterValues } from './matchers.ts';
-import {
-  parseSearchFilter,
-  type FhirSearchFilter,
-  type FhirSearchInclude,
-  type FhirSearchQuery,
-} from './query-parser.ts';
-import { searchParametersFor, type SearchParameter } from './parameters.ts';
+import { elementsOf, isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import { chartAsOf, latestUpdateMs, type ChartViews } from '../account/chart-cache.ts';
+import { withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import { isShared } from '../account/subjects.ts';
+import type { AccessScopes } from '../auth/access.ts';
 import { fhirError } from '../fhir-error.ts';
-import type { ResourceView } from '../account/resource-view.ts';
+import { splitVersion } from '../format/exact-json.ts';
+import { SUBSETTED } from '../write/meta-tags.ts';
+import { dateSpans, memberNames, numberSpan, stringValues, tokenValues } from './element-values.ts';
+import { createMatcher, foldText, matchesAnyValue, parameterValues, referencedType } from './matchers.ts';
+import { searchParametersFor, type SearchParameter } from './parameters.ts';
+import type { FhirSearchFilter, FhirSearchInclude, FhirSearchQuery } from './query-parser.ts';
 
 /** What one answer includes beside its matches. */
 const INCLUDED_MAX = 5_000;
 const ROUNDS_MAX = 5;
 
-export interface SearchMatches {
+/** One page of a list. */
+export interface Page {
+  /** The whole list, as it stood at `untilMs`. */
+  readonly all: readonly ResourceView[];
   readonly matches: readonly ResourceView[];
-  readonly included: readonly ResourceView[];
-  readonly total: number;
-  /** What was created later is on none of the pages that follow. */
   readonly untilMs: number;
 }
 
-type ResourcePredicate = (view: ResourceView) => boolean;
+export interface SearchMatches extends Page {
+  readonly included: readonly ResourceView[];
+}
+
+interface SearchContext {
+  readonly charts: ChartViews;
+  /** A chain through a type that the caller may not search is refused. */
+  readonly access: AccessScopes;
+}
+
+/** A stored resource, a contained one, or one that is about to be written. */
+type Candidate = Pick<ResourceView, 'key' | 'resource' | 'patient'>;
+type ResourcePredicate = (candidate: Candidate) => boolean;
 
 /**
  * Searches what these records hold, as http://hl7.org/fhir/R4/search.html says.
  * @param others the same question about further types @throws FhirError
  */
 export function searchCharts(
-  charts: ChartViews,
+  { charts, access }: SearchContext,
   query: FhirSearchQuery,
   others: readonly FhirSearchQuery[] = [],
 ): SearchMatches {
-  const all = [query, ...others];
-  const found = all.flatMap((one) => matchesOf(charts, one));
-  const sorted = found.toSorted(orderOf(new Map(all.map(({ type, sort }) => [type, sort]))));
-  const isCounted = query.summary === 'count';
-  const matches = isCounted ? [] : sorted.slice(query.offset, query.offset + query.count);
-  const included = includedBy(charts, matches, query);
-  return { matches, included, total: found.length, untilMs: query.untilMs ?? latestUpdateMs(found) };
-}
-
-function matchesOf(charts: ChartViews, { type, filters, untilMs }: FhirSearchQuery): ResourceView[] {
-  const tests = filters.map((filter) => filterPredicate(charts, filter));
-  const all = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
-  return (charts.size > 1 ? uniqueResources(all) : all).filter(
-    (view) => view.createdMs <= (untilMs ?? Number.POSITIVE_INFINITY) && tests.every((test) => test(view)),
+  const queries = [query, ...others];
+  const order = orderOf(new Map(queries.map(({ type, sort }) => [type, sort])));
+  const page = stablePage(charts, query, (past) =>
+    queries.flatMap((one) => findMatches({ charts: past, access }, one)).toSorted(order),
   );
+  return { ...page, included: includedBy(charts, page.matches, query) };
 }
 
-/** What is about nobody can lie in several records under one id: the newest counts. */
-function uniqueResources(all: readonly ResourceView[]): ResourceView[] {
-  const byKey = new Map<string, ResourceView>();
-  for (const view of all) {
-    const other = byKey.get(view.key);
-    if (other === undefined || other.updatedMs < view.updatedMs) byKey.set(view.key, view);
-  }
-  return [...byKey.values()];
-}
-
-export const latestUpdateMs = (all: readonly ResourceView[]): number =>
-  all.reduce((max, { createdMs }) => Math.max(max, createdMs), 0);
-
-/** The resources of the same record that a resource refers to by a parameter. */
-const referencedViews = (
+/** Cuts a page from the list as it stood for the first page, and returns the current version of each resource on it. */
+export function stablePage(
   charts: ChartViews,
-  from: ResourceView,
-  parameter: SearchParameter,
-): ResourceView[] =>
-  parameterValues(from.resource, parameter)
-    .flatMap((value) => (isObject(value) ? textOf(value['reference']) : undefined) ?? [])
-    .flatMap((key) => charts.get(from.patient)?.byKey.get(key) ?? [])
+  query: FhirSearchQuery,
+  list: (charts: ChartViews) => ResourceView[],
+): Page {
+  const untilMs = query.untilMs ?? latestUpdateMs(charts);
+  const all = list(new Map([...charts].map(([patient, chart]) => [patient, chartAsOf(chart, untilMs)])));
+  const matches = pageOf(all, query)
+    .flatMap(({ patient, key }) => charts.get(patient)?.byKey.get(key) ?? [])
+    .filter(({ isDeleted }) => !isDeleted);
+  return { all, matches, untilMs };
+}
+
+/** @throws FhirError 410 if the list of the first page cannot be rebuilt, as after an erasure */
+export function pageOf(
+  all: readonly ResourceView[],
+  { offset, count, summary, length = all.length }: FhirSearchQuery,
+): ResourceView[] {
+  if (length !== all.length)
+    throw fhirError(410, 'conflict', 'the list has changed since its first page: start again');
+  return summary === 'count' ? [] : all.slice(offset, offset + count);
+}
+
+export function findMatches(context: SearchContext, query: FhirSearchQuery): ResourceView[] {
+  const candidates = [...context.charts.values()].flatMap(({ byType }) => byType.get(query.type) ?? []);
+  return withoutCopies(candidates.filter(queryPredicate(context, query)));
+}
+
+export function queryPredicate(
+  context: SearchContext,
+  { type, filters, patients }: FhirSearchQuery,
+): ResourcePredicate {
+  const tests = filters.map((filter) => filterPredicate(context, filter));
+  return (candidate) =>
+    candidate.resource.resourceType === type &&
+    (patients?.includes(candidate.patient) ?? true) &&
+    tests.every((test) => test(candidate));
+}
+
+const referencesAt = ({ resource }: Candidate, parameter: SearchParameter): string[] =>
+  parameterValues(resource, parameter).flatMap(
+    (value) => (isObject(value) ? textOf(value['reference']) : undefined) ?? [],
+  );
+
+/** What a resource refers to by a parameter: resources of its own record, and other patients. */
+const referencedViews = (charts: ChartViews, from: Candidate, parameter: SearchParameter): ResourceView[] =>
+  referencesAt(from, parameter)
+    .map((reference) => splitVersion(reference)[0])
+    .flatMap(
+      (key) =>
+        charts.get(from.patient)?.byKey.get(key) ??
+        charts.get(key.replace('Patient/', ''))?.byKey.get(key) ??
+        [],
+    )
     .filter(({ isDeleted }) => !isDeleted);
 
-function filterPredicate(charts: ChartViews, filter: FhirSearchFilter): ResourcePredicate {
+const containedAt = (from: Candidate, parameter: SearchParameter): Candidate[] =>
+  objectsOf(from.resource['contained'])
+    .map((resource) => ({
+      key: `#${textOf(resource['id'])}`,
+      resource: resource as Resource,
+      patient: from.patient,
+    }))
+    .filter(({ key }) => referencesAt(from, parameter).includes(key));
+
+function filterPredicate(context: SearchContext, filter: FhirSearchFilter): ResourcePredicate {
   const { parameter, modifier, target, chained, values } = filter;
   if (modifier === 'missing') {
     const isWanted = values[0] === 'true';
     return ({ resource }) => matchesAnyValue(resource, parameter, () => true) !== isWanted;
   }
-  if (chained !== undefined)
-    return filter.from === undefined
-      ? chainPredicate(charts, parameter, target, chained)
-      : reverseChainPredicate(charts, parameter, filter.from, chained);
+  if (chained !== undefined) {
+    const types = [...chained.keys()];
+    if (!types.some((type) => context.access.allows(type, 's'))) context.access.require(types[0] ?? '*', 's');
+    return (filter.from === undefined ? chainPredicate : reverseChainPredicate)(context, parameter, chained);
+  }
   const tests = values.map((value) =>
     createMatcher(
       parameter,
@@ -98,46 +143,41 @@ function filterPredicate(charts: ChartViews, filter: FhirSearchFilter): Resource
   return modifier === 'not' ? (view) => !isMet(view) : isMet;
 }
 
-function chainPredicate(
-  charts: ChartViews,
-  parameter: SearchParameter,
-  target: string | undefined,
-  { name, value }: { name: string; value: string },
-): ResourcePredicate {
-  const byType = new Map<string, ResourcePredicate | undefined>();
-  const testFor = (type: string): ResourcePredicate | undefined => {
-    if (!byType.has(type)) {
-      const filter = parseSearchFilter(type, name, value, 1);
-      byType.set(type, filter && filterPredicate(charts, filter));
-    }
-    return byType.get(type);
+type Chain = NonNullable<FhirSearchFilter['chained']>;
+
+function chainPredicate(context: SearchContext, parameter: SearchParameter, chain: Chain): ResourcePredicate {
+  const tests = new Map<FhirSearchFilter, ResourcePredicate>();
+  const passes: ResourcePredicate = (candidate) => {
+    const filter = chain.get(candidate.resource.resourceType);
+    if (filter === undefined) return false;
+    const test = tests.get(filter) ?? filterPredicate(context, filter);
+    tests.set(filter, test);
+    return test(candidate);
   };
-  if (target !== undefined && testFor(target) === undefined)
-    throw fhirError(400, 'invalid', `${target} is not searched by ${name.slice(0, 64)}`);
-  return (view) =>
-    referencedViews(charts, view, parameter).some((other) => {
-      const { resourceType } = other.resource;
-      return (target === undefined || target === resourceType) && testFor(resourceType)?.(other) === true;
-    });
+  return (from) => {
+    for (const type of parameterValues(from.resource, parameter).map(referencedType))
+      if (type !== undefined && chain.has(type)) context.access.require(type, 's');
+    return [...referencedViews(context.charts, from, parameter), ...containedAt(from, parameter)].some(
+      passes,
+    );
+  };
 }
 
-/** Whether something of the type `from` that refers to a resource passes. */
+/** Whether something that refers to a resource passes. */
 function reverseChainPredicate(
-  charts: ChartViews,
+  context: SearchContext,
   parameter: SearchParameter,
-  from: string,
-  { name, value }: { name: string; value: string },
+  chain: Chain,
 ): ResourcePredicate {
-  const filter = parseSearchFilter(from, name, value, 1);
-  if (filter === undefined)
-    throw fhirError(400, 'invalid', `${from} is not searched by ${name.slice(0, 64)}`);
-  const test = filterPredicate(charts, filter);
-  const referred = [...charts.values()]
-    .flatMap(({ byType }) => byType.get(from) ?? [])
-    .filter(test)
-    .flatMap((view) => referencedViews(charts, view, parameter));
-  const found = new Set(referred);
-  return (view) => found.has(view);
+  const { charts } = context;
+  const nameOf = ({ patient, key }: Candidate): string => `${patient} ${key}`;
+  const sources = [...chain].flatMap(([type, filter]) =>
+    [...charts.values()]
+      .flatMap(({ byType }) => byType.get(type) ?? [])
+      .filter(filterPredicate(context, filter)),
+  );
+  const found = new Set(sources.flatMap((view) => referencedViews(charts, view, parameter)).map(nameOf));
+  return (candidate) => found.has(nameOf(candidate));
 }
 
 /** The newest first, unless something else is asked for; always the same order for the same record. */
@@ -169,20 +209,34 @@ function orderOf(
   };
 }
 
+/** Of several values, the one that comes first in the order that is asked for. */
 function sortKey(resource: JsonObject, parameter: SearchParameter, isDescending: boolean): number | string {
-  const { kind } = parameter;
-  const values = parameterValues(resource, parameter);
-  if (kind === 'date') {
-    const times = values.flatMap(dateSpans).map(({ fromMs, toMs }) => (isDescending ? toMs : fromMs));
-    return times.length === 0 ? '' : isDescending ? Math.max(...times) : Math.min(...times);
-  }
-  const texts = values.flatMap((value) =>
-    kind === 'token' ? tokenValues(value).flatMap(({ code }) => code ?? []) : stringValues(value),
-  );
-  return texts.toSorted()[0]?.toLowerCase() ?? '';
+  const keys = parameterValues(resource, parameter).flatMap((value): (number | string)[] => {
+    switch (parameter.kind) {
+      case 'date':
+        return dateSpans(value).map(({ fromMs, toMs }) => (isDescending ? toMs : fromMs));
+      case 'number':
+      case 'quantity': {
+        const span = numberSpan(value);
+        return span === undefined ? [] : [span.low, span.high].filter(Number.isFinite);
+      }
+      case 'token':
+        return tokenValues(value).flatMap(({ code }) => code?.toLowerCase() ?? []);
+      case 'reference':
+        return stringValues(isObject(value) ? value['reference'] : value);
+      case 'composite':
+      case 'string':
+      case 'uri': {
+        const parts =
+          isObject(value) && 'family' in value ? [value['family'], value['given']].flat() : [value];
+        return [foldText(parts.flatMap(stringValues).join(' '))];
+      }
+    }
+  });
+  return keys.toSorted((a, b) => (a < b ? -1 : 1)).at(isDescending ? -1 : 0) ?? '';
 }
 
-function includedBy(
+export function includedBy(
   charts: ChartViews,
   matches: readonly ResourceView[],
   query: FhirSearchQuery,
@@ -202,7 +256,8 @@ function includedBy(
     if (included.length > INCLUDED_MAX)
       throw fhirError(400, 'too-costly', 'too much is included: take a smaller _count');
   }
-  return included;
+  const matched = new Set(matches.map(({ key }) => key));
+  return withoutCopies(included).filter(({ key }) => !matched.has(key));
 }
 
 const parametersFor = ({ source, parameter }: FhirSearchInclude): SearchParameter[] =>
@@ -229,18 +284,35 @@ function referring(
   to: readonly ResourceView[],
   includes: readonly FhirSearchInclude[],
 ): ResourceView[] {
-  const wanted = new Set(to);
+  // A match stands for its copies in other records too.
+  const nameOf = ({ resource, patient, key }: ResourceView): string =>
+    isShared(resource) ? key : `${patient} ${key}`;
   return includes.flatMap((include) => {
+    const wanted = new Set(
+      to
+        .filter(({ key }) => include.target === undefined || key.startsWith(`${include.target}/`))
+        .map(nameOf),
+    );
     const parameters = parametersFor(include);
-    return [...new Set(to.map(({ patient }) => patient))]
-      .flatMap((patient) => charts.get(patient)?.byType.get(include.source) ?? [])
+    return [...charts.values()]
+      .flatMap(({ byType }) => byType.get(include.source) ?? [])
       .filter((view) =>
         parameters.some((parameter) =>
-          referencedViews(charts, view, parameter).some((other) => wanted.has(other)),
+          referencedViews(charts, view, parameter).some((other) => wanted.has(nameOf(other))),
         ),
       );
   });
 }
+
+/** Elements that change the meaning of the others, which a part of a resource must therefore keep. */
+const MODIFIERS = [
+  'implicitRules',
+  'modifierExtension',
+  'status',
+  'clinicalStatus',
+  'verificationStatus',
+  'doNotPerform',
+];
 
 /** A part of a resource; marked, so that nobody takes it for the whole and writes it back. */
 export function subsetResource(
@@ -249,15 +321,23 @@ export function subsetResource(
 ): Resource {
   if (summary === 'false' && elements.length === 0) return resource;
   const meta = resource['meta'] as JsonObject;
-  const tag = { system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue', code: 'SUBSETTED' };
-  const marked = { ...meta, tag: [...[meta['tag'] ?? []].flat(), tag] };
+  const marked = { ...meta, tag: [...[meta['tag'] ?? []].flat(), SUBSETTED] };
   const { text: _, ...withoutText } = resource;
   if (elements.length === 0 && summary !== 'text') return { ...withoutText, meta: marked } as Resource;
+  const type = resource.resourceType;
+  const mandatory = [...(elementsOf(type) ?? [])].flatMap(([name, { isRequired }]) =>
+    isRequired ? name : [],
+  );
+  const asked =
+    summary === 'text'
+      ? ['text']
+      : elements.map((name) => name.replace(`${type}.`, '').replace(/[.[].*/, ''));
   const kept = new Set([
     'resourceType',
     'id',
-    ...(summary === 'text' ? ['text', 'status', 'code'] : elements),
+    ...MODIFIERS,
+    ...[...mandatory, ...asked].flatMap((name) => memberNames(type, name)),
   ]);
-  const entries = Object.entries(resource).filter(([name]) => kept.has(name));
+  const entries = Object.entries(resource).filter(([name]) => kept.has(name.replace(/^_/, '')));
   return { ...Object.fromEntries(entries), resourceType: resource.resourceType, meta: marked };
 }

@@ -1,5 +1,6 @@
 import type { Resource } from '#client/clinical';
 import type { ResourceView } from '../account/resource-view.ts';
+import { historyEntry } from '../handlers/response-bundles.ts';
 import { SUBSCRIPTION_TOPIC, type SubscriptionSettings } from './subscription-parser.ts';
 
 const PROFILE = 'http://hl7.org/fhir/uv/subscriptions-backport/StructureDefinition';
@@ -52,15 +53,6 @@ export function notificationBundle(
     ],
   }));
   const status = subscriptionStatus(notified, kind, events);
-  const entryOf = ({ key, resource, kept }: ResourceView): object => ({
-    fullUrl: `${base}/${key}`,
-    ...(content === 'full-resource' ? { resource } : {}),
-    request:
-      kept.versions.length === 1
-        ? { method: 'POST', url: resource.resourceType }
-        : { method: 'PUT', url: key },
-    response: { status: kept.versions.length === 1 ? '201' : '200' },
-  });
   return {
     resourceType: 'Bundle',
     id: crypto.randomUUID(),
@@ -74,7 +66,9 @@ export function notificationBundle(
         request: { method: 'GET', url: `${notified.subscription}/$status` },
         response: { status: '200' },
       },
-      ...(content === 'empty' ? [] : changed.map(entryOf)),
+      ...(content === 'empty'
+        ? []
+        : changed.map((view) => historyEntry(base, view, content === 'full-resource'))),
     ],
   };
 }

@@ -1,14 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { isObject, type Resource } from '#client/clinical';
 import { AccessScopes } from '../auth/access.ts';
-import type { FhirAccount } from '../account/account.ts';
+import type { ChartViews } from '../account/chart-cache.ts';
+import { disclose } from '../account/disclosure.ts';
+import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError } from '../fhir-error.ts';
 import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
-import type { ReadHandlers } from '../handlers/read-handlers.ts';
-import { searchCharts } from '../search/search.ts';
-import type { ResourceView } from '../account/resource-view.ts';
+import type { FhirSearchQuery } from '../search/query-parser.ts';
+import { queryPredicate } from '../search/search.ts';
+import { versionViews, type ResourceView } from '../account/resource-view.ts';
 import { parseSubscription, requestedEndMs, type SubscriptionSettings } from './subscription-parser.ts';
 import { readSubscriptions, type StoredSubscription, type SubscriptionStore } from './subscription-store.ts';
 
@@ -31,8 +33,7 @@ export interface SubscriptionAuthorizer {
 type OffReason = 'ended' | 'subscriber-removed' | 'endpoint-not-allowed';
 
 export interface SubscriptionManagerInit {
-  readonly account: FhirAccount;
-  readonly readHandlers: ReadHandlers;
+  readonly repository: FhirRepository;
   /** To which notifications may go, besides this machine. */
   readonly origins?: readonly string[] | undefined;
   readonly store?: SubscriptionStore | undefined;
@@ -50,6 +51,8 @@ export class SubscriptionManager {
   readonly #cut = new AbortController();
   /** Subscriptions for which `onOff` was called. */
   readonly #reported = new WeakSet<StoredSubscription>();
+  /** The subscriptions that have been told of an erasure. */
+  readonly #toldErased = new WeakMap<ResourceView, Set<string>>();
   #authority: SubscriptionAuthorizer | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Block time at which there was nothing more to tell. */
@@ -75,16 +78,17 @@ export class SubscriptionManager {
     const { method, access, path, base } = request;
     const [, id, what, ...rest] = path.split('/');
     if (method === 'POST' && id === undefined) return await this.#create(request);
-    if (id === undefined) {
+    if (id === undefined && (method === 'GET' || method === 'HEAD')) {
       access.require('Subscription', 's');
-      const own = [...this.#all.values()].filter((kept) => belongsTo(kept, access));
+      const own = [...this.#all.values()].filter((kept) => access.owns(kept.principal));
       return searchset(
         own.map((kept) => ({ fullUrl: addressOf(base, kept), resource: this.#toResource(kept) })),
       );
     }
+    if (id === undefined) throw fhirError(405, 'not-supported', 'name the subscription by its id');
     access.require('Subscription', method === 'DELETE' ? 'd' : 'r');
     const kept = this.#all.get(id);
-    if (kept === undefined || !belongsTo(kept, access) || rest.length > 0)
+    if (kept === undefined || !access.owns(kept.principal) || rest.length > 0)
       throw fhirError(404, 'not-found', 'there is no such subscription');
     if (method === 'DELETE' && what === undefined) {
       this.#all.delete(id);
@@ -105,6 +109,11 @@ export class SubscriptionManager {
     request.access.require('Subscription', 'c', 'r');
     const resource = { ...parseObjectBody(request.body), resourceType: 'Subscription' as const };
     const plan = parseSubscription(resource, this.#init.origins ?? []);
+    // A filter that the scopes do not cover would never notify.
+    for (const filter of plan.filters) {
+      request.access.require(filter.type, 'r', 's');
+      queryPredicate({ charts: new Map(), access: request.access }, filter);
+    }
     const { principal } = request.access;
     const endMs = Math.min(requestedEndMs(resource), principal.endMs ?? Date.now() + LIFETIME_MS_MAX);
     if (this.#all.size >= SUBSCRIPTIONS_MAX)
@@ -116,7 +125,7 @@ export class SubscriptionManager {
       principal,
       scopes: request.access.scopes,
       ...(request.access.patient === undefined ? {} : { patient: request.access.patient }),
-      sinceMs: await this.#init.account.ledgerTimeMs(request),
+      sinceMs: await this.#init.repository.account.ledgerTimeMs(request),
       endMs,
       told: {},
       count: 0,
@@ -155,12 +164,16 @@ export class SubscriptionManager {
   async #tellAll(): Promise<void> {
     const all = [...this.#all.values()].filter((kept) => this.#review(kept));
     if (all.length === 0) return;
-    const headMs = await this.#init.account.ledgerTimeMs({ signal: this.#stopped.signal });
+    const headMs = await this.#init.repository.account.ledgerTimeMs({ signal: this.#stopped.signal });
     if (headMs === this.#seenMs && all.every(({ status }) => status === 'active')) return;
     this.#seenMs = headMs;
     for (const kept of all) {
       if (this.#stopped.signal.aborted) return;
-      await this.#tell(kept);
+      await this.#tell(kept).catch((error: unknown) => {
+        // One subscriber's filter must not hold up the others.
+        if (!(error instanceof FhirError)) throw error;
+        kept.status = 'error';
+      });
     }
   }
 
@@ -204,35 +217,44 @@ export class SubscriptionManager {
   }
 
   async #tell(kept: StoredSubscription): Promise<void> {
-    const { account, readHandlers } = this.#init;
     const allowed = this.#allowed(kept);
     if (typeof allowed === 'string') return;
     const { plan, access } = allowed;
-    const asker = { access, signal: this.#stopped.signal };
-    for (const patient of await account.patients(asker)) {
-      const chart = await readHandlers.patientChart(asker, patient).catch(unlessRefused);
+    const caller = { access, signal: this.#stopped.signal, base: kept.base, publicBase: kept.base };
+    const records = new RecordSet(this.#init.repository, caller);
+    const filters = await Promise.all(plan.filters.map((filter) => records.resolve(filter)));
+    for (const patient of await records.patients()) {
+      const own = filters.filter(({ patients }) => patients?.includes(patient) ?? true);
+      if (filters.length > 0 && own.length === 0) continue;
+      const charts = await records.searchable([patient]);
+      records.reload(patient);
+      const chart = charts.get(patient);
       // What may be missing now would be older than what was told by then.
       if (chart === undefined || !(chart.isComplete || chart.lacksKeys === true)) continue;
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
-      const fits =
-        plan.filters.length === 0
-          ? chart.all
-          : plan.filters.flatMap(
-              (query) =>
-                searchCharts(new Map([[patient, chart]]), { ...query, count: chart.all.length }).matches,
-            );
-      const changed = [...new Set(fits)]
-        .filter(({ updatedMs }) => updatedMs > sinceMs)
-        .toSorted((a, b) => a.updatedMs - b.updatedMs);
-      for (const some of blocksOf(changed)) {
+      // Nothing is left of an erased resource to test a filter on, except its type.
+      const erased = (chart.erased ?? []).filter(
+        (view) =>
+          view.updatedMs > kept.sinceMs + 1 &&
+          this.#toldErased.get(view)?.has(kept.id) !== true &&
+          (own.length === 0 || own.some(({ type }) => type === view.resource.resourceType)),
+      );
+      for (const some of [...blocksOf(erased), ...blocksOf(changesSince(sinceMs, own, { charts, access }))]) {
         // It can end or be deleted while earlier notifications are on their way.
         if (this.#stopped.signal.aborted || !this.#all.has(kept.id) || !this.#review(kept)) return;
-        const isReported = await readHandlers.auditReads(some, asker).then(() => true, unlessRefused);
+        const isReported = await disclose(records, { sent: some, named: [patient] }).then(
+          () => true,
+          unlessRefused,
+        );
         if (isReported !== true) break;
         kept.count += some.length;
         const isTaken = await this.#send(kept, plan, some);
-        if (isTaken) kept.told[patient] = some.at(-1)?.updatedMs ?? sinceMs;
-        else kept.count -= some.length;
+        if (!isTaken) kept.count -= some.length;
+        for (const view of isTaken ? some : []) {
+          if (erased.includes(view))
+            this.#toldErased.set(view, new Set(this.#toldErased.get(view)).add(kept.id));
+          else kept.told[patient] = view.updatedMs;
+        }
         kept.status = isTaken ? 'active' : 'error';
         this.#keep();
         if (!isTaken) return;
@@ -267,6 +289,25 @@ export class SubscriptionManager {
   }
 }
 
+/**
+ * The resources that changed, oldest change first. A filter counts if any version matched it: a subscriber to final results
+ * must also hear that one was corrected or withdrawn.
+ */
+function changesSince(
+  sinceMs: number,
+  filters: readonly FhirSearchQuery[],
+  context: { charts: ChartViews; access: AccessScopes },
+): ResourceView[] {
+  const tests = filters.map((filter) => queryPredicate(context, filter));
+  return [...context.charts.values()]
+    .flatMap(({ byKey }) => [...byKey.values()])
+    .filter(
+      ({ updatedMs, resource }) => updatedMs > sinceMs && context.access.allows(resource.resourceType, 'r'),
+    )
+    .filter((view) => tests.length === 0 || tests.some((test) => versionViews(view).some(test)))
+    .toSorted((a, b) => a.updatedMs - b.updatedMs);
+}
+
 /** A patient whose record is not served just now must not hold up the notifications about others. */
 function unlessRefused(error: unknown): undefined {
   if (error instanceof FhirError) return undefined;
@@ -297,7 +338,3 @@ const notifiedOf = (kept: StoredSubscription): SubscriptionState => ({
   status: kept.status,
   count: kept.count,
 });
-
-/** The holder of the server's token manages all subscriptions; everybody else sees only their own. */
-const belongsTo = ({ principal }: StoredSubscription, { principal: caller }: AccessScopes): boolean =>
-  caller.kind === 'owner' || (caller.kind === principal.kind && caller.id === principal.id);

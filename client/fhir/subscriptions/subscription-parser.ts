@@ -3,7 +3,7 @@ import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#cl
 import { parseDateSpan } from '../search/element-values.ts';
 import { fhirError } from '../fhir-error.ts';
 import { isSupportedType } from '../search/parameters.ts';
-import { parseFhirSearch, type FhirSearchQuery } from '../search/query-parser.ts';
+import { parseFhirSearch, splitUrl, type FhirSearchQuery } from '../search/query-parser.ts';
 
 /** What is new in a record, or has a new version: the one topic that there is. */
 export const SUBSCRIPTION_TOPIC = 'urn:phr-mesh:topic:record-changed';
@@ -84,8 +84,9 @@ function headersOf(value: unknown): Record<string, string> {
 }
 
 function filterIn(criterion: string): FhirSearchQuery {
-  const [type = '', query = ''] = criterion.split('?');
+  const [type, query] = splitUrl(criterion);
   if (!isSupportedType(type))
     refuse('criteria', 'a filter is a search, such as Observation?category=laboratory');
-  return parseFhirSearch(type, new URLSearchParams(query), false);
+  const filter = parseFhirSearch(type, new URLSearchParams(query), false);
+  return filter.ignored.length === 0 ? filter : refuse('criteria', 'a parameter of a filter has no value');
 }

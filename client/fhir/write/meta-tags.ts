@@ -1,21 +1,53 @@
-import { isObject, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import { isObject, objectsOf, originOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import { allowedCodes } from '../format/structure.ts';
 
 /** What this server notes on resources, in `meta.tag`, so that it lies in the record and not here. */
 const SYSTEM = 'urn:phr-mesh:fhir';
-type Mark = 'chosen-id' | 'deleted';
+const ALIAS_SYSTEM = 'urn:phr-mesh:fhir:alias';
+type Mark = 'chosen-id' | 'deleted' | 'resolved';
+
+export const SUBSETTED = {
+  system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
+  code: 'SUBSETTED',
+};
 
 const tagsOf = ({ meta }: Resource): JsonObject[] => (isObject(meta) ? objectsOf(meta['tag']) : []);
 
 const isMarked = (resource: Resource, mark: Mark): boolean =>
   tagsOf(resource).some(({ system, code }) => system === SYSTEM && code === mark);
 
-function marked(resource: Resource, mark: Mark): Resource {
-  if (isMarked(resource, mark)) return resource;
-  const { meta } = resource;
-  const tag = [...tagsOf(resource), { system: SYSTEM, code: mark }];
-  return { ...resource, meta: { ...(isObject(meta) ? meta : {}), tag } };
+function withTags({ meta, ...rest }: Resource, tag: readonly JsonObject[]): Resource {
+  const { tag: _, ...others } = isObject(meta) ? meta : {};
+  const next = tag.length === 0 ? others : { ...others, tag };
+  return Object.keys(next).length === 0 ? rest : { ...rest, meta: next };
 }
+
+export const marked = (resource: Resource, mark: Mark): Resource =>
+  isMarked(resource, mark)
+    ? resource
+    : withTags(resource, [...tagsOf(resource), { system: SYSTEM, code: mark }]);
+
+/** Callers neither see nor set the server's tags. */
+export const withoutServerTags = (resource: Resource): Resource =>
+  withTags(
+    resource,
+    tagsOf(resource).filter(({ system }) => system !== SYSTEM && system !== ALIAS_SYSTEM),
+  );
+
+export const isSubsetted = (resource: Resource): boolean =>
+  tagsOf(resource).some(({ system, code }) => system === SUBSETTED.system && code === SUBSETTED.code);
+
+/** Whether this server resolved the references. An imported export has the tag too, but it may be of another record. */
+export const isWrittenHere = (resource: Resource): boolean =>
+  isMarked(resource, 'resolved') && Object.keys(originOf(resource)).length === 0;
+
+export const aliasesOf = (resource: Resource): string[] =>
+  isWrittenHere(resource)
+    ? tagsOf(resource).flatMap(({ system, code }) => (system === ALIAS_SYSTEM ? (textOf(code) ?? []) : []))
+    : [];
+
+export const withAliases = (resource: Resource, aliases: readonly string[]): Resource =>
+  withTags(resource, [...tagsOf(resource), ...aliases.map((code) => ({ system: ALIAS_SYSTEM, code }))]);
 
 /**
  * The id that a program gave a resource when it wrote it here. Other ids come from many systems and are not unique, so those

@@ -1,157 +1,232 @@
 import { fromHex, toHex } from '#crypto';
-import { textOf, type Resource } from '#client/clinical';
-import { isLedgerRefusal, resourceRecord, type CallOptions, type UploadRecord } from '#client/sdk';
-import type { FhirAccount } from '../account/account.ts';
-import { BundleReferences, type PlannedWrite } from './bundle-references.ts';
-import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
-import { canonicalJson, parseExactJson } from '../format/exact-json.ts';
-import type { FhirCaller, FhirRequest } from '../request-response.ts';
-import { fhirError } from '../fhir-error.ts';
-import { clientAssignedId } from './meta-tags.ts';
-import { PatientMatcher } from '../account/patient-matching.ts';
-import type { ResourceView } from '../account/resource-view.ts';
-import type { ChartViews } from '../account/chart-cache.ts';
+import { ClientError, isLedgerRefusal, resourceRecord, type UploadRecord } from '#client/sdk';
+import { disclose } from '../account/disclosure.ts';
+import type { Applicant } from '../account/patient-registration.ts';
+import { underId, type RecordSet } from '../account/record-set.ts';
+import { isPlaceholder, newestVersion, NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
+import { fhirError, type FhirError } from '../fhir-error.ts';
+import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
+import { isMarkedDeleted } from './meta-tags.ts';
+import { PatientDrafts } from './patient-drafts.ts';
+import type { ResourceDraft } from './resource-draft.ts';
+import { identityOf, WriteGraph } from './write-graph.ts';
+import { locate, storedKey, WritePlanner, type PlannedWrite } from './write-plan.ts';
 
 const ATTEMPTS_MAX = 4;
 
-type Bases = Pick<FhirRequest, 'base' | 'publicBase'>;
-
-export interface ResourceWriteResult {
-  readonly view: ResourceView;
-  /** Nothing was written: the record had it already. */
-  readonly isKnown: boolean;
+/** A transaction that has passed every check. */
+export interface PreparedWrite {
+  readonly writes: readonly PlannedWrite[];
+  readonly erasures: readonly ResourceView[];
+  readonly results: ReadonlyMap<ResourceDraft, PlannedWrite | undefined>;
+  readonly applicants: readonly Applicant[];
 }
 
-/** Writes resources as records: each once, whoever sends it how often. */
-export class ResourceWriter {
-  readonly #account: FhirAccount;
+export type WriteResult =
+  | { readonly status: 200 | 201; readonly view: ResourceView }
+  | { readonly status: 204 };
 
-  constructor(account: FhirAccount) {
-    this.#account = account;
+/** Writes the resources of one request as records. The caller holds the server's write lock. */
+export class ResourceWriter {
+  readonly #records: RecordSet;
+  readonly #request: FhirRequest;
+  /** Writes that the ledger turned out to have already. */
+  readonly #repeated = new Set<PlannedWrite>();
+
+  constructor(records: RecordSet, request: FhirRequest) {
+    this.#records = records;
+    this.#request = request;
   }
 
   /**
-   * Writes all of these; up to 64 of one patient stand in the record together or not at all.
-   * @returns what each became, in their order
-   * @throws FhirError that names the element, ClientError. What was written before stays, and is known when it comes again.
+   * Checks and plans one transaction. New patients are registered last, when nothing else can refuse it.
+   * @param taken see `WritePlanner`
+   * @throws FhirError, ClientError
    */
-  async write(drafts: readonly ResourceDraft[], options: FhirCaller & Bases): Promise<ResourceWriteResult[]> {
-    const { people, matching, own } = await this.#people(drafts, options.base, options);
-    const bundle = new BundleReferences(drafts, matching, options.access.patient ?? own);
-    const plans = drafts.map((draft) => bundle.plansOf(draft).map((one) => withoutToken(one, options)));
-    const touched = [...new Set(plans.flat().map(({ patient }) => patient))];
-    const before = await this.#account.views(touched, 'all', options);
-    const planned = plans.map((group) => group.map((one) => afterDeletion(one, before)));
-    const fresh = planned.flat().filter((one) => findExisting(one, before) === undefined);
-    for (const [patient, group] of Map.groupBy(fresh, (one) => one.patient))
-      await this.#upload(patient, group, people, options);
-    const after = fresh.length === 0 ? before : await this.#account.views(touched, 'all', options);
-    return drafts.map((draft, i) => {
-      const [first] = planned[i] ?? [];
-      const view = first === undefined ? (draft.existing ?? bundle.personOf(draft)) : placeOf(first, after);
-      // The patient erased it, and whoever sends it again does not bring it back.
-      if (view === undefined) throw fhirError(410, 'deleted', 'the patient has erased this', draft.place);
-      return { view, isKnown: first === undefined || !fresh.includes(first) };
-    });
+  async prepare(sent: readonly ResourceDraft[], taken: readonly string[] = []): Promise<PreparedWrite> {
+    const records = this.#records;
+    const people = new PatientDrafts(records);
+    const isPatient = ({ resource, method }: ResourceDraft): boolean =>
+      resource.resourceType === 'Patient' && method !== 'DELETE';
+    const identified = new Map<ResourceDraft, ResourceDraft>();
+    for (const draft of sent) identified.set(draft, isPatient(draft) ? await people.identify(draft) : draft);
+    const drafts = [...identified.values()];
+    requireDistinct(drafts);
+    people.requireDistinctNumbers(drafts.filter(isPatient));
+    const strangers = drafts.filter(
+      (draft) => isPatient(draft) && (draft.existing ?? draft.replaces) === undefined,
+    );
+    const applicants = await people.applicants(
+      strangers,
+      this.#request.header('x-confirm-namesake') === 'true',
+    );
+
+    const planFor = async (accounts: readonly string[]) => {
+      const newPatients = new Map(strangers.map((draft, i) => [draft, accounts[i] ?? `applicant-${i}`]));
+      const graph = new WriteGraph(records, people, drafts, newPatients);
+      await graph.resolve();
+      return await new WritePlanner(records, graph, taken).plan();
+    };
+    const trial = await planFor([]);
+    await this.#discloseStored(trial.results);
+    const accounts =
+      applicants.length === 0
+        ? undefined
+        : await records.repository.account.registration?.register(applicants, {});
+    const { writes, results } = accounts === undefined ? trial : await planFor(accounts);
+
+    // A transaction that deletes a resource and creates the same again leaves it in place.
+    const recreated = new Set(
+      [...results].flatMap(([{ method }, { current }]) => (method === 'POST' ? (current?.key ?? []) : [])),
+    );
+    const needed = writes.filter(
+      ({ isNeeded, resource, current }) =>
+        isNeeded && !(isMarkedDeleted(resource) && recreated.has(current?.key ?? '')),
+    );
+    const isErasure = ({ resource, patient }: PlannedWrite): boolean =>
+      isMarkedDeleted(resource) && records.isOwnAccount(patient);
+    return {
+      writes: needed.filter((write) => !isErasure(write)),
+      erasures: needed.filter(isErasure).flatMap(({ current }) => current ?? []),
+      results: new Map([...identified].map(([original, draft]) => [original, results.get(draft)])),
+      applicants,
+    };
   }
 
-  /** Who there is, with those whom a new Patient of the request has registered. */
-  async #people(
-    drafts: readonly ResourceDraft[],
-    base: string,
-    options: FhirCaller,
-  ): Promise<{ people: ChartViews; matching: PatientMatcher; own: string | undefined }> {
-    const patients = await this.#account.patients(options);
-    const people = await this.#account.views(patients, 'person', options);
-    const own = patients.find((patient) => patient === toHex(this.#account.clientFor(patient).keys.id));
-    const matching = new PatientMatcher(people, { base, own });
-    const { register } = this.#account;
-    // Who may see one patient alone creates no other.
-    if (register === undefined || options.access.patient !== undefined) return { people, matching, own };
-    const registered = new Map<Resource, string>();
-    for (const { resource, replaces, existing, place } of drafts) {
-      const isNew = resource.resourceType === 'Patient' && (replaces ?? existing) === undefined;
-      if (isNew && matching.isStranger(resource, place))
-        registered.set(resource, await register(resource, place, options));
-    }
-    if (registered.size === 0) return { people, matching, own };
-    const all = await this.#account.views(await this.#account.patients(options), 'person', options);
-    return { people: all, matching: new PatientMatcher(all, { base, own, registered }), own };
-  }
-
-  async #upload(
-    patient: string,
-    group: readonly PlannedWrite[],
-    people: ChartViews,
-    options: CallOptions,
-  ): Promise<void> {
-    const { records, keys } = this.#account.clientFor(patient);
-    const person = people.get(patient)?.byKey.get(`Patient/${patient}`)?.resource;
-    const about = { author: toHex(keys.id), patient: person };
-    const uploads = group.map((one) => uploadOf(one, about));
-    const [added, changed] = [
-      uploads.filter(({ amends }) => !amends),
-      uploads.filter(({ amends }) => amends),
+  /**
+   * Up to 64 resources of one patient are stored together or not at all. The write goes on if the caller disconnects, so
+   * that the lock is held until its outcome is known.
+   * @throws FhirError, ClientError. What was written before a failure stays, and is recognised when it comes again.
+   */
+  async commit(prepared: readonly PreparedWrite[]): Promise<void> {
+    const { account, shared } = this.#records.repository;
+    const nameOf = ({ patient, current, resource }: PlannedWrite): string =>
+      `${patient} ${current?.key ?? storedKey(resource)}`;
+    // Entries of a batch can each need a copy of the same shared resource.
+    const writes = [
+      ...new Map(prepared.flatMap((one) => one.writes).map((write) => [nameOf(write), write])).values(),
     ];
-    const id = fromHex(patient);
-    for (let attempt = 1; ; attempt += 1) {
-      const fresh = await this.#account.unanchored(patient, added, options);
-      try {
-        const sent = [...fresh, ...changed];
-        const uploaded =
-          sent.length === 0 ? [] : await records.upload({ patient: id, records: sent }, options);
-        for (const [i, { recordId }] of uploaded.entries())
-          this.#account.remember(patient, recordId, sent[i]?.resource);
-        return;
-      } catch (error) {
-        if (isLedgerRefusal(error, 'previous-amended'))
-          throw fhirError(409, 'conflict', 'somebody else has just changed it: read it again');
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
+    const erasures = prepared.flatMap((one) => one.erasures);
+    const byPatient = Map.groupBy(writes, ({ patient }) => patient);
+    const unfiled = byPatient.get(NO_PATIENT) ?? [];
+    byPatient.delete(NO_PATIENT);
+    if (unfiled.some(({ resource }) => !isMarkedDeleted(resource))) shared?.requireRoom();
+    try {
+      const uploads = new Map<string, UploadRecord[]>();
+      for (const [patient, group] of byPatient) uploads.set(patient, await this.#uploadsOf(patient, group));
+      if (uploads.size > 1) for (const [patient, group] of uploads) await this.#requireKeys(patient, group);
+      for (const [patient, group] of uploads) await this.#upload(patient, group);
+      for (const { resource, patient } of writes) {
+        // A file leaves the store when it is deleted or has reached a record.
+        if (resource.resourceType === 'Binary' && (patient !== NO_PATIENT || isMarkedDeleted(resource)))
+          await shared?.delete(storedKey(resource));
+        else if (patient === NO_PATIENT) await shared?.put(resource);
       }
+      for (const { patient, kept } of erasures)
+        await account.clientFor(patient).erasure.erase(
+          fromHex(patient),
+          kept.versions.flatMap(({ hit }) => hit?.recordId ?? []),
+        );
+      account.registration?.finish(prepared.flatMap(({ applicants }) => applicants));
+    } finally {
+      for (const { patient } of [...writes, ...erasures]) this.#records.reload(patient);
+    }
+  }
+
+  /** What became of a draft after `commit`. */
+  async resultOf({ results }: PreparedWrite, draft: ResourceDraft): Promise<WriteResult> {
+    if (draft.method === 'DELETE') return { status: 204 };
+    const write = results.get(draft);
+    const view = write && locate(write, await this.#records.chart(write.patient));
+    if (write === undefined || view === undefined) throw erased(draft.place);
+    const { current, isNeeded } = write;
+    const wasAbsent = current === undefined || current.isDeleted || isPlaceholder(current);
+    const isCreated = isNeeded && wasAbsent && draft.replaces === undefined && !this.#repeated.has(write);
+    return { status: isCreated ? 201 : 200, view: underId(view, draft.id) };
+  }
+
+  /** An answer that has more than the caller sent is a disclosure. */
+  async #discloseStored(results: ReadonlyMap<ResourceDraft, PlannedWrite>): Promise<void> {
+    const sent = [...results].flatMap(([{ existing, replaces, resource }, { current }]) => {
+      const isRevised = replaces === undefined && current !== undefined && current.kept.versions.length > 1;
+      return (existing !== undefined || isRevised) &&
+        shouldReturnResource(this.#request, resource.resourceType)
+        ? (current ?? [])
+        : [];
+    });
+    await disclose(this.#records, { sent });
+  }
+
+  /** @throws FhirError 410 for what the patient has erased: sending it again does not bring it back */
+  async #uploadsOf(patient: string, writes: readonly PlannedWrite[]): Promise<UploadRecord[]> {
+    const { keys } = this.#records.repository.account.clientFor(patient);
+    const person = (await this.#records.chart(patient))?.byKey.get(`Patient/${patient}`)?.resource;
+    const uploads = new Map(
+      writes.map((write) => {
+        const hit = write.current && newestVersion(write.current.kept).hit;
+        const record = resourceRecord(write.resource, { author: toHex(keys.id), patient: person });
+        return [write, { ...record, ...(hit && { amends: { recordId: hit.recordId, header: hit.header } }) }];
+      }),
+    );
+    const fresh = await this.#unanchored(patient, [...uploads.values()]);
+    const freshBytes = new Set(fresh.map(({ resource }) => resource));
+    if (fresh.length < uploads.size) this.#records.reload(patient);
+    for (const [write, { resource }] of uploads) {
+      if (freshBytes.has(resource)) continue;
+      const there = locate(write, await this.#records.chart(patient));
+      if (there === undefined || isPlaceholder(there)) throw erased(write.place);
+      this.#repeated.add(write);
+    }
+    return fresh;
+  }
+
+  async #unanchored(patient: string, uploads: readonly UploadRecord[]): Promise<UploadRecord[]> {
+    const added = await this.#records.repository.account.unanchored(
+      patient,
+      uploads.filter(({ amends }) => !amends),
+      {},
+    );
+    return [...added, ...uploads.filter(({ amends }) => amends)];
+  }
+
+  /** Missing keys for one patient must be noticed before another's records are written. */
+  async #requireKeys(patient: string, uploads: readonly UploadRecord[]): Promise<void> {
+    const { records } = this.#records.repository.account.clientFor(patient);
+    for (const [category, group] of Map.groupBy(uploads, (upload) => upload.category))
+      if (!(await records.canWrite(fromHex(patient), { category, months: group.map(({ month }) => month) })))
+        throw new ClientError('no-access', { what: 'no seed' });
+  }
+
+  async #upload(patient: string, uploads: readonly UploadRecord[], attempt = 1): Promise<void> {
+    if (uploads.length === 0) return;
+    const { account } = this.#records.repository;
+    try {
+      const uploaded = await account
+        .clientFor(patient)
+        .records.upload({ patient: fromHex(patient), records: uploads });
+      for (const [i, { recordId }] of uploaded.entries())
+        account.remember(patient, recordId, uploads[i]?.resource);
+    } catch (error) {
+      if (isLedgerRefusal(error, 'previous-amended'))
+        throw fhirError(409, 'conflict', 'somebody else has just changed it: read it again');
+      if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
+      await this.#upload(patient, await this.#unanchored(patient, uploads), attempt + 1);
     }
   }
 }
 
-/** A caller copies links from its answers into resources, such as an attachment's `url`. Its token must not be stored. */
-function withoutToken(planned: PlannedWrite, { base, publicBase }: Bases): PlannedWrite {
-  if (base === publicBase) return planned;
-  const text = JSON.stringify(planned.resource).replaceAll(base, () => publicBase);
-  return { ...planned, resource: parseExactJson(text) as Resource };
-}
+const erased = (place: string): FhirError =>
+  fhirError(410, 'deleted', `${place}: the patient has erased this`, place);
 
-function placeOf(
-  { patient, resource, replaces }: PlannedWrite,
-  charts: ChartViews,
-): ResourceView | undefined {
-  const chart = charts.get(patient);
-  if (replaces !== undefined) return chart?.byKey.get(replaces.key);
-  const key = `${resource.resourceType}/${textOf(resource['id'])}`;
-  return clientAssignedId(resource) === undefined ? chart?.byOwnKey.get(key) : chart?.byKey.get(key);
-}
-
-/** The ledger takes a record once, so what was deleted comes back as its next version. */
-function afterDeletion(planned: PlannedWrite, charts: ChartViews): PlannedWrite {
-  const there = planned.replaces === undefined ? placeOf(planned, charts) : undefined;
-  return there?.isDeleted === true ? { ...planned, replaces: there } : planned;
-}
-
-/** What the record has of it already: the same statement, or this very version. */
-function findExisting(planned: PlannedWrite, charts: ChartViews): ResourceView | undefined {
-  const now = placeOf(planned, charts);
-  if (now === undefined || planned.replaces === undefined) return now;
-  const isSame =
-    canonicalJson(withoutServerMetadata(now.resource)) ===
-    canonicalJson(withoutServerMetadata(planned.resource));
-  return isSame ? now : undefined;
-}
-
-function uploadOf(
-  { resource, replaces }: PlannedWrite,
-  about: { author: string; patient: unknown },
-): UploadRecord {
-  const hit = replaces?.kept.versions.at(-1)?.hit;
-  return {
-    ...resourceRecord(resource, about),
-    ...(hit === undefined ? {} : { amends: { recordId: hit.recordId, header: hit.header } }),
-  };
+/** A transaction changes a resource at most once: http://hl7.org/fhir/R4/http.html#trules */
+function requireDistinct(drafts: readonly ResourceDraft[]): void {
+  const changed = new Set<string>();
+  for (const { replaces, id, resource, place } of drafts) {
+    const names = new Set([replaces && identityOf(replaces), id && `${resource.resourceType}/${id}`]);
+    for (const name of [...names].filter((one) => one !== undefined)) {
+      if (changed.has(name))
+        throw fhirError(400, 'duplicate', `${place} is changed twice in one transaction`, place);
+      changed.add(name);
+    }
+  }
 }

@@ -89,8 +89,8 @@ function withProfile(stored: Resource, { name, gender, birthDate, identifier }: 
     ...stored,
     identifier: numbers.length === 0 ? undefined : numbers,
     name: [...objectsOf(name), ...objectsOf(stored['name']).filter(({ use }) => use !== 'official')],
-    gender,
-    birthDate,
+    gender: gender ?? stored['gender'],
+    birthDate: birthDate ?? stored['birthDate'],
   };
 }
 

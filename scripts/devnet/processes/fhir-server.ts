@@ -64,7 +64,21 @@ export async function startFhir(
     '--codes',
     codes,
   ];
-  const id = spawnPhr(dataDir, NAME, ['fhir', '--node', nodeUrl, ...person, ...listen, ...office]);
+  const matching = [
+    '--number-system',
+    'urn:phr-mesh:clinic',
+    '--shared',
+    join(nodeFiles(dataDir, NAME).directory, 'shared'),
+  ];
+  const id = spawnPhr(dataDir, NAME, [
+    'fhir',
+    '--node',
+    nodeUrl,
+    ...person,
+    ...listen,
+    ...office,
+    ...matching,
+  ]);
   recordProcess(dataDir, NAME, id);
   const isReady = await poll(
     async () => {

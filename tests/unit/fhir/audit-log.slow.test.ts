@@ -40,16 +40,16 @@ async function scene(rules = RULES_KNOWN) {
     (await maria.audit.whoHasSeen(patient)).lines
       .filter((line) => line.action === action)
       .flatMap(({ records }) => records.map(toHex).toSorted());
-  return { ...clinic, patient, result, allergy, both: [result, allergy].toSorted(), serve, named };
+  return { ...clinic, patient, result, allergy, serve, named };
 }
 
 describe('a doctor’s FHIR server', () => {
   it('gives out no record of a suspended patient without a line in her list', async () => {
-    const { administrators, patient, both, serve, named } = await scene();
+    const { administrators, patient, result, serve, named } = await scene();
     await administrators[0]!.people.suspend(patient);
     expect((await serve()('GET', 'Observation')).body.total).toBe(1);
     await administrators[0]!.people.reinstate(patient);
-    expect(await named()).toEqual(both);
+    expect(await named()).toEqual([result]);
   });
 
   it('refuses a suspended patient under earlier rules, and says that a search of all patients is incomplete', async () => {
@@ -108,19 +108,19 @@ describe('a doctor’s FHIR server', () => {
   });
 
   it('reads without a quorum only with a queue on disk, which its next start sends', async () => {
-    const { network, maria, alice, patient, both, serve, named } = await scene();
+    const { network, maria, alice, patient, result, serve, named } = await scene();
     const directory = mkdtempSync(join(tmpdir(), 'phr-audit-queue-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     const start = () => serve(network.client(alice.keys, { reportStore: openOfflineDirectory(directory) }));
     network.tampering = { isStopped: true };
     expect(await failureCode(serve()('GET', 'Observation'))).toBe('no-quorum');
     expect(responseResources(await start()('GET', 'Observation'))).toHaveLength(1);
-    expect(readdirSync(directory)).toHaveLength(2);
+    expect(readdirSync(directory)).toHaveLength(1);
     network.tampering = {};
     await maria.care.endAssignment(patient, alice.keys.id);
     expect(await named()).toEqual([]);
     start();
     await until(() => expect(readdirSync(directory)).toEqual([]));
-    expect(await named()).toEqual(both);
+    expect(await named()).toEqual([result]);
   });
 });

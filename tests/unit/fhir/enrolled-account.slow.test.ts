@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { derivePersonKeys } from '#crypto';
+import { derivePersonKeys, toHex } from '#crypto';
 import { deviceAnswer } from '#client/sdk';
 import { runCli } from '#cli';
 import { ENROLLED_SCOPES, EnrolledAccount, FhirRouter } from '#client/fhir';
 import { openClinic, selectAllRecords } from '../sdk/support/clinic.ts';
 import { fetchUrl } from '../sdk/support/fake-responses.ts';
 import { GATEWAY_FIXTURE_PASSPHRASE, GatewayFixture } from '../gateway/gateway-fixture.ts';
-import { createRouterCaller, responseEntries } from './router-fixture.ts';
+import { createRouterCaller, createTestRouter, responseEntries } from './router-fixture.ts';
 import { until } from '../../until.ts';
 
 const SYSTEM = 'urn:hospital:patients';
@@ -42,7 +42,13 @@ describe('a system of the hospital that patients have enrolled', () => {
       const enrolment = { number: 'mrn-7', patient, client: network.client(keys) };
       const account = new EnrolledAccount([enrolment], SYSTEM);
       return createRouterCaller(
-        new FhirRouter({ account, scopes: ENROLLED_SCOPES, version: '1', onFailure: () => undefined }),
+        new FhirRouter({
+          account,
+          numberSystems: [SYSTEM],
+          scopes: ENROLLED_SCOPES,
+          version: '1',
+          onFailure: () => undefined,
+        }),
       );
     };
     const call = open();
@@ -59,6 +65,19 @@ describe('a system of the hospital that patients have enrolled', () => {
     expect(again.map(({ response }) => response.location)).toEqual(
       first.map(({ response }) => response.location),
     );
+
+    expect(again.map(({ response }) => response.status)).toEqual(['200 OK', '200 OK']);
+    const doctor = createRouterCaller(createTestRouter(alice));
+    expect((await doctor('GET', `Observation?patient=${toHex(patient)}`)).body.total).toBe(3);
+    // It cannot store her name, and says so unless the Patient is only there to be matched.
+    const body = {
+      resourceType: 'Patient',
+      identifier: [{ system: SYSTEM, value: 'mrn-7' }],
+      name: [{ family: 'Berg' }],
+    };
+    await expect(call('POST', 'Patient', { body })).rejects.toMatchObject({ status: 409 });
+    const headers = { 'if-none-exist': `identifier=${SYSTEM}|mrn-7` };
+    expect((await call('POST', 'Patient', { body, headers })).status).toBe(200);
 
     const wanted = { ...selectAllRecords(patient), keywords: '*' } as const;
     const { hits } = await alice.records.search(wanted);

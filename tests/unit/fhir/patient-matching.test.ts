@@ -51,7 +51,7 @@ beforeAll(async () => {
 describe('whose a resource is that comes through the FHIR server', () => {
   it.each([
     ['a number that two patients have', { reference: 'Patient?identifier=urn:insurance|F-1' }, 412],
-    ['that number as an identifier', { identifier: FAMILY }, 412],
+    ['that number as an identifier', { identifier: FAMILY }, 422],
     [
       'the address of one and the number of another',
       { reference: 'Patient?identifier=urn:hospital|1', identifier: number('2') },
@@ -103,7 +103,7 @@ describe('whose a resource is that comes through the FHIR server', () => {
         {
           fullUrl: patient,
           resource: { resourceType: 'Patient', birthDate, identifier: [number('2')] },
-          request: { method: 'POST', url: 'Patient' },
+          request: { method: 'POST', url: 'Patient', ifNoneExist: 'identifier=urn:hospital|2' },
         },
         {
           resource: glucose({ subject: { reference: patient }, effectiveDateTime: birthDate }),

@@ -54,7 +54,8 @@ describe('a program that creates patients', () => {
     expect(
       (await call('GET', 'Patient?family=smith&birthdate=1974-12-25')).body.entry?.[0]?.resource.id,
     ).toBe(id);
-    expect(await post(JOHN)).toMatchObject({ status: 200, body: { id } });
+    // Without a number, equal details do not prove that it is the same person.
+    expect((await catchFhirError(post(JOHN))).status).toBe(409);
     // The patient takes the account over with the code, and has the whole record.
     const [{ recoveryCode, name, ...kept }] = codes as [RegisteredPatient];
     expect([name, kept]).toEqual(['John A. Smith', { id, birthDate: '1974-12-25' }]);

@@ -162,7 +162,7 @@ describe('a record behind the FHIR server', () => {
       status: 'final',
       meta: { tag: [{ code: 'SUBSETTED' }] },
     });
-    expect(responseResources(part)[0]?.code).toBeUndefined();
+    expect(responseResources(part)[0]?.subject).toBeUndefined();
   });
 
   it('hands over everything of a patient', async () => {
@@ -276,7 +276,7 @@ describe('a record behind the FHIR server', () => {
     expect(await typesIn('Condition?_include=Condition:encounter&_include=Condition:patient')).toEqual([
       'Condition',
     ]);
-    expect((await ask('Condition?patient.gender=female')).body.total).toBe(0);
+    await expect(ask('Condition?patient.gender=female')).rejects.toMatchObject({ status: 403 });
     expect(await typesIn(`Patient/${fixture.patient}/$everything`)).toEqual(
       expect.not.arrayContaining(['Encounter', 'Observation']),
     );

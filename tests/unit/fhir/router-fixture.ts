@@ -88,13 +88,13 @@ export interface FhirFixture extends Clinic {
   call(
     method: string,
     address: string,
-    more?: { body?: unknown; headers?: Record<string, string>; scopes?: string },
+    more?: { body?: unknown; headers?: Record<string, string>; scopes?: string; client?: string },
   ): Promise<FhirTestResponse>;
 }
 
 /** A router at a client, called without HTTP. */
 export function createRouterCaller(router: FhirRouter, patient?: string): FhirFixture['call'] {
-  return async (method, address, { body, headers = {}, scopes = 'system/*.cruds' } = {}) => {
+  return async (method, address, { body, headers = {}, scopes = 'system/*.cruds', client = '' } = {}) => {
     const url = new URL(address, 'http://fhir.test/fhir/');
     const answer = await router.answer({
       method,
@@ -106,7 +106,7 @@ export function createRouterCaller(router: FhirRouter, patient?: string): FhirFi
       base: 'http://fhir.test/fhir',
       publicBase: 'http://fhir.test/fhir',
       signal: new AbortController().signal,
-      access: new AccessScopes(scopes, patient),
+      access: new AccessScopes(scopes, patient, { kind: 'system', id: client }),
       header: (name) => headers[name],
     });
     return {
@@ -133,4 +133,10 @@ const onFailure = (error: unknown): never => {
   throw error;
 };
 export const createTestRouter = (client: PhrClient, notify: FhirRouterInit['notify'] = {}): FhirRouter =>
-  new FhirRouter({ version: '1', account: new PersonAccount(client, onFailure), notify, onFailure });
+  new FhirRouter({
+    version: '1',
+    account: new PersonAccount(client, onFailure),
+    numberSystems: ['urn:hospital'],
+    notify,
+    onFailure,
+  });

@@ -248,7 +248,7 @@ describe('programs with tokens of their own', () => {
           'invalid_client',
         ]);
       }
-      const unregistered = await signIn(await proof(), 'system/*.rs');
+      const unregistered = await signIn(await proof(), 'system/Condition.rs');
       expect(await unregistered.json()).toMatchObject({ error: 'invalid_scope' });
     });
   });

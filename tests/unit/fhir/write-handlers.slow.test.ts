@@ -79,7 +79,12 @@ describe('writing through the FHIR server', () => {
   it('takes what the document posts as its example', async () => {
     const guide = readFileSync(new URL('../../../docs/FHIR.md', import.meta.url), 'utf8');
     const [, example = ''] = /-d '([^']+)'/.exec(guide) ?? [];
-    expect(await post('Observation', example.replace(/MRN-\d+/, NUMBER.value))).toMatchObject({
+    expect(
+      await post(
+        'Observation',
+        example.replace(/urn:phr-mesh:clinic\|MRN-\d+/, `${NUMBER.system}|${NUMBER.value}`),
+      ),
+    ).toMatchObject({
       status: 201,
     });
   });
@@ -182,7 +187,7 @@ describe('writing through the FHIR server', () => {
     expect(responseEntries(batch).map(({ response }) => response.status.slice(0, 3))).toEqual([
       '200',
       '422',
-      '200',
+      '422',
     ]);
   });
 

@@ -71,7 +71,11 @@ describe('taking over an account that a registrar made', () => {
         clientOf: (keys) => network.client(keys),
         keep: (patient) => (letter = patient.recoveryCode),
       });
-      await registration.register({ resourceType: 'Patient', name: [{ family: 'Smith' }] }, 'Patient', {});
+      const resource = { resourceType: 'Patient', name: [{ family: 'Smith' }] };
+      await registration.register(
+        [{ resource, place: 'Patient', numbers: [], namesakes: [], isDistinctFrom: () => false }],
+        {},
+      );
       const before = await node.connect(recoveryCodeUnlock(letter));
       await network.client(before.keys).signIn();
       const patient = before.keys.id;

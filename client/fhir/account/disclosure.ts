@@ -1,0 +1,74 @@
+/** Audit lines follow what leaves the server, and name no patient whom an answer is not about. */
+import { mapConcurrently } from '#client/sdk';
+import { FhirError } from '../fhir-error.ts';
+import { isWrittenHere } from '../write/meta-tags.ts';
+import { LINES_TOGETHER } from './account.ts';
+import { indexResources, type ChartViews } from './chart-cache.ts';
+import type { RecordSet } from './record-set.ts';
+import { newestResource, NO_PATIENT, type ResourceView } from './resource-view.ts';
+import { isShared } from './subjects.ts';
+
+/** What an answer reveals. */
+interface Revealed {
+  readonly sent: readonly ResourceView[];
+  /** Resources that the answer only counts. */
+  readonly counted?: readonly ResourceView[];
+  /** Patients whom the request names: even an empty answer says something about them. */
+  readonly named?: readonly string[] | undefined;
+}
+
+/** Must resolve before the answer leaves the server. @throws FhirError 403 if the ledger refuses a line, ClientError */
+export async function disclose(records: RecordSet, revealed: Revealed): Promise<void> {
+  const [refusal] = (await writeLines(records, revealed)).values();
+  if (refusal !== undefined) throw refusal;
+}
+
+/** Builds and discloses an answer from several records. A record whose line is refused is left out as incomplete. */
+export async function discloseAmong<T extends Revealed>(
+  records: RecordSet,
+  charts: ChartViews,
+  build: (charts: ChartViews) => T,
+): Promise<T> {
+  const allowed = new Map(charts);
+  const withheld = new Set<string>();
+  for (;;) {
+    const answer = build(allowed);
+    const refusals = await writeLines(records, {
+      ...answer,
+      named: answer.named?.filter((one) => !withheld.has(one)),
+    });
+    if (refusals.size === 0) return answer;
+    for (const [patient, refusal] of refusals) {
+      if (charts.size === 1) throw refusal;
+      withheld.add(patient);
+      allowed.set(patient, { ...indexResources([]), height: 0, isComplete: false });
+    }
+  }
+}
+
+/** @returns the refusals, by patient */
+async function writeLines(
+  { repository, caller }: RecordSet,
+  { sent, counted = [], named = [] }: Revealed,
+): Promise<Map<string, FhirError>> {
+  // The hospital's own staff and drugs say nothing about the patient whose copy was read.
+  const isPersonal = ({ resource, kept }: ResourceView): boolean =>
+    caller.access.patient !== undefined || !isShared(resource) || !isWrittenHere(newestResource(kept));
+  const patients = new Set([
+    ...named,
+    ...[...sent, ...counted].filter(isPersonal).map(({ patient }) => patient),
+  ]);
+  patients.delete(NO_PATIENT);
+  const byPatient = Map.groupBy(sent, ({ patient }) => patient);
+  const refusals = new Map<string, FhirError>();
+  const writeLine = async (patient: string): Promise<void> => {
+    try {
+      await repository.account.report(patient, byPatient.get(patient) ?? [], 'open', caller);
+    } catch (error) {
+      if (!(error instanceof FhirError)) throw error;
+      refusals.set(patient, error);
+    }
+  };
+  await mapConcurrently([...patients], writeLine, LINES_TOGETHER);
+  return refusals;
+}

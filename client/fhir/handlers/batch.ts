@@ -1,0 +1,160 @@
+/** The entries of a batch are independent, and each has its own answer: http://hl7.org/fhir/R4/http.html#brules */
+import { at, textOf } from '#client/clinical';
+import { isSharedType } from '../account/subjects.ts';
+import { fhirError, toFhirError } from '../fhir-error.ts';
+import { listReferences, splitVersion } from '../format/exact-json.ts';
+import { isByIdentifier, unstoredPredicate } from '../write/conditions.ts';
+import type { ResourceDraft } from '../write/resource-draft.ts';
+import { ResourceWriter, type PreparedWrite } from '../write/resource-writer.ts';
+import { storedKey } from '../write/write-plan.ts';
+import {
+  answeredEntry,
+  entryType,
+  isReadEntry,
+  parseWriteEntry,
+  refusedEntry,
+  writtenEntry,
+  type BundleContext,
+  type BundleEntry,
+} from './bundle-entries.ts';
+import { draftOf, type WriteRequest } from './write-handlers.ts';
+
+interface PendingEntry {
+  readonly entry: BundleEntry;
+  readonly draft: ResourceDraft;
+  readonly prepared: PreparedWrite;
+}
+
+/** @returns the entries of the response */
+export const runBatch = (context: BundleContext, entries: readonly BundleEntry[]): Promise<object[]> =>
+  new Batch(context, entries).run();
+
+/** Checks each entry on its own, and commits unrelated entries together so that they share a block. */
+class Batch {
+  readonly #context: BundleContext;
+  readonly #entries: readonly BundleEntry[];
+  readonly #writer: ResourceWriter;
+  readonly #answers = new Map<BundleEntry, object>();
+  /** Names that mean an entry to the sender, but nothing or something else on this server. */
+  readonly #unusable = new Set<string>();
+  readonly #created: string[] = [];
+  #pending: PendingEntry[] = [];
+
+  constructor(context: BundleContext, entries: readonly BundleEntry[]) {
+    this.#context = context;
+    this.#entries = entries;
+    this.#writer = new ResourceWriter(context.records, context.request);
+    for (const entry of entries) {
+      for (const url of entry.fullUrls) if (url.startsWith('urn:')) this.#unusable.add(url);
+      if (entry.call.method === 'POST') this.#unusable.add(sentKey(entry));
+    }
+  }
+
+  async run(): Promise<object[]> {
+    for (const entry of this.#entries.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+      this.#context.request.signal.throwIfAborted();
+      await this.#take(entry).catch((error: unknown) => this.#refuse(entry, error));
+    }
+    await this.#flush();
+    return this.#entries.flatMap((entry) => this.#answers.get(entry) ?? []);
+  }
+
+  async #take(entry: BundleEntry): Promise<void> {
+    const { records, route } = this.#context;
+    if (isReadEntry(entry) || (entry.call.method === 'DELETE' && entryType(entry) === 'Subscription')) {
+      await this.#flush();
+      return void this.#answers.set(entry, answeredEntry(await route(entry.call)));
+    }
+    const asked = parseWriteEntry(entry);
+    const references = [...listReferences(asked.value)].map((one) => splitVersion(records.relative(one))[0]);
+    const unusable = references.find((one) => this.#unusable.has(one));
+    if (unusable !== undefined) {
+      const reason =
+        'an entry that was refused or is not stored under that name; use a transaction for entries that depend on each other';
+      throw fhirError(
+        422,
+        'processing',
+        `${entry.place} refers to ${unusable.slice(0, 128)}, ${reason}`,
+        entry.place,
+      );
+    }
+    // These can affect any other entry.
+    const isAlone = asked.type === 'Patient' || asked.type === 'Binary' || isSharedType(asked.type);
+    if (isAlone || this.#dependsOnPending(asked, references)) await this.#flush();
+    const draft = await draftOf(records, asked);
+    if (draft === undefined) return void this.#answers.set(entry, answeredEntry({ status: 204 }));
+    const prepared = await this.#writer.prepare([draft], this.#created);
+    const result = prepared.results.get(draft);
+    if (result !== undefined && draft.method === 'POST') this.#created.push(storedKey(result.resource));
+    this.#pending.push({ entry, draft, prepared });
+    if (isAlone || draft.method === 'DELETE') await this.#flush();
+  }
+
+  #dependsOnPending(
+    { type, id, condition, value, method }: WriteRequest,
+    references: readonly string[],
+  ): boolean {
+    const keys = new Set([`${type}/${id ?? textOf(at(value, 'id'))}`, ...references]);
+    const searched = new Set(references.flatMap((one) => /^(\w+)\?/.exec(one)?.[1] ?? []));
+    if (method === 'PATCH' || (condition !== undefined && !isByIdentifier(condition))) return true;
+    const matches = condition === undefined ? () => false : unstoredPredicate(condition);
+    return this.#pending
+      .flatMap(({ prepared }) => prepared.writes)
+      .some(
+        ({ resource, current }) =>
+          keys.has(current?.key ?? storedKey(resource)) ||
+          searched.has(resource.resourceType) ||
+          matches(resource) ||
+          (current !== undefined && matches(current.resource)),
+      );
+  }
+
+  async #flush(): Promise<void> {
+    const pending = this.#pending;
+    this.#pending = [];
+    for (const group of Map.groupBy(pending, ({ prepared }) => prepared.writes[0]?.patient).values())
+      await this.#commit(group);
+  }
+
+  async #commit(group: readonly PendingEntry[]): Promise<void> {
+    try {
+      await this.#writer.commit(group.map(({ prepared }) => prepared));
+      for (const { entry, draft, prepared } of group)
+        this.#answers.set(
+          entry,
+          writtenEntry(this.#context.request, await this.#writer.resultOf(prepared, draft)),
+        );
+    } catch (error) {
+      for (const one of group) {
+        // One of them is at fault, and each alone shows which.
+        if (group.length > 1 && toFhirError(error).status < 500) await this.#commit([one]);
+        else this.#refuse(one.entry, error);
+      }
+    }
+  }
+
+  #refuse(entry: BundleEntry, error: unknown): void {
+    // While the network is away, every further entry would wait for a timeout of its own.
+    if (toFhirError(error).status === 503) throw error;
+    this.#answers.set(entry, refusedEntry(error));
+    // The id may be somebody else's here, who must not get this person's results.
+    if (entryType(entry) === 'Patient' && entry.call.method === 'PUT') this.#unusable.add(sentKey(entry));
+  }
+}
+
+const sentKey = (entry: BundleEntry): string => `${entryType(entry)}/${textOf(at(entry.value, 'id')) ?? ''}`;
+
+/**
+ * Converters of HL7 v2 send batches of updates that refer to each other by id. Patients and visits go before what is about
+ * them, and shared resources after it, when the records that need them are known.
+ */
+function rankOf(entry: BundleEntry): number {
+  const type = entryType(entry);
+  if (isReadEntry(entry)) return 7;
+  if (entry.call.method === 'DELETE') return 0;
+  if (type === 'Patient') return 1;
+  if (type === 'Encounter') return 2;
+  if (type === 'Provenance') return 4;
+  if (type === 'PractitionerRole') return 5;
+  return isSharedType(type) || type === 'Binary' ? 6 : 3;
+}

@@ -1,0 +1,128 @@
+/** The entries of a batch or transaction, and of its response. */
+import { isObject, textOf } from '#client/clinical';
+import type { RecordSet } from '../account/record-set.ts';
+import { ClientError } from '#client/sdk';
+import { FhirError, fhirError, operationOutcome, toFhirError } from '../fhir-error.ts';
+import { etagOf, shouldReturnResource, type FhirRequest, type FhirResponse } from '../request-response.ts';
+import { isSupportedType } from '../search/parameters.ts';
+import { splitUrl } from '../search/query-parser.ts';
+import { parseJsonBody, parseObjectBody } from '../write/resource-draft.ts';
+import type { WriteResult } from '../write/resource-writer.ts';
+import { locationHeader, parseWriteRequest, type WriteRequest } from './write-handlers.ts';
+
+const ENTRIES_MAX = 1_000;
+
+export interface BundleEntry {
+  /** The entry as a request of its own, without a body. */
+  readonly call: FhirRequest;
+  readonly place: string;
+  readonly value: unknown;
+  readonly fullUrls: readonly string[];
+}
+
+/** What running a Bundle takes. */
+export interface BundleContext {
+  readonly records: RecordSet;
+  readonly request: FhirRequest;
+  /** Answers an entry that writes no record. */
+  readonly route: (call: FhirRequest) => Promise<FhirResponse>;
+}
+
+export function parseRequestBundle({ records, request }: BundleContext): {
+  type: 'batch' | 'transaction';
+  entries: BundleEntry[];
+} {
+  const { resourceType, type, entry = [] } = parseObjectBody(request.body);
+  if (resourceType !== 'Bundle' || (type !== 'transaction' && type !== 'batch') || !Array.isArray(entry))
+    throw fhirError(
+      400,
+      'invalid',
+      'POST here takes a Bundle of the type transaction or batch',
+      'Bundle.type',
+    );
+  if (entry.length > ENTRIES_MAX) throw fhirError(413, 'too-costly', `at most ${ENTRIES_MAX} entries`);
+  const entries = entry.map((one: unknown, i): BundleEntry => {
+    const { request: asked, resource: value, fullUrl } = isObject(one) ? one : {};
+    const { method, url, ifMatch, ifNoneMatch, ifNoneExist } = isObject(asked) ? asked : {};
+    const place = `Bundle.entry[${i}]`;
+    if (typeof method !== 'string' || typeof url !== 'string')
+      throw fhirError(400, 'required', `${place}.request needs method and url`, `${place}.request`);
+    const [path, query] = splitUrl(records.relative(url).replace(/^\//, ''));
+    const headers: Record<string, unknown> = {
+      'if-match': ifMatch,
+      'if-none-match': ifNoneMatch,
+      'if-none-exist': ifNoneExist,
+    };
+    const header = (name: string): string | undefined => textOf(headers[name]);
+    const call = {
+      ...request,
+      method,
+      path,
+      query: new URLSearchParams(query),
+      body: new Uint8Array(),
+      header,
+    };
+    return {
+      call,
+      place: `${place}.resource`,
+      value,
+      fullUrls: typeof fullUrl === 'string' ? [fullUrl] : [],
+    };
+  });
+  return { type, entries };
+}
+
+export const isReadEntry = ({ call }: BundleEntry): boolean =>
+  call.method === 'GET' || call.method === 'HEAD';
+
+export const entryType = ({ call }: BundleEntry): string => call.path.split('/')[0] ?? '';
+
+export function parseWriteEntry(entry: BundleEntry): WriteRequest {
+  const { call, place, value, fullUrls } = entry;
+  if (!isSupportedType(entryType(entry)))
+    throw fhirError(
+      400,
+      'not-supported',
+      `${place}: a Bundle cannot write a ${entryType(entry).slice(0, 64)} here`,
+      place,
+    );
+  return parseWriteRequest(call, {
+    place,
+    fullUrls,
+    value: call.method === 'PATCH' ? patchIn(value, place) : value,
+  });
+}
+
+/** A patch comes in a Bundle as a Binary: http://hl7.org/fhir/R4/http.html#patch */
+function patchIn(value: unknown, place: string): unknown {
+  const data = isObject(value) && value['resourceType'] === 'Binary' ? textOf(value['data']) : undefined;
+  if (data !== undefined) return parseJsonBody(Buffer.from(data, 'base64'));
+  throw fhirError(400, 'required', `${place} must be a Binary with a JSON Patch in it`, place);
+}
+
+export function writtenEntry(request: FhirRequest, result: WriteResult): object {
+  if (result.status === 204) return answeredEntry(result);
+  const { view, status } = result;
+  return {
+    fullUrl: `${request.base}/${view.key}`,
+    ...(shouldReturnResource(request, view.resource.resourceType) ? { resource: view.resource } : {}),
+    response: {
+      status: status === 201 ? '201 Created' : '200 OK',
+      location: locationHeader(request.base, view),
+      etag: etagOf(view.resource),
+      lastModified: new Date(view.updatedMs).toISOString(),
+    },
+  };
+}
+
+export const answeredEntry = ({ status, resource }: FhirResponse): object => ({
+  ...(resource && { resource }),
+  response: { status: String(status) },
+});
+
+/** @throws the error itself if it is a fault of this server */
+export function refusedEntry(error: unknown): object {
+  if (!(error instanceof FhirError || error instanceof ClientError)) throw error;
+  const { status, issues } = toFhirError(error);
+  return { response: { status: String(status), outcome: operationOutcome(issues) } };
+}

@@ -1,0 +1,192 @@
+/** Decides whom each Patient in a request describes: somebody known, or somebody to register. */
+import { isObject, type JsonObject } from '#client/clinical';
+import {
+  areNamesakes,
+  DECLARE_SYSTEM,
+  PatientMatcher,
+  PatientNumbers,
+  requireSamePerson,
+  singlePatient,
+} from '../account/patient-matching.ts';
+import type { Applicant } from '../account/patient-registration.ts';
+import { LEDGER_ID, type RecordSet } from '../account/record-set.ts';
+import { isPlaceholder, isRecordOwner, type ResourceView } from '../account/resource-view.ts';
+import { fhirError, type FhirError } from '../fhir-error.ts';
+import { canonicalJson } from '../format/exact-json.ts';
+import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
+
+export class PatientDrafts {
+  readonly numbers: PatientNumbers;
+  readonly #records: RecordSet;
+  #matcher: PatientMatcher | undefined;
+
+  constructor(records: RecordSet) {
+    this.#records = records;
+    this.numbers = new PatientNumbers(records.repository.numberSystems);
+  }
+
+  /** The accounts, visible or not, that have a number in this Patient or Reference. */
+  async byNumbers(holder: JsonObject): Promise<string[]> {
+    return this.numbers.of(holder).length === 0 ? [] : (await this.#loadMatcher()).byNumbers(holder);
+  }
+
+  /** Sets `existing` or `replaces` if the Patient is known. @throws FhirError unless that is certain */
+  async identify(draft: ResourceDraft): Promise<ResourceDraft> {
+    const { resource, place, method, condition, id } = draft;
+    const named = draft.existing ?? draft.replaces;
+    if (named !== undefined && !isRecordOwner(named))
+      throw fhirError(
+        422,
+        'processing',
+        `${place}: this Patient has no account here, and is only mentioned in another's record`,
+        place,
+      );
+    if (
+      named &&
+      condition &&
+      !this.numbers.areSelectedBy(condition, named.resource) &&
+      !this.numbers.share(resource, named.resource)
+    )
+      throw fhirError(
+        412,
+        'processing',
+        `${place}: the condition may match somebody else, because ${DECLARE_SYSTEM}`,
+        place,
+      );
+    const newAlias = named === undefined ? id : undefined;
+    if (newAlias !== undefined) await this.#requireFreeAlias(newAlias, place);
+
+    const added = this.numbers
+      .of(resource)
+      .filter((identifier) => !this.numbers.share({ identifier }, named?.resource ?? {}));
+    const holders = await this.byNumbers({ identifier: added });
+    if (
+      holders.some(
+        (holder) => !this.#records.isVisible(holder) || (named !== undefined && holder !== named.patient),
+      )
+    )
+      throw fhirError(
+        409,
+        'duplicate',
+        `${place} has a number that belongs to another patient`,
+        `${place}.identifier`,
+      );
+    const patient =
+      named?.patient ?? singlePatient(holders, `${place}.identifier`) ?? (await this.#ownAccount(draft));
+    const stored = patient === undefined ? undefined : await this.#records.find('Patient', patient);
+    if (stored === undefined) return draft;
+
+    const foundBy = id === patient ? 'account' : named === undefined || id === undefined ? 'number' : 'alias';
+    requireSamePerson(resource, stored.resource, { numbers: this.numbers, foundBy, place });
+    const isOwn = this.#records.isOwnAccount(stored.patient);
+    if (draft.existing !== undefined) return { ...draft, existing: stored };
+    if (method === 'POST' && !(isOwn && isPlaceholder(stored))) {
+      if (addsNothing(draft, stored)) return { ...draft, existing: stored };
+      const advice = 'use PUT to change them, or If-None-Exist to keep them';
+      throw fhirError(409, 'duplicate', `${place}: this patient exists with other details; ${advice}`, place);
+    }
+    // With a new number or alias, she would receive what is later sent for somebody else.
+    if (
+      this.#records.caller.access.patient !== undefined &&
+      !isOwn &&
+      (added.length > 0 || newAlias !== undefined)
+    )
+      throw fhirError(
+        403,
+        'forbidden',
+        `${place}: a token for one patient cannot give her a number or an id`,
+        place,
+      );
+    return { ...draft, replaces: stored };
+  }
+
+  /** Checks the Patients that `identify` did not find against each other and against the known ones. */
+  async applicants(drafts: readonly ResourceDraft[], isNamesakeConfirmed: boolean): Promise<Applicant[]> {
+    const { repository, caller } = this.#records;
+    const applicants: Applicant[] = [];
+    for (const { resource, place } of drafts) {
+      if (repository.account.registration === undefined || caller.access.patient !== undefined)
+        throw fhirError(
+          422,
+          'not-found',
+          `${place} matches no patient and cannot be registered here; ${DECLARE_SYSTEM}`,
+          `${place}.identifier`,
+        );
+      const isOther = (other: { resource: JsonObject }): boolean =>
+        this.numbers.differ(resource, other.resource);
+      if (!applicants.filter((other) => areNamesakes(resource, other.resource)).every(isOther))
+        throw describedTwice(place);
+      const namesakes = (await this.#loadMatcher()).namesakesOf(resource);
+      const others = new Set(namesakes.filter(isOther).map(({ patient }) => patient));
+      applicants.push({
+        resource,
+        place,
+        numbers: this.numbers.of(resource),
+        namesakes: namesakes.map(({ patient }) => patient),
+        isDistinctFrom: (patient) => isNamesakeConfirmed || others.has(patient),
+      });
+    }
+    return applicants;
+  }
+
+  /** @throws FhirError if one request would give a number to two patients */
+  requireDistinctNumbers(drafts: readonly ResourceDraft[]): void {
+    const taken = new Set<string>();
+    for (const { resource, place } of drafts.filter(({ existing }) => existing === undefined))
+      for (const key of new Set(this.numbers.keysOf(resource))) {
+        if (taken.has(key)) throw describedTwice(place);
+        taken.add(key);
+      }
+  }
+
+  async #requireFreeAlias(id: string, place: string): Promise<void> {
+    if (LEDGER_ID.test(id))
+      throw fhirError(
+        404,
+        'not-found',
+        `${place}: this account number is not among the server's patients`,
+        `${place}.id`,
+      );
+    if ((await this.#loadMatcher()).hasAlias(id))
+      throw fhirError(409, 'duplicate', `${place}: this id is taken`, `${place}.id`);
+  }
+
+  /** A patient's own server believes the first Patient if her record has none, and recognises it afterwards. */
+  async #ownAccount(draft: ResourceDraft): Promise<string | undefined> {
+    const own = (await this.#records.patients()).filter((patient) => this.#records.isOwnAccount(patient));
+    const [stored] = await this.#records.people(own);
+    return stored &&
+      (isPlaceholder(stored) || (draft.resource['name'] !== undefined && addsNothing(draft, stored)))
+      ? stored.patient
+      : undefined;
+  }
+
+  async #loadMatcher(): Promise<PatientMatcher> {
+    this.#matcher ??= new PatientMatcher(
+      await this.#records.people(await this.#records.allPatients()),
+      this.numbers,
+    );
+    return this.#matcher;
+  }
+}
+
+const describedTwice = (place: string): FhirError =>
+  fhirError(
+    400,
+    'duplicate',
+    `${place} may be the same person as another Patient of this transaction`,
+    place,
+  );
+
+const addsNothing = ({ resource }: ResourceDraft, stored: ResourceView): boolean =>
+  isPartOf(withoutServerMetadata(resource), stored.resource);
+
+function isPartOf(part: unknown, whole: unknown): boolean {
+  if (Array.isArray(part))
+    return Array.isArray(whole) && part.every((one) => whole.some((other) => isPartOf(one, other)));
+  if (!isObject(part) || !isObject(whole)) return canonicalJson(part) === canonicalJson(whole);
+  // Links within a Bundle were replaced when the Patient was stored, so a repeated Bundle cannot be compared by them.
+  const isLink = (name: string, value: unknown): boolean =>
+    name === 'reference' && name in whole && typeof value === 'string' && /^urn:|\?/.test(value);
+  return Object.entries(part).every(([name, value]) => isLink(name, value) || isPartOf(value, whole[name]));
+}

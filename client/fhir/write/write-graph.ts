@@ -1,0 +1,362 @@
+/** Resolves the references in the resources of one transaction, and finds the patient of each. */
+import { parseReference, textOf, type JsonObject, type Resource } from '#client/clinical';
+import { DECLARE_SYSTEM, singlePatient } from '../account/patient-matching.ts';
+import type { RecordSet } from '../account/record-set.ts';
+import { isRecordOwner, NO_PATIENT, withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import {
+  hasSeveralSubjects,
+  isShared,
+  isSharedType,
+  subjectPathOf,
+  subjectReferences,
+} from '../account/subjects.ts';
+import { fhirError, type FhirError } from '../fhir-error.ts';
+import { canonicalJson, listReferences, splitVersion } from '../format/exact-json.ts';
+import { valuesAtPath } from '../search/element-values.ts';
+import { referencedType } from '../search/matchers.ts';
+import { isSupportedType } from '../search/parameters.ts';
+import { parseCondition, splitUrl } from '../search/query-parser.ts';
+import { conditionMatches, singleMatch, unstoredPredicate, withoutEqualShared } from './conditions.ts';
+import type { PatientDrafts } from './patient-drafts.ts';
+import { draftNames, type ResourceDraft } from './resource-draft.ts';
+
+/** Elements whose target must be about the same patient. If it is not, one of the two references is a mistake. */
+const SAME_PATIENT_PATHS = ['encounter', 'context', 'result', 'hasMember'];
+
+/** A resource that is written, or a stored one that is referred to. */
+export interface WriteNode {
+  readonly resource: Resource;
+  readonly place: string;
+  /** Absent if the resource is not changed. */
+  readonly draft?: ResourceDraft;
+  readonly stored?: ResourceView | undefined;
+  /** The target of each reference that has one on this server. */
+  readonly links: Map<string, WriteNode>;
+  /** The account that each subject's number belongs to. */
+  readonly numbered: Map<JsonObject, string>;
+  /** Whose it is; undefined for a shared resource. */
+  patient?: string | undefined;
+}
+
+export class WriteGraph {
+  readonly nodes = new Map<ResourceDraft, WriteNode>();
+  /** The only patient of a patient's own server or of a confined token. */
+  only: string | undefined;
+  readonly #records: RecordSet;
+  readonly #people: PatientDrafts;
+  readonly #byName = new Map<string, Set<WriteNode>>();
+  readonly #stored = new Map<string, WriteNode>();
+  readonly #byCondition = new Map<string, WriteNode>();
+  readonly #linked = new Set<WriteNode>();
+  readonly #deleted: ReadonlySet<string>;
+
+  /** @param newPatients the account of each Patient who is being registered */
+  constructor(
+    records: RecordSet,
+    people: PatientDrafts,
+    drafts: readonly ResourceDraft[],
+    newPatients: ReadonlyMap<ResourceDraft, string>,
+  ) {
+    this.#records = records;
+    this.#people = people;
+    this.#deleted = new Set(
+      drafts.flatMap(({ method, replaces }) => (method === 'DELETE' ? (replaces?.key ?? []) : [])),
+    );
+    for (const draft of drafts.filter(({ existing }) => existing === undefined)) {
+      const { resource, place, replaces: stored } = draft;
+      const node = {
+        ...emptyNode(resource, place),
+        draft,
+        stored,
+        patient: newPatients.get(draft) ?? ownerOf(stored),
+      };
+      this.nodes.set(draft, node);
+      if (stored !== undefined) this.#stored.set(identityOf(stored), node);
+    }
+    for (const draft of drafts)
+      if (draft.existing !== undefined) this.nodes.set(draft, this.#nodeOf(draft.existing, draft.place));
+    for (const [draft, node] of this.nodes)
+      for (const name of draftNames(draft)) this.#byName.set(name, new Set(this.#byName.get(name)).add(node));
+  }
+
+  /** The nodes that are created, changed or deleted. */
+  get written(): WriteNode[] {
+    return [...new Set(this.nodes.values())].filter(({ draft }) => draft !== undefined);
+  }
+
+  /** @throws FhirError for a reference that cannot be resolved, or a patient who is not certain */
+  async resolve(): Promise<void> {
+    const records = this.#records;
+    this.only = (await records.patients()).find(
+      (one) => one === records.caller.access.patient || records.isOwnAccount(one),
+    );
+    const nodes = this.written.filter(({ draft }) => draft?.method !== 'DELETE');
+    for (const node of nodes) {
+      await this.#linkSubjects(node);
+      for (const reference of listReferences(node.resource)) await this.#link(node, reference, node.place);
+    }
+    this.#assignPatients(nodes);
+    for (const node of nodes) {
+      this.#requirePatient(node);
+      await this.linkStored(node);
+      requireSamePatient(node);
+    }
+    for (const [draft, node] of this.nodes)
+      if (draft.existing !== undefined) await this.#requireOwnMatch(draft, node);
+  }
+
+  /** Links the remaining references to stored resources. */
+  async linkStored(node: WriteNode): Promise<void> {
+    if (this.#linked.has(node)) return;
+    this.#linked.add(node);
+    const confined = samePatientReferences(node.resource);
+    for (const reference of listReferences(node.resource)) {
+      if (node.links.has(reference)) continue;
+      const view = await this.#findStored(reference, node.patient ?? this.only, confined.has(reference));
+      if (view !== undefined) node.links.set(reference, this.#nodeOf(view, node.place));
+    }
+  }
+
+  #nodeOf(stored: ResourceView, place: string): WriteNode {
+    const node = this.#stored.get(identityOf(stored)) ?? {
+      ...emptyNode(stored.resource, place),
+      stored,
+      patient: ownerOf(stored),
+    };
+    this.#stored.set(identityOf(stored), node);
+    return node;
+  }
+
+  /** Looks in one record first. Other records are opened only for what can be copied, or if `isAnywhere`. */
+  async #findStored(
+    reference: string,
+    patient: string | undefined,
+    isAnywhere: boolean,
+  ): Promise<ResourceView | undefined> {
+    const records = this.#records;
+    const { key, type = '', server } = parseReference(records.relative(reference));
+    if (server !== undefined || !isSupportedType(type)) return undefined;
+    if (type === 'Patient') {
+      const id = await records.patientId(key.slice(type.length + 1));
+      return id === undefined ? undefined : (await records.people([id]))[0];
+    }
+    const store = isSharedType(type) || records.isVisible(NO_PATIENT) ? [NO_PATIENT] : [];
+    const [near] = await records.copies(key, [patient ?? [], store].flat());
+    if (near !== undefined || !(isAnywhere || isSharedType(type) || type === 'Binary')) return near;
+    const found = withoutCopies(await records.copies(key, await records.patients()));
+    return found.length === 1 ? found[0] : undefined;
+  }
+
+  /** Links a reference to another entry, or a conditional one. */
+  async #link(node: WriteNode, reference: string, place: string): Promise<void> {
+    if (node.links.has(reference)) return;
+    const [plain] = splitVersion(reference);
+    const relative = this.#records.relative(plain);
+    const [named, ...others] = this.#byName.get(plain) ?? this.#byName.get(relative) ?? [];
+    if (others.length > 0)
+      throw fhirError(
+        400,
+        'duplicate',
+        `${place} refers to ${plain.slice(0, 128)}, which several entries are called`,
+        place,
+      );
+    if (named !== undefined) return void node.links.set(reference, named);
+    // An imported resource keeps the conditions that it came with.
+    if (!/^[A-Z][A-Za-z]+\?/.test(relative) || listReferences(node.stored?.resource).has(reference)) return;
+    const target = this.#byCondition.get(relative) ?? (await this.#search(relative, place));
+    this.#byCondition.set(relative, target);
+    node.links.set(reference, target);
+  }
+
+  /** Conditional references are resolved last, so they also match what the transaction writes. */
+  async #search(reference: string, place: string): Promise<WriteNode> {
+    const [type, text] = splitUrl(reference);
+    const condition = parseCondition(type, text, place);
+    const stored = withoutEqualShared(await conditionMatches(this.#records, condition, this.#deleted));
+    const matches = unstoredPredicate(condition);
+    const written = this.written.filter(
+      ({ resource, draft }) => draft?.method !== 'DELETE' && matches(resource),
+    );
+    // A repeated transaction would otherwise match both its own entry and what that entry stored the first time.
+    const target = singleMatch(
+      written.length > 0 ? written : stored.map((view) => this.#nodeOf(view, place)),
+      place,
+    );
+    if (target === undefined)
+      throw fhirError(422, 'not-found', `${place}: nothing matches ${reference.slice(0, 128)}`, place);
+    if (type !== 'Patient') return target;
+    singleMatch([...new Set([target, ...stored.map((view) => this.#nodeOf(view, place))])], place);
+    if (this.#people.numbers.areSelectedBy(condition, target.resource)) return target;
+    throw fhirError(422, 'processing', `${place} may mean somebody else, because ${DECLARE_SYSTEM}`, place);
+  }
+
+  async #linkSubjects(node: WriteNode): Promise<void> {
+    const { numbers } = this.#people;
+    const place = subjectPlace(node);
+    for (const subject of subjectReferences(node.resource)) {
+      const reference = textOf(subject['reference']);
+      if (reference !== undefined) {
+        await this.#link(node, reference, place);
+        const view = node.links.has(reference)
+          ? undefined
+          : await this.#findStored(reference, node.patient, true);
+        if (view !== undefined) node.links.set(reference, this.#nodeOf(view, place));
+      }
+      if (
+        (referencedType(subject) ?? 'Patient') !== 'Patient' ||
+        keepsSubjects(node) ||
+        numbers.of(subject).length === 0
+      )
+        continue;
+      const inRequest = this.written.filter(
+        ({ resource }) => resource.resourceType === 'Patient' && numbers.share(subject, resource),
+      );
+      const holders = [
+        ...(await this.#people.byNumbers(subject)),
+        ...inRequest.flatMap(({ patient }) => patient ?? []),
+      ];
+      const target = node.links.get(reference ?? '');
+      const patient = singlePatient(
+        [...holders, ...(target?.patient === undefined ? [] : [target.patient])],
+        place,
+      );
+      if (target !== undefined && numbers.differ(subject, target.resource))
+        throw fhirError(
+          422,
+          'conflict',
+          `${place} has the id of one patient and the number of another`,
+          place,
+        );
+      if (reference !== undefined) continue;
+      if (patient === undefined || !this.#records.isVisible(patient)) throw unknownSubject(place);
+      node.numbered.set(subject, patient);
+    }
+  }
+
+  /** A resource belongs to the patient of its subject. Without a subject, it belongs to that of the entries that use it. */
+  #assignPatients(nodes: readonly WriteNode[]): void {
+    const open = nodes.filter(({ patient, resource }) => patient === undefined && !isShared(resource));
+    const usersOf = (node: WriteNode): WriteNode[] =>
+      nodes.filter((user) => [...user.links.values()].includes(node) && !subjectTargets(user).includes(node));
+    const users = new Map(
+      open.flatMap((node) =>
+        subjectReferences(node.resource).length === 0 ? [[node, usersOf(node)] as const] : [],
+      ),
+    );
+    for (let isChanged = true; isChanged;) {
+      isChanged = false;
+      for (const node of open) {
+        const implied = users
+          .get(node)
+          ?.flatMap(({ patient }) => patient ?? [])
+          .concat(this.only ?? []);
+        const patient = singlePatient(implied ?? subjectPatients(node), subjectPlace(node));
+        isChanged ||= patient !== node.patient;
+        node.patient = patient;
+      }
+    }
+  }
+
+  #requirePatient(node: WriteNode): void {
+    const { resource, stored, links } = node;
+    if (keepsSubjects(node)) return;
+    const place = subjectPlace(node);
+    const subjects = subjectReferences(resource);
+    if (stored !== undefined && isShared(stored.resource) !== isShared(resource))
+      throw fhirError(422, 'processing', `${place} cannot be added or removed: create a new resource`, place);
+    if (subjects.length === 0) {
+      if (node.patient !== undefined || isShared(resource) || resource.resourceType === 'Binary') return;
+      throw fhirError(422, 'required', `${place} is missing, so the patient is unknown`, place);
+    }
+    const patient = singlePatient(subjectPatients(node), place);
+    const isUnknownPatient = (subject: JsonObject): boolean =>
+      referencedType(subject) === 'Patient' &&
+      !node.numbered.has(subject) &&
+      !links.has(textOf(subject['reference']) ?? '');
+    if (
+      patient === undefined ||
+      (hasSeveralSubjects(resource.resourceType) && subjects.some(isUnknownPatient))
+    )
+      throw unknownSubject(place);
+    if (patient !== node.patient)
+      throw fhirError(
+        422,
+        'processing',
+        `${node.place} cannot move to another patient: delete it and create a new one`,
+        place,
+      );
+  }
+
+  /** Two laboratories can use one order number, and the second result must not be dropped as a repeat. */
+  async #requireOwnMatch({ resource, place }: ResourceDraft, match: WriteNode): Promise<void> {
+    if (subjectReferences(resource).length === 0) return;
+    const sent = emptyNode(resource, place);
+    await this.#linkSubjects(sent);
+    const patient = singlePatient(subjectPatients(sent), subjectPlace(sent));
+    if (patient === undefined) throw unknownSubject(subjectPlace(sent));
+    if (patient !== match.patient)
+      throw fhirError(
+        409,
+        'conflict',
+        `${place}: the condition matches a resource of another patient`,
+        subjectPlace(sent),
+      );
+  }
+}
+
+const emptyNode = (resource: Resource, place: string): WriteNode => ({
+  resource,
+  place,
+  links: new Map(),
+  numbered: new Map(),
+});
+
+/** All copies of a shared resource are one resource. */
+export const identityOf = ({ resource, patient, key }: ResourceView): string =>
+  isShared(resource) ? key : `${patient} ${key}`;
+
+function ownerOf(view: ResourceView | undefined): string | undefined {
+  if (view === undefined || view.patient === NO_PATIENT || isShared(view.resource)) return undefined;
+  return view.resource.resourceType !== 'Patient' || isRecordOwner(view) ? view.patient : undefined;
+}
+
+const keepsSubjects = ({ resource, stored }: WriteNode): boolean =>
+  stored !== undefined &&
+  canonicalJson(subjectReferences(resource)) === canonicalJson(subjectReferences(stored.resource));
+
+const subjectTargets = ({ resource, links }: WriteNode): WriteNode[] =>
+  subjectReferences(resource).flatMap(({ reference }) => links.get(textOf(reference) ?? '') ?? []);
+
+const subjectPatients = (node: WriteNode): string[] => [
+  ...node.numbered.values(),
+  ...subjectTargets(node).flatMap(({ patient }) => patient ?? []),
+];
+
+const subjectPlace = ({ resource, place }: WriteNode): string =>
+  `${place}.${subjectPathOf(resource.resourceType) ?? 'subject'}`;
+
+const unknownSubject = (place: string): FhirError =>
+  fhirError(
+    422,
+    'not-found',
+    `${place} names no patient whose record this client may write; ${DECLARE_SYSTEM}`,
+    place,
+  );
+
+const samePatientReferences = (resource: Resource): Set<string> =>
+  listReferences(SAME_PATIENT_PATHS.map((path) => valuesAtPath(resource, path)));
+
+function requireSamePatient({ resource, links, patient, place, stored }: WriteNode): void {
+  const confined = samePatientReferences(resource);
+  for (const reference of listReferences(stored?.resource)) confined.delete(reference);
+  for (const [reference, target] of links) {
+    const isConfined = confined.has(reference) || target.resource.resourceType === 'Binary';
+    if (isConfined && (target.patient ?? patient) !== patient)
+      throw fhirError(
+        422,
+        'conflict',
+        `${place} refers to ${reference.slice(0, 128)}, which belongs to another patient`,
+        place,
+      );
+  }
+}

@@ -1,0 +1,324 @@
+/** Turns a resolved transaction into the versions to store in each record. Nothing is written yet. */
+import { isObject, textOf, type Resource } from '#client/clinical';
+import type { ChartView } from '../account/chart-cache.ts';
+import type { RecordSet } from '../account/record-set.ts';
+import {
+  isPlaceholder,
+  newestResource,
+  newestVersion,
+  NO_PATIENT,
+  patientAliases,
+  type ResourceView,
+} from '../account/resource-view.ts';
+import { isShared, mapSubjects } from '../account/subjects.ts';
+import { fhirError } from '../fhir-error.ts';
+import { listReferences, mapReferences, parseExactJson, splitVersion } from '../format/exact-json.ts';
+import { ContentIds } from './content-id.ts';
+import {
+  aliasesOf,
+  clientAssignedId,
+  isMarkedDeleted,
+  isWrittenHere,
+  marked,
+  withAliases,
+  withClientAssignedId,
+} from './meta-tags.ts';
+import { contentOf, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
+import type { WriteGraph, WriteNode } from './write-graph.ts';
+
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/** One resource as it will lie in one record, or in the shared store. */
+export interface PlannedWrite {
+  readonly patient: string;
+  readonly resource: Resource;
+  readonly place: string;
+  /** What is there now. */
+  readonly current: ResourceView | undefined;
+  /** False if the record has it already. */
+  readonly isNeeded: boolean;
+}
+
+export interface WritePlan {
+  readonly writes: readonly PlannedWrite[];
+  /** The write that answers each draft. */
+  readonly results: ReadonlyMap<ResourceDraft, PlannedWrite>;
+}
+
+/** Where a write is found in its record. */
+export function locate(
+  { patient, resource, current }: Omit<PlannedWrite, 'place' | 'isNeeded'>,
+  chart: ChartView | undefined,
+): ResourceView | undefined {
+  if (current !== undefined) return chart?.byKey.get(current.key);
+  if (resource.resourceType === 'Patient') return chart?.byKey.get(`Patient/${patient}`);
+  return (clientAssignedId(resource) === undefined ? chart?.byOwnKey : chart?.byKey)?.get(
+    storedKey(resource),
+  );
+}
+
+export const storedKey = ({ resourceType, id }: Resource): string => `${resourceType}/${textOf(id)}`;
+
+export class WritePlanner {
+  readonly #records: RecordSet;
+  readonly #graph: WriteGraph;
+  /** The records that must hold each resource. */
+  readonly #homes = new Map<WriteNode, Set<string>>();
+  /** For new resources. A public id is the one that callers see; otherwise they see the id of the record. */
+  readonly #ids = new Map<WriteNode, { id: string; isPublic: boolean }>();
+  readonly #taken: Set<string>;
+
+  /** @param taken stored keys of the earlier entries of a batch, which an equal entry must not be merged with */
+  constructor(records: RecordSet, graph: WriteGraph, taken: Iterable<string> = []) {
+    this.#records = records;
+    this.#graph = graph;
+    this.#taken = new Set(taken);
+  }
+
+  /** @throws FhirError */
+  async plan(): Promise<WritePlan> {
+    const { written, nodes } = this.#graph;
+    for (const node of written)
+      for (const patient of await this.#requiredHomes(node)) await this.#file(node, patient);
+    for (const node of written.filter((one) => !this.#homes.has(one)))
+      await this.#file(node, this.#defaultHome(node));
+    await this.#assignIds();
+    const planned = new Map<WriteNode, PlannedWrite[]>();
+    for (const [node, homes] of this.#homes) {
+      const charts = await this.#records.charts([...homes]);
+      planned.set(
+        node,
+        [...homes].map((patient) => this.#planOne(node, patient, charts.get(patient))),
+      );
+    }
+    const results = new Map<ResourceDraft, PlannedWrite>();
+    for (const [draft, node] of nodes) {
+      const { stored: current, resource, place } = node;
+      const [first] = planned.get(node) ?? [];
+      // A Binary leaves the store when it is filed, and every other match stays where it is.
+      if (first !== undefined && (node.draft !== undefined || resource.resourceType === 'Binary'))
+        results.set(draft, first);
+      else if (current !== undefined)
+        results.set(draft, { patient: current.patient, resource, place, current, isNeeded: false });
+    }
+    return { writes: [...planned.values()].flat(), results };
+  }
+
+  /** The record of its patient, or every record that holds a copy or waits for one. */
+  async #requiredHomes({ patient, stored, resource, draft, place }: WriteNode): Promise<string[]> {
+    if (patient !== undefined) return [patient];
+    const records = this.#records;
+    if (stored !== undefined) {
+      const homes = [
+        stored,
+        ...(await records.copies(stored.key)).filter((copy) => isShared(copy.resource)),
+      ].map((copy) => copy.patient);
+      if (homes.every((home) => records.isVisible(home))) return homes;
+      throw fhirError(
+        403,
+        'forbidden',
+        `${place} is shared with other records, so a token for one patient cannot change it`,
+        place,
+      );
+    }
+    if (draft?.id === undefined) return [];
+    const key = `${resource.resourceType}/${draft.id}`;
+    const charts = await records.charts(await records.patients());
+    const waiting = [...charts].flatMap(([home, chart]) => (indexOf(chart).references.has(key) ? home : []));
+    // The store keeps the original, which outlives any patient's stay.
+    const isStored =
+      isShared(resource) && records.repository.shared !== undefined && this.#graph.only === undefined;
+    return isStored ? [NO_PATIENT, ...waiting] : waiting;
+  }
+
+  /** For a shared resource or a Binary that nothing refers to. */
+  #defaultHome({ resource, place }: WriteNode): string {
+    const { only, nodes } = this.#graph;
+    const [patient = only, ...others] = new Set([...nodes.values()].flatMap((node) => node.patient ?? []));
+    if (patient !== undefined && others.length === 0 && isShared(resource)) return patient;
+    if (this.#records.repository.shared !== undefined) return NO_PATIENT;
+    const advice =
+      'send it in a transaction with a resource that refers to it, or start the server with --shared';
+    throw fhirError(422, 'required', `${place} belongs to no patient: ${advice}`, place);
+  }
+
+  /** Puts a resource into a record, with the shared resources and files that it refers to. */
+  async #file(node: WriteNode, patient: string): Promise<void> {
+    const homes = this.#homes.get(node) ?? new Set();
+    if (homes.has(patient)) return;
+    this.#homes.set(node, homes.add(patient));
+    if (homes.size > 1 && !isShared(node.resource))
+      throw fhirError(
+        422,
+        'conflict',
+        `${node.place}: the records of several patients refer to one ${node.resource.resourceType}`,
+        node.place,
+      );
+    if (patient === NO_PATIENT || node.draft?.method === 'DELETE') return;
+    await this.#graph.linkStored(node);
+    for (const target of node.links.values()) {
+      const isLooseFile =
+        target.resource.resourceType === 'Binary' && target.patient === undefined && !isShared(node.resource);
+      const isGone =
+        target.draft === undefined ? target.stored?.isDeleted === true : target.draft.method === 'DELETE';
+      if ((isShared(target.resource) || isLooseFile) && !isGone) await this.#file(target, patient);
+    }
+  }
+
+  async #assignIds(): Promise<void> {
+    const contentIds = new ContentIds([...this.#graph.nodes.keys()]);
+    // The id of a record is known only after the write, so what another record refers to needs an id of its own.
+    const usedElsewhere = new Set(
+      [...this.#homes].flatMap(([{ links }, homes]) =>
+        [...links.values()].filter((target) =>
+          [...homes].some((home) => this.#homes.get(target)?.has(home) === false),
+        ),
+      ),
+    );
+    for (const [node, homes] of this.#homes) {
+      const { draft, stored, resource } = node;
+      const type = resource.resourceType;
+      if (draft === undefined || (stored !== undefined && !isPlaceholder(stored))) continue;
+      const [home = NO_PATIENT] = homes;
+      // The same file, such as a blank form, may be sent for two patients.
+      const given = draft.id ?? (type === 'Binary' && home === NO_PATIENT ? crypto.randomUUID() : undefined);
+      if (given !== undefined && type !== 'Patient') {
+        this.#ids.set(node, { id: given, isPublic: true });
+        continue;
+      }
+      const isPublic =
+        type !== 'Patient' && (homes.size > 1 || home === NO_PATIENT || usedElsewhere.has(node));
+      const chart = await this.#records.chart(home);
+      for (const id of contentIds.candidates(draft, [...homes].toSorted().join(' '))) {
+        const key = `${type}/${id}`;
+        const earlier = chart?.byOwnKey.get(key);
+        // A new prescription must not be linked to a drug that was edited after it was first sent.
+        const isEdited = isShared(resource) && (earlier?.kept.versions.length ?? 1) > 1;
+        if (this.#taken.has(key) || isEdited) continue;
+        this.#taken.add(key);
+        this.#ids.set(
+          node,
+          isPublic && earlier ? { id: String(earlier.resource['id']), isPublic } : { id, isPublic },
+        );
+        break;
+      }
+    }
+  }
+
+  #planOne(node: WriteNode, patient: string, chart: ChartView | undefined): PlannedWrite {
+    const { draft, stored, place } = node;
+    const replaced = stored && chart?.byKey.get(stored.key);
+    const resource = this.#withIdentity(node, this.#contentFor(node, patient, chart), replaced);
+    const current = locate({ patient, resource, current: replaced }, chart);
+    const planned = { patient, resource, place, current };
+    // With a time in it, a copy can be made again after the patient has erased an earlier one.
+    if (draft === undefined)
+      return { ...planned, resource: withTime(resource), isNeeded: current === undefined };
+    if (current === undefined || isPlaceholder(current)) return { ...planned, isNeeded: true };
+    // The ledger takes a record once, so what was deleted comes back as its next version.
+    const isNeeded = stored === undefined ? current.isDeleted : differs(resource, current);
+    if (isNeeded && patient !== NO_PATIENT && newestVersion(current.kept).hit === undefined)
+      throw fhirError(
+        409,
+        'not-supported',
+        `${place} stands for an uploaded file, which cannot be changed over FHIR`,
+        place,
+      );
+    // Of several Patients in a record, the pages show the one with the latest time.
+    return {
+      ...planned,
+      isNeeded,
+      resource: resource.resourceType === 'Patient' ? withTime(resource) : resource,
+    };
+  }
+
+  #contentFor(node: WriteNode, patient: string, chart: ChartView | undefined): Resource {
+    const named = mapSubjects(node.resource, (subject) =>
+      node.numbered.has(subject)
+        ? { ...subject, reference: `Patient/${node.numbered.get(subject)}` }
+        : subject,
+    );
+    const content = mapReferences(withoutServerMetadata(named), (reference) => {
+      const relative = this.#records.relative(reference);
+      const [plain, version] = splitVersion(relative);
+      const target = node.links.get(reference);
+      // Clients fetch an attachment by its full address.
+      if (relative !== reference && plain.startsWith('Binary/') && target?.draft?.method !== 'POST')
+        return reference;
+      return target === undefined
+        ? relative
+        : this.#nameOf(target, patient === NO_PATIENT || version !== '' ? undefined : chart) + version;
+    });
+    // A caller copies links from its answers into resources, and its token must not be stored.
+    const { base, publicBase } = this.#records.caller;
+    return (
+      base === publicBase
+        ? content
+        : parseExactJson(JSON.stringify(content).replaceAll(base, () => publicBase))
+    ) as Resource;
+  }
+
+  /** Within a record, the stored UUID is the name that the pages and exports can resolve too. */
+  #nameOf(target: WriteNode, chart: ChartView | undefined): string {
+    const { resource, stored, patient } = target;
+    if (resource.resourceType === 'Patient') return stored?.key ?? `Patient/${patient}`;
+    if (stored !== undefined) return (chart && indexOf(chart).uuids.get(stored.key)) ?? stored.key;
+    const { id, isPublic = false } = this.#ids.get(target) ?? {};
+    return isPublic ? `${resource.resourceType}/${id}` : `urn:uuid:${id}`;
+  }
+
+  /** Adds the stored id and the server's tags. */
+  #withIdentity(node: WriteNode, content: Resource, replaced: ResourceView | undefined): Resource {
+    const { draft, stored, patient } = node;
+    const before = replaced && newestResource(replaced.kept);
+    const { id, isPublic } = this.#ids.get(node) ?? {
+      id: textOf(before?.['id']) ?? String(stored?.resource['id']),
+      isPublic: before === undefined || clientAssignedId(before) !== undefined,
+    };
+    const resource = marked({ ...content, id }, 'resolved');
+    if (resource.resourceType === 'Patient' && draft?.method !== 'DELETE') {
+      const aliases = new Set([...(stored === undefined ? [] : patientAliases(stored)), draft?.id]);
+      return withAliases(
+        resource,
+        [...aliases].filter((alias) => alias !== undefined).filter((alias) => alias !== patient),
+      );
+    }
+    const identified = isPublic ? withClientAssignedId(resource, id) : resource;
+    return draft?.method === 'DELETE' ? marked(identified, 'deleted') : identified;
+  }
+}
+
+const differs = (planned: Resource, current: ResourceView): boolean =>
+  isMarkedDeleted(planned) !== current.isDeleted ||
+  aliasesOf(planned).length !== patientAliases(current).length ||
+  contentOf(current.link(planned)) !== contentOf(current.resource);
+
+const withTime = ({ meta, ...rest }: Resource): Resource => ({
+  ...rest,
+  meta: { ...(isObject(meta) && meta), lastUpdated: new Date().toISOString() },
+});
+
+interface ChartIndex {
+  /** What the resources that were written here refer to. */
+  readonly references: ReadonlySet<string>;
+  /** By key, for resources that are stored under a UUID which is not their public id. */
+  readonly uuids: ReadonlyMap<string, string>;
+}
+
+const indexes = new WeakMap<ChartView['all'], ChartIndex>();
+
+function indexOf({ all, byKey }: ChartView): ChartIndex {
+  const known = indexes.get(all);
+  if (known !== undefined) return known;
+  const written = all.map(({ kept }) => newestResource(kept)).filter(isWrittenHere);
+  const uuids = new Map<string, string>();
+  for (const [id, [view, ...others]] of Map.groupBy(
+    byKey.values(),
+    ({ kept }) => textOf(newestResource(kept)['id']) ?? '',
+  ))
+    if (view !== undefined && others.length === 0 && UUID.test(id) && view.resource['id'] !== id)
+      uuids.set(view.key, `urn:uuid:${id}`);
+  const index = { references: listReferences(written), uuids };
+  indexes.set(all, index);
+  return index;
+}

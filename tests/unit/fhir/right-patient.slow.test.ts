@@ -1,0 +1,296 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { fromHex, toHex } from '#crypto';
+import { ClientError, updateOwner, writeOwnerOnce } from '#client/sdk';
+import { IDENTITY_EVALUATIONS_PER_HOUR } from '#node/services/identity-oracle.ts';
+import { CHECKS_PER_HOUR_MAX } from '../../../client/fhir/account/patient-registration.ts';
+import { fhirUploadRecord, responseResources } from './router-fixture.ts';
+import {
+  createFhirClient,
+  entryStatuses,
+  mrn,
+  openWard,
+  person,
+  postEntry,
+  putEntry,
+  result,
+  to,
+  type Ward,
+} from './ward.ts';
+
+const POLICY = { system: 'urn:policy', value: 'F-1' };
+const NEW = 'urn:uuid:0f6b7a52-1d0c-4c47-9d0e-3a1f5c2b7e01';
+
+let ward: Ward;
+beforeAll(async () => {
+  ward = await openWard();
+}, 60_000);
+afterAll(() => ward.router.close());
+afterEach(() => void vi.restoreAllMocks());
+
+/** Writes past the server, as an import or an earlier release did. */
+const upload = (patient: string, ...resources: object[]) =>
+  ward.alice.records.upload({
+    patient: fromHex(patient.slice(8)),
+    records: resources.map((one) => fhirUploadRecord(one)),
+  });
+
+describe('matching a patient', () => {
+  it('keeps twins with one policy number apart', async () => {
+    const mia = await ward.create(
+      person('Mia', { identifier: [mrn('Mia'), POLICY, { system: 'urn:national', value: '1' }] }),
+    );
+    const leo = person('Leo', { identifier: [mrn('Leo'), POLICY] });
+    const guesses = [
+      await ward.post(leo, { 'if-none-exist': 'identifier=urn:policy|F-1' }),
+      await ward.put(leo, 'Patient?identifier=urn:policy|F-1'),
+      await ward.post(result('Patient?identifier=urn:policy|F-1', 'K')),
+      await ward.post(result('Patient?identifier=F-1', 'K')),
+      await ward.post(result('Patient?given=Mia', 'K')),
+      await ward.post(result('', 'K', { subject: { identifier: POLICY } })),
+      await ward.post(result('', 'K', { subject: { reference: mia, identifier: mrn('Leo') } })),
+      await ward.post(result('', 'K', { subject: { reference: 'Patient/nobody', identifier: mrn('Mia') } })),
+      await ward.post(result('', 'K', { subject: { type: 'Device', identifier: mrn('Mia') } })),
+      await ward.post({ ...leo, identifier: [mrn('Leo'), { system: 'urn:national', value: '1' }] }),
+    ];
+    expect(guesses.map(({ status }) => status)).toEqual([412, 412, 422, 422, 422, 422, 422, 422, 422, 409]);
+    const done = await ward.transaction(
+      postEntry(leo, NEW, 'identifier=urn:mrn|Leo'),
+      postEntry(result(NEW, 'K')),
+    );
+    expect(entryStatuses(done)).toEqual([201, 201]);
+    expect(await ward.total('Observation?patient.identifier=urn:mrn|Leo')).toBe(1);
+    expect(await ward.total(`Observation?patient=${mia}`)).toBe(0);
+  });
+
+  it('does not take the number of a relative in a record for that of its owner', async () => {
+    await upload(ward.a, person('Mother', { id: 'mother', birthDate: '1990-01-01' }));
+    for (const subject of [{ identifier: mrn('Mother') }, to('Patient?identifier=urn:mrn|Mother')])
+      expect((await ward.post(result('', 'K', { subject }))).status).toBe(422);
+  });
+
+  it('finds by patient what was sent by number, also before this release', async () => {
+    const allergy = (text: string) => ({
+      resourceType: 'AllergyIntolerance',
+      code: { text },
+      patient: { identifier: mrn('Ann') },
+    });
+    await ward.create(allergy('new'));
+    await upload(ward.a, allergy('old'));
+    const found = await ward.get(`AllergyIntolerance?patient=${ward.a}`);
+    const patient = { identifier: mrn('Ann'), reference: ward.a };
+    expect(responseResources(found)).toMatchObject([{ patient }, { patient }]);
+  });
+
+  it('keeps and follows a reference to another patient, also from before this release', async () => {
+    const { a, b } = ward;
+    const coverage = {
+      resourceType: 'Coverage',
+      status: 'active',
+      beneficiary: to(a),
+      subscriber: to(b),
+      payor: [to('Patient/uncle')],
+    };
+    await ward.create(coverage);
+    await upload(a, coverage);
+    const found = await ward.get(`Coverage?patient=${a}&subscriber.given=Ben&_include=Coverage:subscriber`);
+    expect(responseResources(found)).toMatchObject([coverage, coverage, person('Ben')]);
+  });
+
+  it('gives no entry the patient of its neighbour', async () => {
+    const entries = [
+      postEntry(result(ward.a, 'neighbour')),
+      postEntry(result('', 'orphan', { subject: undefined })),
+    ];
+    expect((await ward.transaction(...entries)).status).toBe(422);
+    expect(entryStatuses(await ward.batch(...entries))).toEqual([201, 422]);
+    await ward.transaction(
+      entries[0]!,
+      postEntry({ resourceType: 'AdverseEvent', actuality: 'actual', subject: to(ward.b) }),
+    );
+    expect([await ward.total(`${ward.a}/AdverseEvent`), await ward.total(`${ward.b}/AdverseEvent`)]).toEqual([
+      0, 1,
+    ]);
+  });
+
+  it('refuses an id, a condition or a visit that belongs to another patient', async () => {
+    const { a, b } = ward;
+    const order = { id: 'k1', identifier: [{ system: 'urn:order', value: '1' }] };
+    await ward.put(result(b, 'potassium', order));
+    const visit = await ward.create({
+      resourceType: 'Encounter',
+      status: 'finished',
+      class: { code: 'AMB' },
+      subject: to(b),
+    });
+    const other = result(a, 'potassium', order);
+    const answers = [
+      await createFhirClient(ward.router, a).put(other),
+      await ward.post(other, { 'if-none-exist': 'identifier=urn:order|1' }),
+      await ward.put(other),
+      await ward.put(other, 'Observation?identifier=urn:order|1'),
+      await ward.post(result(a, 'potassium', { encounter: to(visit) })),
+    ];
+    expect(answers.map(({ status }) => status)).toEqual([409, 409, 422, 422, 422]);
+    expect((await ward.get('Observation/k1')).body.subject).toEqual(to(b));
+    // An earlier release let the first of those through.
+    await upload(a, { ...other, meta: { tag: [{ system: 'urn:phr-mesh:fhir', code: 'chosen-id' }] } });
+    expect([(await ward.get('Observation/k1')).status, await ward.total('Observation?_id=k1')]).toEqual([
+      409, 2,
+    ]);
+    await ward.call('DELETE', `Observation?_id=k1&patient=${a}`);
+    expect((await ward.get('Observation/k1')).body.subject).toEqual(to(b));
+  });
+});
+
+describe('updating a patient', () => {
+  it('stores each change under the id of the sender, across a restart', async () => {
+    const eva = person('Eva', { id: 'abc' });
+    expect(await ward.put(eva)).toMatchObject({ status: 201, body: eva });
+    const changed = { ...eva, deceasedBoolean: true, link: [{ type: 'replaced-by', other: to(ward.b) }] };
+    expect(await ward.put(changed)).toMatchObject({ status: 200, headers: { etag: 'W/"2"' } });
+    expect(await ward.put(changed)).toMatchObject({ status: 200, headers: { etag: 'W/"2"' } });
+    const next = await ward.start();
+    expect((await next.get('Patient/abc')).body).toMatchObject(changed);
+    await next.create(result('Patient/abc', 'late'));
+    for (const search of [
+      'Observation?patient=abc',
+      'Observation?subject=Patient/abc',
+      'Patient/abc/Observation',
+      'Patient?_id=abc',
+    ])
+      expect(await next.total(search), search).toBe(1);
+    await next.router.close();
+  });
+
+  it('keeps the results of another person with the same id out of her record', async () => {
+    await ward.put(person('Ben', { id: '1' }));
+    for (const stranger of [person('Kim', { id: '1' }), person('Kim', { id: '1', identifier: undefined })])
+      expect(
+        entryStatuses(await ward.batch(postEntry(result('Patient/1', 'of Kim')), putEntry(stranger))),
+      ).toEqual([422, 409]);
+  });
+
+  it('refuses a create that would drop details, and a number that is not hers', async () => {
+    const id = ward.a.slice(8);
+    const answers = [
+      await ward.post(person('Ann')),
+      await ward.post(person('Ann', { address: [{ city: 'Lund' }] })),
+      await ward.put(person('Ann', { id, identifier: [mrn('Ann'), mrn('Ben')] })),
+      await createFhirClient(ward.router, ward.a).put(
+        person('Ann', { id, identifier: [mrn('Ann'), mrn('next')] }),
+      ),
+      await ward.put(person('Ann', { id: 'f'.repeat(64) })),
+    ];
+    expect(answers.map(({ status }) => status)).toEqual([200, 409, 409, 403, 404]);
+  });
+
+  it('shows the update although other hospitals have described her too', async () => {
+    const id = toHex(ward.maria.keys.id);
+    const imports = ['2024', '2025'].map((year) =>
+      person('Maria', { id: year, meta: { lastUpdated: `${year}-01-01T00:00:00Z` } }),
+    );
+    await upload(`Patient/${id}`, ...imports, result('Patient/2024', 'imported'));
+    const corrected = person('Maria', { id, birthDate: '2020-02-03' });
+    await ward.put(corrected);
+    expect(responseResources(await ward.get('Patient?given=Maria'))).toMatchObject([corrected]);
+    expect(await ward.total(`Observation?patient=${id}`)).toBe(1);
+  });
+
+  it('keeps the update when her profile is copied into the record again', async () => {
+    const { network, alice, administrators } = ward;
+    const ove = network.client(network.person('ove'));
+    const { id } = ove.keys;
+    await ove.people.register({
+      role: 'patient',
+      home: alice.nodeId,
+      profile: {
+        family: 'Lind',
+        given: 'Ove',
+        birthDate: '',
+        sex: '',
+        number: '',
+        speciality: '',
+        contact: '',
+        message: '',
+      },
+    });
+    await administrators[0]!.people.approve(id);
+    await writeOwnerOnce(ove, id);
+    await administrators[0]!.care.assign(id, alice.keys.id);
+    await ove.care.acceptAssignment(alice.keys.id);
+    const next = await ward.start();
+    const added = { identifier: [mrn('Ove')], address: [{ city: 'Lund' }], birthDate: '2020-02-02' };
+    await next.put(
+      person('Ove', {
+        id: 'ove',
+        ...added,
+        identifier: [mrn('Ove'), { system: 'urn:phr-mesh:person', value: toHex(id) }],
+      }),
+    );
+    await next.put(person('Ove', { id: 'ove', ...added }));
+    expect(await updateOwner(ove)).toBe(true);
+    expect((await next.get('Patient/ove')).body).toMatchObject(added);
+    await next.router.close();
+  });
+});
+
+describe('registering a patient', () => {
+  it('leaves nothing behind when the transaction is refused', async () => {
+    const before = [ward.network.height, ward.letters.length];
+    const faults = [
+      result('Patient/nobody', 'K'),
+      person('Ann', { identifier: undefined }),
+      person('Ida', { gender: 'female' }),
+      { resourceType: 'Patient' },
+    ];
+    const statuses = [];
+    for (const fault of faults)
+      statuses.push((await ward.transaction(postEntry(person('Ida')), postEntry(fault))).status);
+    expect(statuses).toEqual([422, 409, 400, 422]);
+    expect([ward.network.height, ward.letters.length]).toEqual(before);
+    const subject = { identifier: mrn('Ida') };
+    const again = await ward.transaction(
+      postEntry(result('', 'K', { subject })),
+      postEntry(person('Ida', { telecom: [{ value: '555' }] })),
+    );
+    expect(entryStatuses(again)).toEqual([201, 201]);
+  });
+
+  it('registers a namesake who has another number, and suspects one who has only a year of birth', async () => {
+    expect((await ward.post(person('Ann', { identifier: undefined, birthDate: '2020' }))).status).toBe(409);
+    expect(await ward.create(person('Ann', { identifier: [mrn('Ann II')] }))).not.toBe(ward.a);
+  });
+
+  it('asks the sender about a namesake elsewhere, and approves nobody meanwhile', async () => {
+    const { identities, people } = ward.administrators[0]!;
+    const match = { institution: ward.bob.nodeId, person: ward.bob.keys.id, basis: 'names' } as const;
+    const check = vi.spyOn(identities, 'check').mockImplementation(async (_, { givenNames }) => ({
+      identifiers: [],
+      unchecked: [],
+      matches: givenNames === 'Uma' ? [match] : [],
+    }));
+    const letters = ward.letters.length;
+    expect((await ward.transaction(postEntry(person('Tim')), postEntry(person('Uma')))).status).toBe(409);
+    expect((await ward.post(person('Uma'))).status).toBe(409);
+    expect(await Promise.all(check.mock.calls.map(async ([id]) => (await people.find(id))?.status))).toEqual([
+      'refused',
+      'refused',
+    ]);
+    expect(ward.letters).toHaveLength(letters);
+    expect((await ward.post(person('Uma'), { 'x-confirm-namesake': 'true' })).status).toBe(201);
+  });
+
+  it('answers 429 when the checks of this hour are used up, and then makes no more applications', async () => {
+    expect(CHECKS_PER_HOUR_MAX).toBe(IDENTITY_EVALUATIONS_PER_HOUR);
+    vi.spyOn(ward.administrators[0]!.identities, 'check').mockRejectedValueOnce(
+      new ClientError('no-access', { code: 'limit-reached' }),
+    );
+    const letters = ward.letters.length;
+    expect((await ward.post(person('Zoe'))).status).toBe(429);
+    const { height } = ward.network;
+    const { status, headers } = await ward.post(person('Zoe'));
+    expect([status, ward.network.height, ward.letters.length]).toEqual([429, height, letters]);
+    vi.spyOn(Date, 'now').mockReturnValue(Date.now() + Number(headers['retry-after']) * 1000);
+    expect((await ward.post(person('Zoe'))).status).toBe(201);
+  });
+});
