@@ -20,7 +20,7 @@ const REMEDY_PAGES = {
 };
 
 /** The remedies that a guardian has on her ward's pages. */
-const WARD_REMEDIES: ReadonlySet<string> = new Set(['request', 'doctor', 'message']);
+const WARD_REMEDIES: ReadonlySet<string> = new Set(['emergency', 'request', 'doctor', 'message']);
 
 /** The page that ends the kind of access behind an entry, unless that access is a share. */
 function remedyFor({ kind, isOwn, actorRole, grant }: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {

@@ -4,7 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { DoctorRow } from '../../worker/patient/doctors.ts';
 import { dateText } from '../../i18n/format.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { WardBar } from './ward-bar.tsx';
@@ -13,6 +13,7 @@ import { useConfirmation, type ConfirmationState } from '../../state/use-confirm
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
+import { textFor } from './ward-text.ts';
 
 interface Asked {
   act: 'accept' | 'end';
@@ -41,13 +42,16 @@ export function Page({ parameters }: PageProps) {
       <CallResult state={state}>
         {(doctors) =>
           doctors.length === 0 ? (
-            <EmptyState {...titleAndText('patient.doctors.empty')} />
+            <EmptyState
+              title={t('patient.doctors.empty')}
+              text={textFor(patient, 'patient.doctors.empty.text')}
+            />
           ) : (
             <>
               {GROUPS.map(([status, title]) => (
                 <Group
                   key={status}
-                  title={t(title)}
+                  title={textFor(patient, title)}
                   doctors={doctors.filter((doctor) => doctor.status === status)}
                   onAsk={ask}
                 />
@@ -129,7 +133,9 @@ function Confirm({
   const acceptance = patient ? 'ties.guardian.doctors.lead' : 'patient.doctors.accept.does';
   return (
     <ConfirmDialog
-      title={patient && isAccept ? t('ties.guardian.doctors.accept', { name }) : titleText(asked, name)}
+      title={
+        patient && isAccept ? t('ties.guardian.doctors.accept', { name }) : titleText(asked, name, patient)
+      }
       call={isAccept ? 'patient.accept-doctor' : 'patient.end-doctor'}
       input={{ doctor: doctor.id, patient }}
       action={isAccept ? acceptText(doctor) : endText(doctor.status)}
@@ -137,13 +143,13 @@ function Confirm({
       {...answer}
     >
       <p>{t(isAccept ? acceptance : 'patient.doctors.end.does')}</p>
-      {isAccept ? null : <p>{t('patient.doctors.end.not')}</p>}
+      {isAccept ? null : <p>{textFor(patient, 'patient.doctors.end.not')}</p>}
     </ConfirmDialog>
   );
 }
 
-function titleText(asked: Asked, name: string): string {
-  if (asked.act !== 'accept') return t('patient.doctors.end.title', { name });
+function titleText(asked: Asked, name: string, patient: string): string {
+  if (asked.act !== 'accept') return textFor(patient, 'patient.doctors.end.title', { name });
   return t(asked.doctor.isOutdated ? 'patient.doctors.again.title' : 'patient.doctors.accept.title', {
     name,
   });

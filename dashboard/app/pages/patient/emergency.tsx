@@ -15,28 +15,48 @@ import { useCall } from '../../state/use-call.ts';
 import type { EmergencyView } from '../../worker/patient/emergency.ts';
 import { dateText } from '../../i18n/format.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { EmergencyReasonQuote } from '../common/emergency-reason.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { useCommit } from '../../state/use-confirmation.ts';
+import type { PageProps } from '../../router/route.ts';
+import { chartLocation } from '../record/chart-location.ts';
+import { WardBar } from './ward-bar.tsx';
+import { textFor } from './ward-text.ts';
 
 const PHASES = ['waiting', 'open', 'over', 'lapsed'] as const;
 const VERDICTS = ['justified', 'not-justified'] as const;
 
-export function Page() {
-  const state = useCall('patient.emergency', undefined);
+interface SectionProps {
+  /** Empty for the reader's own record. */
+  patient: string;
+  view: EmergencyView;
+  reload: () => void;
+}
+
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
+  const state = useCall('patient.emergency', { patient });
   return (
-    <PageLayout title={t('patient.emergency.title')} lead={t('patient.emergency.lead')}>
+    <PageLayout title={t('patient.emergency.title')} lead={textFor(patient, 'patient.emergency.lead')}>
+      <WardBar chart={chart} />
       <CallResult state={state}>
         {(view) => (
           <>
-            {view.isBehind ? <Notice tone="wait" {...titleAndText('patient.emergency.behind')} /> : null}
-            <Choice view={view} reload={state.reload} />
-            <Accesses view={view} reload={state.reload} />
-            {view.deposit === null ? null : <Written key={view.deposit.height} />}
+            {view.isBehind ? (
+              <Notice
+                tone="wait"
+                title={textFor(patient, 'patient.emergency.behind')}
+                text={textFor(patient, 'patient.emergency.behind.text')}
+              />
+            ) : null}
+            <Choice patient={patient} view={view} reload={state.reload} />
+            <Accesses patient={patient} view={view} reload={state.reload} />
+            {view.deposit === null ? null : <Written patient={patient} key={view.deposit.height} />}
           </>
         )}
       </CallResult>
@@ -45,13 +65,13 @@ export function Page() {
 }
 
 /** What was written for an emergency. It is looked for in the whole record: nobody waits for it to end an access. */
-function Written() {
-  const state = useCall('patient.emergency-summary', undefined);
+function Written({ patient }: { patient: string }) {
+  const state = useCall('patient.emergency-summary', { patient });
   if (state.kind === 'ready' && state.value === null) return null;
   return (
     <section aria-labelledby="summary-title" class="stack">
       <h2 id="summary-title">{t('patient.emergency.summary')}</h2>
-      <p class="soft">{t('patient.emergency.summary.text')}</p>
+      <p class="soft">{textFor(patient, 'patient.emergency.summary.text')}</p>
       <CallResult state={state}>
         {(summary) => (summary === null ? null : <PatientSummarySheet summary={summary} />)}
       </CallResult>
@@ -59,27 +79,27 @@ function Written() {
   );
 }
 
-function Choice({ view, reload }: { view: EmergencyView; reload: () => void }) {
+function Choice({ patient, view, reload }: SectionProps) {
   const optIn = useAction('patient.emergency-in');
   const optOut = useAction('patient.emergency-out');
   const { height, onDone } = useCommit(reload);
   const isOn = view.deposit !== null && !view.deposit.isTakenBack;
-  const act = async (action: typeof optIn): Promise<void> => onDone(await action.run(undefined));
+  const act = async (action: typeof optIn): Promise<void> => onDone(await action.run({ patient }));
   const running = [optIn, optOut].find(({ isRunning }) => isRunning);
   const error = optIn.error ?? optOut.error;
   return (
-    <Panel title={t('patient.emergency.state')}>
+    <Panel title={textFor(patient, 'patient.emergency.state')}>
       <p>
         {view.deposit !== null && isOn
-          ? t('patient.emergency.on', {
+          ? textFor(patient, 'patient.emergency.on', {
               date: dateText(view.deposit.timeMs),
               threshold: view.deposit.threshold,
               total: view.institutions,
             })
-          : t('patient.emergency.off')}
+          : textFor(patient, 'patient.emergency.off')}
       </p>
-      <p class="soft">{t('patient.emergency.what')}</p>
-      {isOn ? (
+      <p class="soft">{textFor(patient, 'patient.emergency.what')}</p>
+      {isOn && patient === '' ? (
         <p>
           <a href="/patient/card">{t('patient.emergency.card')}</a>
         </p>
@@ -108,11 +128,11 @@ function Choice({ view, reload }: { view: EmergencyView; reload: () => void }) {
   );
 }
 
-function Accesses({ view, reload }: { view: EmergencyView; reload: () => void }) {
+function Accesses({ patient, view, reload }: SectionProps) {
   const end = useAction('patient.emergency-end');
   const { height, onDone } = useCommit(reload);
   const review = useAction('patient.emergency-review');
-  const stop = async (id: string): Promise<void> => onDone(await end.run({ id }));
+  const stop = async (id: string): Promise<void> => onDone(await end.run({ id, patient }));
   const judge = async (id: string, verdict: (typeof VERDICTS)[number]): Promise<void> =>
     onDone(await review.run({ id, verdict }));
   return (

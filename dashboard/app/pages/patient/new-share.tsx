@@ -9,6 +9,7 @@ import { chartLocation } from '../record/chart-location.ts';
 import { WardBar } from './ward-bar.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { ShareForm } from '../sharing/share-form.tsx';
+import { textFor } from './ward-text.ts';
 
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
@@ -38,16 +39,26 @@ export function Page({ parameters }: PageProps) {
           }
         </CallResult>
       ) : (
-        <Shared {...done} list={list} />
+        <Shared {...done} list={list} patient={patient} />
       )}
     </PageLayout>
   );
 }
 
-function Shared({ height, isOnRecord, list }: { height: number; isOnRecord: boolean; list: string }) {
+function Shared({
+  height,
+  isOnRecord,
+  list,
+  patient,
+}: {
+  patient: string;
+  height: number;
+  isOnRecord: boolean;
+  list: string;
+}) {
   return (
     <FocusOnMount>
-      <Notice tone="good" title={t('patient.share.done')}>
+      <Notice tone="good" title={textFor(patient, 'patient.share.done')}>
         <CommitStatus height={height} isSaved={false} />
         {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
         <p>

@@ -36,6 +36,7 @@ export const patientRoutes: PageRoute[] = [
   page('/wards/:patient/requests', 'patient.requests.title', () => import('./requests.tsx')),
   page('/wards/:patient/accesses', 'ward.patient.accesses.title', () => import('./audit-log.tsx')),
   page('/wards/:patient/accesses/:position', 'patient.line.title', () => import('./audit-entry.tsx')),
+  page('/wards/:patient/emergency', 'patient.emergency.title', () => import('./emergency.tsx')),
   page('/wards/:patient/messages', 'patient.messages.title', loadMessagesPage),
   page('/wards/:patient/messages/:person', 'patient.messages.title', loadMessagesPage),
   page('/wards/:patient/records/:id', 'record.title', loadRecordPage),

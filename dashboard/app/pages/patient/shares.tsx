@@ -14,7 +14,7 @@ import { taskCounts } from '../../state/tasks.ts';
 import type { GrantRow } from '../../worker/patient/sharing.ts';
 import { dateText } from '../../i18n/format.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { WardBar } from './ward-bar.tsx';
@@ -26,6 +26,8 @@ import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 import { EmergencyAccessNotice } from './home.tsx';
+import { WardNews } from './ward-news.tsx';
+import { textFor } from './ward-text.ts';
 
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
@@ -48,6 +50,8 @@ export function Page({ parameters }: PageProps) {
       <WardBar chart={chart} />
       <CommitNotice height={height} what={t('sharing.revoked')} />
       {patient ? null : <EmergencyAccessNotice count={taskCounts.value['/patient/emergency'] ?? 0} />}
+      {/* The menu counts what waits for a guardian under Sharing. */}
+      {patient === '' && hasWardTasks() ? <WardNews /> : null}
       <CallResult state={state}>
         {(grants) => {
           const [running, past] = splitActiveAndPast(grants, changed);
@@ -58,7 +62,7 @@ export function Page({ parameters }: PageProps) {
                 grants={running}
                 unread={unread}
                 onRevoke={ask}
-                isFirst
+                emptyText={textFor(patient, 'patient.sharing.empty.text')}
               />
               <Group title={t('patient.sharing.former')} grants={past} unread={unread} />
             </>
@@ -77,15 +81,20 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
+const hasWardTasks = (): boolean =>
+  Object.entries(taskCounts.value).some(([path, count]) => count > 0 && path.startsWith('/patient/wards/'));
+
 function Group(props: {
   title: string;
   grants: readonly GrantRow[];
   unread: UnreadByShare;
   onRevoke?: (grant: GrantRow) => void;
-  isFirst?: boolean;
+  emptyText?: string;
 }) {
   if (props.grants.length === 0) {
-    return props.isFirst === true ? <EmptyState {...titleAndText('patient.sharing.empty')} /> : null;
+    return props.emptyText === undefined ? null : (
+      <EmptyState title={t('patient.sharing.empty')} text={props.emptyText} />
+    );
   }
   return (
     <section class="stack" aria-label={props.title}>

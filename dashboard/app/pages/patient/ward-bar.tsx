@@ -12,6 +12,7 @@ export const WARD_SECTIONS = [
   ['/sharing', 'ties.guardian.section.sharing'],
   ['/requests', 'patient.requests.title'],
   ['/accesses', 'ward.patient.accesses.title'],
+  ['/emergency', 'patient.emergency.title'],
   ['/messages', 'ties.guardian.section.messages'],
 ] as const;
 

@@ -1,4 +1,4 @@
-import { Icon, List, ListRow, Notice, Panel } from '../../design/index.ts';
+import { ErrorMessage, Icon, List, ListRow, Notice, Panel } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { taskCounts } from '../../state/tasks.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -7,9 +7,10 @@ import { personNameText } from '../common/name-text.ts';
 import { patientBase } from '../record/chart-location.ts';
 import { WARD_SECTIONS } from './ward-bar.tsx';
 
-/** On a guardian's home: the urgent values of her wards, about which she is mailed, and what waits for her answer. */
+/** The urgent values of a guardian's wards, about which she is mailed, and what waits for her answer. */
 export function WardNews() {
   const state = useCall('patient.guardians', undefined);
+  if (state.kind === 'failed') return <ErrorMessage error={state.error} onRetry={state.reload} />;
   const wards = state.kind === 'ready' ? state.value.wards.filter((ward) => ward.state === 'active') : [];
   return (
     <>

@@ -47,7 +47,8 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
     acknowledgedSinceMs: Date.now() - SEEN_SHOWN_MS,
   };
   const [{ alerts }, notices] = await Promise.all([
-    client.alerts.list(query, options),
+    // As on a doctor's worklist, looking for alerts is no search in the patient's access history.
+    client.alerts.list(query, { ...options, reports: 'openings' }),
     client.alerts.notices(patient, options),
   ]);
   const doctors = [...alerts.flatMap(({ acknowledgement }) => acknowledgement ?? []), ...notices.mailed];

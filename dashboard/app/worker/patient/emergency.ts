@@ -8,7 +8,7 @@ import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { refreshSummaryInBackground } from '../record/refresh-summary.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 
 export interface EmergencyView {
   /** Null when the patient never opted in. */
@@ -34,8 +34,11 @@ export interface EmergencyView {
 }
 
 /** What a stranger would read; null when none was written. It may take all that was ever written to find it. */
-export async function getEmergencySummary(context: WorkerContext): Promise<SummaryView | null> {
-  const chart = ownChartAccess(context);
+export async function getEmergencySummary(
+  context: WorkerContext,
+  whose?: WriteTarget,
+): Promise<SummaryView | null> {
+  const chart = await requireWriteAccess(context, whose?.patient);
   const { hits } = await findHits(chart, {
     categories: ['emergency'],
     months: ['all'],
@@ -50,8 +53,11 @@ export async function getEmergencySummary(context: WorkerContext): Promise<Summa
   return views.toSorted((a, b) => (b.asOfMs ?? 0) - (a.asOfMs ?? 0))[0] ?? null;
 }
 
-export async function getEmergencySettings(context: WorkerContext): Promise<EmergencyView> {
-  const { client, patient, options } = ownChartAccess(context);
+export async function getEmergencySettings(
+  context: WorkerContext,
+  whose?: WriteTarget,
+): Promise<EmergencyView> {
+  const { client, patient, options } = await requireWriteAccess(context, whose?.patient);
   const [status, deposit, ids] = await Promise.all([
     client.emergencies.summaryStatus(patient, options),
     client.emergencies.deposit(patient, options),
@@ -88,7 +94,7 @@ export async function getEmergencySettings(context: WorkerContext): Promise<Emer
         timeMs: one.timeMs,
         expiresAtMs: one.expiresAtMs,
         verdict: verdictOf(one.reviews) ?? '',
-        mayReview: one.phase === 'over' && !one.reviews.some(({ by }) => equalBytes(by, patient)),
+        mayReview: one.phase === 'over' && !one.reviews.some(({ by }) => equalBytes(by, client.keys.id)),
       }))
       .toReversed(),
   };
@@ -98,14 +104,24 @@ export async function getEmergencySettings(context: WorkerContext): Promise<Emer
  * Writes the emergency summary and deals the key of its category to all institutions: as many as the threshold says
  * open it together, fewer open nothing.
  */
-export const enableEmergencyAccess = transaction(async ({ client, options }) => {
-  await writeOwnerOnce(client, client.keys.id, options);
-  return await client.emergencies.optIn({ patient: client.keys.id }, options);
-});
+export async function enableEmergencyAccess(
+  context: WorkerContext,
+  whose?: WriteTarget,
+): Promise<{ height: number }> {
+  const { client, patient, options } = await requireWriteAccess(context, whose?.patient);
+  if (equalBytes(patient, client.keys.id)) await writeOwnerOnce(client, patient, options);
+  const { height } = await client.emergencies.optIn({ patient }, options);
+  return { height };
+}
 
-export const disableEmergencyAccess = transaction(({ client, options }) =>
-  client.emergencies.unshare(client.keys.id, options),
-);
+export async function disableEmergencyAccess(
+  context: WorkerContext,
+  whose?: WriteTarget,
+): Promise<{ height: number }> {
+  const { client, patient, options } = await requireWriteAccess(context, whose?.patient);
+  const { height } = await client.emergencies.unshare(patient, options);
+  return { height };
+}
 
 /** What the patient thinks of an access that is over; beside what institutions say, and instead of none of them. */
 export const reviewEmergency = transaction(
@@ -113,8 +129,12 @@ export const reviewEmergency = transaction(
     client.emergencies.review(parseHexId(input.id), input.verdict, options),
 );
 
-export const endEmergencyAsPatient = transaction(async ({ client, options }, { id }: { id: string }) => {
-  const ended = await client.emergencies.end(parseHexId(id), options);
-  refreshSummaryInBackground({ client, patient: client.keys.id, options });
-  return ended;
-});
+export async function endEmergencyAsPatient(
+  context: WorkerContext,
+  { id, patient }: WriteTarget & { id: string },
+): Promise<{ height: number }> {
+  const chart = await requireWriteAccess(context, patient);
+  const { height } = await chart.client.emergencies.end(parseHexId(id), chart.options);
+  refreshSummaryInBackground(chart);
+  return { height };
+}

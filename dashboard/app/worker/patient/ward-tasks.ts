@@ -1,5 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError } from '#client/sdk';
+import { ClientError, mapConcurrently } from '#client/sdk';
+import { EMERGENCY_SCAN_LIMIT } from '../emergencies.ts';
 import { countUnread } from '../messaging/unread.ts';
 import { requireWriteAccess } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
@@ -17,13 +18,21 @@ async function tasksOf(context: WorkerContext, ward: string): Promise<[path: str
     const { client, patient, options } = await requireWriteAccess(context, ward);
     const readers = await client.care.readers(patient, options);
     if (!readers.some(({ id, hasKeys }) => hasKeys && equalBytes(id, client.keys.id))) return [];
-    const [requests, assignments, conversations] = await Promise.all([
+    const [requests, assignments, conversations, emergencies] = await Promise.all([
       countOpenRequests(client, options, patient),
       client.care.assignments(patient, options),
       countUnread(context, patient),
+      client.emergencies.of(patient, options),
     ]);
+    const accesses = await mapConcurrently(emergencies.slice(-EMERGENCY_SCAN_LIMIT), (id) =>
+      client.emergencies.find(id, options),
+    );
     const base = `/patient/wards/${ward}`;
     return [
+      [
+        `${base}/emergency`,
+        accesses.filter((one) => one?.phase === 'waiting' || one?.phase === 'open').length,
+      ],
       [`${base}/requests`, requests],
       [`${base}/doctors`, assignments.filter(({ status }) => status === 'proposed').length],
       [`${base}/messages`, conversations.reduce((sum, { unread }) => sum + unread, 0)],

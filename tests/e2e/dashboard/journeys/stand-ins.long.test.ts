@@ -117,6 +117,8 @@ it('the guardian sees the value, answers a request and finds that in the access 
   await expectShown(asked);
   await follow(asked);
   await expectShown(uiText('ward.patient.line.unknown.message'));
+  await follow(uiText('patient.emergency.title'));
+  await expectShown('She has collapsed');
 });
 
 it('the covering doctor opens the value and acknowledges it', async () => {

@@ -67,7 +67,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(PATIENT, '/patient/download', '/patient/sealed', '/patient/guardians', '/patient/messages'),
     ['/patient/messages/:person', { who: PATIENT, path: `/patient/messages/${id(DOCTOR)}` }],
     ['/patient/wards/:patient', { who: GUARDIAN, path: inCare }],
-    ...['doctors', 'sharing', 'sharing/new', 'messages', 'requests', 'accesses'].map(
+    ...['doctors', 'sharing', 'sharing/new', 'messages', 'requests', 'accesses', 'emergency'].map(
       (page): [string, RouteVisit] => [
         `/patient/wards/:patient/${page}`,
         { who: GUARDIAN, path: `${inCare}/${page}` },

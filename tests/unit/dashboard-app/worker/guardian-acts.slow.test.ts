@@ -167,6 +167,23 @@ it('a guardian asks to erase one record, and nothing is erased yet', async () =>
   ).toBe('window-open');
 });
 
+it('a guardian turns emergency access on, hears of its use, reads why, ends it and turns it off', async () => {
+  const hers = contextOf(gwen);
+  const settings = () => patientCalls['patient.emergency'](hers, { patient });
+  await patientCalls['patient.emergency-in'](hers, { patient });
+  expect((await patientCalls['patient.emergency'](hers)).deposit).toBeNull();
+  const request = { patient, reason: 'ETREAT', text: 'She has collapsed', hours: 4 } as const;
+  const { id } = await doctorCalls['doctor.request-emergency'](contextOf(clinic.bob, 'doctor'), request);
+  expect(await patientCalls['patient.waiting'](hers)).toMatchObject({
+    [`/patient/wards/${patient}/emergency`]: 1,
+  });
+  expect((await settings()).accesses).toMatchObject([{ id, phase: 'waiting', text: request.text }]);
+  await patientCalls['patient.emergency-end'](hers, { patient, id });
+  expect((await settings()).accesses[0]?.phase).not.toBe('waiting');
+  await patientCalls['patient.emergency-out'](hers, { patient });
+  expect((await settings()).deposit?.isTakenBack).toBe(true);
+});
+
 it('somebody who is not the guardian gets none of these pages', async () => {
   const stranger = contextOf(await registerAndApprove(clinic.network, 'zoe', 'patient'));
   const input = { patient, limit: 9 };
