@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeStatus } from '#node/api';
-import type { NodeServices, Clock, Logger } from '#node/services';
+import { findProblems, type NodeServices, type Clock, type Logger } from '#node/services';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import type { MailMetrics } from './mail/mail-notifier.ts';
 import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.ts';
@@ -38,7 +38,7 @@ const heightOf = ({ height, validators }: NodeStatus): number =>
 const METRICS: readonly MetricDefinition[] = [
   [
     'phr_working',
-    '1 while a quorum is in reach and this node is up to date',
+    '1 while a quorum votes, blocks arrive and this node is up to date',
     (s) => flag(s.condition === 'working'),
   ],
   ['phr_syncing', '1 while this node catches up', (s) => flag(s.condition === 'syncing')],
@@ -49,6 +49,7 @@ const METRICS: readonly MetricDefinition[] = [
   ['phr_block_time_seconds', 'when the newest block was made, Unix time', (s) => s.timeMs / 1000],
   ['phr_members', 'institutions of the network', (s) => s.validators.length],
   ['phr_members_in_reach', 'of them in reach, this one included', (s) => s.reachable],
+  ['phr_members_voting', 'of them voting, this one included', (s) => s.voting],
   ['phr_quorum', 'how many of them a decision needs', (s) => s.quorum],
   ['phr_transactions_waiting', 'transactions that wait for a block', (s) => s.mempool],
   ['phr_rules_in_force', 'version of the rules of the ledger', (s) => s.rules?.inForce],
@@ -58,6 +59,28 @@ const METRICS: readonly MetricDefinition[] = [
   ['phr_records_away', 'of them held only by institutions that are away', (s) => s.copies?.away],
   ['phr_records_lost', 'of them held by nobody any more', (s) => s.copies?.lost],
   ['phr_repair_seconds', 'until all copies are there again', (s) => s.copies?.secondsLeft ?? undefined],
+  [
+    'phr_clock_offset_seconds',
+    'how far the clocks of the others are ahead',
+    (s) => s.othersAheadMs && s.othersAheadMs / 1000,
+  ],
+  ['phr_damaged_files', 'files found damaged in the last week', (s) => s.disk?.damaged],
+  ['phr_damaged_files_unrepaired', 'of them not replaced by the node', (s) => s.disk?.unrepaired],
+  [
+    'phr_backup_time_seconds',
+    'when the last backup was made, Unix time; 0 if there is none',
+    (s) => (s.backup?.atMs ?? 0) / 1000,
+  ],
+  [
+    'phr_backup_late',
+    '1 if there is no backup, or the last one is overdue',
+    (s) => flag(s.backup?.isLate ?? true),
+  ],
+  [
+    'phr_backup_missing',
+    'records, keyrings and ledger blocks that the last backup lacks',
+    (s) => s.backup?.missing ?? undefined,
+  ],
 ];
 
 const flag = (is: boolean): number => (is ? 1 : 0);
@@ -89,9 +112,10 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
       case '/healthz':
         return [200, 'text/plain', 'alive\n'];
       case '/readyz': {
-        const { condition, reachable, quorum } = services.status();
-        const body = `${JSON.stringify({ condition, reachable, quorum })}\n`;
-        return [condition === 'working' ? 200 : 503, 'application/json', body];
+        const status = services.status();
+        const { condition, reachable, voting, quorum, disk } = status;
+        const body = `${JSON.stringify({ condition, reachable, voting, quorum, problems: findProblems(status) })}\n`;
+        return [condition === 'working' && disk?.space !== 'full' ? 200 : 503, 'application/json', body];
       }
       case '/metrics':
         return [200, registry.contentType, await registry.metrics()];
@@ -126,6 +150,20 @@ function createRegistry(options: MetricsServerOptions): Registry {
   const { services, freeBytes, certificateExpiresAtMs, mailFigures } = options;
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
+  // Prometheus reserves this suffix for counters. The same gauges remain, by type, without it.
+  for (const kind of ['handles', 'requests', 'resources'])
+    registry.removeSingleMetric(`nodejs_active_${kind}_total`);
+  new Gauge({
+    name: 'phr_member_voting',
+    help: '0 while this member is away or casts no votes',
+    labelNames: ['member'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { name, connected, silence } of services.status().validators)
+        this.set({ member: name }, flag(connected && silence === undefined));
+    },
+  });
   const endOfCertificate = (): number | undefined => {
     const atMs = certificateExpiresAtMs();
     return atMs === undefined ? undefined : atMs / 1000;

@@ -15,7 +15,11 @@ import { IDENTITY_LIMITS, IDENTITY_PROTOCOL } from './services/identity-oracle.t
 import { identityKeyStatement } from './services/identity-collector.ts';
 import { throttle } from './runtime/throttle.ts';
 import type { NodeServices } from './services/service-types.ts';
-import { isMaintenanceHeight, lockDirectory } from '#storage';
+import { damageBehind, DamageError, isMaintenanceHeight, lockDirectory } from '#storage';
+import { dataLayout } from './config.ts';
+import { LedgerScrub } from './ledger/ledger-scrub.ts';
+import { repairDerivedData } from './startup/repair.ts';
+import { HealthMonitor } from './monitoring/health-monitor.ts';
 import { NodeEventBus } from './monitoring/event-bus.ts';
 import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
 import { createNodeContext, type NodeContext, type NodeInit } from './startup/node-context.ts';
@@ -51,14 +55,29 @@ export interface PhrNode {
  */
 export async function createNode(init: NodeInit): Promise<PhrNode> {
   const context = createNodeContext(init);
-  const unlock = lockDirectory(init.config.dataDir);
+  const { config, damage, clock, logger } = context;
+  using onFailure = new DisposableStack();
+  const unlock = lockDirectory(config.dataDir);
+  onFailure.defer(unlock);
+  repairDerivedData(config.dataDir, damage);
+  quarantineDamagedAccounts(config.dataDir, clock.now(), damage.report);
+  const requestRestart = (): void => void (damage.isRestartUseful && init.onRestartNeeded?.());
   try {
-    quarantineDamagedAccounts(init.config.dataDir, context.clock.now());
-    const lost = detectDataLoss(init.config.dataDir);
-    for (const part of lost) context.logger.error({ part }, 'part-missing');
-    return new RunningNode(context, await openComponents(context), { unlock, lost });
+    const lost = detectDataLoss(config.dataDir);
+    for (const part of lost) logger.error({ part }, 'part-missing');
+    const node = new RunningNode(context, await openComponents(context), { unlock, lost });
+    // Opening the state has replaced any damaged pages that it met.
+    damage.repaired('state');
+    damage.onRebuildNeeded((found) => {
+      requestRestart();
+      node.fail(new DamageError(found));
+    });
+    onFailure.move();
+    return node;
   } catch (error) {
-    unlock();
+    const found = damageBehind(error);
+    if (found) damage.report(found);
+    requestRestart();
     throw error;
   }
 }
@@ -71,6 +90,8 @@ class RunningNode implements PhrNode {
   readonly #unlock: () => void;
   readonly #lost: readonly LostPart[];
   readonly #consults: ConsultRelay;
+  readonly #monitor: HealthMonitor;
+  readonly #ledgerScrub: LedgerScrub;
   readonly #events = new NodeEventBus();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
@@ -90,6 +111,8 @@ class RunningNode implements PhrNode {
     this.#parts = parts;
     this.#unlock = disk.unlock;
     this.#lost = disk.lost;
+    this.#monitor = new HealthMonitor(context, () => this.#status());
+    this.#ledgerScrub = new LedgerScrub({ ...context, directory: dataLayout(context.config.dataDir).ledger });
     this.#startedAtMs = context.clock.now();
     this.#emitStatusSoon = throttle(context.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
     this.#followChain = throttle(context.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
@@ -137,6 +160,10 @@ class RunningNode implements PhrNode {
     });
   }
 
+  fail(cause: unknown): void {
+    this.#fail(cause);
+  }
+
   async start(): Promise<void> {
     const { application, network, relay, proxy, oracle, hardener, evidence, versions } = this.#parts;
     this.#followMembers();
@@ -170,6 +197,7 @@ class RunningNode implements PhrNode {
       this.#emitStatus();
     });
     await network.start();
+    await this.#monitor.start();
     this.#work = this.#begin();
     // The first state may take minutes to come, and people are to see how far it is.
     if (application.height > 0) await this.#work;
@@ -199,6 +227,7 @@ class RunningNode implements PhrNode {
     repair.start();
     this.#parts.charts.start();
     scrub.start();
+    this.#ledgerScrub.start();
     resharer.start();
     versions.start();
     this.#emitStatus();
@@ -215,6 +244,7 @@ class RunningNode implements PhrNode {
     this.#cancelStatus?.();
     snapshotSync.stop();
     await this.#work.catch(() => undefined);
+    await this.#monitor.stop();
     await lagDetector.stop();
     snapshotServer.stop();
     await backfill.stop();
@@ -224,6 +254,7 @@ class RunningNode implements PhrNode {
     await driver.stop();
     await this.#parts.charts.stop();
     await scrub.stop();
+    await this.#ledgerScrub.stop();
     await peerBackup.stop();
     await repair.stop();
     await attachments.stop();
@@ -338,6 +369,7 @@ class RunningNode implements PhrNode {
       fork: evidence.fork,
       copies: repair.status && { ...repair.status, attachments: attachments.missing() },
       lost: this.#lost,
+      health: this.#monitor.health,
       hasAccounts: peerBackup.hasRestored,
       joining: snapshotSync.progress ?? backfill.progress,
     });

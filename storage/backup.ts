@@ -1,28 +1,16 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { chmod, link, mkdir, open, opendir, readFile, rm } from 'node:fs/promises';
-import { basename, dirname, join, relative } from 'node:path';
+import { chmod, mkdir, open } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { importChainFile } from './chain.ts';
-import { syncDirectory } from './durable-file.ts';
 import type { StoredBlock } from './ledger-store.ts';
 import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
-const BLOCK_NAME = /^[0-9a-f]{64}$/;
-/** Parts of a block store that hold no block, or none that can be relied on. */
-const NOT_BLOCKS = new Set(['quarantine', 'temporary', 'log']);
-
 /** Of the chain, before Ctrl-C is heard. */
 const BLOCKS_AT_ONCE = 16;
-
-/** Blocks that were copied or counted. */
-export interface BlockCount {
-  readonly count: number;
-  readonly bytes: number;
-}
 
 /**
  * A whole copy of a small database that another process may be writing: one moment of it, without its log.
@@ -109,121 +97,6 @@ export function checkDatabaseIntegrity(file: string): string | undefined {
   }
 }
 
-/** Every block file below a store's directory, in no order. */
-async function* blockFiles(directory: string): AsyncGenerator<string> {
-  if (!existsSync(directory)) return;
-  for await (const entry of await opendir(directory)) {
-    const path = join(directory, entry.name);
-    if (entry.isDirectory() && !NOT_BLOCKS.has(entry.name)) yield* blockFiles(path);
-    else if (entry.isFile() && BLOCK_NAME.test(entry.name)) yield path;
-  }
-}
-
-const COPIED_AT_ONCE = 32;
-
-const isBlock = (path: string, bytes: Uint8Array): boolean =>
-  createHash('sha256').update(bytes).digest('hex') === basename(path);
-
-export interface CopyOptions {
-  readonly signal?: AbortSignal | undefined;
-  /** An earlier copy: blocks never change, so what it has takes no room again where links are possible. */
-  readonly earlier?: string;
-  readonly onBlock?: (done: BlockCount) => void;
-}
-
-/**
- * Copies every block that is what its name says, and goes on where it was. One that is erased meanwhile, or damaged, is left
- * out: other holders have it, or nobody should.
- */
-export async function copyBlocks(
-  from: string,
-  to: string,
-  { signal, earlier, onBlock }: CopyOptions = {},
-): Promise<BlockCount> {
-  let [count, bytes] = [0, 0];
-  const directories = new Set<string>();
-  await mkdir(to, { recursive: true, mode: 0o700 });
-  const copy = async (path: string): Promise<void> => {
-    const place = relative(from, path);
-    const target = join(to, place);
-    if (!directories.has(dirname(target))) await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-    directories.add(dirname(target));
-    const length =
-      (await lengthOf(target)) ??
-      (earlier === undefined ? undefined : await linked(join(earlier, place), target)) ??
-      (await copied(path, target));
-    if (length === undefined) return;
-    count += 1;
-    bytes += length;
-    onBlock?.({ count, bytes });
-  };
-  // The disk takes many syncs in the time of one.
-  const copying = new Set<Promise<void>>();
-  try {
-    for await (const path of blockFiles(from)) {
-      signal?.throwIfAborted();
-      const one = copy(path).finally(() => copying.delete(one));
-      copying.add(one);
-      if (copying.size >= COPIED_AT_ONCE) await Promise.race(copying);
-    }
-    await Promise.all(copying);
-  } finally {
-    await Promise.allSettled(copying);
-  }
-  for (const directory of directories) await syncDirectory(directory);
-  // The entries of the directories themselves, up to the one that was there before.
-  await syncDirectory(to);
-  await syncDirectory(dirname(to));
-  return { count, bytes };
-}
-
-/** Of a copy that was broken off: what was erased since then is none of it. */
-export async function dropErased(from: string, copy: string): Promise<void> {
-  for await (const path of blockFiles(copy))
-    if (!existsSync(join(from, relative(copy, path)))) await rm(path);
-}
-
-/** Undefined for what is not there, or not what its name says. */
-async function lengthOf(path: string): Promise<number | undefined> {
-  const block = await readFile(path).catch(() => undefined);
-  return block !== undefined && isBlock(path, block) ? block.length : undefined;
-}
-
-async function linked(path: string, target: string): Promise<number | undefined> {
-  const length = await lengthOf(path);
-  if (length === undefined) return undefined;
-  return await rm(target, { force: true })
-    .then(() => link(path, target))
-    .then(
-      () => length,
-      () => undefined,
-    );
-}
-
-async function copied(path: string, target: string): Promise<number | undefined> {
-  const block = await readFile(path).catch(() => undefined);
-  if (block === undefined || !isBlock(path, block)) return undefined;
-  await writeSynced(target, block);
-  return block.length;
-}
-
-/** Counts the blocks of a copy, and those that are not what their name says. */
-export async function countBlocks(
-  directory: string,
-  { signal, onBlock }: Pick<CopyOptions, 'signal' | 'onBlock'> = {},
-): Promise<BlockCount & { readonly damaged: number }> {
-  let [count, bytes, damaged] = [0, 0, 0];
-  for await (const path of blockFiles(directory)) {
-    signal?.throwIfAborted();
-    const block = await readFile(path);
-    if (!isBlock(path, block)) damaged += 1;
-    count += 1;
-    bytes += block.length;
-    onBlock?.({ count, bytes });
-  }
-  return { count, bytes, damaged };
-}
-
 /** Size and SHA-256 (hex) of a file; with `to`, of the very bytes that are on the disk there afterwards. */
 export async function hashFile(
   path: string,
@@ -246,17 +119,6 @@ export async function hashFile(
   }
   await copy?.sync();
   return { bytes, sha256: hash.digest('hex') };
-}
-
-/** What a receipt or a list says to be there must outlive a power cut: a synced directory keeps names, not contents. */
-async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
-  const handle = await open(path, 'w', 0o600);
-  try {
-    await handle.writeFile(bytes);
-    await handle.datasync();
-  } finally {
-    await handle.close();
-  }
 }
 
 async function syncFile(path: string): Promise<void> {

@@ -33,7 +33,11 @@ export function lockDirectory(directory: string): () => void {
     throw new StorageError('directory-locked', { cause: error, facts: { pid: readPid(holder) } });
   }
   HELD.add(database);
-  writeFileSync(holder, `${process.pid}\n`, { mode: 0o600 });
+  try {
+    writeFileSync(holder, `${process.pid}\n`, { mode: 0o600 });
+  } catch {
+    // On a full disk the lock holds without its note, and must still be released.
+  }
   return () => {
     if (!HELD.delete(database)) return;
     rmSync(holder, { force: true });

@@ -34,6 +34,13 @@ export class DiskSpace {
     return availableBytes(await statfs(this.#directory));
   }
 
+  hasRoom(): Promise<boolean> {
+    return this.require(0).then(
+      () => true,
+      () => false,
+    );
+  }
+
   /** @throws StorageError `disk-full` when less than the reserve would be left */
   async require(bytes: number): Promise<void> {
     const nowMs = performance.now();

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { access, mkdir, open, opendir, readFile, rename, rm } from 'node:fs/promises';
+import { access, link, mkdir, open, opendir, readFile, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { BaseBlockstore } from 'blockstore-core';
 import type { InputPair, Pair } from 'interface-blockstore';
@@ -165,6 +165,24 @@ export class DurableBlockstore extends BaseBlockstore {
     return cid;
   }
 
+  /** Takes an intact block of another store without using space for it. False if that is not possible, as across disks. */
+  async share(cid: CID, other: DurableBlockstore): Promise<boolean> {
+    const name = fileName(cid);
+    if (this.isErased(cid) || (await other.find(cid)) === undefined) return false;
+    await this.#makeShard(this.#shard(name));
+    try {
+      await link(other.#path(name), this.#path(name));
+    } catch {
+      return false;
+    }
+    await syncDirectory(this.#shard(name));
+    return true;
+  }
+
+  isErased(cid: CID): boolean {
+    return this.#isErased(cid.multihash.digest);
+  }
+
   override async *putMany(
     source: Iterable<InputPair> | AsyncIterable<InputPair>,
     options: ReadOptions = {},
@@ -276,12 +294,15 @@ export class DurableBlockstore extends BaseBlockstore {
     if (this.#log !== undefined && bytes.byteLength <= SMALL_BLOCK_BYTES_MAX) {
       return await this.#log.write(name, bytes, () => this.#place(name, bytes));
     }
-    if (!this.#shards.has(shard)) {
-      await mkdir(shard, { recursive: true });
-      await syncDirectory(this.#blocks);
-      this.#shards.add(shard);
-    }
+    await this.#makeShard(shard);
     await replaceFile(this.#path(name), join(this.#temporary, `${name}.${randomUUID()}`), bytes);
+  }
+
+  async #makeShard(shard: string): Promise<void> {
+    if (this.#shards.has(shard)) return;
+    await mkdir(shard, { recursive: true });
+    await syncDirectory(this.#blocks);
+    this.#shards.add(shard);
   }
 
   /** Writes a file whose bytes the log has: torn by a power cut, it is written again from there. */

@@ -1,17 +1,14 @@
 /** #storage: everything that must survive a crash. One process per data directory (`lockDirectory`). */
 export { hasBlockFile } from './block-file.ts';
+export { checkDatabaseIntegrity, copyDatabase, copyLedger, hashFile, readLedgerHead } from './backup.ts';
 export {
-  checkDatabaseIntegrity,
   copyBlocks,
-  copyDatabase,
-  copyLedger,
   countBlocks,
-  dropErased,
-  hashFile,
-  readLedgerHead,
+  deleteBlocks,
+  forEachBlock,
   type BlockCount,
   type CopyOptions,
-} from './backup.ts';
+} from './block-copy.ts';
 export { findBlockLogDamage } from './block-log.ts';
 export { findChainFile } from './chain-file.ts';
 export {

@@ -14,7 +14,8 @@ import {
 import { connectPerson, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
 import { fetchNodeStatus } from '../fetch-status.ts';
 import { printRow } from '../terminal/text.ts';
-import { describeNetworkCondition, memberRow, networkAdvice, needsRestart } from './status.ts';
+import { describeNetworkCondition, memberRow } from './status.ts';
+import { needsRestart, networkAdvice } from '#node/monitoring/problems.ts';
 
 const STATUS_TIMEOUT_MS = 10_000;
 const POLL_MS = 250;

@@ -1,4 +1,5 @@
 import { loadConfig } from '#node/config';
+import { describeDuration, findProblems, withLostVotes } from '#node/monitoring/problems.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -31,7 +32,8 @@ export const statusCommand: Command = {
 Asks the running node for its status.
 
 Exit codes: 0 the network is working; 3 it is degraded (no quorum votes, no blocks arrive, the node is catching up, two certified blocks have the
-same height, or records are lost); 4 the node does not answer.`,
+same height, records are lost, the clock is wrong, the disk is full, the ledger is damaged, or the continuous backup is
+late); 4 the node does not answer.`,
   options: {
     ...CONFIG_OPTION,
     '--timeout <ms>': `how long to wait for the answer (default: ${TIMEOUT_MS_DEFAULT})`,
@@ -94,9 +96,12 @@ const unreadyText = ({ name, release, rules }: NodeStatus['validators'][number])
     ? `${name} (has not said)`
     : `${name} (release ${release ?? 'unknown'})`;
 
+export const isNetworkWell = ({ condition, fork, copies }: NodeStatus): boolean =>
+  condition === 'working' && fork === undefined && (copies?.lost ?? 0) === 0;
+
 export function exitCodeForStatus(status: NodeStatus): ExitCode {
-  const isWhole = status.fork === undefined && (status.copies?.lost ?? 0) === 0;
-  return status.condition === 'working' && isWhole ? EXIT.ok : EXIT.degraded;
+  const hasFailure = findProblems(status).some(({ state }) => state === 'failed');
+  return isNetworkWell(status) && !hasFailure ? EXIT.ok : EXIT.degraded;
 }
 
 /** The network's condition as one sentence. */
@@ -118,28 +123,12 @@ export function describeNetworkCondition(status: NodeStatus): string {
   }
 }
 
-const withLostVotes = ({ validators }: NodeStatus): NodeStatus['validators'] =>
-  validators.filter(({ silence }) => silence === 'lost-votes');
-
-/** Whether the network would stay stopped even if every member that is away came back. */
-export const needsRestart = (status: NodeStatus): boolean =>
-  status.condition !== 'working' && status.validators.length - withLostVotes(status).length < status.quorum;
-
-/** What the operator should do about a network that has stopped or is about to; undefined when all is well. */
-export function networkAdvice(status: NodeStatus): string | undefined {
-  const { condition, validators, quorum, reachable, voting = reachable, sinceBlockMs = 0, rules } = status;
-  const names = (members: NodeStatus['validators']): string => members.map(({ name }) => name).join(', ');
-  const absent = validators.filter(({ connected, silence }) => !connected || silence === 'unresponsive');
-  const notVoting = names([...absent, ...withLostVotes(status)]);
-  if (needsRestart(status))
-    return `Too many members have lost their votes (${names(withLostVotes(status))}), so the network cannot go on by itself. Run "phr recover".`;
-  if (voting < quorum)
-    return `Not voting: ${notVoting}. Call the operators of ${names(absent)}: the network goes on by itself when they are back.`;
-  if (condition === 'stopped' && (rules === undefined || rules.inForce <= rules.known))
-    return `No block has arrived for ${Math.floor(sinceBlockMs / 60_000)} minutes, although enough members vote. Run "phr doctor" at every member, and compare the clocks.`;
-  if (voting === quorum && voting < validators.length)
-    return `One more failure would stop the network. Not voting: ${notVoting}.`;
-  return undefined;
+export function describeBackup(backup: NodeStatus['backup']): string {
+  if (backup === undefined) return 'none recorded';
+  const { atMs, missing, isContinuous } = backup;
+  if (atMs === null) return 'continuous, but no update has succeeded yet';
+  const extent = missing === null ? "only this node's records" : missing === 0 ? 'complete' : 'incomplete';
+  return `${isContinuous ? 'continuous, ' : ''}${describeDuration(Date.now() - atMs)} old, ${extent}`;
 }
 
 /** A member's row in `phr status` and `phr recover`. */
@@ -151,7 +140,6 @@ export function memberRow({ name, self, connected, height, silence }: NodeStatus
 
 function statusRows(status: NodeStatus): Row[] {
   const { fork, copies } = status;
-  const advice = networkAdvice(status);
   const alarm = (label: string, text: string): Row[] => [[label, text, 'red']];
   return [
     ['node', `${status.name} ${status.node.slice(0, 16)}`],
@@ -160,7 +148,9 @@ function statusRows(status: NodeStatus): Row[] {
       `${status.network} ${status.chainId.slice(0, 16)}${status.devnet ? ' (development network)' : ''}`,
     ],
     ['condition', describeNetworkCondition(status), CONDITION_STYLES[status.condition]],
-    ...(advice === undefined ? [] : alarm(status.condition === 'stopped' ? 'ACTION' : 'WARNING', advice)),
+    ...findProblems(status).map(({ state, text }): Row =>
+      state === 'failed' ? ['ACTION', text, 'red'] : ['WARNING', text, 'yellow'],
+    ),
     ...(fork ? alarm('ALARM', `two certified blocks at height ${fork.height}: agreement is broken`) : []),
     ['height', `${status.height} (round ${status.round}, ${status.phase})`],
     ['block', status.hash],
@@ -174,9 +164,16 @@ function statusRows(status: NodeStatus): Row[] {
         )
       : []),
     ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),
+    // A node of an earlier release reports neither its disk nor its backups.
+    ...(status.disk ? [['backup', describeBackup(status.backup)] satisfies Row] : []),
     ...certificateRows(status),
     ...rulesRows(status),
-    ...status.validators.map(memberRow),
+    ...status.validators.map((member) => {
+      const isAmbiguous = status.validators.some(({ id, name }) => name === member.name && id !== member.id);
+      return memberRow(
+        isAmbiguous ? { ...member, name: `${member.name} ${member.id.slice(0, 16)}` } : member,
+      );
+    }),
   ];
 }
 

@@ -271,6 +271,12 @@ function storeHandlers({ services }: HandlerDeps) {
       }
       return { kind: 'bytes', bytes: encode(blocks) };
     },
+    'POST /backups/blocks': async ({ body, signal }) => ({
+      kind: 'bytes',
+      bytes: encode(
+        await services.backupBlocks(new Uint8Array(Buffer.from(body.request, 'base64url')), { signal }),
+      ),
+    }),
     'POST /receipts': async ({ body, signal }) => {
       const headers = body.headers.map(linkFrom);
       const receipts = await services.receipts({ patient: fromHex(body.patient), headers }, { signal });

@@ -52,6 +52,7 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'POST /releases': 'Ask the institutions for their parts of a key: emergency or recovery.',
   'GET /refusals': 'What this node refused to open for somebody.',
   'GET /clients': 'Recent sign-ins by older clients at each member; for administrators.',
+  'POST /backups/blocks': 'Encrypted blocks for `phr backup`; the request must be signed with the node key.',
   'GET /backups': 'Recorded backups of this node; for its administrators.',
   'GET /identity/key': 'The node’s key for finding double registrations.',
   'POST /identity/evaluations':

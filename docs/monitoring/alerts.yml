@@ -22,12 +22,60 @@ groups:
           summary: Records that no institution has any more.
           action: Find out whose disk held them last, and restore that disk or its backup before anything else.
       - alert: PhrNotWorking
-        expr: phr_working == 0 and phr_syncing == 0
+        expr: (phr_working == 0 and phr_syncing == 0) or phr_members_voting < phr_quorum
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: Too few institutions are in reach. People can read; nothing new can be saved until they are back.
-          action: Check this node's network, then ask the institutions that phr status names as away.
+          summary: Too few members vote, or no blocks arrive. Nothing new is confirmed, and shared records do not open.
+          action: Run phr status. It names the silent members and says whether to call them or to run phr recover.
+      - alert: PhrNoSpareMember
+        expr: phr_members_voting == phr_quorum
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: One more failure would stop the network.
+          action: Postpone maintenance, and call the members that phr status names.
+      - alert: PhrMemberSilent
+        expr: phr_member_voting == 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: Member {{ $labels.member }} is away or casts no votes.
+          action: Call its operator.
+      - alert: PhrClockWrong
+        expr: abs(phr_clock_offset_seconds) > 2
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: This node's clock differs from the others by more than two seconds.
+          action: Turn on NTP with timedatectl set-ntp true.
+      - alert: PhrLedgerDamaged
+        expr: phr_damaged_files_unrepaired > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: A file of the ledger is damaged, and the node cannot rebuild it.
+          action: Run phr doctor, which names the file and the remedy.
+      - alert: PhrDiskDamagesFiles
+        expr: phr_damaged_files > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: The node has found damaged files in the last week.
+          action: Run phr doctor to see which. Check the disk, and replace it if this happens again.
+      - alert: PhrBackupLate
+        expr: phr_backup_late == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: There is no backup, or the last one is overdue.
+          action: See that phr backup follow runs. phr doctor shows its last error.
+      - alert: PhrBackupIncomplete
+        expr: phr_backup_missing > 0
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: The last backup lacks records, so it does not suffice alone.
+          action: Back up while this node and the other members are running.
       - alert: PhrNotVoting
         expr: phr_voting == 0
         for: 5m
@@ -56,6 +104,13 @@ groups:
         annotations:
           summary: Less than 2 GB are free. Below 512 MiB the node takes no more records.
           action: Make room or a larger disk. Never delete files of the node's data folder by hand.
+      - alert: PhrDiskRefusesRecords
+        expr: phr_disk_free_bytes < 512 * 1024 * 1024
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: The disk is full. Nobody can save records through this node.
+          action: Free some space or enlarge the volume. The node goes on without a restart.
       - alert: PhrCertificateEnds
         expr: phr_certificate_end_seconds - time() < 14 * 86400
         for: 1h

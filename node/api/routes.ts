@@ -173,6 +173,14 @@ export const ROUTES = [
   { method: 'GET', path: '/refusals', access: 'active', response: 'refusalsSchema' },
   /** The service wants an administrator of the node's institution. */
   { method: 'GET', path: '/backups', access: 'active', response: 'backupsSchema' },
+  /** Needs no session: the request is signed with the node's own key. */
+  {
+    method: 'POST',
+    path: '/backups/blocks',
+    access: 'public',
+    request: 'backupBlocksRequestSchema',
+    response: 'octet-stream',
+  },
   /** For administrators. */
   { method: 'GET', path: '/clients', access: 'active', response: 'olderClientsSchema' },
   { method: 'GET', path: '/identity/key', access: 'active', response: 'identityKeySchema' },

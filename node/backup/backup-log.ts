@@ -1,15 +1,22 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import type { NodeStatus } from '#node/api';
+import { tryReadJson, writeJson } from '../runtime/json-file.ts';
 
 const FILE = 'backups.json';
 const LOG_ENTRIES_MAX = 32;
+const CONTINUOUS_FILE = 'continuous-backup.json';
+/** How long after its interval a continuous backup counts as late. */
+const GRACE_MS = 10 * 60_000;
+const SNAPSHOT_AGE_MS_MAX = 2 * 86_400_000;
 
 const logEntrySchema = z.strictObject({
   /** When it was made: names it. */
   createdAtMs: z.int(),
   height: z.int(),
   bytes: z.int(),
+  /** How many records, attachments and ledger blocks it lacks; earlier releases did not count. */
+  missing: z.optional(z.int()),
   verifiedAtMs: z.nullable(z.int()),
   /** Whether the last check found it whole; null before the first. */
   isWhole: z.nullable(z.boolean()),
@@ -20,11 +27,7 @@ const logSchema = z.strictObject({ backups: z.array(logEntrySchema).check(z.maxL
 
 /** What was backed up and checked, newest first; empty when nothing was, or the file is none of ours. */
 export function readBackupLog(dataDir: string): BackupLogEntry[] {
-  try {
-    return logSchema.parse(JSON.parse(readFileSync(join(dataDir, FILE), 'utf8'))).backups;
-  } catch {
-    return [];
-  }
+  return tryReadJson(join(dataDir, FILE), logSchema)?.backups ?? [];
 }
 
 /** Puts a line in, in the place of an older one about the same backup. */
@@ -33,7 +36,37 @@ export function recordBackup(dataDir: string, line: BackupLogEntry): void {
   const backups = [line, ...others]
     .toSorted((a, b) => b.createdAtMs - a.createdAtMs)
     .slice(0, LOG_ENTRIES_MAX);
-  const temporary = join(dataDir, `${FILE}.new`);
-  writeFileSync(temporary, JSON.stringify({ backups }), { mode: 0o600 });
-  renameSync(temporary, join(dataDir, FILE));
+  writeJson(join(dataDir, FILE), { backups });
+}
+
+const continuousSchema = z.object({
+  directory: z.string(),
+  intervalMs: z.int(),
+  /** When the last successful update began. */
+  atMs: z.nullable(z.int()),
+  missing: z.int(),
+  /** Why the last attempt failed. */
+  error: z.nullable(z.string()),
+});
+/** What `phr backup follow` tells the node. */
+export type ContinuousBackupNote = z.infer<typeof continuousSchema>;
+
+export const readContinuousBackup = (dataDir: string): ContinuousBackupNote | undefined =>
+  tryReadJson(join(dataDir, CONTINUOUS_FILE), continuousSchema);
+
+export function recordContinuousBackup(dataDir: string, note: ContinuousBackupNote): void {
+  writeJson(join(dataDir, CONTINUOUS_FILE), note);
+}
+
+/** The continuous backup if there is one, else the newest backup that is not known to be damaged. */
+export function readBackupStatus(dataDir: string, nowMs: number): NodeStatus['backup'] {
+  const continuous = readContinuousBackup(dataDir);
+  if (continuous !== undefined) {
+    const { atMs, missing, intervalMs } = continuous;
+    return { atMs, missing, isContinuous: true, isLate: nowMs - (atMs ?? 0) > intervalMs + GRACE_MS };
+  }
+  const newest = readBackupLog(dataDir).find(({ isWhole }) => isWhole !== false);
+  if (newest === undefined) return undefined;
+  const { createdAtMs: atMs, missing = null } = newest;
+  return { atMs, missing, isContinuous: false, isLate: nowMs - atMs > SNAPSHOT_AGE_MS_MAX };
 }

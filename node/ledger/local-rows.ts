@@ -10,6 +10,7 @@ export const LOCAL_NAMESPACES = [
   'evidence',
   'identity-evaluations',
   'kept-for',
+  'kept-for-key',
   'promised-blocks',
   'recovered-accounts',
   'refusals',

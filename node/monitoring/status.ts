@@ -36,6 +36,7 @@ export interface NodeStatusInit {
   lost: readonly LostPart[];
   /** Whether others gave the accounts back. */
   hasAccounts: boolean;
+  health?: Pick<NodeStatus, 'disk' | 'backup'>;
   joining?: NodeStatus['joining'];
   rules: ReturnType<RulesVersionGate['status']> & { heard(node: Uint8Array): PeerVersion | undefined };
 }
@@ -84,6 +85,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     mempool: init.mempool,
     startedAtMs: init.startedAtMs,
     othersAheadMs: consensus.othersAheadMs,
+    ...init.health,
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),
     ...(init.joining && { joining: init.joining }),

@@ -64,16 +64,15 @@ class MemberNetwork implements Network {
       directQueueBytesMax: 2 * limits.gossipBytesMax,
     };
     this.forwarding = new DirectMessaging(FORWARD_PROTOCOL, { ...parts, limits: { ...limits, ...short } });
-    this.blocks = new HeliaBlocks({ host: () => this.#started(), store: blockstore, membership });
-    this.#host.addBlockBroker(
-      new BlockExchange({
-        ...parts,
-        requests: this.#requests,
-        blockstore,
-        authorizeBlock: init.authorizeBlock,
-        isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
-      }),
-    );
+    const exchange = new BlockExchange({
+      ...parts,
+      requests: this.#requests,
+      blockstore,
+      authorizeBlock: init.authorizeBlock,
+      isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
+    });
+    this.#host.addBlockBroker(exchange);
+    this.blocks = new HeliaBlocks({ host: () => this.#started(), store: blockstore, membership, exchange });
     this.peerId = peerIdFromPrivateKey(privateKey).toString();
   }
 

@@ -1,5 +1,7 @@
+import { hash } from 'node:crypto';
 import type { CID } from 'multiformats/cid';
-import type { DurableBlockstore } from '#storage';
+import { StorageError, type DurableBlockstore } from '#storage';
+import type { BlockExchange } from './block-exchange.ts';
 import type { Libp2pHost } from './libp2p-host.ts';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
@@ -18,8 +20,15 @@ export class HeliaBlocks implements NetworkBlocks {
   readonly #host: () => Libp2pHost;
   readonly #store: DurableBlockstore;
   readonly #membership: Membership;
+  readonly #exchange: BlockExchange;
 
-  constructor(init: { host: () => Libp2pHost; store: DurableBlockstore; membership: Membership }) {
+  constructor(init: {
+    host: () => Libp2pHost;
+    store: DurableBlockstore;
+    membership: Membership;
+    exchange: BlockExchange;
+  }) {
+    this.#exchange = init.exchange;
     this.#host = init.host;
     this.#store = init.store;
     this.#membership = init.membership;
@@ -27,7 +36,7 @@ export class HeliaBlocks implements NetworkBlocks {
 
   async get(
     cid: CID,
-    options: { signal?: AbortSignal; holders?: readonly NodeId[] } = {},
+    options: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean } = {},
   ): Promise<Uint8Array> {
     if (options.signal?.aborted === true) throw new NetworkError('aborted');
     const held = await this.getHere(cid);
@@ -39,7 +48,12 @@ export class HeliaBlocks implements NetworkBlocks {
       return member === undefined ? [] : [member.peer.toCID()];
     });
     try {
-      return await this.#fetch(cid, { signal, providers });
+      if (options.keep === false) return await this.#passThrough(cid, { signal, providers });
+      return await this.#fetch(cid, { signal, providers }).catch((error: unknown) => {
+        if (!(error instanceof StorageError) || !['disk-full', 'write-failed'].includes(error.code))
+          throw error;
+        return this.#passThrough(cid, { signal, providers });
+      });
     } catch (error) {
       if (signal.aborted) throw new NetworkError(limit.aborted ? 'timeout' : 'aborted', { cause: error });
       throw unavailable(error);
@@ -66,6 +80,17 @@ export class HeliaBlocks implements NetworkBlocks {
 
   async delete(cid: CID): Promise<void> {
     await this.#store.delete(cid);
+  }
+
+  /** Fetches without Helia, which stores whatever it fetches. */
+  async #passThrough(cid: CID, options: Parameters<BlockExchange['retrieve']>[1]): Promise<Uint8Array> {
+    const validateFn = async (bytes: Uint8Array): Promise<void> => {
+      if (!hash('sha256', bytes, 'buffer').equals(cid.multihash.digest))
+        throw new StorageError('block-mismatch');
+    };
+    const block = await this.#exchange.retrieve(cid, { ...options, validateFn });
+    if (this.#store.isErased(cid)) throw new StorageError('block-erased');
+    return block;
   }
 
   async #fetch(cid: CID, options: Parameters<Libp2pHost['blockstore']['get']>[1]): Promise<Uint8Array> {

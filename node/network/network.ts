@@ -48,10 +48,13 @@ export type DirectHandler = (from: NodeId, bytes: Uint8Array) => void | Promise<
 export interface NetworkBlocks {
   /**
    * The block from the local store, else from the holders. A damaged local block is set aside, fetched again and
-   * stored whole.
+   * stored whole. A fetched block is not stored if `keep` is false or the disk refuses it.
    * @throws NetworkError `block-unavailable` | `aborted`
    */
-  get(cid: CID, options?: { signal?: AbortSignal; holders?: readonly NodeId[] }): Promise<Uint8Array>;
+  get(
+    cid: CID,
+    options?: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean },
+  ): Promise<Uint8Array>;
   /** The block from the local store, if it is there and whole. */
   getHere(cid: CID): Promise<Uint8Array | undefined>;
   /** Stores durably; returns after the disk has it. @throws StorageError `block-mismatch` | `block-too-large` | `write-failed` */

@@ -28,9 +28,9 @@ const digestOf = (cid: CID): Uint8Array => cid.multihash.digest;
 
 /** Which blocks are kept for what, durably: the rows behind every deletion. */
 export class BlockReferences {
-  readonly #store: LedgerStore;
+  readonly #store: Pick<LedgerStore, 'get' | 'range'>;
 
-  constructor(store: LedgerStore) {
+  constructor(store: Pick<LedgerStore, 'get' | 'range'>) {
     this.#store = store;
   }
 

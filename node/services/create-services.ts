@@ -39,6 +39,7 @@ import {
   type ServiceEvent,
 } from './service-types.ts';
 import type { BackupLogEntry } from '../backup/backup-log.ts';
+import { answerBlockRequest } from '../backup/block-request.ts';
 import type { PeerBackup } from '../backup/peer-backup.ts';
 import type { Replication } from '../replication/replication.ts';
 
@@ -63,7 +64,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   recordLog: Pick<RecordLog, 'read'>;
   directory: Pick<DirectoryService, 'read'>;
   pendingUploads: Pick<PendingUploads, 'stage'>;
-  disk: Pick<DiskSpace, 'require'>;
+  disk: Pick<DiskSpace, 'require' | 'hasRoom'>;
   network: Network;
   consults: NodeServices['consults'];
   clients: NodeServices['clients'];
@@ -158,7 +159,7 @@ const isCutOff = ({ validators }: NodeStatus): boolean =>
 
 const lacksVotes = ({ quorum, voting = quorum }: NodeStatus): boolean => voting < quorum;
 
-type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere' | 'receipts'>;
+type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere' | 'backupBlocks' | 'receipts'>;
 
 const storeCalls = (init: NodeServicesInit): StoreCalls => {
   const { network } = init;
@@ -182,13 +183,14 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
       if (!(await network.blocks.has(cid)) && isCutOff(init.status()))
         throw new ServiceError('block-unavailable');
       try {
-        const bytes = await network.blocks.get(cid, { signal });
+        const bytes = await network.blocks.get(cid, { signal, keep: await init.disk.hasRoom() });
         await init.retention.seen(cid);
         return bytes;
       } catch (cause) {
         throw new ServiceError('block-unavailable', {}, { cause });
       }
     },
+    backupBlocks: (request, { signal }) => answerBlockRequest(init.signer, network.blocks, request, signal),
     getBlockHere: async (cid) => {
       const bytes = await network.blocks.getHere(cid);
       if (bytes !== undefined) await init.retention.seen(cid);

@@ -39,6 +39,7 @@ export {
   type ServiceEvent,
 } from './service-types.ts';
 export { API_ERROR_CODES, ERROR_TEXTS, type ApiErrorCode, type HttpErrorCode } from './error-texts.ts';
+export { findProblems } from '../monitoring/problems.ts';
 export type { Clock } from '../runtime/clock.ts';
 export type { Logger } from '../runtime/logger.ts';
 export { throttle } from '../runtime/throttle.ts';

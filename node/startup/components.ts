@@ -104,11 +104,12 @@ type Core = NodeContext &
 /** Opens what lies on disk and wires it to the network. @throws StartRefused, StorageError */
 export async function openComponents(context: NodeContext): Promise<NodeComponents> {
   const { dataDir } = context.config;
+  const onDamage = context.damage.report;
   await using files = new AsyncDisposableStack();
-  const store = files.adopt(openLedgerStore(join(dataDir, 'ledger')), (it) => it.close());
+  const store = files.adopt(openLedgerStore(join(dataDir, 'ledger'), { onDamage }), (it) => it.close());
   const references = new BlockReferences(store);
   const isErased = (digest: Uint8Array): boolean => references.isErased(digest);
-  const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased });
+  const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased, onDamage });
   files.defer(() => blockstore.close());
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
   const { clock, logger } = context;

@@ -1,6 +1,7 @@
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { StorageError } from '#storage';
 import { toHex, type CID } from '#crypto';
 import { BLOCK_PROTOCOL } from '../../node/network/block-exchange.ts';
 import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
@@ -61,6 +62,20 @@ describe('blocks over the net', () => {
       await mesh.node(0).network.blocks.get(other.cid, { holders: [mesh.node(3).id, mesh.node(1).id] }),
     ).toEqual(other.bytes);
     stuck = false;
+  });
+
+  it('are passed on without being stored when the disk is full, unless they are erased', async () => {
+    const { cid, bytes } = randomBlock();
+    const { blockstore, network } = mesh.node(0);
+    await mesh.node(2).network.blocks.put(cid, bytes);
+    using put = vi.spyOn(blockstore, 'put').mockRejectedValue(new StorageError('disk-full'));
+    expect(await network.blocks.get(cid)).toEqual(bytes);
+    expect(await network.blocks.get(cid, { keep: false })).toEqual(bytes);
+    expect(put).toHaveBeenCalledTimes(1);
+    using _ = vi.spyOn(blockstore, 'isErased').mockReturnValue(true);
+    await expect(network.blocks.get(cid, { keep: false })).rejects.toMatchObject({
+      code: 'block-unavailable',
+    });
   });
 
   it('that are damaged here are set aside and healed from a holder', async () => {

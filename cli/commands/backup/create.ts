@@ -1,27 +1,28 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
-import { toHex } from '#crypto';
-import { decodeBlock, hashHeader } from '#consensus';
-import { chainIdOf, type Genesis } from '#consensus/ledger';
+import type { Genesis } from '#consensus/ledger';
 import {
   copyBlocks,
   copyDatabase,
   copyLedger,
-  dropErased,
+  countBlocks,
+  forEachBlock,
   hashFile,
   isCopyComplete,
+  openBlockstore,
   readLedgerHead,
   syncDirectoryNow,
+  type BlockCount,
   type CopyOptions,
 } from '#storage';
+import type { CID } from '#crypto';
 import { dataLayout } from '#node/config';
 import { UsageError } from '../../command.ts';
 import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
+import { manifestHead, writeBackupManifest, type Missing, type SnapshotManifest } from './manifest.ts';
+import { collectAllRecords, dropErased, type BlockSupplier } from './records.ts';
 
-const FORMAT = 'phr-mesh-backup';
-const MANIFEST_FILE = 'backup.json';
-const MANIFEST_BYTES_MAX = 64 * 1024;
 /** In a backup that is not whole yet: of which ledger, and since when. */
 const RESUME_FILE = 'begun.json';
 /** Who comes back later than this expects a backup of today. */
@@ -32,30 +33,7 @@ export const BACKUP_DATABASES = {
 } as const;
 export const BACKUP_BLOCKS_DIRECTORY = 'blocks';
 
-const hex32 = z.string().check(z.regex(/^[0-9a-f]{64}$/));
-const fileSchema = z.strictObject({ bytes: z.int(), sha256: hex32 });
-const manifestSchema = z.strictObject({
-  format: z.literal(FORMAT),
-  version: z.literal(1),
-  network: z.string(),
-  chainId: hex32,
-  name: z.string(),
-  createdAtMs: z.int(),
-  height: z.int(),
-  hash: hex32,
-  stateRoot: hex32,
-  ledger: fileSchema,
-  /** Null for a node at which nobody has an account. */
-  accounts: z.nullable(fileSchema),
-  blocks: z.strictObject({ count: z.int(), bytes: z.int() }),
-});
 const resumeSchema = z.object({ ledger: z.string(), atMs: z.int() });
-/** What a backup holds, as it says of itself. */
-export type BackupManifest = z.infer<typeof manifestSchema>;
-
-/** Bytes of everything in it. */
-export const backupSize = ({ ledger, accounts, blocks }: BackupManifest): number =>
-  ledger.bytes + (accounts?.bytes ?? 0) + blocks.bytes;
 
 /** For who goes through encrypted blocks, of so many bytes if that is known. */
 export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: number): CopyOptions => ({
@@ -66,6 +44,25 @@ export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: numb
 /** Where a backup lies until it is whole. */
 export const partialBackupPath = (directory: string): string => `${directory}.part`;
 
+interface SnapshotInit {
+  readonly dataDir: string;
+  readonly directory: string;
+  readonly name: string;
+  readonly genesis: Genesis;
+  readonly nowMs: number;
+  /** For blocks that the node does not hold. */
+  readonly supply?: BlockSupplier;
+  /** A backup on the same disk, whose blocks take no room again. */
+  readonly earlier?: string | undefined;
+  /** Of the ledger, that become durable at a time. */
+  readonly stepBytes?: number;
+}
+
+interface Collected {
+  readonly blocks: BlockCount;
+  readonly missing: Missing;
+}
+
 /**
  * Writes a backup of a node that runs or is stopped into a directory that is not there yet: ledger, accounts, blocks. Not
  * the journal, which must never be put back: a node that lost it keeps silent until the network is past what it may have
@@ -73,20 +70,10 @@ export const partialBackupPath = (directory: string): string => `${directory}.pa
  * ledger was read.
  */
 export async function createBackup(
-  init: {
-    dataDir: string;
-    directory: string;
-    name: string;
-    genesis: Genesis;
-    nowMs: number;
-    /** A backup on the same disk, whose blocks take no room again. */
-    earlier?: string | undefined;
-    /** Of the ledger, that become durable at a time. */
-    stepBytes?: number;
-  },
+  init: SnapshotInit,
   work: ProgressContext = {},
-): Promise<BackupManifest> {
-  const { directory, genesis } = init;
+): Promise<SnapshotManifest & Collected> {
+  const { directory } = init;
   const layout = dataLayout(init.dataDir);
   if (existsSync(directory))
     throw new UsageError(`${directory} is there already: a backup is written into a new directory`);
@@ -106,29 +93,19 @@ export async function createBackup(
   const hasAccounts = existsSync(layout.accounts);
   if (hasAccounts) await copyDatabase(layout.accounts, join(part, BACKUP_DATABASES.accounts));
   // After the ledger, so that what it names is among the blocks.
-  await dropErased(layout.blocks, join(part, BACKUP_BLOCKS_DIRECTORY));
-  const blocks = await copyBlocks(layout.blocks, join(part, BACKUP_BLOCKS_DIRECTORY), {
-    ...blockCopyOptions(work),
-    ...(init.earlier === undefined ? {} : { earlier: join(init.earlier, BACKUP_BLOCKS_DIRECTORY) }),
-  });
-  const list: BackupManifest = {
-    format: FORMAT,
+  const list: SnapshotManifest & Collected = {
+    ...manifestHead(init, readLedgerHead(ledger)?.block),
     version: 1,
-    network: genesis.name,
-    chainId: toHex(chainIdOf(genesis)),
-    name: init.name,
     createdAtMs,
-    ...headOf(ledger),
+    ...(await collectBlocks(init, part, work)),
     ledger: await hashFile(ledger, {
       signal,
       onBytes: (bytes) => show?.(() => formatProgressLine(bytes, statSync(ledger).size, 'ledger')),
     }),
     accounts: hasAccounts ? await hashFile(join(part, BACKUP_DATABASES.accounts)) : null,
-    blocks,
   };
   // Last, and on the disk: what has its name is whole.
-  const text = `${JSON.stringify(list, undefined, 2)}\n`;
-  writeFileSync(join(part, MANIFEST_FILE), text, { mode: 0o600, flush: true });
+  writeBackupManifest(part, list);
   rmSync(join(part, RESUME_FILE));
   syncDirectoryNow(part);
   renameSync(part, directory);
@@ -155,24 +132,28 @@ function snapshotTime(part: string, source: string, nowMs: number): number {
   return nowMs;
 }
 
-function headOf(ledger: string): { height: number; hash: string; stateRoot: string } {
-  const head = readLedgerHead(ledger);
-  if (head === undefined) throw new UsageError('the node has no block yet: there is nothing to back up');
-  const { header } = decodeBlock(head.block);
-  return { height: head.height, hash: toHex(hashHeader(header)), stateRoot: toHex(header.stateRoot) };
-}
-
-/** @throws UsageError for what is no backup */
-export function readBackupManifest(directory: string): BackupManifest {
-  const file = join(directory, MANIFEST_FILE);
-  let value: unknown;
-  try {
-    if (statSync(file).size > MANIFEST_BYTES_MAX) throw new RangeError('too long');
-    value = JSON.parse(readFileSync(file, 'utf8'));
-  } catch {
-    throw new UsageError(`${directory} is no backup`);
-  }
-  const parsed = manifestSchema.safeParse(value);
-  if (!parsed.success) throw new UsageError(`${file} is not the list of a backup`);
-  return parsed.data;
+/** Copies what the node holds, and fetches the rest of what the copied ledger names. */
+async function collectBlocks(init: SnapshotInit, part: string, work: ProgressContext): Promise<Collected> {
+  const [from, to] = [dataLayout(init.dataDir), dataLayout(part)];
+  await using local = await openBlockstore(from.blocks, { mode: 'read' });
+  await using store = await openBlockstore(to.blocks, { mode: 'archive' });
+  await using earlier =
+    init.earlier === undefined
+      ? undefined
+      : await openBlockstore(dataLayout(init.earlier).blocks, { mode: 'read' });
+  await copyBlocks(local, store, { ...blockCopyOptions(work), earlier });
+  const supply: BlockSupplier = async (cids) => {
+    const elsewhere: CID[] = [];
+    await forEachBlock(cids, async (cid) => {
+      if (earlier === undefined || !(await store.share(cid, earlier))) elsewhere.push(cid);
+    });
+    await init.supply?.(elsewhere, store);
+  };
+  const { missing } = await collectAllRecords(
+    { copy: to.ledger, original: from.ledger, store, supply },
+    work,
+  );
+  // An interrupted run may have copied what has been erased since.
+  await dropErased(store, from.ledger);
+  return { blocks: await countBlocks(store, blockCopyOptions(work)), missing };
 }

@@ -1,28 +1,42 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { toHex, type Backend } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { chainIdOf, type Genesis } from '#consensus/ledger';
 import {
   copyBlocks,
   countBlocks,
+  checkDatabaseIntegrity,
+  describeDamage,
+  openBlockstore,
+  type BlockStore,
   hashFile,
   lockDirectory,
   openLedgerStore,
   syncDirectoryNow,
-  type BlockCount,
 } from '#storage';
+import { BACKUP_BLOCKS_DIRECTORY, BACKUP_DATABASES, blockCopyOptions } from './create.ts';
+import { dataLayout } from '#node/config';
+import { errorCode } from '#node/runtime/logger.ts';
+import { LOCK_DIRECTORY } from './continuous.ts';
 import {
-  BACKUP_BLOCKS_DIRECTORY,
-  BACKUP_DATABASES,
-  blockCopyOptions,
+  isContinuous,
   type BackupManifest,
-} from './create.ts';
+  type ContinuousManifest,
+  type Missing,
+  type SnapshotManifest,
+} from './manifest.ts';
+import { collectAllRecords, countMissing, describeCoverage } from './records.ts';
+import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { checkChain } from '../check/chain.ts';
 import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
 
 const RESTORE = 'restore-';
+const LOCK_RETRY_MS = 200;
+/** What a node noted about the blocks on its disk. A backup has others, so the restored node must look again. */
+const INVENTORY_NAMESPACES = ['copies-seen-through', 'bodies-read'];
 /** As in a data directory. The ledger moves last: a node that has it has the rest. */
 const PARTS = [BACKUP_BLOCKS_DIRECTORY, dirname(BACKUP_DATABASES.accounts), dirname(BACKUP_DATABASES.ledger)];
 
@@ -36,8 +50,9 @@ export interface BackupVerification {
 
 export interface BackupFinding {
   part: 'files' | 'chain' | 'ledger' | 'blocks' | 'state' | 'records';
-  state: 'ok' | 'failed';
+  state: 'ok' | 'warning' | 'failed';
   text: string;
+  missing?: Missing;
 }
 
 /**
@@ -57,11 +72,8 @@ export async function verifyBackup(
   const release = lockDirectory(place);
   try {
     const findings = await verifyDatabases(verification, place, work);
-    const found = await countBlocks(
-      join(directory, BACKUP_BLOCKS_DIRECTORY),
-      blockCopyOptions(work, list.blocks.bytes),
-    );
-    return [...findings, blocksFinding(list, found, found.damaged)];
+    if (!isGood(findings)) return findings;
+    return [...findings, await verifyBlocks(verification, place, work)];
   } finally {
     release();
     if (work.signal?.aborted !== true || !place.endsWith(name))
@@ -78,8 +90,9 @@ export async function restoreBackup(
   verification: BackupVerification,
   dataDir: string,
   work: ProgressContext = {},
+  { withAccounts = true, despiteDamage = false } = {},
 ): Promise<{ findings: BackupFinding[]; aside: string | null }> {
-  const { directory, list } = verification;
+  const { list } = verification;
   const name = `${RESTORE}${workDirectoryName(list)}`;
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   for (const other of readdirSync(dataDir))
@@ -88,28 +101,38 @@ export async function restoreBackup(
   const place = join(dataDir, name);
   const findings = await verifyDatabases(verification, place, work);
   if (isGood(findings)) {
-    const options = blockCopyOptions(work, list.blocks.bytes);
-    findings.push(
-      blocksFinding(
-        list,
-        await copyBlocks(
-          join(directory, BACKUP_BLOCKS_DIRECTORY),
-          join(place, BACKUP_BLOCKS_DIRECTORY),
-          options,
-        ),
-      ),
-    );
+    await using copy = await openBlockstore(dataLayout(place).blocks);
+    const found = await verifyBlocks(verification, place, work, copy);
+    findings.push(despiteDamage && found.state === 'failed' ? { ...found, state: 'warning' } : found);
+    forgetInventory(place);
   }
-  const aside = isGood(findings) ? swapIntoPlace(place, dataDir) : null;
+  const parts = PARTS.filter((part) => withAccounts || part !== dirname(BACKUP_DATABASES.accounts));
+  const aside = isGood(findings) ? swapIntoPlace(place, dataDir, parts) : null;
   rmSync(place, { recursive: true, force: true });
   return { findings, aside };
 }
 
-const isGood = (findings: readonly BackupFinding[]): boolean => findings.every(({ state }) => state === 'ok');
+export const isGood = (findings: readonly BackupFinding[]): boolean =>
+  findings.every(({ state }) => state !== 'failed');
 
 /** What was broken off is found again by it, and never taken for another backup. */
-const workDirectoryName = ({ ledger, accounts }: BackupManifest): string =>
-  `${ledger.sha256.slice(0, 8)}${(accounts ?? ledger).sha256.slice(-8)}`;
+const workDirectoryName = (list: BackupManifest): string =>
+  isContinuous(list)
+    ? list.chainId.slice(0, 16)
+    : `${list.ledger.sha256.slice(0, 8)}${(list.accounts ?? list.ledger).sha256.slice(-8)}`;
+
+function forgetInventory(place: string): void {
+  const store = openLedgerStore(dataLayout(place).ledger);
+  try {
+    for (const namespace of INVENTORY_NAMESPACES)
+      store.update(
+        namespace,
+        Array.from(store.list(namespace), ([key]) => [key, null] as const),
+      );
+  } finally {
+    store.close();
+  }
+}
 
 function createWorkDirectory(directory: string, name: string): string {
   const place = join(dirname(directory), name);
@@ -123,15 +146,15 @@ function createWorkDirectory(directory: string, name: string): string {
 }
 
 /** Gives where that lies which was there. */
-function swapIntoPlace(place: string, dataDir: string): string | null {
-  const there = PARTS.filter((part) => existsSync(join(dataDir, part))).toReversed();
+function swapIntoPlace(place: string, dataDir: string, parts: readonly string[]): string | null {
+  const there = parts.filter((part) => existsSync(join(dataDir, part))).toReversed();
   const aside = there.length === 0 ? null : join(dataDir, `before-restore-${Date.now()}`);
   if (aside !== null) {
     mkdirSync(aside, { mode: 0o700 });
     for (const part of there) renameSync(join(dataDir, part), join(aside, part));
     syncDirectoryNow(aside);
   }
-  for (const part of PARTS)
+  for (const part of parts)
     if (existsSync(join(place, part))) renameSync(join(place, part), join(dataDir, part));
   syncDirectoryNow(dataDir);
   return aside;
@@ -142,10 +165,12 @@ async function verifyDatabases(
   place: string,
   work: ProgressContext,
 ): Promise<BackupFinding[]> {
-  const { list, genesis } = verification;
+  const { directory, list, genesis } = verification;
   const isChain = list.chainId === toHex(chainIdOf(genesis));
   const findings: BackupFinding[] = [
-    await copyFiles(verification, place, work),
+    isContinuous(list)
+      ? await copyLiveFiles(directory, list, place, work)
+      : await copyFiles(directory, list, place, work),
     {
       part: 'chain',
       state: isChain ? 'ok' : 'failed',
@@ -156,7 +181,8 @@ async function verifyDatabases(
 }
 
 async function copyFiles(
-  { directory, list }: BackupVerification,
+  directory: string,
+  list: SnapshotManifest,
   place: string,
   work: ProgressContext,
 ): Promise<BackupFinding> {
@@ -178,6 +204,50 @@ async function copyFiles(
   return { part: 'files', state: 'ok', text: 'as they were written' };
 }
 
+/** Copies the databases of a continuous backup between two of its updates. */
+async function copyLiveFiles(
+  directory: string,
+  { accountsStamp }: ContinuousManifest,
+  place: string,
+  work: ProgressContext,
+): Promise<BackupFinding> {
+  const failed = (text: string): BackupFinding => ({ part: 'files', state: 'failed', text });
+  const databases = [BACKUP_DATABASES.ledger, ...(accountsStamp === '' ? [] : [BACKUP_DATABASES.accounts])];
+  using lock = new DisposableStack();
+  lock.defer(await pauseUpdates(directory, work));
+  for (const database of databases) {
+    if (!existsSync(join(directory, database))) return failed(`${database} is missing`);
+    const [from, to] = [dirname(join(directory, database)), dirname(join(place, database))];
+    rmSync(to, { recursive: true, force: true });
+    mkdirSync(to, { recursive: true, mode: 0o700 });
+    for (const name of readdirSync(from).filter((one) => !/-shm$|\.part/.test(one))) {
+      const onBytes = (bytes: number): void => work.show?.(() => formatProgressLine(bytes, undefined, name));
+      await hashFile(join(from, name), { signal: work.signal, onBytes, to: join(to, name) });
+    }
+    syncDirectoryNow(to);
+  }
+  lock.dispose();
+  const { ledger, accounts } = dataLayout(place);
+  const damage = await runSteps(ledgerSteps(ledger), work);
+  if (damage) return failed(describeDamage({ ...damage, file: relative(place, damage.file) }));
+  if (existsSync(accounts) && checkDatabaseIntegrity(accounts) !== undefined)
+    return failed(`${BACKUP_DATABASES.accounts} is damaged`);
+  return { part: 'files', state: 'ok', text: 'the ledger matches its checksums' };
+}
+
+/** Returns the function that lets updates go on. A backup that we cannot write is taken as it is. */
+async function pauseUpdates(directory: string, { signal, show }: ProgressContext): Promise<() => void> {
+  for (;;) {
+    try {
+      return lockDirectory(join(directory, LOCK_DIRECTORY));
+    } catch (error) {
+      if (errorCode(error) !== 'directory-locked') return () => undefined;
+    }
+    show?.(() => 'waiting for the current update of the backup');
+    await setTimeout(LOCK_RETRY_MS, undefined, { signal });
+  }
+}
+
 async function verifyLedger(
   verification: BackupVerification,
   place: string,
@@ -187,8 +257,9 @@ async function verifyLedger(
   const store = openLedgerStore(dirname(join(place, BACKUP_DATABASES.ledger)));
   try {
     const head = store.head();
-    const header = head && decodeBlock(head.block).header;
-    if (header === undefined || head?.height !== list.height || toHex(hashHeader(header)) !== list.hash)
+    const named = store.blockAt(list.height);
+    const header = named && decodeBlock(named.block).header;
+    if (header === undefined || head === undefined || toHex(hashHeader(header)) !== list.hash)
       return [{ part: 'ledger', state: 'failed', text: 'it ends at another block than it says' }];
     const isRoot = toHex(header.stateRoot) === list.stateRoot;
     return [
@@ -203,10 +274,37 @@ async function verifyLedger(
   }
 }
 
-/** Damaged ones are not copied, so in a copy they are missing. */
-function blocksFinding({ blocks }: BackupManifest, { count, bytes }: BlockCount, damaged = 0): BackupFinding {
-  if (damaged === 0 && count === blocks.count && bytes === blocks.bytes)
-    return { part: 'records', state: 'ok', text: `${count} encrypted blocks, ${bytes} bytes` };
-  const text = `${count - damaged} of ${blocks.count} encrypted blocks are whole`;
-  return { part: 'records', state: 'failed', text };
+/** Hashes every encrypted block, copies it if `copy` is given, and says whether the ledger in `place` needs others. */
+async function verifyBlocks(
+  { directory, list }: BackupVerification,
+  place: string,
+  work: ProgressContext,
+  copy?: BlockStore,
+): Promise<BackupFinding> {
+  const backup = dataLayout(directory);
+  let damaged = 0;
+  await using source = await openBlockstore(backup.blocks, {
+    mode: 'read',
+    onDamage: () => void (damaged += 1),
+  });
+  const written = isContinuous(list) ? undefined : list.blocks;
+  const options = blockCopyOptions(work, written?.bytes);
+  const { count, bytes } = await (copy ? copyBlocks(source, copy, options) : countBlocks(source, options));
+  const expected = Math.max(count + damaged, written?.count ?? 0);
+  if (count < expected)
+    return { part: 'records', state: 'failed', text: `${count} of ${expected} encrypted blocks are whole` };
+  const original = isContinuous(list) ? backup.ledger : undefined;
+  const { missing, gaps } =
+    written && list.missing
+      ? { missing: list.missing, gaps: [] }
+      : await collectAllRecords({ copy: dataLayout(place).ledger, original, store: copy ?? source }, work);
+  const hasLost =
+    isContinuous(list) && gaps.some((height) => height <= list.height && !list.gaps.includes(height));
+  const state = hasLost ? 'failed' : countMissing(missing) > 0 ? 'warning' : 'ok';
+  return {
+    part: 'records',
+    state,
+    missing,
+    text: `${count} encrypted blocks, ${bytes} bytes; ${describeCoverage(missing)}`,
+  };
 }

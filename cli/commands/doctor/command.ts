@@ -5,6 +5,7 @@ import { diagnoseFiles } from './files.ts';
 import { diagnoseMembership } from './membership.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
+import { diagnoseStorage } from './storage.ts';
 import type { Diagnostic } from './diagnostic.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
@@ -17,11 +18,12 @@ export const doctorCommand: Command = {
   name: 'doctor',
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
-Checks files, permissions, disk space, ports, dashboard addresses, the other members, the clock, the release and the ledger
+Checks files, permissions, disk space, damage found, backups,
+ports, dashboard addresses, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
 
-Exit codes: 0 all is well, 1 the node cannot start, 3 something else is wrong, 4 the node does not answer.`,
+Exit codes: 0 all is well or there are only warnings, 1 the node cannot start, 3 something else is wrong, 4 the node does not answer.`,
   options: { ...CONFIG_OPTION, ...JSON_OPTION },
   async run({ options, io }) {
     const configFile = options.requiredPath('config');
@@ -45,6 +47,7 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
   ]);
   return [
     ...diagnostics,
+    ...diagnoseStorage(config, self !== undefined),
     diagnostic,
     ...diagnoseCertificate(config),
     ...around.flat(),

@@ -8,6 +8,8 @@ export interface Diagnostic {
     | 'key'
     | 'rights'
     | 'disk'
+    | 'damage'
+    | 'backup'
     | 'ports'
     | 'api'
     | 'network'

@@ -40,22 +40,41 @@ export function diagnosePeers(
   self: string | undefined,
   status: NodeStatus | undefined,
 ): Promise<Diagnostic[]> {
-  const others = listPeers(config, genesis).filter(({ id }) => id !== self);
+  const listed = listPeers(config, genesis);
+  const joined = (status?.validators ?? [])
+    .filter(({ id }) => !listed.some((one) => one.id === id))
+    .map(({ id, name }): PeerTarget => ({ id, name, addresses: [] }));
+  const others = [...listed, ...joined].filter(({ id }) => id !== self);
   // While it catches up, its list of members is an old one.
-  const known = status?.condition === 'working' ? status.validators : undefined;
+  const known = status?.condition === 'syncing' ? undefined : status?.validators;
   const present = others.filter(({ id }) => known?.some((one) => one.id === id) ?? true);
   return Promise.all(
     present.map(async ({ id, name, addresses }): Promise<Diagnostic> => {
-      if (status?.validators.some((one) => one.id === id && one.connected))
-        return okDiagnostic('member', `${name} is connected`);
+      const member = status?.validators.find((one) => one.id === id);
+      if (member?.silence === 'unresponsive')
+        return failed(`${name} is connected but does not respond`, 'Call its operator.');
+      if (member?.silence === 'lost-votes')
+        return failed(
+          `${name} is not voting after a data loss`,
+          '"phr status" says whether that ends by itself.',
+        );
+      if (member?.connected) return okDiagnostic('member', `${name} is connected`);
+      if (addresses.length === 0) return failed(`${name} is not connected`, 'Call its operator.');
       const found = await Promise.all(addresses.map(probePeer));
       const where = `${name} at ${addresses.join(', ')}`;
-      if (found.includes('answers')) return okDiagnostic('member', `${where} answers`);
+      if (found.includes('answers'))
+        return member
+          ? failed(`${where} answers but is not connected`, 'Wait a minute, then call its operator.')
+          : okDiagnostic('member', `${where} answers`);
       const [text, mend] = FAILURE_TEXTS[found.find((one) => one !== 'answers') ?? 'no-address'];
-      const safe = 'The network goes on while more than two thirds of the institutions are in reach.';
-      return { part: 'member', state: 'failed', text: `${where}: ${text}`, safe, mend };
+      return failed(`${where}: ${text}`, mend);
     }),
   );
+}
+
+function failed(text: string, mend: string): Diagnostic {
+  const safe = 'The network goes on while more than two thirds of the institutions vote.';
+  return { part: 'member', state: 'failed', text, safe, mend };
 }
 
 /** Addresses of the configuration are newer than those of the genesis. */

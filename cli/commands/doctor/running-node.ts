@@ -1,7 +1,8 @@
 import type { NodeStatus } from '#client/sdk';
 import { CLOCK_OFFSET_MS_MAX } from '#node/consensus/head-statements.ts';
+import { networkAdvice } from '#node/monitoring/problems.ts';
 import { nodeVersion } from '#node/version.ts';
-import { describeNetworkCondition, exitCodeForStatus, networkAdvice } from '../status.ts';
+import { describeNetworkCondition, isNetworkWell } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
@@ -16,16 +17,21 @@ export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
 
 function networkDiagnostic(status: NodeStatus): Diagnostic {
   const text = describeNetworkCondition(status);
-  if (exitCodeForStatus(status) === 0) return okDiagnostic('network', text);
+  const advice = networkAdvice(status);
+  if (isNetworkWell(status))
+    return advice === undefined
+      ? okDiagnostic('network', text)
+      : { part: 'network', state: 'warning', text, mend: advice };
   return {
     part: 'network',
     state: 'failed',
     text,
     safe: 'The records that this node holds can still be read.',
     mend:
-      status.condition === 'syncing'
+      advice ??
+      (status.condition === 'syncing'
         ? 'Wait: the node fetches what it missed, and votes again when it is past what it may have signed.'
-        : (networkAdvice(status) ?? '"phr status" says more.'),
+        : '"phr status" says more.'),
   };
 }
 

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { base64Url, cidText, hex32, integer } from './fields.ts';
+import { base64Url, boundedBase64Url, cidText, hex32, integer } from './fields.ts';
 
 export const STORE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
 export const STORE_CONTENT_TYPE = 'application/vnd.ipld.dag-cbor';
@@ -41,6 +41,9 @@ export const identitiesRequestSchema = z.strictObject({
 });
 /** Whether readings are wanted soon, because somebody looks at them: the node's word. */
 export const watchedSchema = z.object({ watched: z.boolean() });
+
+/** See node/backup/block-request.ts. The answer is a DAG-CBOR list of bytes or null. */
+export const backupBlocksRequestSchema = z.strictObject({ request: boundedBase64Url(1, 16_384) });
 
 /** What was backed up of this node and whether a check found it whole: its operator's word, newest first. */
 export const backupsSchema = z.object({

@@ -98,6 +98,17 @@ export const statusSchema = z.object({
   lost: z.optional(z.array(z.enum(LOST_PARTS))),
   /** What a node that began without a ledger still takes from others: parts of the state, then the older blocks. */
   joining: z.optional(z.object({ part: z.enum(['state', 'blocks']), done: integer, all: integer })),
+  /** Free space, the files found damaged in the last week, and how many of those the node has not replaced. */
+  disk: z.optional(z.object({ space: z.enum(['ok', 'low', 'full']), damaged: integer, unrepaired: integer })),
+  /** The last backup. `atMs` is null until a continuous backup succeeds, and `missing` if nobody counted what it lacks. */
+  backup: z.optional(
+    z.object({
+      atMs: z.nullable(integer),
+      missing: z.nullable(integer),
+      isContinuous: z.boolean(),
+      isLate: z.boolean(),
+    }),
+  ),
   /** The end of the certificate for TLS, where the node itself serves one. */
   certificateExpiresAtMs: z.optional(integer),
 });

@@ -9,6 +9,7 @@ import { decodeGenesis } from '#consensus/ledger';
 import type { NodeStatus } from '#client/sdk';
 import { lockDirectory } from '#storage';
 import { publicKeysToText } from '../../../cli/membership/institution-entry.ts';
+import { recordContinuousBackup } from '../../../node/backup/backup-log.ts';
 import { nodeVersion } from '../../../node/version.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { phr } from './run-phr.ts';
@@ -113,11 +114,64 @@ const answering = (status: NodeStatus): Promise<number> =>
     ports['api'],
   );
 
+function noteBackup(atMs: number, error: string | null = null): void {
+  const data = join(directory, 'north', 'data');
+  mkdirSync(data, { recursive: true });
+  recordContinuousBackup(data, { directory: '/backup', intervalMs: 60_000, atMs, missing: 0, error });
+}
+
+it('phr status names each problem, and exits with 3 for those that need action', async () => {
+  const status = soundStatus();
+  await answering(status);
+  const disk = { space: 'ok', damaged: 0, unrepaired: 0 } as const;
+  const backup = { atMs: Date.now() - 300_000, missing: 0, isContinuous: true, isLate: false };
+  const validators = status.validators.map((one) => ({ ...one, connected: one.name !== 'west' }));
+  for (const [fields, code, text] of [
+    [{}, 0, /backup +continuous, 5 minutes old, complete/],
+    [{ validators, reachable: 3 }, 0, /WARNING +One more failure.*west/],
+    [{ othersAheadMs: 86_400_000 }, 3, /ACTION .*clock is 24 hours behind/],
+    [{ disk: { ...disk, space: 'full' } }, 3, /ACTION +The disk is full/],
+    [{ disk: { ...disk, damaged: 1 } }, 0, /WARNING .*damaged files/],
+    [{ disk: { ...disk, damaged: 1, unrepaired: 1 } }, 3, /ACTION .*is damaged/],
+    [{ backup: { ...backup, isLate: true } }, 3, /ACTION +The continuous backup/],
+    [{ backup: { ...backup, missing: 2 } }, 0, /WARNING +The last backup lacks/],
+  ] as const) {
+    Object.assign(status, soundStatus(), { disk, backup }, fields);
+    expect(await phr(['status', '--config', config])).toMatchObject({
+      code,
+      out: expect.stringMatching(text),
+    });
+  }
+});
+
 describe('phr doctor', () => {
+  it('names a late backup, a silent member and an absent one that joined later', async () => {
+    const status = soundStatus();
+    status.validators.find(({ name }) => name === 'east')!.silence = 'unresponsive';
+    status.validators.push({
+      id: 'ab'.repeat(32),
+      name: 'fifth',
+      self: false,
+      connected: false,
+      height: null,
+    });
+    await answering(status);
+    noteBackup(Date.now() - 3_600_000, 'no space left');
+    const { points } = await doctor();
+    expect(points.filter(({ state }) => state === 'failed').map(({ text }) => text)).toEqual([
+      'continuous, 60 minutes old, complete; the last attempt failed: no space left',
+      'east is connected but does not respond',
+      'fifth is not connected',
+    ]);
+  });
+
   it('finds a node that runs among its members well, and says so in a line for each point', async () => {
     await answering(soundStatus());
+    expect((await doctor()).of('backup').map(({ state }) => state)).toEqual(['warning', 'warning']);
+    await phr(['backup', 'key', '--confirm', '--config', config]);
+    noteBackup(Date.now());
     const { code, points, of } = await doctor();
-    expect(points.filter(({ state }) => state !== 'ok')).toEqual([]);
+    expect(points.filter(({ state }) => state !== 'ok')).toMatchObject([{ part: 'admins', state: 'skipped' }]);
     expect(code).toBe(0);
     expect(of('member').map(({ text }) => text)).toHaveLength(3);
     expect(of('pages')[0]?.text).toContain(`north.localhost:${ports['api']}`);

@@ -211,6 +211,10 @@ export class FakeServices implements NodeServices {
     return Promise.resolve(bytes);
   }
 
+  backupBlocks(): Promise<null[]> {
+    return Promise.resolve([null]);
+  }
+
   getBlockHere(cid: CID): Promise<Uint8Array | undefined> {
     this.#note('getBlockHere', String(cid));
     return Promise.resolve(this.blocks.get(String(cid)));

@@ -10,7 +10,13 @@ let monitor: MetricsServer;
 let base: string;
 
 beforeEach(async () => {
-  services.current = services.statusWith(4, { rules: { inForce: 1, known: 2, next: null, coming: 2 } });
+  services.current = services.statusWith(4, {
+    rules: { inForce: 1, known: 2, next: null, coming: 2 },
+    voting: 4,
+    othersAheadMs: 0,
+    disk: { space: 'ok', damaged: 0, unrepaired: 0 },
+    backup: { atMs: 5000, missing: 0, isContinuous: true, isLate: false },
+  });
   monitor = createMetricsServer({
     services,
     host: '127.0.0.1',
@@ -36,9 +42,20 @@ describe('health', () => {
     const ready = await fetch(`${base}/readyz`);
     expect([ready.status, await ready.json()]).toEqual([
       503,
-      { condition: 'stopped', reachable: 2, quorum: 3 },
+      {
+        condition: 'stopped',
+        reachable: 2,
+        quorum: 3,
+        problems: [{ part: 'network', state: 'failed', text: expect.stringContaining('Not voting: ') }],
+      },
     ]);
     expect((await fetch(`${base}/healthz`)).status).toBe(200);
+  });
+
+  it('is not ready with a full disk', async () => {
+    services.current = services.statusWith(4, { disk: { space: 'full', damaged: 0, unrepaired: 0 } });
+    const ready = await fetch(`${base}/readyz`);
+    expect([ready.status, await ready.json()]).toMatchObject([503, { problems: [{ part: 'disk' }] }]);
   });
 
   it('says what is here to whoever asks for something else', async () => {
@@ -54,6 +71,8 @@ describe('figures', () => {
       expect.arrayContaining([
         'phr_working 1',
         'phr_members_in_reach 4',
+        'phr_backup_time_seconds 5',
+        `phr_member_voting{member="${services.current.validators[1]!.name}"} 1`,
         'phr_records 1204',
         'phr_records_short 0',
         'phr_mails_failed 1',

@@ -20,6 +20,7 @@ const BODIES: Record<string, unknown> = {
   '/log': { patient: hexOf('maria'), lanes: [{ writer: hexOf('alice'), from: 0, to: 7 }] },
   '/log/tags': { patient: hexOf('maria'), tags: 'A'.repeat(10_923) },
   '/store/read': { cids: [SAMPLE_CID] },
+  '/backups/blocks': { request: 'AAAA' },
   '/receipts': { patient: hexOf('maria'), headers: [SAMPLE_CID] },
   '/conversions': { access: hexOf('access') },
   '/identity/evaluations': { applicant: hexOf('pia'), blinded: [hexOf('point')] },

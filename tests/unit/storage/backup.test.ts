@@ -1,9 +1,9 @@
 import { open } from 'node:fs/promises';
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { sha256, toHex, utf8 } from '#crypto';
-import { copyBlocks, dropErased } from '#storage';
+import { copyBlocks as copyBetween, openBlockstore, type CopyOptions } from '#storage';
 import { scratchDirectory } from './scratch-directory.ts';
 
 const BLOCKS = 100;
@@ -12,8 +12,17 @@ afterEach(() => vi.restoreAllMocks());
 
 function writeBlock(store: string, text: string): void {
   const name = toHex(sha256(utf8(text)));
-  mkdirSync(join(store, name.slice(0, 2)), { recursive: true });
-  writeFileSync(join(store, name.slice(0, 2), name), text);
+  mkdirSync(join(store, 'blocks', name.slice(0, 2)), { recursive: true });
+  writeFileSync(join(store, 'blocks', name.slice(0, 2), name), text);
+}
+
+async function copyBlocks(from: string, to: string, options: CopyOptions & { earlier?: string } = {}) {
+  const read = (directory: string) => openBlockstore(directory, { mode: 'read' });
+  const earlier = options.earlier === undefined ? undefined : await read(options.earlier);
+  return copyBetween(await read(from), await openBlockstore(to, { mode: 'archive' }), {
+    ...options,
+    earlier,
+  });
 }
 
 const filesIn = (store: string): string[] =>
@@ -24,7 +33,7 @@ const filesIn = (store: string): string[] =>
 it('a copied block is on the disk before its directory says that it is there', async () => {
   const [from, to] = [scratchDirectory(), join(scratchDirectory(), 'new', 'copy')];
   const blocks = ['one', 'two', 'three'];
-  for (const text of blocks) writeBlock(join(from, 'blocks'), text);
+  for (const text of blocks) writeBlock(from, text);
   // Every file handle has the same class; what is synced shows there.
   const handle = await open(from, 'r');
   const datasync = vi.spyOn(Object.getPrototypeOf(handle) as typeof handle, 'datasync');
@@ -38,7 +47,7 @@ it('a copied block is on the disk before its directory says that it is there', a
   ).toEqual(blocks.toSorted());
 });
 
-it('a copy that was broken off goes on where it was, without what was erased meanwhile', async () => {
+it('a copy that was broken off goes on where it was', async () => {
   const [store, copy] = [scratchDirectory(), join(scratchDirectory(), 'copy')];
   for (let i = 0; i < BLOCKS; i += 1) writeBlock(store, `block ${i}`);
   const broken = new AbortController();
@@ -49,13 +58,11 @@ it('a copy that was broken off goes on where it was, without what was erased mea
   expect(there.length).toBeGreaterThanOrEqual(40);
   expect(there.length).toBeLessThan(BLOCKS);
 
-  // One that was being written when the power went, and one that its patient erased.
-  const [torn = '', erased = '', kept = ''] = there;
+  // One that was being written when the power went.
+  const [torn = '', kept = ''] = there;
   writeFileSync(join(copy, torn), 'blo');
-  rmSync(join(store, erased));
   const { mtimeMs } = statSync(join(copy, kept));
-  await dropErased(store, copy);
-  expect(await copyBlocks(store, copy)).toMatchObject({ count: BLOCKS - 1 });
+  expect(await copyBlocks(store, copy)).toMatchObject({ count: BLOCKS });
   expect(filesIn(copy).toSorted()).toEqual(filesIn(store).toSorted());
   expect(readFileSync(join(copy, torn), 'utf8')).toMatch(/^block \d+$/);
   expect(statSync(join(copy, kept)).mtimeMs).toBe(mtimeMs);

@@ -146,6 +146,7 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /chain/:height': nobodys('GET /chain/:height'),
   'POST /store': nobodys('POST /store'),
   'GET /store/:cid': nobodys('GET /store/:cid'),
+  'POST /backups/blocks': nobodys('POST /backups/blocks'),
   'POST /store/read': nobodys('POST /store/read'),
   // Says which nodes hold sealed headers: every member of the network may know.
   'POST /receipts': {

@@ -39,6 +39,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'GET /refusals': 'pseudonyms',
   'GET /backups': 'nothing',
   'GET /clients': 'nothing',
+  'POST /backups/blocks': 'sealed',
   'GET /changes': 'nothing',
   'GET /institutions': 'nothing',
   'GET /session/wrapping-key': 'nothing',

@@ -1,0 +1,78 @@
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { decodeGenesis } from '#consensus/ledger';
+import {
+  readContinuousBackup,
+  recordContinuousBackup,
+  type ContinuousBackupNote,
+} from '#node/backup/backup-log.ts';
+import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
+import { loadNativeBackend } from '../../native-backend.ts';
+import { withProgress } from '../../terminal/progress.ts';
+import { readNodeStartInputs } from '../start.ts';
+import { updateContinuousBackup } from './continuous.ts';
+import { hasManifest } from './manifest.ts';
+import { createNodeSupplier } from './node-supplier.ts';
+import { countMissing, describeCoverage } from './records.ts';
+
+export const INTERVAL_SECONDS_DEFAULT = 60;
+
+/** Runs beside the node and not in it, so that a backup disk that hangs cannot stall consensus. */
+export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
+  const { config, genesis } = readNodeStartInputs(options.requiredPath('config'));
+  const directory = options.requiredPath('backup');
+  const intervalMs =
+    1000 * (options.integer('interval', { min: 1, max: 86_400 }) ?? INTERVAL_SECONDS_DEFAULT);
+  const backend = await loadNativeBackend();
+  const init = { ...config, directory, genesis: decodeGenesis(genesis) };
+  const known = readContinuousBackup(config.dataDir);
+  let note: ContinuousBackupNote =
+    known?.directory === directory
+      ? { ...known, intervalMs }
+      : { directory, intervalMs, atMs: null, missing: 0, error: null };
+
+  while (!io.signal.aborted) {
+    const nowMs = Date.now();
+    const time = new Date(nowMs).toISOString();
+    try {
+      prepareTarget(note);
+      const supply = createNodeSupplier(config, backend, io.signal);
+      const { height, missing } = await withProgress(io, false, (work) =>
+        updateContinuousBackup({ ...init, nowMs, supply }, work),
+      );
+      note = { ...note, atMs: nowMs, missing: countMissing(missing), error: null };
+      io.out(`${time} backup at height ${height}, ${describeCoverage(missing)}\n`);
+    } catch (error) {
+      if (io.signal.aborted) break;
+      // A mistyped command must not replace the note of the real backup.
+      if (error instanceof UsageError && note.atMs === null) throw error;
+      note = { ...note, error: reasonOf(error) };
+      io.err(`${time} backup failed: ${note.error}\n`);
+    }
+    try {
+      recordContinuousBackup(config.dataDir, note);
+    } catch (error) {
+      io.err(`${time} the node's status was not updated: ${reasonOf(error)}\n`);
+    }
+    if (options.flag('once')) return note.error === null ? exitCodeFor(note.missing) : EXIT.error;
+    await setTimeout(intervalMs, undefined, { signal: io.signal }).catch(() => undefined);
+  }
+  return options.flag('once') ? EXIT.error : EXIT.ok;
+}
+
+const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EXIT.degraded);
+
+/** Never starts again in the empty mount point of a disk that has gone. */
+function prepareTarget({ directory, atMs }: ContinuousBackupNote): void {
+  if (atMs !== null && !hasManifest(directory))
+    throw new Error(`the backup in ${directory} is gone. Mount its disk, or use a new directory`);
+  if (!existsSync(dirname(directory))) throw new UsageError(`${dirname(directory)} does not exist`);
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+}
+
+/** The innermost cause is the one that says "no space left on device". */
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return 'an unknown error';
+  return error.cause instanceof Error ? reasonOf(error.cause) : error.message;
+}

@@ -1,0 +1,90 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod/mini';
+import { toHex } from '#crypto';
+import { decodeBlock, hashHeader } from '#consensus';
+import { chainIdOf, type Genesis } from '#consensus/ledger';
+import { tryReadJson, writeJson } from '#node/runtime/json-file.ts';
+import { UsageError } from '../../command.ts';
+
+const FORMAT = 'phr-mesh-backup';
+const MANIFEST_FILE = 'backup.json';
+
+const hex32 = z.string().check(z.regex(/^[0-9a-f]{64}$/));
+const fileSchema = z.strictObject({ bytes: z.int(), sha256: hex32 });
+const missingSchema = z.strictObject({ records: z.int(), attachments: z.int(), ledgerBlocks: z.int() });
+const common = {
+  format: z.literal(FORMAT),
+  network: z.string(),
+  chainId: hex32,
+  name: z.string(),
+  createdAtMs: z.int(),
+  height: z.int(),
+  hash: hex32,
+  stateRoot: hex32,
+};
+const snapshotSchema = z.strictObject({
+  ...common,
+  version: z.literal(1),
+  ledger: fileSchema,
+  /** Null for a node at which nobody has an account. */
+  accounts: z.nullable(fileSchema),
+  blocks: z.strictObject({ count: z.int(), bytes: z.int() }),
+  /** Earlier releases did not count. */
+  missing: z.optional(missingSchema),
+});
+/** Describes the last finished update. An interrupted one may have left the files further ahead. */
+const continuousSchema = z.strictObject({
+  ...common,
+  version: z.literal(2),
+  missing: missingSchema,
+  /** The heights at which something is missing; each update tries them again. */
+  gaps: z.array(z.int()),
+  /** Changes when the node's accounts do; empty if it has none. */
+  accountsStamp: z.string(),
+});
+
+/** What the ledger of a backup names and the backup lacks. */
+export type Missing = z.infer<typeof missingSchema>;
+export type SnapshotManifest = z.infer<typeof snapshotSchema>;
+export type ContinuousManifest = z.infer<typeof continuousSchema>;
+export type BackupManifest = SnapshotManifest | ContinuousManifest;
+
+export const isContinuous = (manifest: BackupManifest): manifest is ContinuousManifest =>
+  manifest.version === 2;
+
+export const backupSize = ({ ledger, accounts, blocks }: SnapshotManifest): number =>
+  ledger.bytes + (accounts?.bytes ?? 0) + blocks.bytes;
+
+/** The fields that both kinds of manifest share, for a ledger that ends with `head`. */
+export function manifestHead(
+  { genesis, name }: { genesis: Genesis; name: string },
+  head: Uint8Array | undefined,
+) {
+  if (head === undefined) throw new UsageError('the node has no block yet: there is nothing to back up');
+  const { header } = decodeBlock(head);
+  return {
+    format: FORMAT,
+    network: genesis.name,
+    chainId: toHex(chainIdOf(genesis)),
+    name,
+    height: header.height,
+    hash: toHex(hashHeader(header)),
+    stateRoot: toHex(header.stateRoot),
+  } as const;
+}
+
+export const hasManifest = (directory: string): boolean => existsSync(join(directory, MANIFEST_FILE));
+
+/** @throws UsageError for what is no backup */
+export function readBackupManifest(directory: string): BackupManifest {
+  if (!hasManifest(directory)) throw new UsageError(`${directory} is no backup`);
+  const file = join(directory, MANIFEST_FILE);
+  const manifest = tryReadJson(file, z.union([snapshotSchema, continuousSchema]));
+  if (manifest === undefined) throw new UsageError(`${file} cannot be read as the manifest of a backup`);
+  return manifest;
+}
+
+export function writeBackupManifest(directory: string, manifest: BackupManifest): void {
+  writeJson(join(directory, MANIFEST_FILE), manifest);
+}

@@ -1,0 +1,173 @@
+/** Finds the encrypted blocks that a chain names and a backup lacks, and fetches them. */
+import { isLink, type CID } from '#crypto';
+import { decodeBlock } from '#consensus';
+import { anchoredIn, attachmentsOf, decodeTransaction } from '#consensus/ledger';
+import { bodyBlocks } from '#node/replication/record-dag.ts';
+import { BlockReferences } from '#node/retention/block-references.ts';
+import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
+import { deleteBlocks, openLedgerReader, StorageError, type BlockStore, type LedgerReader } from '#storage';
+import type { ProgressContext } from '../../terminal/progress.ts';
+import type { Missing } from './manifest.ts';
+
+const BATCH_LINKS = 128;
+
+/** Puts those of the blocks that it can get into the store. */
+export type BlockSupplier = (cids: readonly CID[], store: BlockStore) => Promise<void>;
+
+export interface Coverage {
+  readonly missing: Missing;
+  /** The heights at which something is missing. */
+  readonly gaps: number[];
+}
+
+interface Collection {
+  readonly ledger: LedgerReader;
+  readonly store: BlockStore;
+  /** Without it, blocks are only counted. */
+  readonly supply?: BlockSupplier | undefined;
+}
+
+/** A record's header, or an attachment such as a keyring. */
+interface Link {
+  readonly kind: 'records' | 'attachments';
+  readonly cid: CID;
+  readonly height: number;
+  readonly isOptional?: boolean;
+}
+
+export const countMissing = ({ records, attachments, ledgerBlocks }: Missing): number =>
+  records + attachments + ledgerBlocks;
+
+export function describeCoverage(missing: Missing): string {
+  if (countMissing(missing) === 0) return 'complete: it holds every record of the network';
+  const parts = [
+    ['records', missing.records],
+    ['keyrings and key shares', missing.attachments],
+    ['ledger blocks, with their records', missing.ledgerBlocks],
+  ] as const;
+  const lacking = parts.filter(([, count]) => count > 0).map(([what, count]) => `${what}: ${count}`);
+  return `INCOMPLETE: it does not suffice alone (missing ${lacking.join('; ')})`;
+}
+
+/** The given heights, then those above `after` up to `last`. */
+export function* heightsAfter(
+  after: number,
+  last: number,
+  earlier: readonly number[] = [],
+): Generator<number> {
+  yield* earlier;
+  for (let height = after + 1; height <= last; height += 1) yield height;
+}
+
+/** Completes the store for the ledger blocks at these heights, as far as it can. What was erased is not needed. */
+export async function collectRecords(
+  collection: Collection,
+  heights: Iterable<number>,
+  { signal, show }: ProgressContext,
+): Promise<Coverage> {
+  const { ledger } = collection;
+  const references = new BlockReferences(ledger);
+  const missing = { records: 0, attachments: 0, ledgerBlocks: 0 };
+  const gaps = new Set<number>();
+  const batch: Link[] = [];
+  const flush = async (): Promise<void> => {
+    for (const { kind, height, isOptional } of await complete(batch.splice(0, BATCH_LINKS), collection)) {
+      if (isOptional === true) continue;
+      missing[kind] += 1;
+      gaps.add(height);
+    }
+  };
+  const pause = createTimeSlicer(systemClock);
+  for (const height of heights) {
+    const found = ledger.blockAt(height);
+    if (found === undefined) {
+      missing.ledgerBlocks += 1;
+      gaps.add(height);
+    } else batch.push(...linksIn(found.block, references));
+    while (batch.length >= BATCH_LINKS) await flush();
+    show?.(() => `records: block ${height} of ${ledger.height}`);
+    await pause();
+    signal?.throwIfAborted();
+  }
+  await flush();
+  return { missing, gaps: [...gaps] };
+}
+
+/**
+ * As `collectRecords`, for all of a copied ledger. The gaps are tried again against the ledger in `original`, which knows what
+ * has been erased since the copy was made.
+ */
+export async function collectAllRecords(
+  { copy, original, ...rest }: Omit<Collection, 'ledger'> & { copy: string; original?: string | undefined },
+  work: ProgressContext,
+): Promise<Coverage> {
+  using ledger = openLedgerReader(copy);
+  const coverage = await collectRecords({ ...rest, ledger }, heightsAfter(0, ledger.height), work);
+  if (coverage.gaps.length === 0 || original === undefined) return coverage;
+  using newer = tryOpen(original);
+  return await collectRecords(
+    { ...rest, ledger: { ...ledger, get: (newer ?? ledger).get } },
+    coverage.gaps,
+    work,
+  );
+}
+
+/** Undefined for the ledger of an earlier release, or one on a read-only disk. */
+function tryOpen(directory: string): LedgerReader | undefined {
+  try {
+    return openLedgerReader(directory);
+  } catch (error) {
+    if (error instanceof StorageError || (error instanceof Error && 'errcode' in error)) return undefined;
+    throw error;
+  }
+}
+
+function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
+  const {
+    header: { height },
+    transactions,
+  } = decodeBlock(block);
+  const links = transactions.flatMap((wire): Link[] => {
+    const { transaction } = decodeTransaction(wire);
+    if (transaction.kind === 'record.anchor')
+      return anchoredIn(transaction).map(({ header }) => ({ kind: 'records', cid: header, height }));
+    return attachmentsOf(transaction).map((cid) => {
+      // A node that meets a deal after it became obsolete neither keeps nor erases its boxes.
+      const isOptional = transaction.kind === 'reshare.deal' && !references.isLinked(cid.multihash.digest);
+      return { kind: 'attachments', cid, height, isOptional };
+    });
+  });
+  return links.filter(({ cid }) => !references.isErased(cid.multihash.digest));
+}
+
+/** Fetches level by level, since a header names a body and a body may name its parts. Returns the links that stay incomplete. */
+async function complete(links: readonly Link[], { store, supply }: Collection): Promise<readonly Link[]> {
+  const asked = new Set<string>();
+  for (let open = links; ;) {
+    const lacking = await Promise.all(open.map((link) => lackingBlocks(link, store)));
+    open = open.filter((_, i) => lacking[i]?.length !== 0);
+    const wanted = lacking.flat().filter((cid) => !asked.has(String(cid)));
+    if (supply === undefined || wanted.length === 0) return open;
+    for (const cid of wanted) asked.add(String(cid));
+    await supply(wanted, store);
+  }
+}
+
+async function lackingBlocks({ kind, cid }: Link, store: BlockStore): Promise<CID[]> {
+  if (kind === 'attachments') return (await store.has(cid)) ? [] : [cid];
+  const lacking: CID[] = [];
+  const body = await bodyBlocks(cid, async (link) => {
+    const bytes = await store.find(link);
+    if (bytes === undefined) lacking.push(link);
+    return bytes;
+  });
+  for (const part of body ?? []) if (isLink(part, 'raw') && !(await store.has(part))) lacking.push(part);
+  return lacking;
+}
+
+/** Deletes the blocks that the ledger in this directory knows to be erased. */
+export async function dropErased(store: BlockStore, directory: string): Promise<void> {
+  using ledger = tryOpen(directory);
+  const references = ledger && new BlockReferences(ledger);
+  if (references) await deleteBlocks(store, (cid) => references.isErased(cid.multihash.digest));
+}

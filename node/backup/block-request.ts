@@ -1,0 +1,65 @@
+/** How `phr backup` gets the blocks of other members: it asks its own node, in a box that only the node's key can make. */
+import {
+  CID,
+  CryptoError,
+  decode,
+  encode,
+  expectList,
+  isLink,
+  utf8,
+  type Backend,
+  type NodeKeys,
+} from '#crypto';
+import type { NetworkBlocks } from '../network/network.ts';
+import { ServiceError } from '../services/service-types.ts';
+import { createSelfSealer } from './self-sealed-box.ts';
+
+export const BLOCK_REQUEST_LINKS_MAX = 128;
+const REQUEST_BYTES_MAX = 8 * 1024;
+const CONTEXT = utf8('backup-block-request');
+const CONCURRENCY = 8;
+/** An answer takes no further blocks after this size or time. */
+const ANSWER_BYTES = 4 * 1024 * 1024;
+const ANSWER_MS = 10_000;
+
+/** Only the current key counts: a replaced one may have been stolen. */
+interface Signer {
+  readonly backend: Backend;
+  readonly keys: NodeKeys;
+}
+
+export const sealBlockRequest = ({ backend, keys }: Signer, cids: readonly CID[]): Uint8Array =>
+  createSelfSealer({ backend, keys }).seal(CONTEXT, encode([...cids]));
+
+/**
+ * The first of the requested blocks, at least one, with null for each that no member gave.
+ * @throws ServiceError `forbidden`
+ */
+export async function answerBlockRequest(
+  signer: Signer,
+  blocks: Pick<NetworkBlocks, 'get'>,
+  request: Uint8Array,
+  signal: AbortSignal,
+): Promise<(Uint8Array | null)[]> {
+  const cids = openRequest(signer, request);
+  // The node keeps headers and lists of parts, so that it can tell which blocks an erasure takes along.
+  const get = (cid: CID) => blocks.get(cid, { signal, keep: !isLink(cid, 'raw') }).catch(() => null);
+  const answer: (Uint8Array | null)[] = [];
+  const endMs = performance.now() + ANSWER_MS;
+  for (let bytes = 0; cids.length > 0 && bytes < ANSWER_BYTES && performance.now() < endMs;) {
+    for (const block of await Promise.all(cids.splice(0, CONCURRENCY).map(get))) {
+      answer.push(block);
+      bytes += block?.length ?? 0;
+    }
+  }
+  return answer;
+}
+
+function openRequest({ backend, keys }: Signer, request: Uint8Array): CID[] {
+  try {
+    const links = decode(createSelfSealer({ backend, keys }).open(CONTEXT, request), REQUEST_BYTES_MAX);
+    return expectList(links, 1, BLOCK_REQUEST_LINKS_MAX, 'links').flatMap((link) => CID.asCID(link) ?? []);
+  } catch (cause) {
+    throw cause instanceof CryptoError ? new ServiceError('forbidden', {}, { cause }) : cause;
+  }
+}
