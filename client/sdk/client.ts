@@ -248,7 +248,7 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
-    emergencies: bindMethods(new Emergencies(connection, upkeep)),
+    emergencies: bindMethods(new Emergencies(connection, records, upkeep)),
     erasure: bindMethods(
       new Erasure(connection, (patient, options) => upkeep.afterErasure(patient, options)),
     ),

@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
 import {
   emergencyPhase,
+  isSameId,
   readEmergency,
   STATE,
   stateKeys,
@@ -13,6 +14,7 @@ import {
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { readCountedList, type NewestItems } from '../ledger/counted-list.ts';
+import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { currentDepositThreshold } from './deposit.ts';
 import { emergencyNotices, type EmergencyNotice, type EmergencyNoticeOptions } from './notices.ts';
@@ -23,15 +25,18 @@ import { openSealedReason, storeSealedReason, type EmergencyReasonText } from '.
 import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readWorkPhone, storeWorkPhone } from './work-phone.ts';
+import { openSummaryScope } from './open-summary-scope.ts';
 
 /** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
 export class Emergencies {
   readonly #connection: Connection;
+  readonly #records: Records;
   readonly #upkeep: EmergencySummaryUpdater;
   /** Reasons that were opened, by emergency: each is read once. */
   readonly #reasons = new Map<string, EmergencyReasonText>();
 
-  constructor(connection: Connection, upkeep: EmergencySummaryUpdater) {
+  constructor(connection: Connection, records: Records, upkeep: EmergencySummaryUpdater) {
+    this.#records = records;
     this.#connection = connection;
     this.#upkeep = upkeep;
   }
@@ -52,6 +57,17 @@ export class Emergencies {
   }
 
   /**
+   * Turns emergency access on, in place of an earlier deposit. The doctor of a countersigned emergency then reads the summary
+   * and the patient's details, allergies, medicines and conditions. Enough institutions together could read those unseen.
+   * It needs rules version 4 and the network key; `unshare` turns it off.
+   */
+  async allow(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#upkeep.allow(patient, options);
+  }
+
+  /**
+   * Prefer `allow` where the network has it, because a deposit must be re-shared whenever the members change.
+   *
    * Opts in, by the patient or a guardian: deals the emergency compartment among the institutions, of which `threshold`
    * together (default: the least that the consortium allows) can open it from then on, and deposits the parts. Takes the
    * place of an earlier deposit. From then on every reader's client keeps a summary of her key information there.
@@ -103,7 +119,12 @@ export class Emergencies {
   ): Promise<EmergencyOpening> {
     const found = await this.find(emergency, options);
     if (!found) throw new ClientError('not-found', { what: 'emergency' });
-    return await openEmergencyRecords(this.#connection, found, options.keywords ?? '*', options);
+    const [{ patient }, { keywords = '*' }] = [found, options];
+    const care = await this.#connection.state.entry(STATE.care, patient, options);
+    if (!isSameId(care?.emergency, found.sharing))
+      return await openEmergencyRecords(this.#connection, found, keywords, options);
+    if (found.phase !== 'open') throw new ClientError('no-access', { what: 'emergency not open' });
+    return await openSummaryScope(this.#connection, this.#records, { patient, keywords }, options);
   }
 
   /** What the reader is to know or to do about emergencies, newest first, by her role. */

@@ -40,7 +40,7 @@ export interface EmergencyOpening {
   /** True when the summary is `current` and no keyword narrowed the search. Otherwise an allergy may be missing. */
   readonly complete: boolean;
   readonly summary: SummaryStatus;
-  /** Receipt files, see `verifyEmergencyReceipt`: of the index first, then of every 64 records. */
+  /** Receipt files, see `verifyEmergencyReceipt`: of the index first, then of every 64 records. None after `emergencies.allow`. */
   readonly receipts: readonly Uint8Array[];
   readonly liars: readonly FalseRelease[];
   /** Institutions that did not release, and the code that they gave. */

@@ -2,6 +2,7 @@
 import { equalBytes } from '#crypto';
 import {
   isDepositOutdated,
+  readCare,
   readKitSerial,
   readNextSequence,
   readPerson,
@@ -26,9 +27,12 @@ import type { CallOptions } from '../transport/call-options.ts';
  */
 export type SummaryStatus = 'current' | 'devices' | 'behind' | 'unknown' | 'off';
 
-/** A deposit that is turned on. */
+/** Emergency access that is turned on. */
 export interface DepositState {
-  readonly sharing: EmergencySharing;
+  /** What emergencies and confirmations name. */
+  readonly sharing: Pick<EmergencySharing, 'id' | 'patient'>;
+  /** Undefined for access under the network key, which follows every generation by itself. */
+  readonly held: EmergencySharing | undefined;
   /** The kit serial of the newest key generation. */
   readonly serial: number;
   readonly isOutdated: boolean;
@@ -51,6 +55,7 @@ export async function readDepositState(
   const { get, height } = await connection.state.read(
     [
       stateKeys.sharing(patient),
+      stateKeys.care(patient),
       stateKeys.kits(patient),
       stateKeys.kitSince(patient, knownSerial),
       stateKeys.rules(),
@@ -59,15 +64,18 @@ export async function readDepositState(
     ],
     options,
   );
-  const sharing = readSharing(get, patient);
-  if (sharing === undefined || sharing.endedHeight !== null) return undefined;
+  const held = [readSharing(get, patient)].find((one) => one?.endedHeight === null);
+  const id = readCare(get, patient).emergency ?? held?.id;
+  if (id === undefined) return undefined;
+  const sharing = { id, patient };
   const serial = readKitSerial(get, patient);
-  if (serial !== knownSerial) return await readDepositState(connection, patient, serial, options);
+  if (held && serial !== knownSerial) return await readDepositState(connection, patient, serial, options);
   const coverage = readSummaryCoverage(get, patient);
   return {
     sharing,
+    held,
     serial,
-    isOutdated: isDepositOutdated(get, sharing),
+    isOutdated: held !== undefined && isDepositOutdated(get, held),
     hasRenewals: rulesAt(get, height + 1) >= RULES.currentSummary,
     coverage: coverage && equalBytes(coverage.sharing, sharing.id) ? coverage : undefined,
     writers: readWriters(get, patient),

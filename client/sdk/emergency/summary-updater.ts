@@ -5,7 +5,7 @@
  * `SummaryStatus` tells a doctor in an emergency that the summary is behind.
  */
 import { equalBytes, sharingIdOf, toHex } from '#crypto';
-import { readKitSerial, stateKeys } from '#consensus/ledger';
+import { EMERGENCY_READER, readKitSerial, STATE, stateKeys } from '#consensus/ledger';
 import { RecordsError } from '#client/clinical';
 import type { QueuedRecord, UploadedRecord, UploadInit } from '../records/seal-and-upload.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
@@ -58,6 +58,11 @@ export class EmergencySummaryUpdater {
   ): Promise<{ moved: number; deposit: Submitted }> {
     const { keyrings, connection } = this.#parts;
     const { patient } = init;
+    // Access under the network key needs no deposit to follow a new generation.
+    if (isNewGeneration && (await connection.state.entry(STATE.care, patient, options))?.emergency) {
+      await keyrings.load(patient, options);
+      return { moved: 0, deposit: await keyrings.startGeneration(patient, [], options) };
+    }
     let moved = 0;
     this.#off.delete(toHex(patient));
     this.#depositing.add(toHex(patient));
@@ -86,6 +91,19 @@ export class EmergencySummaryUpdater {
     } finally {
       this.#depositing.delete(toHex(patient));
     }
+  }
+
+  /** See `Emergencies.allow`. */
+  async allow(patient: Uint8Array, options: CallOptions): Promise<Submitted> {
+    const { keyrings, connection } = this.#parts;
+    const submitted = await keyrings.addLockedReader(
+      patient,
+      { id: EMERGENCY_READER, scope: 'summary' },
+      (sealing) => connection.submission.submit('emergency.allow', sealing, options),
+      options,
+    );
+    await bestEffort(this.#update(patient, [], options));
+    return submitted;
   }
 
   /** See `Emergencies.refresh`. */
@@ -124,7 +142,8 @@ export class EmergencySummaryUpdater {
     // The caller's progress is about its own records, and what it has cached of the state is too old here.
     const { onProgress: _progress, known: _known, ...options } = given;
     return this.#inTurn(patient, async () => {
-      if (this.#parts.keyrings.remembered(patient).seeds.length === 0) return;
+      const { keyrings } = this.#parts;
+      if (keyrings.remembered(patient).seeds.length === 0 || keyrings.status(patient).cannotRenew) return;
       for (let round = 1; round <= ROUNDS_MAX; round += 1) {
         try {
           const deposit = await this.#read(patient, options);
@@ -143,13 +162,17 @@ export class EmergencySummaryUpdater {
   /** False when this client cannot renew the deposit now. */
   async #renewDeposit(deposit: DepositState, options: CallOptions): Promise<boolean> {
     const { connection, keyrings } = this.#parts;
-    const { sharing, serial, coverage } = deposit;
+    const { sharing, held, serial, coverage } = deposit;
     const { patient } = sharing;
-    if (keyrings.kitSerial(patient) !== serial || !(await mayRenewDeposit(connection, deposit, options)))
+    if (
+      held === undefined ||
+      keyrings.kitSerial(patient) !== serial ||
+      !(await mayRenewDeposit(connection, deposit, options))
+    )
       return false;
     // The records go first: a deposit that came before them would open an empty compartment for a while.
     const moved = await moveToNewestGeneration(this.#parts, patient, options);
-    const threshold = await currentDepositThreshold(connection, sharing, options);
+    const threshold = await currentDepositThreshold(connection, held, options);
     const body = await createEmergencyDeposit(this.#parts, { patient, threshold }, options);
     const renewal = deposit.hasRenewals ? { ...body, renewsFor: serial } : body;
     await connection.submission.submit('emergency.share', renewal, options);
@@ -181,7 +204,7 @@ export class EmergencySummaryUpdater {
         return false;
       }
     }
-    const moved = await moveToNewestGeneration(this.#parts, patient, options);
+    const moved = deposit.held ? await moveToNewestGeneration(this.#parts, patient, options) : 0;
     const { written, isComplete } = await this.#writer.write(patient, options);
     if (!hasRenewals || !isComplete) return false;
     await this.#confirm(sharing, counts, moved + written, options);

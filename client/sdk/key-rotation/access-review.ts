@@ -24,12 +24,12 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
   const { id } = client.keys;
   const { time } = await client.head(options);
   const assignments = await client.care.assignments(id, options);
-  const [covers, guardianships, grants, devices, deposit, move, mail] = await Promise.all([
+  const [covers, guardianships, grants, devices, summary, move, mail] = await Promise.all([
     client.guardians.covers(id, options),
     client.guardians.of(id, options),
     client.sharing.grantsOf(id, options),
     client.care.devices(id, options),
-    client.emergencies.deposit(id, options),
+    client.emergencies.summaryStatus(id, options),
     client.people.moveOf(id, options),
     client.mail.find(options),
   ]);
@@ -46,7 +46,7 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
       .filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && time < expiresAtMs)
       .map(({ delegate }) => delegate),
     devices: devices.filter(({ status }) => status === 'active').map((device) => device.id),
-    hasEmergencyAccess: deposit?.endedHeight === null,
+    hasEmergencyAccess: summary !== 'off',
     movingTo: move?.home ?? null,
     mailAddress: mail.address ?? null,
   };

@@ -16,7 +16,7 @@ export interface EnrolInit {
   readonly profile: ProfileInit;
   /** Her home team, at the sender's institution. */
   readonly team: Uint8Array;
-  /** Whether she agrees to emergency access, see `carePeriods.allowEmergency`. */
+  /** Whether she agrees to emergency access, see `emergencies.allow`. */
   readonly emergency: boolean;
   /** From `identities.check` with the sender's own id, so that a second enrolment is detected. */
   readonly identifiers?: readonly Uint8Array[];

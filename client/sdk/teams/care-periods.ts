@@ -1,7 +1,6 @@
 import { equalBytes, type Scope } from '#crypto';
 import {
   CARE_LIFETIME_MS_MAX,
-  EMERGENCY_READER,
   inChargeOf,
   openEmergencyOf,
   periodsOfCarer,
@@ -165,19 +164,6 @@ export class CarePeriods {
     if ((await this.#keyrings.load(patient, options)).seeds.length > 0)
       await this.#keyrings.startGeneration(patient, [], options);
     return submitted;
-  }
-
-  /**
-   * Lets the doctor of a countersigned emergency read the summary scope: who the patient is, her allergies, medicines and
-   * conditions. Enough institutions together could read those unseen. `emergencies.unshare` ends it.
-   */
-  async allowEmergency(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    return await this.#keyrings.addLockedReader(
-      patient,
-      { id: EMERGENCY_READER, scope: 'summary' },
-      (sealing) => this.#connection.submission.submit('emergency.allow', sealing, options),
-      options,
-    );
   }
 
   /** Fills in the defaults. Without a card they depend on the sender's own right to `patient`. */

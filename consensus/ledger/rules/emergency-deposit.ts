@@ -124,8 +124,9 @@ const confirmSummary: Rule<'emergency.confirm'> = (run, { body: { patient, ...co
   const { state, context } = run;
   requirePatient(run, patient);
   requireReader(run, patient);
-  const sharing = sharingOf(run, patient);
-  require(equalBytes(sharing.id, coverage.sharing) && !isDepositOutdated(state.get, sharing), 'sharing-off');
+  const isOutdated =
+    readCare(state.get, patient).emergency === null && isDepositOutdated(state.get, sharingOf(run, patient));
+  require(equalBytes(accessOf(run, patient), coverage.sharing) && !isOutdated, 'sharing-off');
   STATE.summaryCoverage.write(state, patient, { ...coverage, height: context.height });
   return { patient: null, audit: null };
 };

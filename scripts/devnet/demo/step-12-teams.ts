@@ -37,7 +37,8 @@ export const teamsStep: DemoStep = {
     const about = { ...options, patient };
     const count = async (reader: PhrClient): Promise<number | string> => {
       try {
-        return (await reader.searchResources({ patient }, options)).resources.length;
+        const categories = ['demographics', 'allergy', 'other'] as const;
+        return (await reader.searchResources({ patient, categories }, options)).resources.length;
       } catch (error) {
         if (error instanceof ClientError) return error.code;
         throw error;

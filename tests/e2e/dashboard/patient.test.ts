@@ -319,7 +319,7 @@ describe('precautions', () => {
     await page.getByText(uiText('patient.emergency.off')).waitFor();
     await button(uiText('patient.emergency.prepare')).click();
     await page.getByText(/It takes 3 of 4 institutions to open your summary/).waitFor();
-    expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.threshold).toBe(3);
+    expect(await all.maria.emergencies.deposit(all.maria.keys.id)).toBeUndefined();
     const selection = { patient: all.maria.keys.id, categories: ['emergency'], months: ['all'] };
     const { hits } = await all.maria.records.search({ ...selection, keywords: 'summary:emergency' });
     const summary = Buffer.from((await all.maria.records.open(hits[0]!)).resource).toString();
@@ -327,7 +327,7 @@ describe('precautions', () => {
     expect(summary).toContain('Keller');
     await button(uiText('patient.emergency.take')).click();
     await page.getByText(uiText('patient.emergency.off')).waitFor();
-    expect((await all.maria.emergencies.deposit(all.maria.keys.id))?.endedHeight).not.toBeNull();
+    expect(await all.maria.emergencies.summaryStatus(all.maria.keys.id)).toBe('off');
   });
 
   it('enrol a device by two texts, and revoke it', async () => {

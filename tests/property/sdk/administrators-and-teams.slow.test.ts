@@ -106,7 +106,7 @@ const ACTS = {
       (by) => by.carePeriods.setHomeTeam({ patient, team }),
       (by) => by.carePeriods.extend(patient, team),
       (by) => by.carePeriods.bar(patient, practice),
-      (by) => by.carePeriods.allowEmergency(patient),
+      (by) => by.emergencies.allow(patient),
     );
   },
   keys: ({ network, fromAll, patient }, position) =>

@@ -90,7 +90,7 @@ export function Page() {
       )}
       {mine.some(({ phase }) => phase === 'waiting') ? <ApproversPanel /> : null}
       {list(t('doctor.emergency.now'), mine.filter(isMoving))}
-      {opened === undefined ? null : (
+      {opened?.content.livePatient !== null ? null : (
         <ReceiptsPanel
           opened={opened.content}
           text={t('doctor.opened.emergency', { threshold: opened.content.threshold })}
@@ -219,13 +219,20 @@ function EmergencyItem({ row, isMine, isShown, onOpened, onEnded }: EmergencyIte
 
 /** The summary, and anything else that the patient keeps for an emergency. */
 function Opened({ opened }: { opened: EmergencyOpened }) {
-  const { summary, gap, records } = opened;
+  const { summary, gap, records, livePatient } = opened;
+  // A summary that is behind comes after the entries that it may lack.
+  const sheet = summary === null ? null : <PatientSummarySheet summary={summary} />;
   return (
     <div class="stack">
       {gap === null ? null : (
         <Notice tone={gap === 'behind' ? 'halt' : 'wait'} {...titleAndText(`doctor.emergency.${gap}`)} />
       )}
-      {summary === null ? null : <PatientSummarySheet summary={summary} />}
+      {livePatient === null ? null : (
+        <p class="no-print">
+          <a href={`/doctor/patients/${livePatient}`}>{t('doctor.emergency.chart')}</a>
+        </p>
+      )}
+      {gap === null ? sheet : null}
       {records.map(({ id, read, json }) => (
         <Panel key={id}>
           <ul class="lines">
@@ -248,6 +255,7 @@ function Opened({ opened }: { opened: EmergencyOpened }) {
           )}
         </Panel>
       ))}
+      {gap === null ? null : sheet}
     </div>
   );
 }

@@ -13,7 +13,6 @@ import {
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { EmergencyView } from '../../worker/patient/emergency.ts';
-import { dateText } from '../../i18n/format.ts';
 import { purposeName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientSummarySheet } from '../record/patient-summary.tsx';
@@ -56,7 +55,7 @@ export function Page({ parameters }: PageProps) {
             ) : null}
             <Choice patient={patient} view={view} reload={state.reload} />
             <Accesses patient={patient} view={view} reload={state.reload} />
-            {view.deposit === null ? null : <Written patient={patient} key={view.deposit.height} />}
+            {view.setting.kind === 'off' ? null : <Written patient={patient} key={view.setting.height} />}
           </>
         )}
       </CallResult>
@@ -83,22 +82,27 @@ function Choice({ patient, view, reload }: SectionProps) {
   const optIn = useAction('patient.emergency-in');
   const optOut = useAction('patient.emergency-out');
   const { height, onDone } = useCommit(reload);
-  const isOn = view.deposit !== null && !view.deposit.isTakenBack;
+  const { kind, threshold, canBeLive } = view.setting;
+  const isOn = kind !== 'off';
   const act = async (action: typeof optIn): Promise<void> => onDone(await action.run({ patient }));
   const running = [optIn, optOut].find(({ isRunning }) => isRunning);
   const error = optIn.error ?? optOut.error;
   return (
     <Panel title={textFor(patient, 'patient.emergency.state')}>
       <p>
-        {view.deposit !== null && isOn
+        {isOn
           ? textFor(patient, 'patient.emergency.on', {
-              date: dateText(view.deposit.timeMs),
-              threshold: view.deposit.threshold,
+              threshold,
               total: view.institutions,
             })
           : textFor(patient, 'patient.emergency.off')}
       </p>
-      <p class="soft">{textFor(patient, 'patient.emergency.what')}</p>
+      <p class="soft">
+        {canBeLive && kind !== 'deposit'
+          ? t('patient.emergency.what.live')
+          : textFor(patient, 'patient.emergency.what')}
+      </p>
+      {canBeLive && kind === 'deposit' ? <p>{t('patient.emergency.widen.text')}</p> : null}
       {isOn && patient === '' ? (
         <p>
           <a href="/patient/card">{t('patient.emergency.card')}</a>
@@ -109,13 +113,20 @@ function Choice({ patient, view, reload }: SectionProps) {
       <CommitNotice height={height} />
       <div class="actions">
         {/* Who is reading now reads with what was prepared before. */}
-        {isOn && view.accesses.some(({ phase }) => phase === 'waiting' || phase === 'open') ? null : (
+        {kind === 'live' ||
+        (isOn && view.accesses.some(({ phase }) => phase === 'waiting' || phase === 'open')) ? null : (
           <Button
             kind={isOn ? 'secondary' : 'primary'}
             isBusy={running !== undefined}
             onClick={() => void act(optIn)}
           >
-            {t(isOn ? 'patient.emergency.renew' : 'patient.emergency.prepare')}
+            {t(
+              isOn
+                ? canBeLive
+                  ? 'patient.emergency.widen'
+                  : 'patient.emergency.renew'
+                : 'patient.emergency.prepare',
+            )}
           </Button>
         )}
         {isOn ? (

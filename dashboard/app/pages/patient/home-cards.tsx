@@ -62,7 +62,7 @@ export function HomeCards({ view }: { view: PatientHome }) {
 function FirstSteps({ hasNoReadings }: { hasNoReadings: boolean }) {
   const emergency = useCall('patient.emergency', undefined);
   const doctors = useCall('patient.doctors', undefined);
-  const isUndecided = emergency.kind === 'ready' && emergency.value.deposit === null;
+  const isUndecided = emergency.kind === 'ready' && emergency.value.setting.height === 0;
   const hasNoDoctor = doctors.kind === 'ready' && doctors.value.length === 0;
   const steps = (
     [

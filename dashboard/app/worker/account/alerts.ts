@@ -1,6 +1,7 @@
 /** Alerts: recoveries, guardianships, erasure requests and suspensions that concern the user or somebody in their care. */
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
+  homeTeamDoctors,
   inChargeKeys,
   OBJECTION_WINDOW_MS,
   objectorKeys,
@@ -24,6 +25,8 @@ import {
 import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
+import { followState } from '#client/sdk';
+import { currentInstitutions } from '../institutions.ts';
 
 /** Ids and keys are hex. `person` is whom the alert is about. */
 export type Alert = { person: string } & (
@@ -102,8 +105,16 @@ async function peopleAround({ signedIn, signal }: WorkerContext): Promise<Uint8A
   const { client, person } = signedIn();
   const { id } = client.keys;
   if (person.role === 'patient') return [id, ...(await client.guardians.wards(id, { signal }))];
-  if (person.role === 'doctor') return [id, ...(await client.care.patientIds(id, { signal }))];
-  return [id];
+  if (person.role !== 'doctor') return [id];
+  const [assigned, teams] = await Promise.all([
+    client.care.patientIds(id, { signal }),
+    client.teams.mine({ signal }),
+  ]);
+  if (teams.length === 0) return [id, ...assigned];
+  // A practice has thousands of patients, so look only at people for whom a recovery or a guardianship was begun.
+  const homes = currentInstitutions(client).map((home) => home.id);
+  const { entries } = await client.people.listed(homes, ['recovery', 'guardianship'], { signal });
+  return [id, ...assigned, ...entries.map((entry) => entry.person.id)];
 }
 
 /** A doctor has hundreds of patients and this runs after every block, so a first, small read sorts out the quiet ones. */
@@ -137,26 +148,29 @@ async function subjectsOf(context: WorkerContext): Promise<Subject[]> {
     stateKeys.recoveryDispute(id),
     ...[id, me, ...guardiansOf(id)].flatMap((holder) => readerKeys(id, holder)),
   ]);
-  const { get, height, header } = await client.read(
-    [stateKeys.rules(), stateKeys.person(me), ...details],
-    options,
-  );
+  const from = await client.read([stateKeys.rules(), stateKeys.person(me), ...details], options);
+  const { height, header } = from;
   // An idle network makes no blocks, and the next one will carry the time of the clocks.
   const nowMs = Math.max(header?.time ?? 0, Date.now());
-  const amActive = readPerson(get, me)?.status === 'active';
-  const hasObjections = rulesAt(get, height + 1) >= RULES.objections;
-  return flagged
-    .filter((id) => readPerson(get, id)?.status !== 'revoked' && has(objectorsOf(get, id, nowMs), me))
-    .map((id) => ({
-      get,
-      nowMs,
-      id,
-      me,
-      amActive,
-      hasObjections,
-      isSelf: equalBytes(id, me),
-      amTrustedDoctor: amActive && has(readCustodians(get, id), me) && wasGivenKeys(get, id, me, nowMs),
-    }));
+  const amActive = readPerson(from.get, me)?.status === 'active';
+  const hasObjections = rulesAt(from.get, height + 1) >= RULES.objections;
+  const subjects = (get: Get): Subject[] =>
+    flagged
+      .filter((id) => readPerson(get, id)?.status !== 'revoked' && has(objectorsOf(get, id, nowMs), me))
+      .map((id) => ({
+        get: from.get,
+        nowMs,
+        id,
+        me,
+        amActive,
+        hasObjections,
+        isSelf: equalBytes(id, me),
+        amTrustedDoctor:
+          amActive &&
+          (has(homeTeamDoctors(get, id), me) ||
+            (has(readCustodians(get, id), me) && wasGivenKeys(get, id, me, nowMs))),
+      }));
+  return await followState(client, subjects, { ...options, from });
 }
 
 function recoveryAlert({ get, nowMs, id, me, amActive, amTrustedDoctor, hasObjections }: Subject): Alert[] {

@@ -17,6 +17,7 @@ import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { patientsInCharge } from '../record/chart-access.ts';
+import { readEmergencySetting } from '../emergency-setting.ts';
 
 const DIRECTORY_MS = 2_000;
 
@@ -60,14 +61,14 @@ export async function getEmergencyAvailability(
   input: { patient: string },
 ): Promise<EmergencyAvailability> {
   const { client } = context.signedIn();
-  const [deposit, person] = await Promise.all([
-    client.emergencies.deposit(parseHexId(input.patient), { signal: context.signal }),
+  const [setting, person] = await Promise.all([
+    readEmergencySetting(client, parseHexId(input.patient), { signal: context.signal }),
     knownAs(context, input.patient),
   ]);
   return {
     person,
-    isShared: deposit !== undefined && deposit.endedHeight === null,
-    threshold: deposit?.threshold ?? 0,
+    isShared: setting.kind !== 'off',
+    threshold: setting.threshold,
     institutions: currentInstitutions(client).length,
   };
 }
@@ -137,6 +138,8 @@ export interface EmergencyOpened extends OpeningReceipts {
   gap: 'behind' | 'devices' | null;
   /** `read`: null for what is no FHIR resource. */
   records: { id: string; read: ResourceDisplayView | null; json: string }[];
+  /** The patient, if her chart opens too, with the summary scope. */
+  livePatient: string | null;
   threshold: number;
 }
 
@@ -147,7 +150,7 @@ export async function openEmergencyAsDoctor(
 ): Promise<EmergencyOpened> {
   const { client, options } = callerOf(context);
   const found = await client.emergencies.find(parseHexId(input.id), options);
-  const deposit = found && (await client.emergencies.deposit(found.patient, options));
+  const setting = found && (await readEmergencySetting(client, found.patient, options));
   const opened = await client.emergencies.open(parseHexId(input.id), options);
   const { height } = await client.head(options);
   const { records: current, complete } = opened;
@@ -174,7 +177,8 @@ export async function openEmergencyAsDoctor(
       }),
     count: current.length,
     height,
-    threshold: deposit?.threshold ?? 0,
+    threshold: setting?.threshold ?? 0,
+    livePatient: found && setting?.kind === 'live' ? toHex(found.patient) : null,
     receipts: opened.receipts.map((bytes, i) => ({
       name: `emergency-receipt-${input.id.slice(0, 16)}-${i + 1}.json`,
       bytes,

@@ -9,14 +9,13 @@ import { patientSummaryView, type SummaryView } from '../record/patient-summary.
 import { findHits, openHits } from '../record/find-and-open.ts';
 import { refreshSummaryInBackground } from '../record/refresh-summary.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import { readEmergencySetting, type EmergencySetting } from '../emergency-setting.ts';
 
 export interface EmergencyView {
-  /** Null when the patient never opted in. */
-  deposit: { threshold: number; height: number; timeMs: number; isTakenBack: boolean } | null;
+  setting: EmergencySetting;
   /** The summary may lack something that was entered. */
   isBehind: boolean;
   institutions: number;
-  threshold: number;
   accesses: {
     id: string;
     doctorName: string;
@@ -58,9 +57,9 @@ export async function getEmergencySettings(
   whose?: WriteTarget,
 ): Promise<EmergencyView> {
   const { client, patient, options } = await requireWriteAccess(context, whose?.patient);
-  const [status, deposit, ids] = await Promise.all([
+  const [status, setting, ids] = await Promise.all([
     client.emergencies.summaryStatus(patient, options),
-    client.emergencies.deposit(patient, options),
+    readEmergencySetting(client, patient, options),
     client.emergencies.of(patient, options),
   ]);
   const found = (await Promise.all(ids.map((id) => client.emergencies.find(id, options)))).flatMap(
@@ -72,18 +71,9 @@ export async function getEmergencySettings(
   const doctors = found.map(({ doctor }) => doctor);
   const who = await lookUpPeople(client, doctors, options);
   return {
-    deposit:
-      deposit === undefined
-        ? null
-        : {
-            threshold: deposit.threshold,
-            height: deposit.height,
-            timeMs: deposit.timeMs,
-            isTakenBack: deposit.endedHeight !== null,
-          },
+    setting,
     isBehind: status === 'behind',
     institutions: currentInstitutions(client).length,
-    threshold: Math.max(2, client.genesis.parameters.grantThresholdMin),
     accesses: found
       .map((one, i) => ({
         id: toHex(one.id),
@@ -100,17 +90,17 @@ export async function getEmergencySettings(
   };
 }
 
-/**
- * Writes the emergency summary and deals the key of its category to all institutions: as many as the threshold says
- * open it together, fewer open nothing.
- */
+/** Turns emergency access on: under the network key, or with a deposit where the network has none. */
 export async function enableEmergencyAccess(
   context: WorkerContext,
   whose?: WriteTarget,
 ): Promise<{ height: number }> {
   const { client, patient, options } = await requireWriteAccess(context, whose?.patient);
   if (equalBytes(patient, client.keys.id)) await writeOwnerOnce(client, patient, options);
-  const { height } = await client.emergencies.optIn({ patient }, options);
+  const { canBeLive } = await readEmergencySetting(client, patient, options);
+  const { height } = await (canBeLive
+    ? client.emergencies.allow(patient, options)
+    : client.emergencies.optIn({ patient }, options));
   return { height };
 }
 

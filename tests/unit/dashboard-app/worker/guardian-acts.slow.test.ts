@@ -171,7 +171,7 @@ it('a guardian turns emergency access on, hears of its use, reads why, ends it a
   const hers = contextOf(gwen);
   const settings = () => patientCalls['patient.emergency'](hers, { patient });
   await patientCalls['patient.emergency-in'](hers, { patient });
-  expect((await patientCalls['patient.emergency'](hers)).deposit).toBeNull();
+  expect((await patientCalls['patient.emergency'](hers)).setting.height).toBe(0);
   const request = { patient, reason: 'ETREAT', text: 'She has collapsed', hours: 4 } as const;
   const { id } = await doctorCalls['doctor.request-emergency'](contextOf(clinic.bob, 'doctor'), request);
   expect(await patientCalls['patient.waiting'](hers)).toMatchObject({
@@ -181,7 +181,7 @@ it('a guardian turns emergency access on, hears of its use, reads why, ends it a
   await patientCalls['patient.emergency-end'](hers, { patient, id });
   expect((await settings()).accesses[0]?.phase).not.toBe('waiting');
   await patientCalls['patient.emergency-out'](hers, { patient });
-  expect((await settings()).deposit?.isTakenBack).toBe(true);
+  expect((await settings()).setting.kind).toBe('off');
 });
 
 it('somebody who is not the guardian gets none of these pages', async () => {

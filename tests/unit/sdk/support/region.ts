@@ -86,6 +86,7 @@ export async function openRegion() {
     const { resources, complete } = await network.client(reader.keys).searchResources({ patient, ...query });
     const texts = resources
       .map((one) => one.resource ?? one)
+      .filter(({ resourceType }) => resourceType !== 'Bundle')
       .map((one) => one.code?.text ?? one.name[0].family);
     return [...texts.toSorted(), ...(complete ? [] : ['…'])];
   };

@@ -7,6 +7,7 @@ import {
   NOVEMBER,
   openClinic,
   registerAndApprove,
+  resourceTexts,
   wearableReadings,
 } from '../support/clinic.ts';
 import { committedTransactions, newestSerial } from '../support/generations.ts';
@@ -136,6 +137,19 @@ it('a summary team and an emergency read allergies as they are now, and nothing 
   });
   expect(await failureCode(read(doctor))).toBe('no-access');
   await administratorsAt(network, 2)[0].submit('emergency.countersign', { emergency });
+  // The summary team could not update the stored summary, so its entry comes beside it until a full carer has.
+  const opened = async () => {
+    const { records, complete } = await doctor.emergencies.open(emergency);
+    return [
+      complete,
+      ...resourceTexts(records)
+        .map((text) => [...new Set(text.match(/penicillin|latex|biopsy/g))].toSorted().join())
+        .toSorted(),
+    ];
+  };
+  expect(await opened()).toEqual([false, 'latex', 'penicillin']);
+  await gp.emergencies.refresh(patient);
+  expect(await opened()).toEqual([true, 'latex,penicillin']);
   await doctor.carePeriods.open({ patient, team });
   expect(await read(nurse, { categories: ['allergy'] })).toEqual(['latex', 'penicillin']);
   await doctor.submit('emergency.end', { emergency });
