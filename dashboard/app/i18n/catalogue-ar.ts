@@ -19,6 +19,7 @@ import publicPages from './ar/public.json' with { type: 'json' };
 import record from './ar/record.json' with { type: 'json' };
 import researcher from './ar/researcher.json' with { type: 'json' };
 import sharing from './ar/sharing.json' with { type: 'json' };
+import team from './ar/team.json' with { type: 'json' };
 import urgent from './ar/urgent.json' with { type: 'json' };
 import transactionKinds from './ar/transaction-kinds.json' with { type: 'json' };
 import type { Catalogue } from './types.ts';
@@ -49,6 +50,7 @@ export const arabicCatalogue: Catalogue = {
   ...record,
   ...researcher,
   ...sharing,
+  ...team,
   ...urgent,
   ...transactionKinds,
 };

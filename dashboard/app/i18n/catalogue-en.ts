@@ -20,6 +20,7 @@ import publicPages from './en/public.json' with { type: 'json' };
 import record from './en/record.json' with { type: 'json' };
 import researcher from './en/researcher.json' with { type: 'json' };
 import sharing from './en/sharing.json' with { type: 'json' };
+import team from './en/team.json' with { type: 'json' };
 import urgent from './en/urgent.json' with { type: 'json' };
 import transactionKinds from './en/transaction-kinds.json' with { type: 'json' };
 
@@ -51,6 +52,7 @@ export const englishCatalogue = {
   ...record,
   ...researcher,
   ...sharing,
+  ...team,
   ...urgent,
   ...transactionKinds,
   ...rejectReasons,

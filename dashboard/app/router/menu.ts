@@ -26,6 +26,12 @@ const single = (path: string, label: TranslationKey, icon: IconName): MenuSectio
 
 const ACCOUNT: MenuSection = { ...single('/account', 'shell.account', 'account'), owns: ['/patient/card'] };
 
+const TEAM_PAGES = [
+  page('/doctor/ward', 'team.list.title'),
+  page('/doctor/admit', 'team.admit.title'),
+  page('/doctor/team', 'team.members.title'),
+] as const;
+
 /** At most four for a role: with the account, that is what fits into the bottom bar of a phone. */
 const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
   patient: [
@@ -63,6 +69,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       icon: 'people',
       pages: [
         page('/doctor/patients', 'doctor.patients.title'),
+        ...TEAM_PAGES,
         page('/doctor/emergency', 'doctor.emergency.title'),
       ],
     },
@@ -77,7 +84,10 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       ],
     },
   ],
-  staff: [],
+  staff: [
+    single('/doctor', 'shell.menu.home', 'home'),
+    { label: 'shell.menu.patients', icon: 'people', pages: TEAM_PAGES, owns: ['/doctor/patients'] },
+  ],
   researcher: [
     { ...single('/researcher', 'researcher.studies.title', 'laboratory'), owns: ['/researcher/studies'] },
     single('/researcher/ask', 'researcher.ask.title', 'add'),

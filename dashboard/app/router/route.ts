@@ -12,6 +12,8 @@ export interface PageRoute {
   path: string;
   /** Who may open it. `signed-in` is any role. */
   role: PersonRole | 'public' | 'signed-in';
+  /** Nurses and receptionists may open this doctor's page too. */
+  isForStaff?: true;
   title: TranslationKey;
   page: () => Promise<{ Page: ComponentType<PageProps> }>;
 }

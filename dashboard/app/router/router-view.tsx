@@ -45,13 +45,14 @@ export function RouterView() {
 
 type RouteAccess = 'open' | 'wait' | 'sign-in' | 'other-role';
 
-function routeAccess({ role }: PageRoute): RouteAccess {
+function routeAccess({ role, isForStaff }: PageRoute): RouteAccess {
   const now = session.value;
   if (now.kind === 'returning') return 'wait';
   if (role === 'public') return 'open';
   // A locked window keeps what is on it, blurred; the lock screen lies over it.
   if (now.kind === 'locked') return 'open';
   if (now.kind !== 'signed-in') return 'sign-in';
+  if (isForStaff && now.person.role === 'staff') return 'open';
   return role === 'signed-in' || now.person.role === role ? 'open' : 'other-role';
 }
 

@@ -91,7 +91,7 @@ export function Shell() {
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
-            {(role === 'doctor' || role === 'patient') && isActive ? (
+            {(role === 'doctor' || role === 'staff' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}
             {isCleared ? null : <RouterView key={personCount} />}

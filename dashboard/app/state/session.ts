@@ -13,4 +13,8 @@ effect(() => {
 
 /** Where somebody who is signed in begins. */
 export const homePath = ({ role, state }: SessionPerson): string =>
-  state === 'pending' ? '/account/application' : `/${role}`;
+  state === 'pending' ? '/account/application' : role === 'staff' ? '/doctor' : `/${role}`;
+
+/** Whether a nurse or receptionist is signed in. They use the doctor's pages, without what only doctors may do. */
+export const isStaff = (): boolean =>
+  session.value.kind === 'signed-in' && session.value.person.role === 'staff';

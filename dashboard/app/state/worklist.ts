@@ -36,7 +36,12 @@ export function refreshWorklist(): Promise<void> {
 
 async function refreshOnce(): Promise<void> {
   const now = session.peek();
-  if (now.kind !== 'signed-in' || now.person.role !== 'doctor' || now.person.state !== 'active') return;
+  if (
+    now.kind !== 'signed-in' ||
+    !['doctor', 'staff'].includes(now.person.role) ||
+    now.person.state !== 'active'
+  )
+    return;
   const show = (list: typeof worklist.value): void => {
     if (session.peek() === now) worklist.value = list;
   };

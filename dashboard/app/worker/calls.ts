@@ -11,6 +11,7 @@ import { patientCalls } from './patient/calls.ts';
 import { phoneCalls } from './phones.ts';
 import { recordCalls } from './record/calls.ts';
 import { researcherCalls } from './researcher/calls.ts';
+import { teamCalls } from './team/calls.ts';
 
 /** Every call that the page can make, by name. */
 const calls = {
@@ -23,6 +24,7 @@ const calls = {
   ...patientCalls,
   ...phoneCalls,
   ...doctorCalls,
+  ...teamCalls,
   ...researcherCalls,
   ...administratorCalls,
   ...auditorCalls,

@@ -16,6 +16,7 @@ import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 import { AccountStatusTag } from './overview.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { homePath } from '../../state/session.ts';
 
 /** Where the own application stands; looks again with every block. */
 export function Page() {
@@ -29,7 +30,7 @@ export function Page() {
   const isActive = application.kind === 'ready' && application.value.state === 'active';
   const go = async (): Promise<void> => {
     const result = await refresh.run(undefined);
-    if (result?.kind === 'in') navigate(`/${result.person.role}`, 'replace');
+    if (result?.kind === 'in') navigate(homePath(result.person), 'replace');
   };
   return (
     <PageLayout

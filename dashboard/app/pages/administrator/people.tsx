@@ -14,7 +14,7 @@ import { dateText } from '../../i18n/format.ts';
 
 type Row = OutputOf<'administrator.people'>['people'][number];
 
-const ROLES = ['', 'patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
+const ROLES = ['', 'patient', 'doctor', 'staff', 'researcher', 'auditor', 'administrator'] as const;
 const STATES = ['', 'pending', 'active', 'suspended', 'refused'] as const;
 
 /** Everybody of the institution, whatever became of the application. */

@@ -24,7 +24,7 @@ export function StatusTag({ state }: { state: string }) {
   );
 }
 
-const ROLES = ['patient', 'doctor', 'researcher', 'administrator', 'auditor'] as const;
+const ROLES = ['patient', 'doctor', 'staff', 'researcher', 'administrator', 'auditor'] as const;
 
 export function roleText(role: string): string {
   const known = ROLES.find((each) => each === role);

@@ -29,6 +29,7 @@ function Nothing({ text }: { text: string }) {
 export function UrgentPanel() {
   const alerts = urgentAlerts.value;
   const hidden = worklist.value?.hidden ?? [];
+  const unwatched = worklist.value?.unwatched ?? 0;
   const count = alerts.length + hidden.length;
   const unchecked = charts().filter(({ isIncomplete }) => isIncomplete);
   const isStale = worklist.value?.isStale === true || connectionState.value === 'lost';
@@ -47,6 +48,7 @@ export function UrgentPanel() {
         {hidden.map((alert) => (
           <HiddenNotice key={alert.patient} alert={alert} />
         ))}
+        {unwatched === 0 ? null : <Notice text={t('team.unwatched', { patients: unwatched })} />}
         {unchecked.length === 0 ? null : (
           <Notice tone="halt" text={t('urgent.unchecked', { names: listText(unchecked.map(nameOf)) })} />
         )}

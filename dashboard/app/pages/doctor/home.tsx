@@ -25,12 +25,34 @@ import {
 } from '../alerts/worklist-panels.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
+import { isStaff } from '../../state/session.ts';
 
 /** The software writes these by itself, so they are no news to a doctor. */
 const UPKEEP_CATEGORIES: ReadonlySet<string> = new Set(['emergency', 'administrative']);
 
-/** The doctor's worklist, the most pressing first. */
+/** The worklist, the most pressing first. */
 export function Page() {
+  return isStaff() ? <StaffWorklist /> : <DoctorWorklist />;
+}
+
+function StaffWorklist() {
+  return (
+    <PageLayout
+      title={t('doctor.home.hello')}
+      isWide
+      actions={
+        <Link to="/doctor/ward" kind="secondary" icon="people">
+          {t('team.list.title')}
+        </Link>
+      }
+    >
+      <UrgentPanel />
+      <SilentDevicesPanel />
+    </PageLayout>
+  );
+}
+
+function DoctorWorklist() {
   const home = useCall('doctor.home', undefined);
   return (
     <PageLayout title={t('doctor.home.hello')} isWide>

@@ -1,10 +1,13 @@
-import { Link, MenuButton } from '../../design/index.ts';
+import { Link, MenuButton, Notice } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import { t } from '../../i18n/translate.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
+import { isStaff } from '../../state/session.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { CareTeams, ClosureNotice } from '../team/care-teams.tsx';
 
 /** The record of one patient: who she is, how she is, and everything that was written. */
 export function Page({ parameters }: PageProps) {
@@ -13,26 +16,39 @@ export function Page({ parameters }: PageProps) {
   // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
   const banner = useCall('doctor.whose', { patient });
   const isCovering = banner.kind === 'ready' && banner.value.isCovering;
+  const care = useCall('team.care', { patient });
+  const isSummary = banner.kind === 'ready' && banner.value.isSummary;
+  const isFullDoctor = !isStaff() && !isSummary;
+  const limits = { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` } as const;
+  const isCarer = banner.kind === 'ready' && banner.value.isCarer;
   const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
   const actions = (
     <>
       <Link to={`${chart.base}/search`} kind="secondary" icon="search">
         {t('doctor.patient.search')}
       </Link>
-      <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
-        {t('doctor.patient.delegate')}
-      </Link>
+      {isStaff() || isCarer ? null : (
+        <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
+          {t('doctor.patient.delegate')}
+        </Link>
+      )}
       <MenuButton
         kind="secondary"
         items={[
-          ...(isCovering ? [] : [message]),
-          { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` },
+          ...(isCovering || isCarer ? [] : [message]),
+          ...(isFullDoctor ? [limits] : []),
           { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
         ]}
       >
         {t('record.more')}
       </MenuButton>
-      <AddMenu chart={chart} />
+      {isSummary ? (
+        <Link to={`${chart.base}/note`} kind="primary" icon="note">
+          {t('doctor.note.title')}
+        </Link>
+      ) : (
+        <AddMenu chart={chart} />
+      )}
     </>
   );
   return (
@@ -44,6 +60,24 @@ export function Page({ parameters }: PageProps) {
       <PatientChart
         chart={chart}
         actions={actions}
+        isSummary={isSummary}
+        notices={
+          <>
+            {isSummary ? <Notice tone="wait" {...titleAndText('team.summary')} /> : null}
+            {care.kind === 'ready' ? <ClosureNotice care={care.value} /> : null}
+          </>
+        }
+        tabs={[
+          {
+            id: 'teams',
+            label: t('team.care.title'),
+            content: () => (
+              <CallResult state={care}>
+                {(value) => <CareTeams care={value} reload={care.reload} />}
+              </CallResult>
+            ),
+          },
+        ]}
         loadingBanner={banner.kind === 'ready' ? banner.value : undefined}
       />
     </div>

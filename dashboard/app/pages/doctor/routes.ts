@@ -9,17 +9,26 @@ import {
 
 const page = routeFactory('doctor');
 
-export const doctorRoutes: PageRoute[] = [
+/** The pages that doctors share with nurses and receptionists. */
+const clinicianRoutes = [
   page('', 'doctor.home.title', () => import('./home.tsx')),
-  page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
   page('/patients/:patient', 'doctor.patient.title', () => import('./patient-record.tsx')),
   page('/patients/:patient/search', 'doctor.search.title', () => import('./search.tsx')),
   page('/patients/:patient/note', 'doctor.note.title', () => import('./add-note.tsx')),
-  page('/patients/:patient/limits', 'urgent.limits.title', () => import('../alerts/limits.tsx')),
   page('/patients/:patient/records/:id', 'doctor.record.title', loadRecordPage),
   entryFormRoute('/patients/:patient', 'doctor'),
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
   page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
+  page('/ward', 'team.list.title', () => import('../team/ward-list.tsx')),
+  page('/admit', 'team.admit.title', () => import('../team/admit.tsx')),
+  page('/team', 'team.members.title', () => import('../team/members.tsx')),
+];
+
+export const doctorRoutes: PageRoute[] = [
+  ...clinicianRoutes.map((route): PageRoute => ({ ...route, isForStaff: true })),
+  page('/patients/:patient/refer', 'team.refer.title', () => import('../team/refer.tsx')),
+  page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
+  page('/patients/:patient/limits', 'urgent.limits.title', () => import('../alerts/limits.tsx')),
   page('/messages', 'doctor.messages.title', loadMessagesPage),
   page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
   page('/requests', 'doctor.requests.title', () => import('./requests.tsx')),

@@ -23,7 +23,7 @@ import { AddDocument } from '../patient/add-document.tsx';
 import { AddMeasurement } from '../patient/add-measurement.tsx';
 import { ImportFile } from '../patient/import/import-file.tsx';
 import { backToChart, chartLocation, chartPath, type ChartLocation } from '../record/chart-location.ts';
-import { ENTRY_KINDS, type EntryKind } from './add-menu.tsx';
+import { ENTRY_KINDS, mayEnter, type EntryKind } from './add-menu.tsx';
 import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import { BloodGroupForm, ContactForm, ResultForm, VaccinationForm } from './chart-entry-forms.tsx';
 import { AppointmentForm } from './appointment-form.tsx';
@@ -70,6 +70,7 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   const [written, setWritten] = useState<SaveResult>();
   const isNew = record === '';
+  if (!mayEnter(kind)) return <PageLayout title={t('team.doctors-only')} back={backToChart(chart)} />;
   return (
     <PageLayout
       title={t(isNew ? `entry.${kind}.title` : 'entry.correct.title')}

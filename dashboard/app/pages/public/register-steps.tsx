@@ -15,7 +15,7 @@ import { newAccountProblems, PassphraseFields, type NewAccountValues } from './p
 import type { RegistrationKind } from './register.tsx';
 
 const SEXES = ['female', 'male', 'other', 'unknown'] as const;
-const ROLES = ['doctor', 'researcher'] as const;
+const ROLES = ['doctor', 'staff', 'researcher'] as const;
 
 /** Everything that the form asks for. */
 export interface RegistrationValues extends Profile, NewAccountValues {
@@ -38,8 +38,7 @@ export function registrationProfile(values: RegistrationValues): Profile {
 export const registrationRole = (
   kind: RegistrationKind,
   { role }: RegistrationValues,
-): 'patient' | 'doctor' | 'researcher' =>
-  kind === 'patient' ? 'patient' : role === 'researcher' ? 'researcher' : 'doctor';
+): 'patient' | (typeof ROLES)[number] => (kind === 'patient' ? 'patient' : role || 'doctor');
 
 /** What a patient says of herself, to whichever institution. */
 export const patientSteps = (): WizardStep<RegistrationValues>[] => [nameStep(), birthStep(), contactStep()];

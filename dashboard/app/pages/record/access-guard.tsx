@@ -5,6 +5,7 @@ import type { CallError } from '../../worker/rpc/call-error.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import type { ChartLocation } from './chart-location.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { isStaff } from '../../state/session.ts';
 
 /** Like `CallResult`, but a reader without access sees how to get it, including emergency access. */
 export function RecordAccessGuard<T>(props: {
@@ -14,6 +15,12 @@ export function RecordAccessGuard<T>(props: {
 }) {
   const { state, chart, children } = props;
   if (state.kind === 'failed' && state.error.code === 'no-access') {
+    if (isStaff())
+      return (
+        <EmptyState {...titleAndText('team.no-access')}>
+          <Link to="/doctor/admit">{t('team.admit.title')}</Link>
+        </EmptyState>
+      );
     if (chart.reader === 'doctor')
       return <NotInCharge error={state.error} patient={chart.chartRef.patient} />;
     if (chart.reader === 'guardian') return <NotTheGuardian />;

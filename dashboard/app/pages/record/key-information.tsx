@@ -5,6 +5,7 @@ import type { KeyInformationSectionView, MissingReason } from '../../worker/reco
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { mayEnter } from '../entry/add-menu.tsx';
 
 const SHOWN_FIRST = 8;
 /** The sections in the order shown, with their icons. Any other follows them. */
@@ -78,7 +79,7 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
   const form = ENTRY_FORMS.get(section);
   // An empty section of a share has a gap, so only those who may write get the link.
   const add =
-    base === undefined || form === undefined || gap !== null || items.length > 0 ? null : (
+    base === undefined || form === undefined || !mayEnter(form) || gap !== null || items.length > 0 ? null : (
       <Link to={`${base}/entries/${form}`} label={`${t('clinical.add')}: ${title}`}>
         {t('clinical.add')}
       </Link>

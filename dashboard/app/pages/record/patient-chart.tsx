@@ -28,14 +28,18 @@ export function PatientChart(props: {
   tabs?: Parameters<typeof Tabs>[0]['tabs'];
   /** Names the patient while the record is being read. */
   loadingBanner?: BannerView | undefined;
+  /** The reader has the summary scope only, so results and documents are left out rather than shown as empty. */
+  isSummary?: boolean;
+  /** Shown below the header. */
+  notices?: ComponentChildren;
   /** Buttons in the header. */
   actions?: ComponentChildren;
 }) {
-  const { chart, categories, tabs = [] } = props;
+  const { chart, categories, tabs = [], isSummary = false } = props;
   const state = useCall('record.holds', chart.chartRef);
   const isLong = useIsReadingLongLog(state);
   const kind = (category: string) =>
-    categories?.includes(category) === false
+    isSummary || categories?.includes(category) === false
       ? []
       : [
           {
@@ -49,18 +53,32 @@ export function PatientChart(props: {
   return (
     <>
       {banner === undefined ? null : <ChartHeader banner={banner} actions={props.actions} />}
+      {props.notices}
       <RecordAccessGuard state={state} chart={chart}>
         {(keyInformation) => (
           <>
-            <GapNotice proof={keyInformation.proof} />
-            <MissingLimitsNotice chartRef={chart.chartRef} />
+            {isSummary ? null : (
+              <>
+                <GapNotice proof={keyInformation.proof} />
+                <MissingLimitsNotice chartRef={chart.chartRef} />
+              </>
+            )}
             <Tabs
               label={t('record.parts')}
               tabs={[
                 {
                   id: 'holds',
                   label: t('record.holds'),
-                  content: () => <Overview {...{ chart, keyInformation }} />,
+                  content: () =>
+                    isSummary ? (
+                      <KeyInformationSections
+                        sections={keyInformation.sections}
+                        gap={keyInformation.banner.gap}
+                        base={chart.base}
+                      />
+                    ) : (
+                      <Overview {...{ chart, keyInformation }} />
+                    ),
                 },
                 ...kind('laboratory'),
                 { id: 'timeline', label: t('record.timeline'), content: timeline },

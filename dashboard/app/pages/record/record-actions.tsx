@@ -5,6 +5,7 @@ import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { t } from '../../i18n/translate.ts';
 import type { ChartLocation } from './chart-location.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { isStaff } from '../../state/session.ts';
 
 /** Types that a form can correct. */
 const FORMS: Readonly<Record<string, string>> = {
@@ -29,6 +30,7 @@ export function RecordActions(props: { chart: ChartLocation; record: string; rea
   const { type, isOff } = read;
   const form = Object.hasOwn(FORMS, type) ? FORMS[type] : undefined;
   if (reader === 'colleague' || !STRUCK.has(type)) return null;
+  if (isStaff() && type.startsWith('Medication')) return null;
   if (height !== undefined) return <CommitNotice height={height} />;
   const locator = { ...chartRef, record };
   return (

@@ -19,6 +19,8 @@ export interface WatchedChart {
   grant: string | null;
   /** The doctor was named as cover, so the patient's appointments are not hers. */
   isCovering?: boolean;
+  /** The patient is her team's; the same holds for appointments. */
+  isCarer?: boolean;
   person: PatientIdentityView;
 }
 
@@ -56,7 +58,7 @@ export const hasWork = ({ alerts, silent, review, appointments, isIncomplete }: 
 /** The first scan of a record goes through all of it, so that an alert is found however old it is. */
 export async function scanChart(
   access: ChartAccess,
-  { grant, person, isCovering }: WatchedChart,
+  { grant, person, isCovering, isCarer }: WatchedChart,
   before: ChartScan | undefined,
 ): Promise<ChartWork & Pick<WatchedChart, 'person'>> {
   const { client, patient, options } = access;
@@ -68,7 +70,7 @@ export async function scanChart(
   const [{ silent, nextMs }, outside, appointments] = await Promise.all([
     client.alerts.silentDevices(source, options),
     unreviewed(access, grant, nowMs),
-    grant === null && !isCovering ? appointmentsAhead(access, nowMs) : [],
+    grant === null && !isCovering && !isCarer ? appointmentsAhead(access, nowMs) : [],
   ]);
   const review = outside.filter(({ recordId }) => !urgent.has(toHex(recordId)));
   const work: ChartWork = {

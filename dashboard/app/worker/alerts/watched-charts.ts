@@ -1,4 +1,4 @@
-/** The patients about whose urgent values a doctor is mailed: her own, those she covers for, and those of her running shares. */
+/** The patients on a clinician's worklist: her own, her teams', those she covers for, and those of her running shares. */
 import { toHex } from '#crypto';
 import { readRunningGrants, stateKeys } from '#consensus/ledger';
 import { doctorAssignments } from '../record/chart-access.ts';
@@ -7,6 +7,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { shareState } from '../sharing/given-shares.ts';
 import { receivedShares } from '../sharing/received-shares.ts';
 import type { WatchedChart } from './scan-chart.ts';
+import { watchedTeamPatients } from '../team/watched-patients.ts';
 
 /** A share of neither has no values to watch, and searching it would only fill the patient's audit log. */
 const WATCHED_CATEGORIES: ReadonlySet<string> = new Set(['vital-signs', 'laboratory']);
@@ -14,8 +15,14 @@ const WATCHED_CATEGORIES: ReadonlySet<string> = new Set(['vital-signs', 'laborat
 /** `isReadable`: the doctor has the keys, or a share that can hold values. */
 type Candidate = WatchedChart & { isReadable: boolean };
 
-export async function watchedCharts(context: WorkerContext): Promise<Candidate[]> {
-  const [assignments, shared] = await Promise.all([doctorAssignments(context), sharedCharts(context)]);
+export async function watchedCharts(
+  context: WorkerContext,
+): Promise<{ watched: Candidate[]; unwatched: number }> {
+  const [assignments, shared, team] = await Promise.all([
+    doctorAssignments(context),
+    sharedCharts(context),
+    watchedTeamPatients(context),
+  ]);
   const own = assignments
     .filter(({ status }) => status === 'active')
     .map(({ patient, hasKeys, isCovering = false }) => ({
@@ -26,7 +33,14 @@ export async function watchedCharts(context: WorkerContext): Promise<Candidate[]
       isReadable: hasKeys,
     }));
   const withKeys = new Set(own.filter(({ isReadable }) => isReadable).map(({ patient }) => patient));
-  return [...own, ...shared.filter(({ patient }) => !withKeys.has(patient))];
+  const cared = team.watched
+    .filter((patient) => !withKeys.has(patient))
+    .map((patient) => ({ patient, grant: null, person: UNNAMED_PATIENT, isCarer: true, isReadable: true }));
+  for (const { patient } of cared) withKeys.add(patient);
+  return {
+    watched: [...own, ...cared, ...shared.filter(({ patient }) => !withKeys.has(patient))],
+    unwatched: team.unwatched.filter((patient) => !withKeys.has(patient)).length,
+  };
 }
 
 async function sharedCharts({ signedIn, signal }: WorkerContext): Promise<Candidate[]> {

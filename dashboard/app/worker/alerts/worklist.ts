@@ -22,6 +22,8 @@ export interface Worklist {
   charts: ChartScan[];
   /** Known only once the list is whole. */
   hidden?: HiddenAlert[];
+  /** How many of her teams' patients are not checked for urgent values. */
+  unwatched?: number;
   /** False while charts are still being searched. */
   isWhole: boolean;
 }
@@ -29,7 +31,7 @@ export interface Worklist {
 export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const [watched, cached = []] = await Promise.all([
+  const [{ watched, unwatched }, cached = []] = await Promise.all([
     watchedCharts(context),
     loadCachedView<ChartScan[]>(client, CACHE_KEY),
   ]);
@@ -48,6 +50,7 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const listOf = (isWhole: boolean): Worklist => ({
     charts: scans.filter((scan) => scan !== undefined).filter(hasWork),
     isWhole,
+    ...(unwatched > 0 && { unwatched }),
   });
   if (stale.length > SCANS_CONCURRENT) {
     context.part(listOf(false));

@@ -22,5 +22,10 @@ export async function addNote(context: WorkerContext, input: NoteInput): Promise
   const content = { contentType: 'text/plain', title, bytes: utf8(text), date: new Date().toISOString() };
   // The words of a note are found as the words of any other record.
   const words = [...wordsOf(title), ...wordsOf(text)];
-  return await saveForm(chart, { title, text }, () => documentRecords(chart, content, words));
+  // The summary scope has no keys for documents.
+  return await saveForm(chart, { title, text }, () =>
+    documentRecords(chart, content, words).map((record) =>
+      chart.isSummary ? { ...record, category: 'emergency' } : record,
+    ),
+  );
 }

@@ -18,7 +18,7 @@ import {
   type PatientRow,
 } from './patients.ts';
 import type { BannerView } from '../record/key-information.ts';
-import { requireInCharge, type ChartAccess } from '../record/chart-access.ts';
+import { requireInCharge, type ClinicianRights, type ChartAccess } from '../record/chart-access.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** What counts as new. */
@@ -90,10 +90,15 @@ export async function workList(
 export async function getPatientBanner(
   context: WorkerContext,
   input: { patient: string },
-): Promise<BannerView & { isCovering: boolean }> {
+): Promise<BannerView & ClinicianRights> {
   const chart = await requireInCharge(context, input.patient);
   const person = (await cachedPatientIdentity(chart)) ?? (await loadPatientIdentity(chart));
-  return { ...identityBanner(person), isCovering: chart.isCovering };
+  return {
+    ...identityBanner(person),
+    isCovering: chart.isCovering,
+    isCarer: chart.isCarer,
+    isSummary: chart.isSummary,
+  };
 }
 
 const byNews = (rows: readonly WorkListRow[]): WorkListRow[] =>

@@ -24,7 +24,7 @@ import { saveForm, toUploadRecord, toWriteResult, type WriteResult } from '../re
 import { openedRecordCache, recordById } from '../record/find-and-open.ts';
 import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
 import { buildDisplayContext } from '../record/resource-view.ts';
-import { isDoctor, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
+import { isClinician, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
 /** `record`: the one that it corrects; empty for a new entry. */
 export interface SaveEntryInput extends RecordLocator {
@@ -90,7 +90,7 @@ const authorship = (context: WorkerContext, chart: ChartAccess) => ({
   id: crypto.randomUUID(),
   subject: patientReference(chart),
   author: toHex(chart.client.keys.id),
-  isProfessional: isDoctor(context),
+  isProfessional: isClinician(context),
   now: new Date().toISOString(),
 });
 

@@ -1,7 +1,7 @@
 import type { WorkerContext } from '../rpc/context.ts';
 import { lookUpPeople } from '../directory.ts';
 import { patientsByName } from '../doctor/known-patients.ts';
-import { isDoctor, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import { isClinician, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { countUnread } from './unread.ts';
 
 /** Somebody to write to, or who wrote. */
@@ -20,7 +20,7 @@ export interface ContactRow {
  */
 export async function listContacts(context: WorkerContext, whose?: WriteTarget): Promise<ContactRow[]> {
   const ward = whose?.patient ? (await requireWriteAccess(context, whose.patient)).patient : undefined;
-  const isListed = isDoctor(context) ? () => false : ({ isOpen }: { isOpen: boolean }) => isOpen;
+  const isListed = isClinician(context) ? () => false : ({ isOpen }: { isOpen: boolean }) => isOpen;
   const counted = (await countUnread(context, ward)).filter((one) => one.newestMs !== null || isListed(one));
   const others = counted.map(({ other }) => other);
   const nameOf = await namesOf(context, others);
@@ -30,7 +30,7 @@ export async function listContacts(context: WorkerContext, whose?: WriteTarget):
 }
 
 async function namesOf(context: WorkerContext, ids: readonly string[]): Promise<(id: string) => string> {
-  if (isDoctor(context)) {
+  if (isClinician(context)) {
     const patients = await patientsByName(context, ids);
     return (id) => patients.get(id)?.name ?? '';
   }

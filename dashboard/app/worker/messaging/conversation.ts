@@ -18,7 +18,7 @@ import { saveForm, toUploadRecord, type WriteResult } from '../record/write-reco
 import { openHits } from '../record/find-and-open.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { parseRecordResource } from '../record/resource-view.ts';
-import { isDoctor, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import { isClinician, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { findMessages, readMarkKey, UNREAD_WINDOW_MS } from './unread.ts';
 
 export interface MessageView {
@@ -59,10 +59,10 @@ async function conversationContext(
   person: string,
   ward?: string,
 ): Promise<ConversationContext> {
-  if (isDoctor(context)) {
+  if (isClinician(context)) {
     const chart = await requireInCharge(context, person);
     // The patient has conversations only with her own doctors, and would never see the message.
-    if (chart.isCovering) throw new ClientError('no-access', { what: 'not in charge' });
+    if (chart.isCovering || chart.isCarer) throw new ClientError('no-access', { what: 'not in charge' });
     return { chart, doctor: chart.client.keys.id, isOpen: true };
   }
   const chart = await requireWriteAccess(context, ward);

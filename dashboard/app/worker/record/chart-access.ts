@@ -1,7 +1,7 @@
 import { toHex } from '#crypto';
 import type { ShareReader } from '../sharing/share-reader.ts';
-import type { Assignment } from '#consensus/ledger';
-import { ClientError, type CallOptions, type KnownValue, type PhrClient } from '#client/sdk';
+import { unlockRights, type Assignment } from '#consensus/ledger';
+import { ClientError, followState, type CallOptions, type KnownValue, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
 
@@ -71,16 +71,38 @@ export async function patientsInCharge(context: WorkerContext): Promise<Set<stri
   return new Set(active.map(({ patient }) => toHex(patient)));
 }
 
-/** @throws ClientError `no-access` unless the doctor is in charge now, or covers for somebody who is */
+/** How a clinician comes to read a chart. */
+export interface ClinicianRights {
+  isCovering: boolean;
+  /** Through a care team or an open emergency, not as a named doctor. */
+  isCarer: boolean;
+  isSummary: boolean;
+}
+
+/** @throws ClientError `no-access` unless the clinician is in charge, covers, is in a caring team or has an open emergency */
 export async function requireInCharge(
   context: WorkerContext,
   patient: string,
-): Promise<ChartAccess & { isCovering: boolean }> {
+): Promise<ChartAccess & ClinicianRights> {
   const chart = patientChartAccess(context, patient);
   const { client, options } = chart;
   const assignment = await client.care.assignment(chart.patient, client.keys.id, options);
-  if (assignment?.status === 'active') return { ...chart, isCovering: false };
-  const [cover] = await client.guardians.covering({ ...options, patient: chart.patient });
-  if (cover?.hasKeys !== true) throw new ClientError('no-access', { what: 'not in charge' });
-  return { ...chart, isCovering: true };
+  if (assignment?.status === 'active')
+    return { ...chart, isCovering: false, isCarer: false, isSummary: false };
+  const [[cover], rights] = await Promise.all([
+    client.guardians.covering({ ...options, patient: chart.patient }),
+    followState(
+      client,
+      (get, { timeMs }) => unlockRights(get, chart.patient, client.keys.id, timeMs),
+      options,
+    ),
+  ]);
+  if (cover?.hasKeys === true) return { ...chart, isCovering: true, isCarer: false, isSummary: false };
+  if (rights.length === 0) throw new ClientError('no-access', { what: 'not in charge' });
+  return {
+    ...chart,
+    isCovering: false,
+    isCarer: true,
+    isSummary: rights.every(({ scope }) => scope === 'summary'),
+  };
 }

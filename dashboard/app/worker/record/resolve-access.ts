@@ -23,7 +23,8 @@ export interface RecordLocator extends ChartRef {
   record: string;
 }
 
-export const isDoctor = (context: WorkerContext): boolean => context.signedIn().person.role === 'doctor';
+export const isClinician = (context: WorkerContext): boolean =>
+  ['doctor', 'staff'].includes(context.signedIn().person.role);
 
 /** As `requireWriteAccess`, to read alone: a colleague with a share may too. */
 export async function requireReadAccess(
@@ -36,7 +37,7 @@ export async function requireReadAccess(
 
 /** @throws ClientError `no-access` unless the reader is the patient, a guardian or a doctor in charge */
 export async function requireWriteAccess(context: WorkerContext, patient = ''): Promise<ChartAccess> {
-  if (isDoctor(context)) return requireInCharge(context, patient);
+  if (isClinician(context)) return requireInCharge(context, patient);
   return patient === '' ? ownChartAccess(context) : requireGuardian(context, patient);
 }
 

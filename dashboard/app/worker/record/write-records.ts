@@ -12,7 +12,7 @@ import {
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientReference, type ChartAccess } from './chart-access.ts';
-import { isDoctor, requireWriteAccess, type WriteTarget } from './resolve-access.ts';
+import { isClinician, requireWriteAccess, type WriteTarget } from './resolve-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** What became of something that was written. */
@@ -65,7 +65,7 @@ export interface MeasurementInput extends WriteTarget {
 export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<WriteResult> {
   const chart = await requireWriteAccess(context, input.patient ?? '');
   return await saveForm(chart, input, () => {
-    const resource = measurementResource(chart, input, isDoctor(context));
+    const resource = measurementResource(chart, input, isClinician(context));
     return [toUploadRecord(chart, { bytes: encodeResource(resource), resource })];
   });
 }

@@ -14,7 +14,7 @@ const APP = fileURLToPath(new URL('../../../../dashboard/app/', import.meta.url)
  * agreement, because this node alone keeps it, or no block is known. `list`: nothing but the list of this node, read anew. `here`: a sentence
  * about this browser alone.
  */
-type Says = 'agreed' | 'stored' | 'list' | `${'page' | 'node' | 'here'}:${string}`;
+type Says = 'agreed' | 'stored' | 'list' | 'opens-chart' | `${'page' | 'node' | 'here'}:${string}`;
 
 /** Whatever gives back the block that it was agreed in has written; some that only read say how far they read. */
 type Reading =
@@ -78,6 +78,12 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   // An opening is a line of the ledger too.
   'doctor.shared-opened': ['pages/record/receipts.tsx', 'agreed'],
   'doctor.open-emergency': ['pages/record/receipts.tsx', 'agreed'],
+  'team.add-member': ['pages/team/members.tsx', 'list'],
+  'team.remove-member': ['pages/team/members.tsx', 'list'],
+  'team.admit': ['pages/team/admit.tsx', 'opens-chart'],
+  'team.refer': ['pages/team/refer.tsx', 'agreed'],
+  'team.discharge': ['pages/team/care-teams.tsx', 'list'],
+  'team.extend': ['pages/team/care-teams.tsx', 'node:team.extend.done'],
   'researcher.ask': ['pages/researcher/send-requests.tsx', 'agreed'],
   'administrator.decide': ['pages/administrator/review-application.tsx', 'agreed'],
   'administrator.assign': ['pages/administrator/assign-doctor.tsx', 'agreed'],
@@ -158,6 +164,10 @@ describe('a form that writes', () => {
     const [kind, rest = ''] = says.split(':');
     if (kind === 'list') {
       expect(text).toMatch(/reload|refreshWorklist/);
+      return;
+    }
+    if (kind === 'opens-chart') {
+      expect(text).toContain('navigate(`/doctor/patients/');
       return;
     }
     if (kind === 'page') {

@@ -1,0 +1,46 @@
+import { useState } from 'preact/hooks';
+import { fieldErrorIf, Form, PageLayout, SubmitRow, TextField, type FieldError } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { navigate } from '../../router/location.ts';
+import { useAction } from '../../state/use-action.ts';
+import { ActionStatus } from '../common/action-status.tsx';
+import { OwnTeam } from './own-team.tsx';
+
+/** Admits a patient by her card. The card's text is a key, so the form keeps no draft. */
+export function Page() {
+  return (
+    <PageLayout title={t('team.admit.title')} lead={t('team.admit.lead')}>
+      <OwnTeam>{(team) => <AdmitForm team={team} />}</OwnTeam>
+    </PageLayout>
+  );
+}
+
+function AdmitForm({ team }: { team: string }) {
+  const admit = useAction('team.admit');
+  const [card, setCard] = useState('');
+  const [problems, setProblems] = useState<FieldError[]>([]);
+  const submit = async (): Promise<void> => {
+    const found = fieldErrorIf(card.trim() === '', 'card', t('team.card.missing'));
+    setProblems(found);
+    if (found.length > 0) return;
+    const patient = await admit.run({ team, card });
+    // A scanner would type the next card after this one.
+    setCard('');
+    if (patient !== undefined) navigate(`/doctor/patients/${patient}`);
+  };
+  return (
+    <Form onSubmit={submit} problems={problems}>
+      <TextField
+        name="card"
+        label={t('team.card')}
+        hint={t('team.card.hint')}
+        autocomplete="off"
+        lengthMax={1000}
+        value={card}
+        onInput={setCard}
+      />
+      <ActionStatus of={admit} working={t('design.commit.waiting')} />
+      <SubmitRow label={t('team.admit.action')} isBusy={admit.isRunning} />
+    </Form>
+  );
+}

@@ -1,0 +1,108 @@
+import { useState } from 'preact/hooks';
+import { EmptyState, Link, Literal, Notice, Table, Tag } from '../../design/index.ts';
+import { dateText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { navigate } from '../../router/location.ts';
+import { isStaff } from '../../state/session.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { ConfirmButton } from './confirm-button.tsx';
+
+type Care = OutputOf<'team.care'>;
+
+/** The chart's tab of the teams that care for the patient. */
+export function CareTeams({ care, reload }: { care: Care; reload: () => void }) {
+  const { patient, periods, hasNotices } = care;
+  const [isExtensionRequested, setExtensionRequested] = useState(false);
+  const actions = (team: Care['periods'][number]) =>
+    !team.isMine || team.untilMs === null ? null : (
+      <div class="actions">
+        <ConfirmButton
+          action="discharge"
+          subject={team}
+          call="team.discharge"
+          input={{ patient, team: team.id }}
+          onDone={() => navigate('/doctor/ward')}
+        />
+        {isStaff() ? null : (
+          <ConfirmButton
+            action="extend"
+            subject={team}
+            call="team.extend"
+            input={{ patient, team: team.id }}
+            onDone={() => setExtensionRequested(true)}
+          />
+        )}
+      </div>
+    );
+  return (
+    <div class="stack" aria-live="polite">
+      {isExtensionRequested ? <Notice tone="wait" text={t('team.extend.done')} /> : null}
+      {periods.length === 0 ? (
+        <EmptyState title={t('team.care.none')} />
+      ) : (
+        <Table
+          caption={t('team.care.title')}
+          isCaptionHidden
+          rows={periods}
+          keyOf={({ id }) => id}
+          columns={[
+            {
+              label: t('team.name'),
+              isHead: true,
+              cell: ({ name, home }) => <Literal>{listText([name, home])}</Literal>,
+            },
+            { label: t('team.scope'), cell: ({ scope }) => t(`team.scope.${scope}`) },
+            { label: t('team.until'), cell: (period) => <CareEnd {...period} /> },
+            { label: t('team.actions'), cell: actions },
+          ]}
+        />
+      )}
+      <div class="actions">
+        {care.canRefer ? (
+          <Link to={`/doctor/patients/${patient}/refer`} kind="primary">
+            {t('team.refer.title')}
+          </Link>
+        ) : null}
+        {care.canConsent ? (
+          <ConfirmButton
+            action={hasNotices ? 'withdraw' : 'consent'}
+            call="alerts.set-emails"
+            input={{ patient, isOn: !hasNotices }}
+            onDone={reload}
+          />
+        ) : null}
+        {care.emergencyTeams.map((team) => (
+          <ConfirmButton
+            key={team.id}
+            action="emergency"
+            subject={team}
+            call="team.refer"
+            input={{ patient, team: team.id, kind: 'summary' }}
+            onDone={reload}
+          />
+        ))}
+      </div>
+    </div>
+  );
+}
+
+export function CareEnd({ untilMs, isEnding }: { untilMs: number | null; isEnding: boolean }) {
+  if (untilMs === null) return <Tag>{t('team.home')}</Tag>;
+  return (
+    <span>
+      <Literal>{dateText(untilMs)}</Literal> {isEnding ? <Tag tone="wait">{t('team.ending')}</Tag> : null}
+    </span>
+  );
+}
+
+export function ClosureNotice({ care: { closure } }: { care: Care }) {
+  if (closure === null) return null;
+  return (
+    <Notice tone="halt" title={t(`team.closed.${closure.reason}`)}>
+      {closure.survivor === null ? null : (
+        <Link to={`/doctor/patients/${closure.survivor}`}>{t('team.closed.survivor')}</Link>
+      )}
+    </Notice>
+  );
+}

@@ -1,0 +1,56 @@
+import { useState } from 'preact/hooks';
+import { Button } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import type { CallName, InputOf } from '../../worker/calls.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { shortId } from '../common/person-name.tsx';
+
+const BUTTON_KINDS = {
+  add: 'primary',
+  promote: 'primary',
+  remove: 'danger',
+  extend: 'primary',
+  discharge: 'danger',
+  emergency: 'primary',
+  consent: 'primary',
+  withdraw: 'danger',
+} as const;
+
+/** A button that explains its action before making the call. `subject` is the member or team concerned. */
+export function ConfirmButton<N extends CallName>({
+  action,
+  subject,
+  ...call
+}: {
+  action: keyof typeof BUTTON_KINDS;
+  subject?: { id: string; name: string };
+  call: N;
+  input: InputOf<N>;
+  onDone: () => void;
+}) {
+  const [isOpen, setOpen] = useState(false);
+  const values = { name: subject?.name ?? '', number: shortId(subject?.id ?? '') };
+  const text = t(`team.${action}`, values);
+  return (
+    <>
+      <Button
+        kind="secondary"
+        label={subject ? `${text}: ${subject.name}` : text}
+        onClick={() => setOpen(true)}
+      >
+        {text}
+      </Button>
+      {isOpen ? (
+        <ConfirmDialog
+          {...call}
+          title={text}
+          action={text}
+          kind={BUTTON_KINDS[action]}
+          onClose={() => setOpen(false)}
+        >
+          <p>{t(`team.${action}.text`, values)}</p>
+        </ConfirmDialog>
+      ) : null}
+    </>
+  );
+}

@@ -1,0 +1,45 @@
+import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
+import { EmptyState, ErrorMessage, Literal, SelectField } from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { CallResult } from '../common/call-result.tsx';
+
+const chosen = signal('');
+
+/** Shows a page for one of the clinician's teams, and keeps her choice between pages. A lead's visit renews keys that are due. */
+export function OwnTeam({ children }: { children: (team: string, reload: () => void) => ComponentChildren }) {
+  const state = useCall('team.mine', undefined);
+  const renewal = useCall('team.renew-keys', undefined);
+  return (
+    <CallResult state={state}>
+      {(teams) => {
+        const team = teams.find(({ id }) => id === chosen.value) ?? teams[0];
+        if (team === undefined) return <EmptyState {...titleAndText('team.none')} />;
+        return (
+          <>
+            {renewal.kind === 'failed' ? (
+              <ErrorMessage error={renewal.error} onRetry={renewal.reload} />
+            ) : null}
+            {teams.length === 1 ? (
+              <h2>
+                <Literal>{team.name}</Literal>
+              </h2>
+            ) : (
+              <SelectField
+                name="team"
+                label={t('team.name')}
+                value={team.id}
+                onChange={(id) => (chosen.value = id)}
+                options={teams.map(({ id, name }) => ({ value: id, label: name, isLiteral: true }))}
+              />
+            )}
+            <div class="stack" key={team.id}>
+              {children(team.id, state.reload)}
+            </div>
+          </>
+        );
+      }}
+    </CallResult>
+  );
+}

@@ -1,0 +1,69 @@
+/** One patient's care periods: who cares for her, admission and referral. */
+import { equalBytes, toHex, type Scope } from '#crypto';
+import { openEmergencyOf, type CarePeriod } from '#consensus/ledger';
+import { followState } from '#client/sdk';
+import { parseHexId } from '../directory.ts';
+import { requireInCharge } from '../record/chart-access.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
+import { listOwnTeams, teamRow } from './teams.ts';
+
+const END_WARNING_MS = 7 * 24 * 3_600_000;
+
+export const isEndingSoon = ({ untilMs }: CarePeriod): boolean =>
+  untilMs !== null && untilMs - Date.now() < END_WARNING_MS;
+
+export async function getCare(context: WorkerContext, input: { patient: string }) {
+  const { client, patient, options, isSummary } = await requireInCharge(context, input.patient);
+  const [care, notices, emergency] = await Promise.all([
+    client.carePeriods.of(patient, options),
+    client.alerts.notices(patient, options),
+    followState(client, (get, { timeMs }) => openEmergencyOf(get, patient, client.keys.id, timeMs), options),
+  ]);
+  const teams = await client.teams.find(
+    care.periods.map(({ team }) => team),
+    options,
+  );
+  const periods = care.periods.flatMap((period) => {
+    const team = teams.find(({ id }) => equalBytes(id, period.team));
+    const { scope, untilMs } = period;
+    return team ? { ...teamRow(client, team), scope, untilMs, isEnding: isEndingSoon(period) } : [];
+  });
+  const { closure } = care;
+  const isDoctor = context.signedIn().person.role === 'doctor';
+  const isHomeDoctor = isDoctor && periods.some(({ isMine, untilMs }) => isMine && untilMs === null);
+  const ownTeams = emergency && isSummary ? await listOwnTeams(context) : [];
+  return {
+    patient: input.patient,
+    periods,
+    closure: closure && { reason: closure.reason, survivor: closure.survivor && toHex(closure.survivor) },
+    isHomeDoctor,
+    canRefer: isDoctor && !isSummary && closure === null,
+    canConsent: isHomeDoctor && care.enrolment !== null,
+    hasNotices: notices.isOn,
+    /** The teams to which the doctor of an open emergency can admit her. */
+    emergencyTeams: ownTeams.filter((team) => !periods.some(({ id }) => id === team.id)),
+  };
+}
+
+/** Admits a card's patient, unless the team is her home team, and returns her id. */
+export async function admit(context: WorkerContext, input: { team: string; card: string }): Promise<string> {
+  const { client, options } = callerOf(context);
+  const [team, card] = [parseHexId(input.team), input.card.trim()];
+  const patient = await client.cards.patientOf(card, options);
+  const { periods } = await client.carePeriods.of(patient, options);
+  if (!periods.some((period) => period.untilMs === null && equalBytes(period.team, team)))
+    await client.carePeriods.admit({ card, team }, options);
+  return toHex(patient);
+}
+
+export type ReferralKind = Scope | 'home';
+
+export const refer = transaction(
+  ({ client, options }, input: { patient: string; team: string; kind: ReferralKind; card?: string }) => {
+    const ids = { patient: parseHexId(input.patient), team: parseHexId(input.team) };
+    const card = input.card?.trim();
+    return input.kind === 'home'
+      ? client.carePeriods.setHomeTeam({ ...ids, ...(card ? { card } : {}) }, options)
+      : client.carePeriods.open({ ...ids, scope: input.kind }, options);
+  },
+);
