@@ -154,6 +154,8 @@ it('warns of a short summary referral, and opens the full record with her card',
   await inspect(nursePage, 'summary');
   expect(await nursePage.getByText(uiText('record.results.empty')).count()).toBe(0);
   await writeNote(nursePage, 'Follow-up call');
+  await nursePage.getByRole('link', { name: uiText('doctor.note.open') }).click();
+  await see(nursePage, 'Comfortable.');
   await navigateAndWait(nursePage, '/doctor/admit');
   await nursePage.locator('#card').fill('not a card');
   await click(nursePage, uiText('team.admit.action'));
@@ -163,6 +165,16 @@ it('warns of a short summary referral, and opens the full record with her card',
   await nursePage.locator('#card').press('Enter');
   await see(nursePage, 'Potassium');
   await nursePage.close();
+});
+
+it('lets the consultant ask for an extension', async () => {
+  const page = await signIn('noor', 'east');
+  await openCareTeams(page);
+  await confirm(page, uiText('team.extend'));
+  await see(page, uiText('team.extend.done'));
+  const [office] = fixture.nodes.administrators('east');
+  expect(await office.teams.pending(office.nodeId)).toMatchObject([{ kind: 'care.extend' }]);
+  await page.close();
 });
 
 it('lets her doctor retire in favour of a colleague', async () => {
