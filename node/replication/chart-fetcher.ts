@@ -10,7 +10,9 @@ import { BandwidthLimiter } from './repair-jobs.ts';
 const ROUND_MS = 1_000;
 /** All records that are not here are checked this often, which replaces copies that the disk has lost. */
 const SWEEP_MS = 3_600_000;
-const RETRY_MS = 10_000;
+const RETRY_MS = 30_000;
+/** When more records have failed than one round retries, a sweep finds the rest. */
+const SWEEP_RETRY_MS = 300_000;
 const FETCH_TIMEOUT_MS = 30_000;
 const CONCURRENCY = 4;
 /** Records that one round takes from each source, so that a long history does not hold up new records. */
@@ -59,7 +61,8 @@ export class ChartFetcher {
   /** The position of the running sweep. */
   #sweep: number | undefined;
   #sweepAtMs: number;
-  #retryMs = RETRY_MS;
+  readonly #failed: Uint8Array[] = [];
+  #retryAtMs = 0;
   #height: number | undefined;
 
   constructor(init: ChartFetcherInit) {
@@ -98,14 +101,19 @@ export class ChartFetcher {
     try {
       if (isReady()) {
         const budget = new BandwidthLimiter(clock);
-        const ids = [...this.#newRecords(), ...this.#olderRecords(), ...this.#sweptRecords()];
+        const ids = [
+          ...this.#newRecords(),
+          ...this.#olderRecords(),
+          ...this.#sweptRecords(),
+          ...this.#failedRecords(),
+        ];
         await this.#fetchAll(ids, budget);
         if (ids.length > 0 || this.#patients.size > 0) delayMs = budget.spend(0);
       }
     } catch (error) {
       if (this.#task.isStopped) return;
       logger.warn({ code: errorCode(error) }, 'copies-wait');
-      this.#sweepWithin(this.#retryMs);
+      this.#sweepWithin(SWEEP_RETRY_MS);
     }
     this.#task.schedule(delayMs, () => this.#round());
   }
@@ -133,12 +141,17 @@ export class ChartFetcher {
     if (this.#sweep === undefined) {
       if (clock.now() < this.#sweepAtMs) return [];
       this.#sweepAtMs = clock.now() + SWEEP_MS;
-      // A record that nobody has must not keep the node sweeping.
-      this.#retryMs = Math.min(2 * this.#retryMs, SWEEP_MS);
     }
     const { ids, next } = absent(this.#sweep ?? 0, ROUND_RECORDS);
     this.#sweep = ids.length < ROUND_RECORDS ? undefined : next;
     return ids;
+  }
+
+  #failedRecords(): Uint8Array[] {
+    const nowMs = this.#init.clock.now();
+    if (this.#failed.length === 0 || nowMs < this.#retryAtMs) return [];
+    this.#retryAtMs = nowMs + RETRY_MS;
+    return this.#failed.splice(0);
   }
 
   /** Whether the patient, or one of her doctors or guardians, belongs to this institution. */
@@ -158,7 +171,7 @@ export class ChartFetcher {
     return isKept ? record : undefined;
   }
 
-  /** One record that fails holds up no other. @throws the first failure */
+  /** One record that fails holds up no other. */
   async #fetchAll(ids: readonly Uint8Array[], budget: BandwidthLimiter): Promise<void> {
     const step = createTimeSlicer(this.#init.clock);
     const failures: unknown[] = [];
@@ -167,12 +180,16 @@ export class ChartFetcher {
       for (const id of open) {
         await step();
         if (this.#task.isStopped) return;
-        await this.#fetchRecord(id, budget).catch((error: unknown) => failures.push(error));
+        await this.#fetchRecord(id, budget).catch((error: unknown) => {
+          failures.push(error);
+          if (this.#failed.length < ROUND_RECORDS) this.#failed.push(id);
+          else this.#sweepWithin(SWEEP_RETRY_MS);
+        });
       }
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, worker));
-    if (failures.length > 0) throw failures[0];
-    if (budget.spent > 0) this.#retryMs = RETRY_MS;
+    if (failures.length > 0 && !this.#task.isStopped)
+      this.#init.logger.warn({ code: errorCode(failures[0]), records: failures.length }, 'copies-wait');
   }
 
   async #fetchRecord(id: Uint8Array, budget: BandwidthLimiter): Promise<void> {

@@ -1,0 +1,23 @@
+import type { OfflineStore } from '#client/sdk';
+import { storeRequest, type StoredReportRow } from './database.ts';
+
+/** The outbox, queued audit lines and known accounts. They never expire, and signing out leaves them here. */
+export const browserOfflineStore: OfflineStore = {
+  list: async (prefix) => {
+    // Names are hex, so every name with the prefix sorts before this bound.
+    const range = (): IDBKeyRange => IDBKeyRange.bound(prefix, `${prefix}g`);
+    // A browser that keeps nothing has refused every `put` too.
+    const rows = (await storeRequest('reports', 'readonly', (reports) => reports.getAll(range())).catch(
+      () => [],
+    )) as StoredReportRow[];
+    return new Map(rows.map(({ name, box }) => [name, box]));
+  },
+  put: async (name, box) => {
+    await storeRequest('reports', 'readwrite', (reports) =>
+      reports.put({ name, box } satisfies StoredReportRow),
+    );
+  },
+  delete: async (name) => {
+    await storeRequest('reports', 'readwrite', (reports) => reports.delete(name));
+  },
+};
