@@ -212,8 +212,9 @@ export class Outbox {
     return { kind: 'pending', id, ...row, isUrgent, refusal };
   }
 
-  /** Spares the writer the timeouts of an attempt that cannot succeed. */
+  /** Spares the writer the timeouts of an attempt that cannot succeed, unless she has asked to wait. */
   async #isStopped(options: CallOptions): Promise<boolean> {
+    if ((options.patienceMs ?? 0) > 0) return false;
     const status = await this.#client()
       .status(options)
       .catch(() => undefined);

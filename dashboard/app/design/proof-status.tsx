@@ -1,3 +1,5 @@
+import { categoryName } from '../i18n/clinical-names.ts';
+import { partialDateText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 import { Icon } from './icon.tsx';
 import { Notice } from './notice.tsx';
@@ -6,7 +8,8 @@ interface Proof {
   height: number;
   signers: number;
   total: number;
-  gap?: 'keys-missing' | 'share-outdated' | 'partial';
+  gap?: 'keys-missing' | 'share-outdated' | 'partial' | 'unavailable';
+  unavailable?: { category: string; month: string; count: number }[];
 }
 
 /** Warns that records may be missing from what the page shows; nothing when none can be. */
@@ -14,13 +17,30 @@ export function GapNotice({ proof }: { proof: Proof | null }) {
   if (proof?.gap === undefined) return null;
   return (
     <Notice tone="busy" title={t('design.gap')}>
-      <p>{t(`design.gap.${proof.gap}`)}</p>
+      {proof.gap === 'unavailable' ? null : <p>{t(`design.gap.${proof.gap}`)}</p>}
+      {proof.unavailable === undefined ? null : (
+        <>
+          <p>{t('design.gap.unavailable')}</p>
+          <ul>
+            {proof.unavailable.map(({ category, month, count }) => (
+              <li key={category + month}>
+                {[
+                  categoryName(category),
+                  ...(month === 'all' ? [] : [partialDateText(month)]),
+                  t('design.gap.count', { count }),
+                ].join(' · ')}
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
     </Notice>
   );
 }
 
 /** A small shield for an answer that is proven complete, with the proof on demand. One with a gap gets a `GapNotice` instead. */
-export function ProofStatus({ gap, ...proof }: Proof) {
+export function ProofStatus({ gap, height, signers, total }: Proof) {
+  const proof = { height, signers, total };
   if (gap !== undefined) return null;
   return (
     <>

@@ -1,27 +1,41 @@
 import { Icon } from '../design/index.ts';
 import { connectionState, lastEventAtMs, networkStatus } from '../state/network.ts';
 import { session } from '../state/session.ts';
-import { timeText } from '../i18n/format.ts';
+import { minuteText, timeText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 
 /** The one place that reports trouble with the connection or the network. Always in the page, so that a change is heard. */
 export function NetworkBanner() {
   const [headline, ...details] = sentences();
   return (
-    <p
-      id="connection"
-      class={headline === undefined ? 'network-banner' : 'network-banner is-shown'}
-      role="status"
-      aria-live="polite"
-    >
-      {headline === undefined ? null : (
-        <>
-          <Icon name="warning" /> <strong>{headline}</strong>
-          {details.map((detail) => ` ${detail}`)}
-        </>
-      )}
-    </p>
+    <>
+      {viewAge().map((text) => (
+        <p key={text} class="print-only">
+          {text}
+        </p>
+      ))}
+      <p
+        id="connection"
+        class={headline === undefined ? 'network-banner' : 'network-banner is-shown'}
+        role="status"
+        aria-live="polite"
+      >
+        {headline === undefined ? null : (
+          <>
+            <Icon name="warning" /> <strong>{headline}</strong>
+            {details.map((detail) => ` ${detail}`)}
+          </>
+        )}
+      </p>
+    </>
   );
+}
+
+/** How old the node's view of the records is, unless it is current. */
+function viewAge(): string[] {
+  const status = networkStatus.value;
+  if (status === undefined || status.condition === 'working' || session.value.kind !== 'signed-in') return [];
+  return [t('shell.network.as-of', { time: minuteText(status.timeMs) })];
 }
 
 function sentences(): string[] {
@@ -34,7 +48,7 @@ function sentences(): string[] {
       t(session.value.kind === 'signed-in' ? 'shell.away.drafts' : 'shell.away.signed-out'),
     ];
   }
-  if (networkStatus.value?.condition === 'stopped') return [t('shell.network.stopped')];
-  if (networkStatus.value?.condition === 'syncing') return [t('shell.network.syncing')];
+  if (networkStatus.value?.condition === 'stopped') return [t('shell.network.stopped'), ...viewAge()];
+  if (networkStatus.value?.condition === 'syncing') return [t('shell.network.syncing'), ...viewAge()];
   return [];
 }

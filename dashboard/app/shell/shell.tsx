@@ -12,6 +12,7 @@ import { Masthead } from './masthead.tsx';
 import { LanguageSwitcher } from './language-switcher.tsx';
 import { SectionMenu } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
+import { OutboxNotice } from './outbox-notice.tsx';
 import { PendingAuditNotice } from './pending-audit-entries.tsx';
 import { KeepDraftsDialog } from './keep-drafts-dialog.tsx';
 import { auditPrinting } from './print-audit.ts';
@@ -91,6 +92,7 @@ export function Shell() {
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
+            {role === 'doctor' || role === 'patient' ? <OutboxNotice key={`outbox ${person}`} /> : null}
             {(role === 'doctor' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}

@@ -12,8 +12,11 @@ const SENT = ' sent';
 export interface DraftState {
   /** When what is shown was typed, and whether it may have arrived; undefined unless it was brought back. */
   restored: { atMs: number; mayBeSent: boolean } | undefined;
-  /** It is on its way: from now on nobody can say of it that it was not sent, until something is typed again. */
-  sending(): Promise<void>;
+  /**
+   * It is on its way: from now on nobody can say of it that it was not sent, until something is typed again.
+   * @returns the id of this submission, which is the same when the draft is sent again
+   */
+  sending(): Promise<string>;
   /** The form was sent, or is to be begun anew: nothing of it stays. */
   drop(): void;
 }
@@ -35,6 +38,7 @@ export function useDraft<V extends DraftValues>(
   const unsaved = useRef<(() => void) | undefined>(undefined);
   /** As it was when it was sent. */
   const sent = useRef('');
+  const submission = useRef<string>(undefined);
   const text = JSON.stringify(values);
   const last = useRef(text);
   last.current = text;
@@ -52,6 +56,8 @@ export function useDraft<V extends DraftValues>(
         if (draft === null) return;
         const { [SENT]: mark, ...typed } = draft.values;
         const mayBeSent = mark !== undefined;
+        // Earlier releases stored a constant mark.
+        if (mark !== SENT) submission.current = mark;
         if (mayBeSent) sent.current = JSON.stringify({ ...(JSON.parse(begun) as V), ...typed });
         setRestored({ atMs: draft.savedAtMs, mayBeSent });
         restore(typed as Partial<V>);
@@ -84,13 +90,16 @@ export function useDraft<V extends DraftValues>(
   }, [text]);
   // Whoever leaves the page at once has typed it all the same.
   useEffect(() => () => unsaved.current?.(), []);
-  const sending = async (): Promise<void> => {
+  const sending = async (): Promise<string> => {
     sent.current = text;
-    if (isBlank(values)) return;
-    await call('draft.save', { form, values: { ...values, [SENT]: SENT } }).catch(() => undefined);
+    const id = (submission.current ??= crypto.randomUUID());
+    if (isBlank(values)) return id;
+    await call('draft.save', { form, values: { ...values, [SENT]: id } }).catch(() => undefined);
+    return id;
   };
   const drop = (): void => {
     phase.current = 'sent';
+    submission.current = undefined;
     sent.current = '';
     unsaved.current = undefined;
     setRestored(undefined);

@@ -17,7 +17,7 @@ interface DraftFormProps<N extends CallName, V extends DraftValues> {
   /** Puts a draft back into the form; nothing of it when the person lets it go. */
   restore: (typed: Partial<V>) => void;
   check: () => FieldError[];
-  input: () => InputOf<N>;
+  input: (submission: string) => InputOf<N>;
   onSent: (output: OutputOf<N>) => void;
   /** On the button that sends it, and while that is done. */
   action: string;
@@ -41,8 +41,7 @@ export function DraftForm<N extends CallName, V extends DraftValues>(props: Draf
     const found = props.check();
     setProblems(found);
     if (found.length > 0) return;
-    await draft.sending();
-    const sent = await send.run(props.input());
+    const sent = await send.run(props.input(await draft.sending()));
     if (sent === undefined) return;
     draft.drop();
     props.onSent(sent);

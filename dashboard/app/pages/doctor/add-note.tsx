@@ -14,8 +14,9 @@ import {
 import { navigate } from '../../router/location.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { WriteResult } from '../../worker/record/write-records.ts';
+import type { FormResult } from '../../worker/record/write-records.ts';
 import { t } from '../../i18n/translate.ts';
+import { PendingWriteNotice } from '../common/pending-write.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { chartLocation } from '../record/chart-location.ts';
 import { RecordAccessGuard } from '../record/access-guard.tsx';
@@ -24,7 +25,7 @@ import { RecordAccessGuard } from '../record/access-guard.tsx';
 export function Page({ parameters }: PageProps) {
   const patient = parameters['patient'] ?? '';
   const state = useCall('record.holds', { patient });
-  const [written, setWritten] = useState<WriteResult>();
+  const [written, setWritten] = useState<FormResult>();
   const isRefused = state.kind === 'failed' && state.error.code === 'no-access';
   return (
     <PageLayout title={t('doctor.note.title')} lead={t('doctor.note.lead')}>
@@ -33,6 +34,8 @@ export function Page({ parameters }: PageProps) {
       </RecordAccessGuard>
       {isRefused ? null : written === undefined ? (
         <NoteForm patient={patient} onWritten={setWritten} />
+      ) : 'pending' in written ? (
+        <PendingWriteNotice key={written.id} {...written} />
       ) : (
         <Notice tone="good" title={t('doctor.note.done')}>
           <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
@@ -48,7 +51,7 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written: WriteResult) => void }) {
+function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written: FormResult) => void }) {
   const [title, setTitle] = useState('');
   const [text, setText] = useState('');
   const check = (): FieldError[] => [
@@ -65,7 +68,7 @@ function NoteForm({ patient, onWritten }: { patient: string; onWritten: (written
         setText(typed.text ?? '');
       }}
       check={check}
-      input={() => ({ patient, title, text })}
+      input={(submission) => ({ patient, title, text, submission })}
       onSent={onWritten}
       action={t('doctor.note.action')}
       working={t('doctor.note.working')}

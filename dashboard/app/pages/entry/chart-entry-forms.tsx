@@ -10,7 +10,7 @@ import {
   TextField,
   type FieldError,
 } from '../../design/index.ts';
-import type { WriteResult } from '../../worker/record/write-records.ts';
+import type { FormResult } from '../../worker/record/write-records.ts';
 import { t } from '../../i18n/translate.ts';
 import { DraftForm } from '../common/draft-form.tsx';
 import { localNow, withLocalOffset } from '../common/parse-input.ts';
@@ -18,7 +18,7 @@ import { parseLimit, parseResultValue } from './parse-result.ts';
 
 interface FormProps {
   patient: string;
-  onWritten: (written: WriteResult) => void;
+  onWritten: (written: FormResult) => void;
 }
 
 function useValues<V extends Record<string, string>>(make: () => V) {
@@ -49,7 +49,7 @@ function EntryForm(
       draft={`entry:${patient}:${props.kind}`}
       {...props.draft}
       check={props.check}
-      input={() => ({ patient, entry: props.entry() })}
+      input={(submission) => ({ patient, entry: props.entry(), submission })}
       onSent={props.onWritten}
       action={t('entry.save')}
       working={t('design.commit.waiting')}

@@ -27,6 +27,7 @@ import { ENTRY_KINDS, type EntryKind } from './add-menu.tsx';
 import { useAllergyCheck, type AllergyCheck } from './allergy-check.tsx';
 import { BloodGroupForm, ContactForm, ResultForm, VaccinationForm } from './chart-entry-forms.tsx';
 import { AppointmentForm } from './appointment-form.tsx';
+import { PendingWriteNotice } from '../common/pending-write.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import { RecordBanner } from '../record/record-banner.tsx';
 
@@ -88,10 +89,20 @@ export function Page({ parameters }: PageProps) {
       ) : (
         <FocusOnMount>
           <div class="stack">
-            <Notice tone="good" title={t('entry.done')}>
-              <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
-            </Notice>
-            {IN_SUMMARY.includes(kind) ? <MissedSummary patient={patient} /> : null}
+            {'pending' in written ? (
+              <PendingWriteNotice {...written} />
+            ) : (
+              <>
+                <Notice tone="good" title={t('entry.done')}>
+                  <CommitStatus
+                    height={written.height}
+                    stored={written.holders}
+                    total={written.institutions}
+                  />
+                </Notice>
+                {IN_SUMMARY.includes(kind) ? <MissedSummary patient={patient} /> : null}
+              </>
+            )}
             <div class="actions">
               <Link to={chartPath(chart)} kind="primary">
                 {t('entry.back')}
@@ -236,7 +247,7 @@ function FormBody(props: StatefulFormProps & { allergyCheck?: AllergyCheck }) {
       typed={isTyped ? { name, detail, since, note } : { name: '', detail: '', since: '', note: '' }}
       restore={(typed) => setEntry({ ...initial, ...typed })}
       check={() => [...problemsOf(entry), ...(allergyCheck?.problems ?? [])]}
-      input={() => ({ ...locator, entry: summary })}
+      input={(submission) => ({ ...locator, entry: summary, submission })}
       onSent={props.onWritten}
       action={t('entry.save')}
       working={t('design.commit.waiting')}

@@ -8,11 +8,12 @@ import {
   SelectField,
   TextField,
 } from '../../design/index.ts';
-import type { WriteResult } from '../../worker/record/write-records.ts';
+import type { FormResult } from '../../worker/record/write-records.ts';
 import { measurementName } from '../../i18n/clinical-names.ts';
 import { currentLocale } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientAlerts } from '../alerts/patient-alerts.tsx';
+import { PendingWriteNotice } from '../common/pending-write.tsx';
 import { DraftForm } from '../common/draft-form.tsx';
 import type { ChartLocation } from '../record/chart-location.ts';
 import { MANUAL_MEASURES, validateMeasurement, type MeasurementForm } from './validate-measurement.ts';
@@ -26,7 +27,7 @@ export function AddMeasurement({ chart }: { chart: ChartLocation }) {
     second: '',
     when: localNow(Date.now()),
   }));
-  const [written, setWritten] = useState<WriteResult>();
+  const [written, setWritten] = useState<FormResult>();
   const set = (part: Partial<MeasurementForm>): void => setForm((before) => ({ ...before, ...part }));
   const edit = (part: Partial<MeasurementForm>): void => {
     // What was added stands there until something else is typed.
@@ -41,8 +42,9 @@ export function AddMeasurement({ chart }: { chart: ChartLocation }) {
     const measure = MANUAL_MEASURES.find((each) => each.code === code);
     set({ value: '', second: '', ...typed, ...(measure === undefined ? {} : { code: measure.code }) });
   };
-  const input = () => {
+  const input = (submission: string) => {
     const one = {
+      submission,
       patient,
       code: form.code,
       value: parseTypedNumber(form.value),
@@ -52,7 +54,7 @@ export function AddMeasurement({ chart }: { chart: ChartLocation }) {
   };
   return (
     <div class="stack">
-      {written === undefined || chart.reader === 'doctor' ? null : (
+      {written === undefined || 'pending' in written || chart.reader === 'doctor' ? null : (
         <PatientAlerts key={written.id} patient={patient} record={written.id} />
       )}
       <DraftForm
@@ -95,7 +97,9 @@ export function AddMeasurement({ chart }: { chart: ChartLocation }) {
         <DateField {...bind('when')} label={t('patient.reading.when')} withTime />
       </DraftForm>
       <div role="status">
-        {written === undefined ? null : (
+        {written === undefined ? null : 'pending' in written ? (
+          <PendingWriteNotice key={written.id} {...written} />
+        ) : (
           <Notice title={t('patient.reading.added')}>
             <CommitStatus height={written.height} stored={written.holders} total={written.institutions} />
             <Link to={`${chart.base}/series/${isPressure ? '8480-6' : form.code}`}>

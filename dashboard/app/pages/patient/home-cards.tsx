@@ -32,6 +32,7 @@ export function HomeCards({ view }: { view: PatientHome }) {
               <CallResult state={latest}>
                 {({ vitals, results, proof }) => (
                   <>
+                    {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
                     <LatestReadings vitals={vitals} isComplete={proof.gap === undefined} />
                     <LatestResults results={results} isComplete={proof.gap === undefined} />
                   </>

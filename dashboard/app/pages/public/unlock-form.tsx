@@ -11,7 +11,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
-import { startWorker } from '../../worker/rpc/call.ts';
+import { call, startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from '../account/webauthn.ts';
@@ -32,6 +32,7 @@ export function UnlockForm(props: UnlockFormProps) {
   const [passphrase, setPassphrase] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [result, setResult] = useState<UnlockFormResult>();
+  const [waiting, setWaiting] = useState(0);
   const passkey = usePasskey();
   const unlock = useAction('account.unlock');
   const done = (next: UnlockFormResult | undefined): void => {
@@ -55,6 +56,7 @@ export function UnlockForm(props: UnlockFormProps) {
 
   // The worker loads while the person types, after the form has been painted.
   useEffect(() => void startWorker(), []);
+  useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => undefined), []);
   return (
     <Form onSubmit={submit} problems={problems}>
       {props.account === undefined ? (
@@ -90,6 +92,7 @@ export function UnlockForm(props: UnlockFormProps) {
           </Button>
         ) : null}
       </SubmitRow>
+      {waiting === 0 ? null : <Notice tone="wait" text={t('outbox.signed-out', { count: waiting })} />}
     </Form>
   );
 }

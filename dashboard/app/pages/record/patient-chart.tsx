@@ -95,6 +95,7 @@ function Overview({ chart, keyInformation }: { chart: ChartLocation; keyInformat
             const isComplete = proof.gap === undefined;
             return (
               <>
+                {proof.unavailable === undefined ? null : <GapNotice proof={proof} />}
                 {isShared && vitals.length === 0 ? null : (
                   <Vitals vitals={vitals} base={base} isComplete={isComplete} />
                 )}

@@ -1,6 +1,14 @@
 import './list.css';
 import { useState } from 'preact/hooks';
-import { Button, EmptyState, Literal, ProofStatus, SelectField, TextField } from '../../design/index.ts';
+import {
+  Button,
+  EmptyState,
+  GapNotice,
+  Literal,
+  ProofStatus,
+  SelectField,
+  TextField,
+} from '../../design/index.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -85,6 +93,7 @@ export function FilteredRecords(props: { chart: ChartLocation; category: string;
       <RecordAccessGuard state={state} chart={chart}>
         {(list) => (
           <>
+            {list.proof.unavailable === undefined ? null : <GapNotice proof={list.proof} />}
             {words === '' ? null : <SearchResults list={list} words={words} />}
             {list.rows.length + list.coming + list.left > 0 ? (
               <RecordRows

@@ -15,7 +15,7 @@ import { loadVault } from '../browser-store/verified-heights.ts';
 import { getServingNode } from './serving-node.ts';
 import { renewKeysLater } from './key-renewal.ts';
 import { browserKeyringCache } from '../cache/keyring-cache.ts';
-import { browserReportStore } from '../browser-store/audit-outbox.ts';
+import { browserOfflineStore } from '../browser-store/offline-store.ts';
 import { fullName } from '../directory.ts';
 
 /** What unlocking led to: in, or an account that is closed by a decision of the institution. */
@@ -35,7 +35,7 @@ export async function unlockKeys(
 ): Promise<PersonKeys> {
   const node = await getServingNode(signal);
   const vault = await loadVault(toHex(node.chainId));
-  const keys = await unlockAccount({ ...node, vault }, unlock, { signal });
+  const keys = await unlockAccount({ ...node, vault, offlineStore: browserOfflineStore }, unlock, { signal });
   if (unlock.kind === 'passkey') unlock.prf.fill(0);
   return unlock.person === undefined || unlock.person === '' ? keys : { ...keys, id: fromHex(unlock.person) };
 }
@@ -55,7 +55,7 @@ export async function createWorkerClient(
     members: node.members,
     vault: await loadVault(toHex(node.chainId)),
     keptKeyrings: async () => browserKeyringCache(keys),
-    reportStore: browserReportStore,
+    offlineStore: browserOfflineStore,
   });
 }
 

@@ -21,7 +21,7 @@ export interface StoredHeightRow {
   trust?: MemberTrust | null;
 }
 
-/** A sealed audit line that waits for the network. */
+/** An entry of the SDK's `OfflineStore`. */
 export interface StoredReportRow {
   name: string;
   box: Uint8Array;

@@ -5,6 +5,7 @@ import { buildNextVersion, ClientError, type OpenedRecord } from '#client/sdk';
 import {
   allergenNames,
   buildKeyInformation,
+  createRecordContext,
   chartEntryResource,
   encodeResource,
   enteredInErrorCopy,
@@ -20,14 +21,22 @@ import {
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientReference, type ChartAccess } from '../record/chart-access.ts';
-import { saveForm, toUploadRecord, toWriteResult, type WriteResult } from '../record/write-records.ts';
-import { openedRecordCache, recordById } from '../record/find-and-open.ts';
+import {
+  saveOrQueue,
+  toUploadRecord,
+  toWriteResult,
+  type FormInput,
+  type FormResult,
+  type WriteResult,
+} from '../record/write-records.ts';
+import { pendingResources } from '../record/outbox.ts';
+import { allowingGaps, openedRecordCache, recordById } from '../record/find-and-open.ts';
 import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
 import { buildDisplayContext } from '../record/resource-view.ts';
 import { isDoctor, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
 /** `record`: the one that it corrects; empty for a new entry. */
-export interface SaveEntryInput extends RecordLocator {
+export interface SaveEntryInput extends RecordLocator, FormInput {
   entry: KeyInformationEntry;
 }
 
@@ -70,9 +79,15 @@ export async function listAllergens(
   { patient }: { patient: string },
 ): Promise<AllergenList> {
   const chart = await requireWriteAccess(context, patient);
-  const { records, isComplete } = await keyInformationRecords(chart);
+  const { records, isComplete } = await keyInformationRecords(allowingGaps(chart));
   const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
-  const found = groups.filter(({ section }) => section === 'allergies' || section === 'alerts');
+  // An allergy that waits in the outbox must warn too.
+  const pending = buildKeyInformation(
+    createRecordContext(await pendingResources(chart), { nowMs: Date.now() }),
+  );
+  const found = [...groups, ...pending].filter(
+    ({ section }) => section === 'allergies' || section === 'alerts',
+  );
   return {
     allergies: found.flatMap((group) => [
       ...group.items.map(({ text, entries }) => ({
@@ -97,23 +112,24 @@ const authorship = (context: WorkerContext, chart: ChartAccess) => ({
 /** Saves a laboratory result, a vaccination, a blood group or a next of kin. */
 export async function addChartEntry(
   context: WorkerContext,
-  { patient, entry }: { patient: string; entry: ChartEntry },
-): Promise<WriteResult> {
+  input: FormInput & { patient: string; entry: ChartEntry },
+): Promise<FormResult> {
+  const { patient, entry } = input;
   const chart = await requireWriteAccess(context, patient);
-  return await saveForm(chart, entry, () => {
+  return await saveOrQueue(chart, input, () => {
     const resource = chartEntryResource(entry, authorship(context, chart));
     return [toUploadRecord(chart, { bytes: utf8(JSON.stringify(resource)), resource })];
   });
 }
 
-export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<WriteResult> {
+export async function saveEntry(context: WorkerContext, input: SaveEntryInput): Promise<FormResult> {
   const chart = await requireWriteAccess(context, input.patient);
   const by = authorship(context, chart);
   if (input.record !== '') {
     const before = await recordById(chart, input.record);
     return replaceRecord(chart, before, keyInformationResource(input.entry, by, openedResource(before)));
   }
-  return await saveForm(chart, input.entry, () => {
+  return await saveOrQueue(chart, input, () => {
     const resource = keyInformationResource(input.entry, by);
     // Checked by the schema of its type.
     const bytes = encodeResource(resource as unknown as Authored<'Condition'>);

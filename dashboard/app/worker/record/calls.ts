@@ -1,4 +1,6 @@
 import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
+import { outboxCalls } from './outbox.ts';
+import { allowingGaps } from './find-and-open.ts';
 import { getKeyInformation, getLatestMeasurements, listRecordsById } from './read-handlers.ts';
 import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
 import { encryptedView, recordView } from './record-view.ts';
@@ -24,13 +26,16 @@ export const recordCalls = {
   /** Of the same list, while a long log is being read for it. */
   'record.newest': reading(newestRecordRows),
   'record.some': reading(listRecordsById),
-  'record.series': reading(loadSeriesPlots),
+  'record.series': reading((chart, input: Parameters<typeof loadSeriesPlots>[1]) =>
+    loadSeriesPlots(allowingGaps(chart), input),
+  ),
   'record.open': reading(recordView),
   'record.node-view': reading(encryptedView),
   /** The results before those of one record. */
   'record.course': reading(getTrend),
   /** For whoever has the keys, or a grant. */
   'record.save-file': saveStoredFile,
+  ...outboxCalls,
   'record.printed': reportPrinted,
   'record.pending-lines': countPendingAuditEntries,
 };

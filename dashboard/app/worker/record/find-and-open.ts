@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { ClientError, type Hit, type OpenedRecord, type SearchResult } from '#client/sdk';
 import { CATEGORIES, monthsBetween, PERIOD_ALL } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { searchProofView, type ProofView } from './proof.ts';
+import { searchProofView, withUnavailable, type ChartWithGaps, type ProofView } from './proof.ts';
 import { parseHexId } from '../directory.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
@@ -41,6 +41,9 @@ export function recentMonths(count: number, nowMs: number): string[] {
   return [...monthsBetween(month(first), month(last)), PERIOD_ALL];
 }
 
+/** For a view that opens what it can, and names the rest through `withUnavailable`. */
+export const allowingGaps = (chart: ChartAccess): ChartWithGaps => ({ ...chart, unavailable: new Map() });
+
 /** Finds with proofs, and opens what is new. */
 export async function findAndOpenRecords(
   chart: ChartAccess,
@@ -48,11 +51,8 @@ export async function findAndOpenRecords(
 ): Promise<{ records: OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
   const found = await findHits(chart, init);
   const records = await openHits(chart, found.hits);
-  return {
-    records,
-    proof: await searchProofView(chart.client, found, chart.options),
-    isComplete: found.complete,
-  };
+  const proof = withUnavailable(await searchProofView(chart.client, found, chart.options), chart);
+  return { records, proof, isComplete: proof.gap === undefined };
 }
 
 /** Opens what was not opened before; what was is reported again once its audit line is an hour old. */
@@ -63,10 +63,7 @@ export async function openHits(chart: ChartAccess, hits: readonly Hit[]): Promis
   if (share !== undefined) await share.open(fresh, options);
   else {
     const cached = hits.filter(({ recordId }) => cache.has(toHex(recordId)));
-    const [records] = await Promise.all([
-      client.records.openAll(fresh, options),
-      client.records.reopened(cached, options),
-    ]);
+    const [records] = await Promise.all([openFresh(chart, fresh), client.records.reopened(cached, options)]);
     for (const record of records) cache.set(toHex(record.hit.recordId), record);
   }
   return hits.flatMap((hit) => {
@@ -77,6 +74,16 @@ export async function openHits(chart: ChartAccess, hits: readonly Hit[]): Promis
     cache.set(toHex(hit.recordId), record);
     return [record];
   });
+}
+
+async function openFresh(
+  { client, options, unavailable }: ChartWithGaps,
+  hits: readonly Hit[],
+): Promise<OpenedRecord[]> {
+  if (unavailable === undefined) return await client.records.openAll(hits, options);
+  const result = await client.records.openAvailable(hits, options);
+  for (const hit of result.unavailable) unavailable.set(toHex(hit.recordId), hit);
+  return result.records;
 }
 
 /** Finds with proofs, and opens nothing. */

@@ -15,8 +15,8 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
-import { findAndOpenRecords, findHits, openHits } from './find-and-open.ts';
-import type { ProofView } from './proof.ts';
+import { allowingGaps, findAndOpenRecords, findHits, openHits } from './find-and-open.ts';
+import { withUnavailable, type ProofView } from './proof.ts';
 import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
@@ -69,7 +69,9 @@ export async function keyInformationRecords(chart: ChartAccess) {
     async (query) => (await findHits(chart, { ...query, isByPeople: true })).hits,
   );
   if (originals.length === 0) return found;
-  return { ...found, records: [...found.records, ...(await openHits(chart, originals))] };
+  const records = [...found.records, ...(await openHits(chart, originals))];
+  const proof = withUnavailable(found.proof, chart);
+  return { records, proof, isComplete: proof.gap === undefined };
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
@@ -86,7 +88,7 @@ export async function patientIdentity(
 /** As far as the reader may open it. */
 export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInformationView> {
   try {
-    const { records, proof, isComplete } = await keyInformationRecords(chart);
+    const { records, proof, isComplete } = await keyInformationRecords(allowingGaps(chart));
     const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
     // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
     const gap = chart.share === undefined ? null : 'unshared';

@@ -1,5 +1,6 @@
-import type { CallOptions, PhrClient, SearchResult } from '#client/sdk';
+import type { CallOptions, Hit, PhrClient, SearchResult } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
+import type { ChartAccess } from './chart-access.ts';
 
 /** That an answer is whole: the block against which every part of it was proven, and who signed that block. */
 export interface ProofView {
@@ -7,7 +8,32 @@ export interface ProofView {
   signers: number;
   total: number;
   /** Why the answer is not whole after all; absent when it is. */
-  gap?: 'keys-missing' | 'share-outdated' | 'partial';
+  gap?: 'keys-missing' | 'share-outdated' | 'partial' | 'unavailable';
+  /** The records that were found but that the node cannot get, newest month first. */
+  unavailable?: { category: string; month: string; count: number }[];
+}
+
+export interface ChartWithGaps extends ChartAccess {
+  /** Collects the records that the node cannot get, by hex id. Without it, such a record fails the call. */
+  unavailable?: Map<string, Hit>;
+}
+
+/** Adds the records that could not be opened so far to a proof. */
+export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps): ProofView {
+  if (unavailable === undefined || unavailable.size === 0) return proof;
+  const groups = Map.groupBy(
+    unavailable.values(),
+    ({ compartment }) => `${compartment.period}/${compartment.category}`,
+  );
+  const named = [...groups].map(([key, { length: count }]) => {
+    const [month = '', category = ''] = key.split('/');
+    return { category, month, count };
+  });
+  return {
+    ...proof,
+    gap: proof.gap ?? 'unavailable',
+    unavailable: named.toSorted((a, b) => b.month.localeCompare(a.month)),
+  };
 }
 
 /** Who signed a block, from its verified certificate. */

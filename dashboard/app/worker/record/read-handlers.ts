@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import { seriesOf } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
-import { findHits, openHits, recentMonths } from './find-and-open.ts';
+import { allowingGaps, findHits, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import {
   asStaleView,
@@ -12,7 +12,7 @@ import {
 } from './key-information.ts';
 import { cachedRecordView } from '../cache/record-view-cache.ts';
 import { recordRows, type RecordListRow } from './record-list.ts';
-import { searchProofView, type ProofView } from './proof.ts';
+import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
 import { latestVitals, toSeriesRecord, VITAL_CATEGORIES, type VitalView } from './measurements/vitals.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
@@ -38,7 +38,7 @@ export async function getLatestMeasurements(context: WorkerContext, chartRef: Ch
   return cachedRecordView(
     chart,
     LATEST_CACHE_KEY,
-    () => latestOf(chart),
+    () => latestOf(allowingGaps(chart)),
     (last) => last && context.part(last),
   );
 }
@@ -56,7 +56,7 @@ async function latestOf(chart: ChartAccess): Promise<LatestView> {
   return {
     vitals: latestVitals(seriesOf(records.map(toSeriesRecord), displayContext)),
     results: labResultViews(records, displayContext),
-    proof: await searchProofView(client, found, options),
+    proof: withUnavailable(await searchProofView(client, found, options), chart),
   };
 }
 

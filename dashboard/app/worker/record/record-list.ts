@@ -14,10 +14,10 @@ import {
 } from '#client/clinical';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from './chart-access.ts';
-import { findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
+import { allowingGaps, findHits, openedRecordCache, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation } from './key-information.ts';
-import { searchProofView, type ProofView } from './proof.ts';
+import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
 import { parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
 import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
@@ -72,10 +72,11 @@ const SINCE_MS = 62 * 24 * 3_600_000;
  * @param onPart gets the list as it grows: nobody waits for the last record to read the first
  */
 export async function buildRecordList(
-  chart: ChartAccess,
+  access: ChartAccess,
   { categories = [], keywords = [], count }: RecordListInput,
   onPart?: (list: RecordListView) => void,
 ): Promise<RecordListView> {
+  const chart = allowingGaps(access);
   const { client, options } = chart;
   const init = categories.length === 0 ? {} : { categories };
   const { similar, ...found } =
@@ -94,15 +95,19 @@ export async function buildRecordList(
     alsoSearched: [...new Set(keywords.flatMap(addedSearchNames))],
     left: found.hits.length - hits.length,
     proof: await searchProofView(client, found, options),
-    isComplete: found.complete,
     wasAsked: keywords.length > 0 && found.matched === 'questions',
   };
   const isLaboratory = categories.length === 1 && categories[0] === 'laboratory';
-  const listOf = async (): Promise<Pick<RecordListView, 'rows' | 'results' | 'left'>> => {
+  const listOf = async (): Promise<
+    Pick<RecordListView, 'rows' | 'results' | 'left' | 'proof' | 'isComplete'>
+  > => {
     const displayContext = await loadDisplayContext(chart, records);
     const all = await recordRows(chart, records, displayContext);
     const rows = takeWholeDays(dropPartialDay(all, devices), Math.max(wanted, SHOWN_MIN));
+    const proof = withUnavailable(frame.proof, chart);
     return {
+      proof,
+      isComplete: proof.gap === undefined,
       rows,
       left: frame.left + all.length - rows.length,
       results: isLaboratory ? labResultViews(records, displayContext) : [],

@@ -12,6 +12,7 @@ import {
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientReference, type ChartAccess } from './chart-access.ts';
+import { saveThroughOutbox, type PendingWrite } from './outbox.ts';
 import { isDoctor, requireWriteAccess, type WriteTarget } from './resolve-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
@@ -51,7 +52,25 @@ export async function saveForm(
   return toWriteResult(chart, written);
 }
 
-export interface MeasurementInput extends WriteTarget {
+/** What became of a form that can wait in the outbox. */
+export type FormResult = WriteResult | PendingWrite;
+
+export interface FormInput {
+  /** Identifies one sending of a form. It is kept with the draft, so sending that again after a reload stores nothing twice. */
+  submission?: string;
+}
+
+/** Saves a new clinical entry, or leaves it in the outbox while the network cannot confirm it. */
+export async function saveOrQueue(
+  chart: ChartAccess,
+  input: FormInput,
+  make: () => readonly UploadRecord[],
+): Promise<FormResult> {
+  const result = await saveThroughOutbox(chart, make(), input.submission && JSON.stringify(input));
+  return result !== undefined && 'pending' in result ? result : toWriteResult(chart, result);
+}
+
+export interface MeasurementInput extends WriteTarget, FormInput {
   /** LOINC; `85354-9` takes both pressures. */
   code: string;
   value: number;
@@ -62,9 +81,9 @@ export interface MeasurementInput extends WriteTarget {
   effective: string;
 }
 
-export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<WriteResult> {
+export async function addMeasurement(context: WorkerContext, input: MeasurementInput): Promise<FormResult> {
   const chart = await requireWriteAccess(context, input.patient ?? '');
-  return await saveForm(chart, input, () => {
+  return await saveOrQueue(chart, input, () => {
     const resource = measurementResource(chart, input, isDoctor(context));
     return [toUploadRecord(chart, { bytes: encodeResource(resource), resource })];
   });

@@ -89,13 +89,10 @@ describe('a network that stops while a form is filled', () => {
     expect(await axeViolations(alice)).toEqual([]);
   });
 
-  it('says of the submission what is safe and what to do, and keeps the form as it is', async () => {
+  it('says of the submission what is safe and what to do, and keeps it in the outbox', async () => {
     await press(alice, uiText('doctor.note.action'));
-    const failure = alice.locator('main .failure');
-    await failure.waitFor();
-    expect(await failure.innerText()).toMatch(/Too few institutions are available.*You can still read/s);
-    expect(await alice.getByLabel(uiText('doctor.note.name')).inputValue()).toBe(TITLE);
-    expect(await alice.getByLabel(uiText('doctor.note.text'), { exact: true }).inputValue()).toBe(TEXT);
+    await alice.getByText(uiText('outbox.pending.text')).waitFor();
+    expect(await alice.getByText(uiText('doctor.note.done')).count()).toBe(0);
   });
 
   it('lets a doctor in charge read on, and says that her line in the patient’s list is pending', async () => {
@@ -119,9 +116,8 @@ describe('a network that stops while a form is filled', () => {
     await reading.getByText(PENDING).waitFor({ state: 'detached' });
     // Her node may be a block behind the one that took the line.
     await expect.poll(openedIds).toContain(spirometry);
-    await press(alice, uiText('doctor.note.action'));
-    await alice.getByText(uiText('doctor.note.done')).waitFor();
-    await activate(alice.getByRole('link', { name: uiText('doctor.note.open') }));
+    await alice.getByText(uiText('outbox.stored')).waitFor();
+    await navigateAndWait(alice, `/doctor/patients/${patient}`);
     await alice.getByText(TEXT).waitFor();
   });
 });

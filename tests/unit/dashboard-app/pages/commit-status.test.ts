@@ -112,6 +112,11 @@ const NO_FORMS: CallName[] = [
   'record.pending-lines',
   'patient.pause-upload',
   'contact.mark-read',
+  'outbox.count',
+  'outbox.list',
+  'outbox.flush',
+  'outbox.retry',
+  'outbox.discard',
   'draft.drop',
   'draft.drop-all',
 ];

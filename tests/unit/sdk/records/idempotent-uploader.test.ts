@@ -69,15 +69,16 @@ it('a form that is saved again after a lost answer makes one record, for patient
     }) as unknown as WorkerContext;
   const [maria, alice] = [onBadLine(clinic.maria), onBadLine(clinic.alice)];
   const before = await count(maria);
-  const reading = { code: '8867-4', value: 61, effective: '2026-11-22T08:00:00+01:00' };
+  const reading = { submission: '1', code: '8867-4', value: 61, effective: '2026-11-22T08:00:00+01:00' };
   lost = 1;
-  await expect(addMeasurement(contextOf(maria), reading)).rejects.toMatchObject({ code: 'unreachable' });
+  // The outbox finds the record on the ledger, although the answer is lost.
+  await addMeasurement(contextOf(maria), reading);
   await addMeasurement(contextOf(maria), reading);
   expect(await count(maria)).toBe(before + 1);
   const patient = Buffer.from(maria.keys.id).toString('hex');
-  const note = { patient, title: 'Amlodipine', text: '5 mg each morning' };
+  const note = { submission: '2', patient, title: 'Amlodipine', text: '5 mg each morning' };
   lost = 1;
-  await expect(addNote(contextOf(alice), note)).rejects.toMatchObject({ code: 'unreachable' });
+  await addNote(contextOf(alice), note);
   await addNote(contextOf(alice), note);
   expect(await count(maria)).toBe(before + 3);
   const message = { person: Buffer.from(alice.keys.id).toString('hex'), text: 'Since when?', answers: '' };

@@ -1,0 +1,39 @@
+import { signal } from '@preact/signals';
+import type { OutboxItem } from '../worker/record/outbox.ts';
+import { call } from '../worker/rpc/call.ts';
+import { networkStatus } from './network.ts';
+
+const CHECK_MS = 2_000;
+/** The pause after an attempt that failed although the network works. */
+const RETRY_MS = 15_000;
+
+/** The signed-in person's unconfirmed entries in this browser, including those of other tabs and earlier visits. */
+export const outbox = signal<readonly OutboxItem[]>([]);
+
+/** Keeps `outbox` current and sends its entries, until the returned function is called. */
+export function watchOutbox(): () => void {
+  const stop = new AbortController();
+  const options = { signal: stop.signal };
+  let [timer, sendAtMs] = [0, 0];
+  const isWaiting = async (): Promise<boolean> => {
+    const items = await call('outbox.list', undefined, options);
+    if (!stop.signal.aborted && JSON.stringify(items) !== JSON.stringify(outbox.value)) outbox.value = items;
+    return items.some(({ content }) => content?.refusal === null);
+  };
+  const check = async (): Promise<void> => {
+    if (!(await isWaiting()) || networkStatus.value?.condition === 'stopped' || performance.now() < sendAtMs)
+      return;
+    await call('outbox.flush', undefined, options);
+    if (await isWaiting()) sendAtMs = performance.now() + RETRY_MS;
+  };
+  const loop = async (): Promise<void> => {
+    await check().catch(() => undefined);
+    if (!stop.signal.aborted) timer = window.setTimeout(() => void loop(), CHECK_MS);
+  };
+  void loop();
+  return () => {
+    stop.abort();
+    window.clearTimeout(timer);
+    outbox.value = [];
+  };
+}

@@ -1,0 +1,129 @@
+/** The outbox as the pages use it: saving a form through it, and showing what waits. */
+import { equalBytes, fromHex, recordIdOf, toHex } from '#crypto';
+import { countOutboxEntries, type OutboxEntry, type PendingEntry, type UploadRecord } from '#client/sdk';
+import {
+  displayResource,
+  headPhrase,
+  objectsOf,
+  parseResource,
+  textOf,
+  timePhrase,
+  valuePhrase,
+  type Phrase,
+  type Resource,
+} from '#client/clinical';
+import { browserOfflineStore } from '../browser-store/offline-store.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { listChartAccess, type ChartAccess } from './chart-access.ts';
+import { tryLoadPatientIdentity } from './patient-identity.ts';
+
+/** An entry of the outbox. An unreadable one has only its id. */
+export interface OutboxItem {
+  id: string;
+  content?: Pick<PendingEntry, 'createdAtMs' | 'isUrgent' | 'refusal'> & {
+    patient: string;
+    /** What it is, its value and its time. */
+    summary: Phrase[];
+    /** The full text of a note or a comment. */
+    texts: string[];
+  };
+}
+
+/** A form whose records wait in the outbox. */
+export interface PendingWrite {
+  /** The id that its first record will have. */
+  id: string;
+  pending: OutboxItem;
+}
+
+/** Tabs share the outbox. The ledger would refuse a second copy, but taking turns spares the attempt. */
+const inTurn = async <T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> =>
+  await ('locks' in navigator ? navigator.locks.request('outbox', { signal }, work) : work());
+
+/** @returns the first record if the network has confirmed it */
+export async function saveThroughOutbox(
+  { client, patient, options }: ChartAccess,
+  records: readonly UploadRecord[],
+  key: string | undefined,
+) {
+  const result = await inTurn(options.signal, () => client.outbox.save({ patient, records, key }, options));
+  if (result.kind === 'stored') return result.records[0];
+  const nonce = result.records[0]?.nonce;
+  return (
+    nonce &&
+    ({
+      id: toHex(recordIdOf(patient, client.keys.id, nonce)),
+      pending: itemOf(result),
+    } satisfies PendingWrite)
+  );
+}
+
+/** The reader's own unconfirmed resources for a chart. */
+export async function pendingResources({ client, patient, options }: ChartAccess): Promise<Resource[]> {
+  return (await client.outbox.list(options)).flatMap((entry) =>
+    entry.kind === 'pending' && equalBytes(entry.patient, patient) ? resourcesOf(entry) : [],
+  );
+}
+
+const resourcesOf = ({ records }: PendingEntry): Resource[] =>
+  records.map(({ resource }) => parseResource(resource));
+
+function itemOf(entry: OutboxEntry): OutboxItem {
+  if (entry.kind === 'unreadable') return { id: entry.id };
+  const { id, patient, createdAtMs, isUrgent, refusal } = entry;
+  const resources = resourcesOf(entry);
+  const summary = resources
+    .filter(({ resourceType }) => resourceType !== 'Binary')
+    .map((resource) => displayResource(resource))
+    .flatMap((display) => [headPhrase(display), valuePhrase(display), timePhrase(display.time)]);
+  return {
+    id,
+    content: {
+      patient: toHex(patient),
+      createdAtMs,
+      isUrgent,
+      refusal,
+      summary,
+      texts: resources.flatMap(textsOf),
+    },
+  };
+}
+
+function textsOf(resource: Resource): string[] {
+  if (resource.resourceType !== 'Binary')
+    return objectsOf(resource['note']).flatMap(({ text }) => textOf(text) ?? []);
+  const bytes = Uint8Array.from(atob(textOf(resource['data']) ?? ''), (char) => char.charCodeAt(0));
+  return [new TextDecoder().decode(bytes)];
+}
+
+export const outboxCalls = {
+  /** Waits its turn, so that an entry that is just being saved is not listed. */
+  'outbox.list': async ({ signedIn, signal }: WorkerContext): Promise<OutboxItem[]> =>
+    (await inTurn(signal, () => signedIn().client.outbox.list({ signal }))).map(itemOf),
+
+  'outbox.flush': ({ signedIn, signal }: WorkerContext) =>
+    inTurn(signal, () => signedIn().client.outbox.flush({ signal })),
+
+  'outbox.retry': async ({ signedIn }: WorkerContext, { id }: { id: string }): Promise<true> => {
+    await signedIn().client.outbox.retry(id);
+    return true;
+  },
+
+  'outbox.discard': async ({ signedIn, signal }: WorkerContext, { id }: { id: string }): Promise<true> => {
+    await inTurn(signal, () => signedIn().client.outbox.discard(id));
+    return true;
+  },
+
+  /** Whether the ledger proves a record that has left the outbox. */
+  'outbox.is-stored': async (
+    { signedIn, signal }: WorkerContext,
+    { record }: { record: string },
+  ): Promise<boolean> =>
+    (await signedIn().client.records.anchored([fromHex(record)], { signal }))[0] !== undefined,
+
+  'outbox.patient': (context: WorkerContext, { patient }: { patient: string }) =>
+    tryLoadPatientIdentity(listChartAccess(context, patient)),
+
+  /** Of everybody who uses this browser; needs no sign-in. */
+  'outbox.count': (_context: WorkerContext): Promise<number> => countOutboxEntries(browserOfflineStore),
+};
