@@ -17,7 +17,7 @@ import { startDevnet } from './devnet/commands/up.ts';
 import { SCREENSHOTS, type Screenshot } from './screens/shots.ts';
 import { compressPng } from './screens/compress-png.ts';
 
-const PICTURE_BYTES_MAX = 120 * 1024;
+const PICTURE_BYTES_MAX = 160 * 1024;
 const SETTLED_TIMEOUT_MS = 120_000;
 const DESK = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };

@@ -116,11 +116,14 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
 /** Emphasises the name, so that a list of medicines can be scanned without reading every dose. */
 function LineText(line: Pick<KeyInformationSectionView['lines'][number], 'text' | 'head'>) {
   const [text, head] = [formatPhrase(line.text), formatPhrase(line.head ?? '')];
-  if (head === '' || !text.startsWith(head)) return <>{text}</>;
+  // An Arabic line begins with a direction mark.
+  const start = text.indexOf(head);
+  if (head === '' || start === -1) return <>{text}</>;
   return (
     <>
+      {text.slice(0, start)}
       <b>{head}</b>
-      {text.slice(head.length)}
+      {text.slice(start + head.length)}
     </>
   );
 }
