@@ -171,7 +171,9 @@ describe('phr doctor', () => {
     await phr(['backup', 'key', '--confirm', '--config', config]);
     noteBackup(Date.now());
     const { code, points, of } = await doctor();
-    expect(points.filter(({ state }) => state !== 'ok')).toMatchObject([{ part: 'admins', state: 'skipped' }]);
+    expect(points.filter(({ state }) => state !== 'ok')).toMatchObject([
+      { part: 'admins', state: 'skipped' },
+    ]);
     expect(code).toBe(0);
     expect(of('member').map(({ text }) => text)).toHaveLength(3);
     expect(of('pages')[0]?.text).toContain(`north.localhost:${ports['api']}`);
