@@ -39,7 +39,7 @@ export const countMissing = ({ records, attachments, ledgerBlocks }: Missing): n
   records + attachments + ledgerBlocks;
 
 export function describeCoverage(missing: Missing): string {
-  if (countMissing(missing) === 0) return 'complete: it holds every record of the network';
+  if (countMissing(missing) === 0) return 'complete: it holds every record of the network up to its height';
   const parts = [
     ['records', missing.records],
     ['keyrings and key shares', missing.attachments],
