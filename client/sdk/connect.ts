@@ -57,7 +57,11 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
   const { reportStore, journalStore, writeName } = init;
   const client = createClient({ ...shared, genesis, nodeId, keys, reportStore, journalStore, writeName });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
-  if (!isFounder && !(await client.consortium.members(options)).some(({ id }) => toHex(id) === nodeId))
+  // The roster needs no session, which a suspended person gets only in order to object.
+  if (
+    !isFounder &&
+    !(await client.consortium.roster(options)).some(({ id, isMember }) => isMember && toHex(id) === nodeId)
+  )
     throw new ClientError('not-found', { what: 'node' });
   return client;
 }

@@ -21,7 +21,12 @@ export type AuthorizationDecision =
 export const REGISTER_KIND = 'person.register';
 
 /** The kinds that the ledger takes from a suspended sender. */
-const OBJECTIONS: ReadonlySet<string> = new Set(['erasure.cancel', 'guardianship.end', 'recovery.veto']);
+const OBJECTIONS: ReadonlySet<string> = new Set([
+  'erasure.cancel',
+  'guardianship.end',
+  'membership.object',
+  'recovery.veto',
+]);
 
 const forbidden = ({ state }: LedgerAccount): AuthorizationDecision => ({
   allowed: false,

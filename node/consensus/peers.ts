@@ -224,7 +224,12 @@ export class ConsensusPeers {
         const silentMs = heads.receive(from, message.statement, message.isSilent);
         const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
         // Whoever joined since is no validator to a node that is far behind, but has the blocks it wants.
-        if (silentMs === undefined && validator >= 0) return;
+        if (silentMs === undefined && validator >= 0) {
+          // So has a validator whose new key this node has not learned yet.
+          const { height } = message.statement;
+          if (height >= this.#init.validatorIndex.knownHeight) catchUp.claim(from, height);
+          return;
+        }
         catchUp.claim(from, message.statement.height);
         const doubtful = forks.heard(from, message.statement);
         if (doubtful !== undefined) this.send(from, { kind: 'sync', from: doubtful });

@@ -20,7 +20,7 @@ const WAIT = { timeout: WAIT_MS, interval: 200 };
 const PATIENT = { patienceMs: WAIT_MS };
 const PASSPHRASE = 'a passphrase that is long enough';
 const SELECTION = { categories: ['condition'], months: ['2026-11'] };
-const IDENTITY = { family: 'Keller', given: 'Maria', birthDate: '1980-02-03' };
+const IDENTITY = { familyName: 'Keller', givenNames: 'Maria', birthDate: '1980-02-03' };
 
 let nodes: FourNodes;
 /** The administrators who still have their keys. */

@@ -1,14 +1,56 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
+import { connect } from '#client/sdk';
+import { genesisFile } from '../../../scripts/devnet/prepare.ts';
+import { phr } from '../../unit/cli/run-phr.ts';
 import { DashboardFixture, signInWithForm } from './support/dashboard-fixture.ts';
 import { JOURNEY_PASSPHRASE, press } from './support/journey-steps.ts';
 import { uiText } from './support/ui-text.ts';
 
 let site: DashboardFixture;
 beforeAll(async () => {
-  site = await DashboardFixture.open('proposals', 26_500);
+  site = await DashboardFixture.open('proposals', 26_500, 3);
+  await (
+    await site.client('north-admin-1')
+  ).account.addPassphrase({ name: 'ada', passphrase: JOURNEY_PASSPHRASE });
 });
 afterAll(() => site.close());
+
+it('voters on new rules see the older clients, on the command line and on the page', async () => {
+  const proposer = await site.client('east-admin-1');
+  const genesis = genesisFile(site.dataDir);
+  const unversioned: typeof fetch = (input, init) =>
+    fetch(input, { ...init, headers: { 'content-type': 'application/json' } });
+  const older = await connect({
+    node: site.node('south').apiUrl,
+    genesis: readFileSync(genesis),
+    keys: proposer.keys,
+    fetch: unversioned,
+  });
+  await older.signIn();
+  const code = join(site.dataDir, 'code');
+  writeFileSync(code, proposer.account.recoveryCode());
+  const signIn = ['--node', site.node().apiUrl, '--genesis', genesis, '--recovery-code-file', code];
+  const soon = String((await proposer.status()).height + 5);
+  for (const words of [['list'], ['adopt', '--from-height', soon]])
+    expect(await phr(['member', ...words, ...signIn])).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/south +since .*: 1 sign-in by people/),
+    });
+
+  const { page, context } = await site.window();
+  await signInWithForm(page, 'ada', JOURNEY_PASSPHRASE);
+  await page.getByRole('link', { name: uiText('proposals.waiting') }).click();
+  await page.getByRole('row', { name: /south.*People: \W*1/ }).waitFor();
+  await context.close();
+
+  const [proposal] = await proposer.consortium.openProposals();
+  for (const name of ['east-admin-2', 'north-admin-1', 'north-admin-2', 'west-admin-1', 'west-admin-2'])
+    await (await site.client(name)).consortium.vote(proposal!.id);
+  await expect.poll(async () => (await proposer.status()).rules?.inForce).toBe(4);
+});
 
 it('an administrator votes only with the right fingerprint, and stops a proposal about her institution', async () => {
   const [own, other, { keys }] = await Promise.all([
@@ -16,7 +58,6 @@ it('an administrator votes only with the right fingerprint, and stops a proposal
     site.client('east-admin-1'),
     site.client('successor'),
   ]);
-  await own.account.addPassphrase({ name: 'ada', passphrase: JOURNEY_PASSPHRASE });
   await other.consortium.update({
     institution: own.nodeId,
     change: { kind: 'administrators', appoint: [keys.publicKeys], suspend: [own.keys.id] },

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
@@ -12,7 +12,7 @@ import { signalNode, startDevnetNode, stopNodes } from '../../../../scripts/devn
 import { planDevnet, type DevnetPlan, type NodePlan } from '../../../../scripts/devnet/plan.ts';
 import { poll } from '../../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../../scripts/devnet/ports.ts';
-import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
+import { devnetGenesis, genesisFile, prepareDevnet } from '../../../../scripts/devnet/prepare.ts';
 import { seededPersonKeys } from '../../../../scripts/devnet/seeded-keys.ts';
 import { inspectNodes, waitReady } from '../../../../scripts/devnet/processes/readiness.ts';
 import { readDevnetState, requireDevnetState } from '../../../../scripts/devnet/state-file.ts';
@@ -21,11 +21,15 @@ import { launchChromium } from './chromium.ts';
 import { uiText } from './ui-text.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
-async function startNetwork(dataDir: string, seed: string, fromPort: number): Promise<void> {
+async function startNetwork(dataDir: string, seed: string, fromPort: number, rules?: number): Promise<void> {
   await ensureBuilt();
   const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
+  if (rules !== undefined) {
+    await prepareDevnet(dataDir, plan);
+    writeFileSync(genesisFile(dataDir), await devnetGenesis(plan, rules));
+  }
   await startDevnet(dataDir, plan, {
-    fresh: true,
+    fresh: rules === undefined,
     io: { out: () => undefined, signal: new AbortController().signal },
   });
 }
@@ -51,9 +55,9 @@ export class DashboardFixture {
   }
 
   /** A new network, for tests that stop or add nodes, inspect them, or need an empty ledger. */
-  static async open(seed: string, fromPort: number): Promise<DashboardFixture> {
+  static async open(seed: string, fromPort: number, rules?: number): Promise<DashboardFixture> {
     const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
-    await startNetwork(dataDir, seed, fromPort);
+    await startNetwork(dataDir, seed, fromPort, rules);
     return new DashboardFixture(dataDir, await createNativeBackend(), await launchChromium());
   }
 
