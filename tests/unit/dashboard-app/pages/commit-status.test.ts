@@ -86,6 +86,7 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'administrator.emergency-act': ['pages/common/emergency-list.tsx', 'agreed'],
   'administrator.recovery-act': ['pages/administrator/open-recoveries.tsx', 'agreed'],
   'administrator.guardian-act': ['pages/administrator/guardians.tsx', 'agreed'],
+  'administrator.proposal-act': ['pages/administrator/proposals.tsx', 'agreed'],
   'administrator.receive': ['pages/administrator/review-move.tsx', 'agreed'],
   'administrator.end-sessions': ['pages/administrator/person.tsx', 'node:administrator.standing.ended'],
   'auditor.review': ['pages/common/emergency-list.tsx', 'agreed'],
