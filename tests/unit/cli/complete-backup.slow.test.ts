@@ -124,7 +124,7 @@ describe('a backup', () => {
 });
 
 describe('a continuous backup', () => {
-  beforeEach(() => void mkdirSync(directory));
+  beforeEach(() => mkdirSync(directory));
 
   it('can be restored after a kill at any step of an update, and then finishes its erasures', async () => {
     const erased = await write();
