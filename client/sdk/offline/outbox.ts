@@ -45,6 +45,7 @@ interface Row {
 
 /** "outbox" in hex. */
 const TAG = '6f7574626f78';
+const ERASED = 'this entry was stored before, and has been erased';
 const ID_LENGTH = 32;
 /** Refusals that only mean that the ledger changed during an attempt. */
 const RACE = /^(?:nonce-|kit-|receipt|record-exists|sequence-wrong|tag-taken|recipient-not-allowed|expired)/;
@@ -224,10 +225,12 @@ export class Outbox {
 
   /** Uploads the records that the ledger lacks, and resolves when it proves all of them. */
   async #store({ patient, records }: Row, options: CallOptions): Promise<UploadedRecord[]> {
-    const { genesis, keys } = this.#connection;
+    const { genesis, keys, submission } = this.#connection;
     const client = this.#client();
     const ids = records.map(({ nonce }) => recordIdOf(patient, keys.id, nonce));
     const before = await client.records.anchored(ids, options);
+    if (before.some((entry) => entry !== undefined && entry.erasedHeight !== null))
+      throw new ClientError('input-invalid', { what: ERASED });
     const missing = records.filter((_, i) => before[i] === undefined);
     let failure: unknown = new ClientError('proof-invalid', { what: 'the record is not in the state' });
     let uploaded: UploadedRecord[] = [];
@@ -251,6 +254,11 @@ export class Outbox {
         recordIdOf(patient, keys.id, record.nonce),
         record,
       );
+    // The write journal must know every record that its writer believes stored, in case a restart undoes it.
+    for (const record of records) {
+      if (uploaded.length === 0 || !missing.includes(record))
+        await submission.acknowledgeFound(patient, recordIdOf(patient, keys.id, record.nonce), record);
+    }
     // An interrupted upload has not updated the emergency summary. If this fails too, the summary says that it is behind.
     if (uploaded.length === 0) await client.emergencies.refresh(patient, options).catch(() => undefined);
     return stored;
@@ -261,6 +269,7 @@ export class Outbox {
 function refusalOf(error: unknown): string | undefined {
   if (error instanceof CryptoError) return error.code;
   if (!(error instanceof ClientError)) return undefined;
+  if (error.facts['what'] === ERASED) return 'record-erased';
   const refusal = ledgerRefusalOf(error);
   if (refusal !== undefined) return RACE.test(refusal) ? undefined : refusal;
   const code = error.api?.code ?? error.code;

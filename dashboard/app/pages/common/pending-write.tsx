@@ -12,7 +12,9 @@ export function PendingWriteNotice({ id, pending }: PendingWrite) {
   const content = (isListed ? outbox.value.find((item) => item.id === pending.id) : pending)?.content;
   const box = useRef<HTMLDivElement>(null);
   // Below a long form it would be out of sight, and the emptied fields would suggest that all is well.
-  useEffect(() => void box.current?.scrollIntoView({ block: 'center' }), []);
+  useEffect(() => {
+    box.current?.scrollIntoView({ block: 'center' });
+  }, []);
   if (content === undefined) return <Outcome record={id} />;
   return (
     <div class="stack" ref={box}>

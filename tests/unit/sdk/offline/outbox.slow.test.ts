@@ -87,8 +87,8 @@ describe('the outbox', () => {
     await save();
     expect([(await save()).kind, await stored()]).toEqual(['stored', [70]]);
     await maria.erasure.erase(patient, [(await chart()).hits[0]!.recordId]);
-    await save();
-    expect(await stored()).toEqual([]);
+    await expect(save()).rejects.toThrow('erased');
+    expect([await stored(), await start().list()]).toEqual([[], []]);
   });
 
   it('sends after the writer has replaced her keys, and lists what no key opens', async () => {

@@ -186,13 +186,13 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
 
 /** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
 export const UNMEASURED: Readonly<Record<string, string>> = {
-  'about the own account or device, or the word of one node': `account.* draft.* mail.* administrator.backups
+  'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
     administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
-    phone.set entry.add entry.cancel-appointment contact.mark-read
+    outbox phone.set entry.add entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review
