@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { derivePersonKeys, rootFromRecoveryCode, toHex, utf8, type PersonKeys } from '#crypto';
 import { readReshared, readSchedule, stateKeys } from '#consensus/ledger';
 import { connect, emptyProfile, type PhrClient } from '#client/sdk';
+import { getPerson } from '../../dashboard/app/worker/administrator/people.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
 import { WAIT_MS } from '../tier.ts';
@@ -289,12 +290,29 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
   });
 
   it('replaces a lost node key, which then votes and converts while another member is down', async () => {
+    const administrator = () => clientOf(office.west[0]!, 'west');
+    const saveDetails = async (): Promise<void> => {
+      const { identifiers } = await administrator().identities.check(maria.id, IDENTITY);
+      await administrator().people.correct(maria.id, { given: 'Maria', family: 'Keller' }, { identifiers });
+    };
+    const findability = async () => {
+      const context = { signedIn: () => ({ client: administrator() }), signal: new AbortController().signal };
+      const { isUnfindable } = await getPerson(context as never, { id: toHex(maria.id) });
+      return {
+        isUnfindable,
+        matches: (await clientOf(alice, 'west').identities.find(IDENTITY)).matches.length,
+      };
+    };
+    await saveDetails();
     await replaceKey('west', 'lost');
     await allWork();
     await clientOf(office.west[0]!, 'west').identities.ensureKey();
     expect((await clientOf(alice, 'west').identities.find(IDENTITY)).unchecked).toEqual([
       { institution: nodes.keysOf('west').id, code: 'key-lost' },
     ]);
+    expect(await findability()).toEqual({ isUnfindable: true, matches: 0 });
+    await saveDetails();
+    expect(await findability()).toEqual({ isUnfindable: false, matches: 1 });
     await nodes.stop('south');
     await write(clientOf((await signIn('alice', 'west')).keys, 'west'));
     await expect.poll(() => openShared(grant), WAIT).toBe(written);
@@ -317,7 +335,10 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
     });
     await clientOf(office.east[1]!, 'east').emergencies.countersign(emergency);
     expect((await doctor.emergencies.open(emergency)).records).not.toEqual([]);
-    expect((await doctor.identities.find(IDENTITY)).unchecked).toMatchObject([{ code: 'key-lost' }]);
+    expect(await doctor.identities.find(IDENTITY)).toMatchObject({
+      matches: [{ person: maria.id }],
+      unchecked: [{ code: 'key-lost' }],
+    });
 
     // None of the keys that hardened this passphrase is current any more.
     const [old] = await doctor.account.wraps();

@@ -1,8 +1,11 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
   PERSON_ROLES,
+  readEpoch,
+  readFormerNodeKeys,
   readIdentifiers,
   stateKeys,
+  type Get,
   type PersonRole,
   type TransactionKind,
 } from '#consensus/ledger';
@@ -62,7 +65,7 @@ export interface PersonDetail extends ApplicantRow {
   mayCorrect: boolean;
   care: AssignmentRow[];
   devices: number;
-  /** A patient who was approved without the tags of her identity: only her card finds her. */
+  /** A patient without identity tags, or with tags of a lost node key: only her card finds her. */
   isUnfindable: boolean;
   /** What was decided about her or by her, newest first. */
   history: PastDecision[];
@@ -119,6 +122,22 @@ export async function listPeople(
   return { institution: home.name, people: rows, older };
 }
 
+const TAGGING_KINDS = new Set<TransactionKind>(['person.approve', 'person.correct', 'person.receive']);
+
+/** The height at which an institution last replaced a lost node key; 0 if it never did. */
+async function keyLossHeight(
+  client: PhrClient,
+  get: Get,
+  home: Uint8Array,
+  options: CallOptions,
+): Promise<number> {
+  const lost = readFormerNodeKeys(get).findLast((key) => key.isLost && equalBytes(key.institution, home));
+  if (lost === undefined) return 0;
+  return (
+    readEpoch((await client.read([stateKeys.epoch(lost.epoch)], options)).get, lost.epoch)?.fromHeight ?? 0
+  );
+}
+
 /** @throws ClientError `not-found` */
 export async function getPerson(context: WorkerContext, { id: text }: { id: string }): Promise<PersonDetail> {
   const { client, options } = callerOf(context);
@@ -132,8 +151,9 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
   ]);
   const [recovery, { get }] = await Promise.all([
     client.recoveries.find(id, options),
-    client.read([stateKeys.identifiersOf(id)], options),
+    client.read([stateKeys.identifiersOf(id), stateKeys.formerNodeKeys()], options),
   ]);
+  const taggedHeight = entries.find(({ kind }) => TAGGING_KINDS.has(kind))?.height ?? 0;
   const senders = entries.map(({ sender }) => sender);
   const who = await lookUpPeople(client, senders, options);
   return {
@@ -146,7 +166,10 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
     care: await careOf(client, id, found.role, options),
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
     isUnfindable:
-      found.role === 'patient' && found.status === 'active' && readIdentifiers(get, id).length === 0,
+      found.role === 'patient' &&
+      found.status === 'active' &&
+      (readIdentifiers(get, id).length === 0 ||
+        taggedHeight < (await keyLossHeight(client, get, found.home, options))),
     history: entries.map(({ kind, height, timeMs: atMs, transaction, sender }) => ({
       kind,
       height,
