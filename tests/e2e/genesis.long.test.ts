@@ -219,7 +219,7 @@ it(
     await office.getByLabel(uiText('public.sign-in.name')).fill('ada');
     await office.getByLabel(uiText('public.sign-in.passphrase'), { exact: true }).fill(JOURNEY_PASSPHRASE);
     await office.getByLabel(uiText('public.passphrase.again')).fill(JOURNEY_PASSPHRASE);
-    await press(office, uiText('account.passphrase.title'));
+    await press(office, uiText('account.passphrase.action'));
     await office.getByText(uiText('account.passphrase.changed')).waitFor();
     await press(office, uiText('design.continue'));
     await office.waitForURL('**/administrator');
