@@ -1,6 +1,10 @@
-import { availableParallelism } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { WAIT_MS } from './tests/tier.ts';
+
+// Commands that tests start must not write into the developer's own state directory.
+process.env['PHR_STATE_DIR'] = join(tmpdir(), `phr-test-state-${process.pid}`);
 
 /** Vitest leaves one core free, which on two cores leaves one test file at a time. */
 const WORKERS = Math.max(2, availableParallelism() - 1);

@@ -235,6 +235,7 @@ function sanitizedIo(io: CliIo, hasColors: boolean): CliIo {
     hasColors,
     ask: ask && ((question) => ask(stripControlCharacters(question))),
     askSecret: askSecret && ((question) => askSecret(stripControlCharacters(question))),
+    stateDir: io.stateDir,
     cwd: io.cwd,
     signal: io.signal,
   };

@@ -23,7 +23,7 @@ export interface CliIo {
   /** Like `ask`, but hides what is typed. */
   readonly askSecret?: ((question: string) => Promise<string>) | undefined;
   /** Where commands remember things between runs; without it they remember nothing. */
-  readonly stateDir?: string;
+  readonly stateDir?: string | undefined;
   /** The base of relative paths. */
   cwd: string;
   /** Aborted on SIGINT or SIGTERM. */

@@ -23,6 +23,7 @@ import { readFirstLine, readSmallFile } from './files/small-file.ts';
 import { openOfflineDirectory } from './files/offline-directory.ts';
 import { loadNativeBackend } from './native-backend.ts';
 import { Options, type OptionValues } from './options.ts';
+import { journalStoreOf, warnOfRestart } from './write-journal.ts';
 
 const KEY_FILE_BYTES_MAX = 32 * 1024 * 1024;
 const STATUS_TIMEOUT_MS = 10_000;
@@ -92,6 +93,7 @@ export const retryTimeoutOption = (options: Options): number =>
  */
 export async function connectPerson(context: CommandContext, reportStore?: ReportStore): Promise<PhrClient> {
   const client = await openPersonClient(context, reportStore);
+  await warnOfRestart(client, context.io);
   if (context.options.text('offline-dir') !== undefined) await sendOfflineWork(client, context);
   return client;
 }
@@ -133,7 +135,16 @@ export async function openPersonClient(
   try {
     const open = (credential: UnlockedCredential): Promise<PhrClient> =>
       connect(
-        { node, genesis, backend, members, offlineStore, reportStore, ...credential },
+        {
+          node,
+          genesis,
+          backend,
+          members,
+          journalStore: journalStoreOf(io),
+          offlineStore,
+          reportStore,
+          ...credential,
+        },
         { signal: io.signal },
       );
     const client = await open(opened);

@@ -23,6 +23,7 @@ import { genesisCommand } from './commands/genesis.ts';
 import { importCommand } from './commands/import/command.ts';
 import { initCommand } from './commands/init.ts';
 import { keysCommand } from './commands/keys.ts';
+import { lostCommand } from './commands/lost.ts';
 import { recoverCommand } from './commands/recover.ts';
 import { memberCommand } from './commands/member/command.ts';
 import { moveCommand } from './commands/move.ts';
@@ -79,6 +80,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         uploadCommand,
         openCommand,
         readCommand,
+        lostCommand,
         outboxCommand,
       ),
       ...inGroup('Connect other systems:', gatewayCommand, fhirCommand),

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fromHex, toHex } from '#crypto';
+import { TERM_MAX } from '#consensus';
 import { membershipMajority, readPerson, RULES, stateKeys } from '#consensus/ledger';
 import { ClientError, type NodeStatus, type PhrClient } from '#client/sdk';
 import {
@@ -11,7 +12,8 @@ import {
   type CommandContext,
   type ExitCode,
 } from '../command.ts';
-import { connectPerson, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
+import { readApproval, saveApproval } from '../approved-restart.ts';
+import { openPersonClient, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
 import { fetchNodeStatus } from '../fetch-status.ts';
 import { printRow } from '../terminal/text.ts';
 import { describeNetworkCondition, memberRow } from './status.ts';
@@ -33,7 +35,7 @@ export const recoverCommand: Command = {
   description: `
 A node that has lost its data does not vote until the others have moved on. If too many lose theirs at once, the network
 stops. A restart lets it go on from the newest block that any member still has. Records, accounts and shares up to that
-block stay; whatever was saved after it is lost, and people must be told to repeat it.
+block stay; whatever was saved after it is lost, and each person's device tells them what to enter again.
 
 First restore and start every node. Then run this command with only --node: it shows the restart point. Compare that
 with the other institutions by telephone. One administrator from each of more than two thirds of the members then runs
@@ -43,6 +45,8 @@ Exit codes: 0 the network is working, or your approval is in; 3 the network is s
   options: {
     '--approve <point>': 'approve a restart from this point, such as 182-9f3a61c07b2e44d1',
     '--anyway': 'approve although a member is away or claims a newer block; any newer blocks are lost',
+    '--term <number>':
+      'the least term to restart in; needed only when the same backups are restored twice on one day, from other machines',
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },
@@ -54,7 +58,7 @@ Exit codes: 0 the network is working, or your approval is in; 3 the network is s
       return status.condition === 'working' ? EXIT.ok : EXIT.degraded;
     }
     checkRestartPoint(status, point, context.options.flag('anyway'));
-    return await approve(await connectPerson(context), status, context);
+    return await approve(await openPersonClient(context), status, context);
   },
 };
 
@@ -105,11 +109,11 @@ function checkRestartPoint(status: RestartStatus, point: string, isForced: boole
  * Joins the approvals that are already waiting, or else proposes a term. A term is at least the network's age in days, so
  * that a network restored from a backup older than its last restart does not use that restart's term again.
  */
-function chooseTerm({ restart }: RestartStatus, genesisTimeMs: number): number {
-  const own = Math.max(restart.term + 1, Math.floor((Date.now() - genesisTimeMs) / DAY_MS));
+function chooseTerm({ restart }: RestartStatus, genesisTimeMs: number, least: number): number {
+  const own = Math.max(least, Math.floor((Date.now() - genesisTimeMs) / DAY_MS));
   const waiting = restart.approvals
     .map(({ term }) => term)
-    .filter((term) => term > restart.term && term <= own + TERM_SLACK);
+    .filter((term) => term >= least && term <= own + TERM_SLACK);
   return waiting.length > 0 ? Math.max(...waiting) : own;
 }
 
@@ -119,8 +123,13 @@ async function approve(client: PhrClient, before: RestartStatus, context: Comman
   const home = readPerson(get, client.keys.id)?.home;
   if (home !== undefined && toHex(home) !== before.node)
     throw new UsageError(`--node is ${before.name}; approve at the node of your own institution`);
-  const term = chooseTerm(before, client.genesis.timeMs);
   const { height, hash, restart } = before;
+  const last = readApproval(context.io, client.chainId, before.node);
+  const isForgotten = last !== undefined && last.height >= height && last.journal !== restart.journal;
+  const asked = context.options.integer('term', { min: 1, max: TERM_MAX }) ?? 0;
+  const least = Math.max(restart.term + 1, asked, last === undefined ? 0 : last.term + (isForgotten ? 1 : 0));
+  const term = chooseTerm(before, client.genesis.timeMs, least);
+  saveApproval(context.io, client.chainId, before.node, { term, height, journal: restart.journal });
   const body = { term, height, hash: fromHex(hash), journal: fromHex(restart.journal) };
 
   // The call ends only with the restart, which may be hours away, so the node's status decides when to stop waiting.
@@ -139,6 +148,7 @@ async function approve(client: PhrClient, before: RestartStatus, context: Comman
       const isWaitingForOthers = isIn && approvers.length < membershipMajority(status.validators.length);
       const hasRestarted = status.height > height;
       if (!hasRestarted && !isWaitingForOthers && Date.now() < deadlineMs) continue;
+      if (!context.options.flag('json')) printRow(context.io, 'term'.padEnd(15), String(term));
       report(status, context);
       return hasRestarted || isWaitingForOthers ? EXIT.ok : EXIT.degraded;
     }

@@ -175,8 +175,8 @@ export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = 
     'Wait until it has caught up, or ask another node.',
   ],
   'network-restarted': [
-    'The members restarted the network after a data loss, so what this client remembers may no longer be on the ledger.',
-    'Start the program again, or create a new client. Check that your latest records, revocations and erasures are still there, and repeat those that are not.',
+    'The members restarted the network after a data loss while this call was under way, so it may not have taken effect.',
+    'Repeat the call. "phr lost", or restarts.check in the SDK, lists what must be entered again.',
   ],
   'ledger-forked': [
     'The network agreed on two different blocks of one height.',

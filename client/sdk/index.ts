@@ -55,6 +55,7 @@ export { prepareResource } from './records/resources.ts';
 export type { OfflineStore } from './offline/offline-store.ts';
 export { countOutboxEntries, type OutboxEntry, type PendingEntry } from './offline/outbox.ts';
 export { isTransientError } from './transport/retry.ts';
+export type { LostRecord, RestartReport, UndoneChange } from './restart/restarts.ts';
 export type { ReportStore } from './audit/report-queue.ts';
 export {
   deviceAnswer,

@@ -11,6 +11,8 @@ import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
 import { openOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, readSmallFile, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
+import { journalStoreOf } from '../../write-journal.ts';
+import { logRestarts } from './restart-log.ts';
 import { whenAborted } from '../../wait.ts';
 
 const PORT_DEFAULT = 7_490;
@@ -71,6 +73,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   const personAccount = async () => {
     const queue = options.path('audit-queue');
     const client = await connectPerson(args, queue === undefined ? undefined : openOfflineDirectory(queue));
+    void logRestarts([client], args.io);
     const shared = await openSharedStore(client, args);
     const account = new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
     return { account, shared, numberSystems };
@@ -159,8 +162,12 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
     .map((enrolment) => ({
       number: enrolment.name,
       patient: enrolment.patient,
-      client: createGatewayClient(enrolment, backend),
+      client: createGatewayClient(enrolment, backend, undefined, journalStoreOf(io)),
     }));
+  void logRestarts(
+    patients.map(({ client }) => client),
+    io,
+  );
   return {
     account: new EnrolledAccount(patients, numberSystems[0]),
     // Without a system, the names of the enrolments are identifiers that have none.

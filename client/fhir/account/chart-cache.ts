@@ -69,6 +69,7 @@ export class ChartCache {
   #checkedMs: number;
   /** Here, so far. */
   #writes = 0;
+  #term: number | undefined;
 
   constructor(client: PhrClient, patient: Uint8Array) {
     this.#client = client;
@@ -102,9 +103,10 @@ export class ChartCache {
     const [startMs, writes] = [performance.now(), this.#writes];
     await this.#forgetErased(options);
     const wanted = { patient: this.#patient, categories: SCOPES[scope], keywords: '*' };
-    const { hits, height, complete, gap } = await this.#client.records.search(wanted, options);
+    const { hits, height, complete: isListed, gap } = await this.#client.records.search(wanted, options);
+    this.#forgetEarlierTerm();
     const newest = hits.reduce((max, hit) => Math.max(max, hit.height), 0);
-    const mark = `${hits.length}/${newest}/${complete}`;
+    const mark = `${hits.length}/${newest}/${isListed}`;
     // What was looked for while something was written may be without it.
     const seenMs = (): number => (writes === this.#writes ? startMs : Number.NEGATIVE_INFINITY);
     const known = this.#known.get(scope);
@@ -113,10 +115,8 @@ export class ChartCache {
       return { ...known.chart, height };
     }
     const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
-    for (let i = 0; i < fresh.length; i += OPENED_TOGETHER) {
-      const part = await this.#client.records.openAll(fresh.slice(i, i + OPENED_TOGETHER), options);
-      for (const record of part) this.#opened.set(toHex(record.hit.recordId), resourcesOf(record));
-    }
+    const isOpen = await this.#open(fresh, options);
+    const complete = isListed && isOpen;
     const kept = groupVersions(hits, this.#opened);
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
     const indexed = indexResources(all);
@@ -128,8 +128,33 @@ export class ChartCache {
       lacksKeys: gap !== undefined,
       erased: this.#erased,
     };
-    this.#known.set(scope, { chart, mark, atMs: seenMs() });
+    this.#known.set(scope, { chart, mark: isOpen ? mark : '', atMs: seenMs() });
     return chart;
+  }
+
+  /** After a restart of the network, what is held here may be stored nowhere else, and must be accepted again. */
+  #forgetEarlierTerm(): void {
+    const { term } = this.#client.vault;
+    if (term === this.#term) return;
+    this.#term = term;
+    this.#opened.clear();
+    this.#known.clear();
+  }
+
+  /** @returns false when a disaster has left some of them without a copy, which must not close the whole chart */
+  async #open(hits: readonly Hit[], options: CallOptions): Promise<boolean> {
+    const { records } = this.#client;
+    let isWhole = true;
+    for (let i = 0; i < hits.length; i += OPENED_TOGETHER) {
+      const some = hits.slice(i, i + OPENED_TOGETHER);
+      const part =
+        this.#term === undefined
+          ? { records: await records.openAll(some, options), unavailable: [] }
+          : await records.openAvailable(some, options);
+      for (const record of part.records) this.#opened.set(toHex(record.hit.recordId), resourcesOf(record));
+      isWhole &&= part.unavailable.length === 0;
+    }
+    return isWhole;
   }
 
   async #noteErasures({ all, byKey }: Indexed, options: CallOptions): Promise<void> {

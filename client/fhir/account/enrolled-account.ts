@@ -28,6 +28,8 @@ export class EnrolledAccount implements FhirAccount {
   readonly #enrolments: ReadonlyMap<string, PatientEnrolment>;
   readonly #numberSystem: string | undefined;
   readonly #written = new Map<string, Map<string, StoredResource>>();
+  /** The network's term when the first of them was written. */
+  #term: number | undefined;
 
   /** @param numberSystem of the identifiers that the numbers are values of */
   constructor(enrolments: readonly PatientEnrolment[], numberSystem?: string) {
@@ -50,7 +52,13 @@ export class EnrolledAccount implements FhirAccount {
     return enrolment.client;
   }
 
-  views(patients: readonly string[]): Promise<ChartViews> {
+  async views(patients: readonly string[]): Promise<ChartViews> {
+    if (this.#written.size > 0) {
+      await this.#anyClient.head();
+      const { term } = this.#anyClient.vault;
+      // A conditional create must not match what a restart of the network has undone.
+      if (term !== this.#term) this.#written.clear();
+    }
     const views = patients.map((patient) => {
       const { number: value = '' } = this.#enrolments.get(patient) ?? {};
       const system = this.#numberSystem;
@@ -62,7 +70,7 @@ export class EnrolledAccount implements FhirAccount {
       ];
       return [patient, unprovenChartView(patient, kept)] as const;
     });
-    return Promise.resolve(new Map(views));
+    return new Map(views);
   }
 
   async entryOf(recordId: Uint8Array, options: CallOptions): Promise<LedgerRecordStatus | undefined> {
@@ -85,21 +93,26 @@ export class EnrolledAccount implements FhirAccount {
     patient: string,
     records: readonly UploadRecord[],
     options: CallOptions,
+    attempt = 0,
   ): Promise<UploadRecord[]> {
     const client = this.clientFor(patient);
     const { id, root } = client.keys;
     const { patient: owner } = this.#enrolments.get(patient) ?? { patient: id };
     const all = records.map((record) => {
-      const nonce = prf(DOMAIN.contentId, root, sha256(record.resource));
+      let nonce = prf(DOMAIN.contentId, root, sha256(record.resource));
+      for (let i = 0; i < attempt; i += 1) nonce = prf(DOMAIN.contentId, root, nonce);
       return { record: { ...record, nonce }, recordId: recordIdOf(owner, id, nonce) };
     });
     // The same twice in one request is one record.
     const named = [...new Map(all.map((one) => [toHex(one.recordId), one])).values()];
-    const found = await client.records.anchored(
-      named.map(({ recordId }) => recordId),
-      options,
-    );
+    const ids = named.map(({ recordId }) => recordId);
+    const found = await client.records.anchored(ids, options);
+    // A disaster can leave an id on the ledger without a copy of its record, which then needs the next id.
+    const losses = client.vault.term === undefined ? [] : await client.restarts.findLost(ids, options);
+    const lost = named.flatMap(({ record }, i) => (losses[i] === 'unavailable' ? record : []));
+    const again = lost.length === 0 ? [] : await this.unanchored(patient, lost, options, attempt + 1);
     return named.flatMap(({ record, recordId }, i) => {
+      if (lost.includes(record)) return again.filter(({ resource }) => resource === record.resource);
       const entry = found[i];
       if (entry === undefined) return record;
       if (entry.erasedHeight === null) this.remember(patient, recordId, record.resource);
@@ -110,6 +123,7 @@ export class EnrolledAccount implements FhirAccount {
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void {
     const resource = bytes && tryParseStoredResource(bytes);
     if (resource === undefined) return;
+    if (this.#written.size === 0) this.#term = this.clientFor(patient).vault.term;
     const written = this.#written.get(patient) ?? new Map<string, StoredResource>();
     this.#written.set(patient, written);
     const id = toHex(recordId);

@@ -1,0 +1,46 @@
+/** Where `phr` keeps the sealed journal of what the network has acknowledged to it. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { ClientError, type PhrClient, type OfflineStore } from '#client/sdk';
+import type { CliIo } from './command.ts';
+import { openOfflineDirectory } from './files/offline-directory.ts';
+
+/** The directory is created with the first write, so that commands which only read leave nothing behind. */
+export function journalStoreOf(io: CliIo): OfflineStore | undefined {
+  if (io.stateDir === undefined) return undefined;
+  const directory = join(io.stateDir, 'journal');
+  let store: OfflineStore | undefined;
+  const open = (): OfflineStore => (store ??= openOfflineDirectory(directory));
+  let hasWarned = false;
+  return {
+    list: async (prefix) => (existsSync(directory) ? await open().list(prefix) : new Map()),
+    delete: (name) => open().delete(name),
+    put: async (name, box) => {
+      try {
+        await open().put(name, box);
+      } catch (error) {
+        if (!hasWarned)
+          io.err(
+            `Warning: cannot write to ${directory}, so "phr lost" will not know of this change. Set PHR_STATE_DIR.\n`,
+          );
+        hasWarned = true;
+        throw error;
+      }
+    },
+  };
+}
+
+/** Repeats undone revocations, and points to `phr lost` until its report is dismissed. */
+export async function warnOfRestart(client: PhrClient, io: CliIo): Promise<void> {
+  if (io.stateDir === undefined) return;
+  try {
+    await client.head({ signal: io.signal });
+    if (client.vault.term !== undefined && (await client.restarts.check({ signal: io.signal })))
+      io.err(
+        'Warning: the network was restored from backups. Run "phr lost" to see what you must enter again.\n',
+      );
+  } catch (error) {
+    // The command reports such a failure itself, or waits until it is over.
+    if (!(error instanceof ClientError)) throw error;
+  }
+}
