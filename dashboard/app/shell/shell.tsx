@@ -14,6 +14,7 @@ import { SectionMenu } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
 import { OutboxNotice } from './outbox-notice.tsx';
 import { PendingAuditNotice } from './pending-audit-entries.tsx';
+import { RestartNotice } from './restart-notice.tsx';
 import { KeepDraftsDialog } from './keep-drafts-dialog.tsx';
 import { auditPrinting } from './print-audit.ts';
 import { watchTasks } from '../state/watch-tasks.ts';
@@ -96,6 +97,7 @@ export function Shell() {
             {(role === 'doctor' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}
+            {role === undefined ? null : <RestartNotice key={`restart ${person}`} />}
             {isCleared ? null : <RouterView key={personCount} />}
           </main>
         </div>

@@ -1,5 +1,5 @@
 import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
-import { mapPerClient } from './cache/per-client.ts';
+import { mapPerTerm } from './cache/per-client.ts';
 
 /** When the block of this height was agreed, Unix milliseconds; 0 when it is out of reach now. */
 export async function blockTimeAt(client: PhrClient, height: number, options: CallOptions): Promise<number> {
@@ -10,7 +10,7 @@ export async function blockTimeAt(client: PhrClient, height: number, options: Ca
 }
 
 /** A block keeps its time, and a list is read again whenever something is new. */
-const knownTimes = mapPerClient<number, number>();
+const knownTimes = mapPerTerm<number, number>();
 
 /** Like `blockTimeAt`, for the rows of a list: the state records heights, but people want dates. */
 export async function blockTimesAt(

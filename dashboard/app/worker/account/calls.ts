@@ -1,5 +1,6 @@
 import { LABEL_LENGTH_MAX, type MailLanguage, type MailTopic } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
+import { restartCalls } from './restart-calls.ts';
 import { findUnsentDrafts } from '../browser-store/drafts.ts';
 import { activateAccount, unlockKeys, type UnlockInput } from './sign-in.ts';
 import {
@@ -18,6 +19,7 @@ import { requestRecovery } from './recovery-request.ts';
 import { checkUploadedProof } from './verify-proof.ts';
 
 export const accountCalls = {
+  ...restartCalls,
   /** The network as the node describes it, for forms and the page about the node. */
   'account.place': async ({ signal }: WorkerContext) => {
     const status = await cachedNodeStatus(signal);

@@ -14,7 +14,9 @@ export async function changeTokens(
   const lanes = await client.read(patients.flatMap(lanesOf), options);
   const changeToken = (patient: Uint8Array): string => {
     const lengths = readWriters(get, patient).map((writer) => readNextSequence(lanes.get, patient, writer));
-    return [readAuditCount(get, patient), ...lengths].join('/');
+    // After a restart of the network, the same counts can stand for other records.
+    const term = client.vault.term === undefined ? '' : `@${client.vault.term}`;
+    return [readAuditCount(get, patient), ...lengths].join('/') + term;
   };
   return patients.map(changeToken);
 }

@@ -9,3 +9,14 @@ export function mapPerClient<Value, Key = string>(): (client: PhrClient) => Map<
     return map;
   };
 }
+
+/** Like `mapPerClient`, for what a restart of the network makes untrue. */
+export function mapPerTerm<Value, Key = string>(): (client: PhrClient) => Map<Key, Value> {
+  const byTerm = mapPerClient<Map<Key, Value>, number>();
+  return (client) => {
+    const term = client.vault.term ?? 0;
+    const map = byTerm(client).get(term) ?? new Map<Key, Value>();
+    byTerm(client).set(term, map);
+    return map;
+  };
+}

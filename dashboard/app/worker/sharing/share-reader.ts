@@ -15,10 +15,10 @@ import type { ChartHits, ChartQuery } from '../record/find-and-open.ts';
 import type { BannerView } from '../record/key-information.ts';
 import { identityBanner } from '../record/patient-identity.ts';
 import { shareState } from './given-shares.ts';
-import { mapPerClient } from '../cache/per-client.ts';
+import { mapPerTerm } from '../cache/per-client.ts';
 
 /** Of this sign-in, by share. */
-const readers = mapPerClient<ShareReader>();
+const readers = mapPerTerm<ShareReader>();
 
 /** @throws ClientError `not-found`; `no-access` once the share is over: then what was opened is forgotten */
 export async function sharedChartAccess(

@@ -1,5 +1,5 @@
 import { ClientError, type PhrClient } from '#client/sdk';
-import { mapPerClient } from '../cache/per-client.ts';
+import { mapPerTerm } from '../cache/per-client.ts';
 
 /** Compartments that one grant holds, each a category in a month. */
 const COMPARTMENTS_MAX = 64;
@@ -44,7 +44,7 @@ function chunks<T>(all: readonly T[], sizeMax: number): T[][] {
 }
 
 /** Parts of a share that stand while others are missing: who presses again does not give them twice. */
-const standing = mapPerClient<Granted>();
+const standing = mapPerTerm<Granted>();
 
 /**
  * Grants one part after the other; those behind the first get to know which one that was.
