@@ -12,7 +12,9 @@ import { Masthead } from './masthead.tsx';
 import { LanguageSwitcher } from './language-switcher.tsx';
 import { SectionMenu } from './navigation.tsx';
 import { NetworkBanner } from './network-banner.tsx';
+import { OutboxNotice } from './outbox-notice.tsx';
 import { PendingAuditNotice } from './pending-audit-entries.tsx';
+import { RestartNotice } from './restart-notice.tsx';
 import { KeepDraftsDialog } from './keep-drafts-dialog.tsx';
 import { auditPrinting } from './print-audit.ts';
 import { watchTasks } from '../state/watch-tasks.ts';
@@ -91,9 +93,11 @@ export function Shell() {
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
+            {role === 'doctor' || role === 'staff' || role === 'patient' ? <OutboxNotice key={`outbox ${person}`} /> : null}
             {(role === 'doctor' || role === 'staff' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}
+            {role === undefined ? null : <RestartNotice key={`restart ${person}`} />}
             {isCleared ? null : <RouterView key={personCount} />}
           </main>
         </div>

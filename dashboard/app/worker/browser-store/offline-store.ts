@@ -1,8 +1,8 @@
-import type { ReportStore } from '#client/sdk';
+import type { OfflineStore } from '#client/sdk';
 import { storeRequest, type StoredReportRow } from './database.ts';
 
-/** Audit lines that wait for the network. They never expire, and signing out leaves them here. */
-export const browserReportStore: ReportStore = {
+/** The outbox, queued audit lines and known accounts. They never expire, and signing out leaves them here. */
+export const browserOfflineStore: OfflineStore = {
   list: async (prefix) => {
     // Names are hex, so every name with the prefix sorts before this bound.
     const range = (): IDBKeyRange => IDBKeyRange.bound(prefix, `${prefix}g`);
