@@ -1,4 +1,4 @@
-import { grantIdOf, sharingIdOf, type CID } from '#crypto';
+import { equalBytes, grantIdOf, sharingIdOf, type CID } from '#crypto';
 import {
   anchoredIn,
   attachmentsOf,
@@ -108,7 +108,13 @@ export function retentionEffects(
     case 'emergency.allow': {
       const person = transaction.body.patient;
       return [
-        { kind: 'keep', owner: hash, person, cids: attachmentsOf(transaction), areKeys: true },
+        {
+          kind: 'keep',
+          owner: hash,
+          person,
+          cids: attachmentsOf(transaction),
+          areKeys: !equalBytes(sender, person),
+        },
         ...newestOf('emergency.share', person, { boxes: null, sealed: null }),
       ];
     }
@@ -121,8 +127,10 @@ export function retentionEffects(
       if (cids.length === 0) return [];
       const person = personConcerned(transaction, (key) => state.get(key));
       const isCommitted = readGenerations((key) => state.get(key), person) !== undefined;
+      // Not for her own keyring, or any patient could keep another's block from being erased by calling it a key box.
       const areKeys =
-        transaction.kind === 'team.change' || (isCommitted && SEALING_KINDS.test(transaction.kind));
+        transaction.kind === 'team.change' ||
+        (isCommitted && !equalBytes(sender, person) && SEALING_KINDS.test(transaction.kind));
       return [{ kind: 'keep', owner: hash, person, cids, areKeys }];
     }
   }
