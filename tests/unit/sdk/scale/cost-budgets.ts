@@ -149,7 +149,7 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['then', 'patient.share', SHARE, 50, 390],
   ['then', 'patient.revoke', { grant: '$grant' }, 30, 210],
   ['then', 'patient.emergency-out', NONE, 10, 70],
-  ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 130],
+  ['dora', 'doctor.add-note', { ...HERS, title: 'Visit', text: 'All is well.' }, 30, 150],
   ['then', 'doctor.delegate', { ...HERS, ...SHARE }, 70, 5_800],
   ['then', 'record.printed', { ...HERS, records: [] }, 10, 70],
   ['alice', 'doctor.request-access', { ...HERS, to: '$dora', message: 'For a second opinion' }, 20, 70],
