@@ -3,6 +3,8 @@ const NAMES = new Map(
   Object.entries({
     'anaesthesia|anaesthesiology|anesthesia|anesthesiology': 'التخدير',
     biostatistics: 'الإحصاء الحيوي',
+    nursing: 'التمريض',
+    reception: 'الاستقبال',
     cardiology: 'أمراض القلب',
     'data protection': 'حماية البيانات',
     dentistry: 'طب الأسنان',

@@ -8,7 +8,16 @@ import { shortId } from '../common/person-name.tsx';
 /** A home is left out where the page does not know it. */
 type Somebody = Omit<DirectoryPerson, 'home'> & { home?: string };
 
-const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator', 'device', 'node'] as const;
+const ROLES = [
+  'patient',
+  'doctor',
+  'staff',
+  'researcher',
+  'auditor',
+  'administrator',
+  'device',
+  'node',
+] as const;
 
 const isReader = (id: string): boolean =>
   session.value.kind === 'signed-in' && session.value.person.id === id;

@@ -97,7 +97,7 @@ function AuditEntryList({ rows: all, isWhole }: { rows: readonly AuditEntryView[
 }
 
 /** Whose name does not say where they work. */
-const ROLES = ['doctor', 'researcher', 'auditor'] as const;
+const ROLES = ['doctor', 'staff', 'researcher', 'auditor'] as const;
 
 /** One audit entry, or a visit's entries under their summary. */
 function Visit({ rows }: { rows: readonly AuditEntryView[] }) {

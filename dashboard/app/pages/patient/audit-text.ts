@@ -7,7 +7,13 @@ import { textFor } from './ward-text.ts';
 type ActKey = Extract<TranslationKey, `patient.act.${string}`>;
 
 /** Acts by which somebody has seen something of the content, or tried to find it. */
-const SEEING = new Set(['access.request', 'access.search', 'access.report', 'emergency.countersign']);
+const SEEING = new Set([
+  'access.request',
+  'access.search',
+  'access.report',
+  'emergency.countersign',
+  'key.request',
+]);
 
 export const isViewingEntry = ({ kind }: AuditEntryView): boolean => SEEING.has(kind);
 

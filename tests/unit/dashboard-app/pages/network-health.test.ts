@@ -52,7 +52,7 @@ describe('the condition in words', () => {
 
   it('does not ask for another member when a quorum votes but no blocks arrive', () => {
     const { detail } = networkHealth(services.statusWith(4, { voting: 4, condition: 'stopped' }));
-    expect(detail).toContain('The network has stopped');
+    expect(detail).toContain('The network can’t confirm changes');
     expect(detail).not.toMatch(/more institution|lost/);
   });
 

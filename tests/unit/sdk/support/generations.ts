@@ -37,7 +37,7 @@ export async function startByHand(
   network,
   patient,
   sender,
-  { to, alter = (body) => body, commit = (sound) => sound, unstored = undefined, supplement = undefined },
+  { to, alter = (body) => body, commit = (sound) => sound, unstored, supplement },
 ) {
   const { backend, chainId } = network;
   const serial = newestSerial(network, patient) + 1;

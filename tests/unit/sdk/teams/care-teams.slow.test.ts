@@ -120,7 +120,7 @@ describe('a card', () => {
 
 it('a summary team and an emergency read allergies as they are now, and nothing else', async () => {
   const { network, join, gp, dayNurse, nightNurse, ward, patient, card, write, read } = await openRegion();
-  await write(gp, 'biopsy');
+  await write(gp, 'biopsy', 'DiagnosticReport');
   await write(gp, 'penicillin', 'AllergyIntolerance');
   await dayNurse.carePeriods.admit({ card, team: ward, scope: 'summary' });
   await write(nightNurse, 'latex', 'AllergyIntolerance');
