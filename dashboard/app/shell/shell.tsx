@@ -93,7 +93,9 @@ export function Shell() {
         <div class="frame">
           <SectionMenu menu={menu} />
           <main id="content" tabIndex={-1}>
-            {role === 'doctor' || role === 'staff' || role === 'patient' ? <OutboxNotice key={`outbox ${person}`} /> : null}
+            {role === 'doctor' || role === 'staff' || role === 'patient' ? (
+              <OutboxNotice key={`outbox ${person}`} />
+            ) : null}
             {(role === 'doctor' || role === 'staff' || role === 'patient') && isActive ? (
               <PendingAuditNotice key={person} />
             ) : null}
