@@ -68,8 +68,8 @@ export class UserShell {
 
 export function expectDemoPassed(output: string): void {
   const passed = [...output.matchAll(/^ ?(\d+)\. true /gm)].map(([, step]) => Number(step));
-  expect(passed, output).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
-  expect(output).toMatch(/^11 of 11 true/m);
+  expect(passed, output).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+  expect(output).toMatch(/^12 of 12 true/m);
 }
 
 /** Packs the checkout and installs it as the dependency of a new project. Returns the project's folder. */
