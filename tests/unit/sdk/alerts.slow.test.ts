@@ -152,7 +152,7 @@ describe('a notice', () => {
         .filter((wire) => 'urgent' in decodeTransaction(wire).transaction.body).length;
     await maria.createResource(pulse(192));
     expect(marked()).toBe(0);
-    expect(await failureCode(alice.alerts.setNotices(patient, true))).toBe('role-not-allowed');
+    expect(await failureCode(alice.alerts.setNotices(patient, true))).toBe('not-permitted');
     await maria.alerts.setNotices(patient, true);
     await maria.createResource(pulse(72));
     expect(marked()).toBe(0);

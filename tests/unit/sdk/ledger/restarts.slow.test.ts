@@ -176,7 +176,7 @@ describe('a client after a restart by agreement', () => {
     const get = (key: Uint8Array) => network.state.get(key);
     const audited = () =>
       Array.from({ length: 100 }, (_, i) => STATE.audit.read(get, patient, i)).flatMap((line) =>
-        line && line.height > height && line.kind !== 'keyring.update' ? line.kind : [],
+        line && line.height > height && !line.kind.startsWith('keyring.') ? line.kind : [],
       );
     const revocations = audited();
     expect(new Set(revocations).size).toBe(12);
