@@ -13,6 +13,9 @@ export interface AccessReview {
   /** The recipient of each running share. */
   readonly shares: readonly Uint8Array[];
   readonly devices: readonly Uint8Array[];
+  /** The teams that care for her. */
+  readonly teams: readonly Uint8Array[];
+  readonly hasCard: boolean;
   readonly hasEmergencyAccess: boolean;
   /** The institution that the account has asked to move to. */
   readonly movingTo: Uint8Array | null;
@@ -24,7 +27,7 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
   const { id } = client.keys;
   const { time } = await client.head(options);
   const assignments = await client.care.assignments(id, options);
-  const [covers, guardianships, grants, devices, summary, move, mail] = await Promise.all([
+  const [covers, guardianships, grants, devices, summary, move, mail, care] = await Promise.all([
     client.guardians.covers(id, options),
     client.guardians.of(id, options),
     client.sharing.grantsOf(id, options),
@@ -32,6 +35,7 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
     client.emergencies.summaryStatus(id, options),
     client.people.moveOf(id, options),
     client.mail.find(options),
+    client.carePeriods.of(id, options),
   ]);
   const doctors = [
     ...assignments.filter(({ status }) => status === 'active'),
@@ -46,6 +50,8 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
       .filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && time < expiresAtMs)
       .map(({ delegate }) => delegate),
     devices: devices.filter(({ status }) => status === 'active').map((device) => device.id),
+    teams: care.periods.map(({ team }) => team),
+    hasCard: care.card !== null,
     hasEmergencyAccess: summary !== 'off',
     movingTo: move?.home ?? null,
     mailAddress: mail.address ?? null,

@@ -3,6 +3,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { DirectoryPerson } from '../../worker/directory.ts';
 import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { ConfirmButton } from '../team/confirm-button.tsx';
 
 /** What a patient's account has set up. New keys change none of it, so she checks it after a replacement. */
 export function AccessReviewPanel() {
@@ -11,13 +12,51 @@ export function AccessReviewPanel() {
     <Panel title={t('keys.access.title')}>
       <p>{t('keys.access.text')}</p>
       <CallResult state={access}>
-        {({ doctors, guardians, shares, devices, hasEmergencyAccess, movingTo, mailAddress }) => (
+        {({
+          doctors,
+          guardians,
+          shares,
+          devices,
+          teams,
+          hasCard,
+          hasEmergencyAccess,
+          movingTo,
+          mailAddress,
+        }) => (
           <SummaryList
             rows={[
               row('doctors', '/patient/doctors', doctors.map(nameOf)),
               row('guardians', '/patient/guardians', guardians.map(nameOf)),
               row('shares', '/patient/sharing', shares.map(nameOf)),
               row('devices', '/patient/devices', devices === 0 ? [] : [String(devices)]),
+              ...teams.map((team) => ({
+                label: t('keys.access.team', { name: team.name, home: team.home }),
+                value: (
+                  <ConfirmButton
+                    key={team.id}
+                    action="bar"
+                    subject={team}
+                    call="team.bar"
+                    input={{ team: team.id }}
+                    onDone={access.reload}
+                  />
+                ),
+              })),
+              ...(hasCard
+                ? [
+                    {
+                      label: t('keys.access.card'),
+                      value: (
+                        <ConfirmButton
+                          action="cancel-card"
+                          call="team.block-card"
+                          input={undefined}
+                          onDone={access.reload}
+                        />
+                      ),
+                    },
+                  ]
+                : []),
               row('emergency', '/patient/emergency', hasEmergencyAccess ? [t('keys.on')] : []),
               row('move', '/account/institution', movingTo === null ? [] : [movingTo]),
               row('mail', '/account', mailAddress === null ? [] : [mailAddress]),

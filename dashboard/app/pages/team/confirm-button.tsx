@@ -14,6 +14,8 @@ const BUTTON_KINDS = {
   emergency: 'primary',
   consent: 'primary',
   withdraw: 'danger',
+  bar: 'danger',
+  'cancel-card': 'danger',
 } as const;
 
 /** A button that explains its action before making the call. `subject` is the member or team concerned. */

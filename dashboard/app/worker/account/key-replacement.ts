@@ -16,6 +16,7 @@ import {
   unlockKeys,
   type UnlockResult,
 } from './sign-in.ts';
+import { teamRow, type TeamRow } from '../team/teams.ts';
 import { getServingNode } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
 import { shareState } from '../sharing/given-shares.ts';
@@ -117,6 +118,8 @@ export interface AccessReviewView {
   guardians: DirectoryPerson[];
   shares: DirectoryPerson[];
   devices: number;
+  teams: TeamRow[];
+  hasCard: boolean;
   hasEmergencyAccess: boolean;
   movingTo: string | null;
   mailAddress: string | null;
@@ -124,7 +127,9 @@ export interface AccessReviewView {
 
 export async function getAccessReview({ signedIn, signal }: WorkerContext): Promise<AccessReviewView> {
   const { client } = signedIn();
-  const { doctors, guardians, shares, devices, movingTo, ...rest } = await reviewAccess(client, { signal });
+  const { doctors, guardians, shares, devices, teams, movingTo, ...rest } = await reviewAccess(client, {
+    signal,
+  });
   const who = await lookUpPeople(client, [...doctors, ...guardians, ...shares], { signal });
   const named = (ids: readonly Uint8Array[]): DirectoryPerson[] => [...new Set(ids.map(toHex))].map(who);
   return {
@@ -133,6 +138,7 @@ export async function getAccessReview({ signedIn, signal }: WorkerContext): Prom
     guardians: named(guardians),
     shares: named(shares),
     devices: devices.length,
+    teams: (await client.teams.find(teams, { signal })).map((team) => teamRow(client, team)),
     movingTo: movingTo && institutionDisplayName(client, movingTo),
   };
 }

@@ -9,7 +9,7 @@ interface PeriodInput {
   team: string;
 }
 
-/** What the members of a care team do. */
+/** What the members of a care team do, and how a patient ends their access. */
 export const teamCalls = {
   'team.mine': listOwnTeams,
   'team.all': listAllTeams,
@@ -25,6 +25,12 @@ export const teamCalls = {
   'team.refer': refer,
   'team.discharge': transaction(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.end(parseHexId(patient), parseHexId(team), options),
+  ),
+  'team.bar': transaction(({ client, options }, { team }: { team: string }) =>
+    client.carePeriods.bar(client.keys.id, parseHexId(team), options),
+  ),
+  'team.block-card': transaction(({ client, options }, _: undefined) =>
+    client.cards.block(client.keys.id, options),
   ),
   'team.extend': transaction(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.extend(parseHexId(patient), parseHexId(team), options),

@@ -83,6 +83,8 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'team.admit': ['pages/team/admit.tsx', 'opens-chart'],
   'team.refer': ['pages/team/refer.tsx', 'agreed'],
   'team.discharge': ['pages/team/care-teams.tsx', 'list'],
+  'team.bar': ['pages/account/access-review.tsx', 'list'],
+  'team.block-card': ['pages/account/access-review.tsx', 'list'],
   'team.extend': ['pages/team/care-teams.tsx', 'node:team.extend.done'],
   'researcher.ask': ['pages/researcher/send-requests.tsx', 'agreed'],
   'administrator.decide': ['pages/administrator/review-application.tsx', 'agreed'],

@@ -118,6 +118,8 @@ describe('taking over an account that a registrar made', () => {
       guardians: [],
       shares: [bob.keys.id],
       devices: [],
+      teams: [],
+      hasCard: false,
       hasEmergencyAccess: true,
       movingTo: network.nodes[2]!.id,
       mailAddress: null,

@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { reviewAccess } from '#client/sdk';
 import { CONSORTIUM } from '#consensus/ledger';
 import {
   adoptNewestRules,
@@ -163,7 +164,10 @@ it('a patient with an account opens care, and her bar holds against her card', a
   const { card } = await maria.cards.issue(patient);
   await maria.carePeriods.open({ patient, team: ward });
   await write(dayNurse, 'dressing', 'Procedure', patient);
+  vi.spyOn(maria.mail, 'find').mockResolvedValue({});
+  expect(await reviewAccess(maria)).toMatchObject({ teams: [ward], hasCard: true });
   await maria.carePeriods.bar(patient, ward);
+  expect(await reviewAccess(maria)).toMatchObject({ teams: [] });
   expect(await failureCode(dayNurse.carePeriods.admit({ card, team: ward }))).toBe('team-barred');
   expect(await read(maria, { patient })).toEqual(['dressing']);
 });
