@@ -126,6 +126,8 @@ const NO_FORMS: CallName[] = [
   'outbox.flush',
   'outbox.retry',
   'outbox.discard',
+  'restart.report',
+  'restart.dismiss',
   'draft.drop',
   'draft.drop-all',
 ];
