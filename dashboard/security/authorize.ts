@@ -22,6 +22,7 @@ export const REGISTER_KIND = 'person.register';
 
 /** The kinds that the ledger takes from a suspended sender. */
 const OBJECTIONS: ReadonlySet<string> = new Set([
+  'card.block',
   'erasure.cancel',
   'guardianship.end',
   'membership.object',
