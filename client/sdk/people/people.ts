@@ -60,7 +60,8 @@ export class People {
    */
   async register(init: RegisterInit, options: CallOptions = {}): Promise<Submitted & { person: Person }> {
     const { keys, submission, session } = this.#connection;
-    const { role, home, profile } = init;
+    const { role, home } = init;
+    const profile = init.profile && completeProfile(init.profile);
     const administrators = profile ? await this.#administratorsOf(home, options) : [];
     const block = profile && profileBlock(this.#connection, { role, administrators, profile });
     const body = { role, home, keys: keys.publicKeys, profile: block ? linkOf('raw', block) : null };

@@ -51,7 +51,7 @@ export class Cards {
     if ((await state.entry(STATE.person, patient, options)) === undefined) {
       const { publicKeys: standIn } = derivePersonKeys(backend, backend.random(32));
       const home = (await state.entry(STATE.team, team, options))?.home;
-      const { administrators } =
+      const { activeAdministrators: administrators } =
         (await readRoster(this.#connection, options)).find(({ id }) => isSameId(home, id)) ?? {};
       if (administrators === undefined) throw new ClientError('not-found', { what: 'team' });
       const block = profileBlock(this.#connection, {
