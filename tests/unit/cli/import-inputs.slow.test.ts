@@ -95,9 +95,12 @@ it.each(IMPORT_INPUTS)(
     }
     const page = await onPage(file, content, answers);
     expect(page.records).toBe(stored.length);
-    const kinds = looked.stored.map(({ what, unit, type }) =>
-      unit === undefined ? type : `${what} ${unit}`,
-    );
+    const kinds = looked.stored.map(({ what, value, unit, type }) => {
+      // A bound such as "< 2.22 mmol/L" counts under its unit, and a meter's "Low" under its name.
+      const shown = unit ?? /^[<>≤≥]=?\s*[\d.]+\s+(.+)$/.exec(String(value))?.[1];
+      if (shown !== undefined) return `${what} ${shown}`;
+      return what === 'Blood glucose' ? what : type;
+    });
     expect(
       page.kinds
         .flatMap(({ what, unit, count }) => Array(count).fill([what, unit].filter(Boolean).join(' ')))

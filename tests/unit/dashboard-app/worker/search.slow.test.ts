@@ -37,7 +37,7 @@ describe('a search for a word', () => {
         similar?.words.join(),
       ];
     };
-    const opening = vi.spyOn(patient.records, 'openAll');
+    const opening = vi.spyOn(patient.records, 'openAvailable');
     expect(await found('potassium')).toEqual(['Potassium', undefined]);
     expect(opening.mock.calls.flatMap(([hits]) => hits)).toHaveLength(1);
     const expected = {

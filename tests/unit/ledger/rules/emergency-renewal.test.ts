@@ -60,7 +60,7 @@ describe('a doctor in charge', () => {
     const chain = turnedOn();
     expect(renew(chain)).toBe('ok');
     expect(readSharing(chain.get, maria)?.issuer).toEqual(person('alice').id);
-    expect(chain.send('alice', 'emergency.unshare', { patient: maria })).toBe('role-not-allowed');
+    expect(chain.send('alice', 'emergency.unshare', { patient: maria })).toBe('not-permitted');
     chain.must('maria', 'emergency.unshare', { patient: maria });
     expect(renew(chain)).toBe('sharing-off');
   });
