@@ -29,9 +29,7 @@ export const teamCalls = {
   'team.bar': transaction(({ client, options }, { team }: { team: string }) =>
     client.carePeriods.bar(client.keys.id, parseHexId(team), options),
   ),
-  'team.block-card': transaction(({ client, options }, _: undefined) =>
-    client.cards.block(client.keys.id, options),
-  ),
+  'team.block-card': transaction(({ client, options }) => client.cards.block(client.keys.id, options)),
   'team.extend': transaction(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.extend(parseHexId(patient), parseHexId(team), options),
   ),
