@@ -32,6 +32,7 @@ import { failureCode, registerAndApprove } from './support/clinic.ts';
 import { FakeNetwork } from './support/fake-network.ts';
 import { administratorOf, admitFifthNode, fifthNode } from './support/membership-changes.ts';
 import { createNetworkKey } from './support/network-key.ts';
+import { createTeam, DAY_MS, ERNA } from './support/region.ts';
 
 const { group } = backend;
 const { signal } = new AbortController();
@@ -41,7 +42,23 @@ async function createScene(size = 4) {
   const network = new FakeNetwork(backend, size);
   const get = (key: Uint8Array) => network.state.get(key);
   const { publicKey, seal } = await createNetworkKey(network);
-  const { keys } = await registerAndApprove(network, 'alice', 'doctor');
+  const alice = await registerAndApprove(network, 'alice', 'doctor');
+  const { keys } = alice;
+  // Nodes check her rights when they answer, so she needs a team's care and an open emergency.
+  const team = await createTeam(network, 'Ward', 0, [
+    alice,
+    await registerAndApprove(network, 'bob', 'doctor'),
+  ]);
+  const { patient } = await alice.cards.enrol({ profile: ERNA, team, emergency: true });
+  const { hash: emergency } = await alice.submit('emergency.request', {
+    patient,
+    reason: 'ETREAT',
+    text: null,
+    textCommitment: new Uint8Array(32),
+    lifetimeMs: DAY_MS,
+  });
+  await administratorOf({ network }, 0, 0).submit('emergency.countersign', { emergency });
+  network.requests.length = 0;
   const boxes = [0, 1, 2, 3].map((i) => {
     const label = id32(`label ${i}`);
     const r = hashToScalar(DOMAIN.devnet, label);
@@ -50,12 +67,12 @@ async function createScene(size = 4) {
     const box = linkOf('raw', bytes);
     network.blocks.set(box.toString(), bytes);
     const w = i === 0 ? [] : [kdf(DOMAIN.lockInner, sharedSecret, [label, cipherText], 32)];
-    const reader = i === 0 ? id32('team') : EMERGENCY_READER;
+    const reader = i === 0 ? team : EMERGENCY_READER;
     const item = {
-      patient: id32('patient'),
+      patient,
       serial: 0,
       reader,
-      scope: 'summary',
+      scope: i === 0 ? 'full' : 'summary',
       label,
       box,
       E: group.multiplyBase(r),
