@@ -1,3 +1,4 @@
+import { ALERT_KEYWORD } from '../vitals/urgent-findings.ts';
 import { wordsOf } from './tokenizer.ts';
 
 /** By which words people look for all records of a kind, though none of these stands in the record itself. */
@@ -29,7 +30,7 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /** And for all values that are flagged so. */
-const FLAGS: Readonly<Record<string, string>> = {
+const FLAGS = {
   abnormal: 'abnormal',
   critical: 'critical urgent panic حرج حرجة عاجل',
   high: 'high elevated raised مرتفع مرتفعة',
@@ -53,8 +54,14 @@ const meanings = (label: string, table: Readonly<Record<string, string>>) =>
     wordsOf(words).map((word) => ({ word, keyword: `${label}:${name.toLowerCase()}` })),
   );
 
+/** Flags follow the default limits, so a value that is urgent only by the patient's own limits is found by its alert. */
+const ALERTS = wordsOf(`${FLAGS.critical} ${FLAGS.abnormal}`).map((word) => ({
+  word,
+  keyword: ALERT_KEYWORD,
+}));
+
 const KINDS = Map.groupBy(
-  [...meanings('type', WORDS), ...meanings('flag', FLAGS), ...meanings('loinc', SIGNS)],
+  [...meanings('type', WORDS), ...meanings('flag', FLAGS), ...ALERTS, ...meanings('loinc', SIGNS)],
   ({ word }) => word,
 );
 

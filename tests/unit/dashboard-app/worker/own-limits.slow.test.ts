@@ -69,6 +69,10 @@ it.each(['maria', 'alice', 'bob'] as const)(
     expect(vitals.filter(({ flags }) => flags.includes('critical'))).toMatchObject([
       { code: HEART_RATE.code },
     ]);
+    for (const word of ['critical', 'urgent', 'abnormal']) {
+      const found = await recordCalls['record.list'](fresh(), { ...chart, keywords: [word], count: 10 });
+      expect(found.rows.map(({ id }) => id)).toContain(ids[0]);
+    }
     expect(await alertCalls['alerts.limits-missing'](fresh(), chart)).toBe(false);
   },
 );
