@@ -1,14 +1,6 @@
 import './list.css';
 import { useState } from 'preact/hooks';
-import {
-  Button,
-  EmptyState,
-  GapNotice,
-  Literal,
-  ProofStatus,
-  SelectField,
-  TextField,
-} from '../../design/index.ts';
+import { Button, Chips, EmptyState, GapNotice, Literal, ProofStatus, TextField } from '../../design/index.ts';
 import { completeQueryYear } from '#client/clinical';
 import { currentQuery } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -27,6 +19,7 @@ const PREFIX = 'clinical.category.';
 const CODES = Object.keys(clinical)
   .filter((key) => key.startsWith(PREFIX))
   .map((key) => key.slice(PREFIX.length));
+const COMMON_CODES = new Set(['vital-signs', 'laboratory', 'medication', 'encounter', 'document']);
 
 /** A record by kind and by words, newest first. `categories`: all that the reader may open; `isSearch`: nothing without words. */
 export function RecordList(props: {
@@ -61,8 +54,8 @@ export function RecordList(props: {
         <Button type="submit" kind={isSearch ? 'primary' : 'secondary'}>
           {t('record.search.action')}
         </Button>
-        <CategoryField value={category} onChange={setCategory} among={categories} />
       </form>
+      <CategoryChips value={category} onChange={setCategory} among={categories} />
       {reader === 'doctor' || reader === 'colleague' ? (
         <details class="no-print">
           <summary>{t('doctor.search.more')}</summary>
@@ -178,23 +171,32 @@ function SearchResults({
   );
 }
 
-/** Which part of a record is looked at: one category, or all, which is the empty one. */
-function CategoryField(props: {
+/** Filters by category; the empty value means all. A long row shows the common categories first. */
+function CategoryChips(props: {
   value: string;
   onChange: (value: string) => void;
   among?: readonly string[] | undefined;
 }) {
   const { value, onChange, among = CODES } = props;
+  const [isExpanded, setExpanded] = useState(false);
+  const isLong = among.length > COMMON_CODES.size;
+  const shown = among.filter((code) => !isLong || isExpanded || code === value || COMMON_CODES.has(code));
   return (
-    <SelectField
-      name="category"
-      label={t('record.list.filter')}
-      value={value}
-      onChange={onChange}
-      options={[
-        { value: '', label: t('record.list.everything') },
-        ...among.map((code) => ({ value: code, label: categoryName(code) })),
-      ]}
-    />
+    <div class="filter no-print">
+      <Chips
+        label={t('record.list.filter')}
+        value={value}
+        onChange={onChange}
+        choices={[
+          { value: '', label: t('record.list.everything') },
+          ...shown.map((code) => ({ value: code, label: categoryName(code) })),
+        ]}
+      />
+      {isLong ? (
+        <Button kind="quiet" onClick={() => setExpanded(!isExpanded)}>
+          {t(isExpanded ? 'record.list.fewer-types' : 'record.list.more-types')}
+        </Button>
+      ) : null}
+    </div>
   );
 }
