@@ -15,6 +15,8 @@ const LONG = 'tests/{unit,property}/**/*.long.test.ts';
 const VITE = 'tests/unit/**/*.vite.test.ts';
 /** The files of one worker share their modules, because loading them costs more than most tests do. */
 const SHARED = { isolate: false, setupFiles: ['tests/reset-globals.ts'] };
+/** Files with real sockets run one at a time. Vitest needs a separate group for that when a command also selects others. */
+const SERIAL = { ...SHARED, fileParallelism: false, sequence: { groupOrder: 1 } };
 
 const project = (name: string, extra: object = {}) => ({
   test: {
@@ -44,8 +46,8 @@ export default defineConfig({
       project('contract'),
       project('sim', SHARED),
       project('gates'),
-      project('network', { ...SHARED, fileParallelism: false }),
-      project('e2e', { ...SHARED, fileParallelism: false, globalSetup: 'tests/e2e/support/global-setup.ts' }),
+      project('network', SERIAL),
+      project('e2e', { ...SERIAL, globalSetup: 'tests/e2e/support/global-setup.ts' }),
     ],
   },
 });
