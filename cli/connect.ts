@@ -108,7 +108,7 @@ async function sendOfflineWork(client: PhrClient, { io }: CommandContext): Promi
     );
   } else {
     await client.outbox.flush(options);
-    // What fails stays queued, and is counted below.
+    // Entries that fail stay queued and are counted below.
     await client.records.flushReports(options).catch(() => undefined);
   }
   const left = (await client.outbox.list(options)).length + (await client.records.pendingReports());

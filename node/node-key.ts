@@ -39,7 +39,7 @@ export interface NodeKey {
   lineage?: KeyLineage | undefined;
 }
 
-/** What a key inherits when it replaces another. */
+/** The material that a key inherits when it replaces another. */
 export interface KeyLineage {
   /** The member's id, which is the hash of its first keys. */
   readonly institution: Uint8Array;

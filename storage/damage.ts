@@ -1,7 +1,7 @@
 import { StorageError } from './storage-error.ts';
 
 /**
- * What a damaged file held, which decides the remedy. `indexes` and `state` are rebuilt from the chain. The others come back
+ * The kind of data in a damaged file, which decides the remedy. `indexes` and `state` are rebuilt from the chain. The others come back
  * only from other members or a backup.
  */
 export const DAMAGED_PARTS = ['chain', 'indexes', 'state', 'records', 'accounts'] as const;

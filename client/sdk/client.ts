@@ -161,7 +161,7 @@ export interface PhrClient {
   readonly records: Methods<Records>;
   /** Recovering an account whose keys are lost. */
   readonly recoveries: Methods<Recoveries>;
-  /** What went back when the network was restored after a disaster. */
+  /** Changes that were undone when the network was restored after a disaster. */
   readonly restarts: Methods<Restarts>;
   /** Replacing a person's keys. */
   readonly rotation: Methods<Rotation>;

@@ -66,7 +66,7 @@ export function innerKeyFromSeed(seed: Uint8Array, label: Uint8Array, box: Uint8
   }
 }
 
-/** What the box holds if the keys are right. The caller must check it against a commitment. */
+/** The box's contents, if the keys are right. The caller must check it against a commitment. */
 export const unmask = (box: Uint8Array, innerKey: Uint8Array, secondLock = NO_SECOND_LOCK): Uint8Array =>
   xorBytes(box.subarray(MASKED_OFFSET), secondLock(innerKey, cipherTextOf(box)));
 

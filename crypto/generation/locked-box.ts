@@ -90,7 +90,7 @@ export function verifyLockedBox(
   return equalBytes(box, expected.box) && equalBytes(E, expected.E);
 }
 
-/** What the box holds, given its inner key and the nodes' `point = k*E`. It counts only if it fits the commitment. */
+/** The box's secret, given its inner key and the nodes' `point = k*E`. It counts only if it fits the commitment. */
 export const openLockedBox = ({
   box,
   label,

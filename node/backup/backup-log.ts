@@ -48,7 +48,7 @@ const continuousSchema = z.object({
   /** Why the last attempt failed. */
   error: z.nullable(z.string()),
 });
-/** What `phr backup follow` tells the node. */
+/** The report that `phr backup follow` gives the node. */
 export type ContinuousBackupNote = z.infer<typeof continuousSchema>;
 
 export const readContinuousBackup = (dataDir: string): ContinuousBackupNote | undefined =>

@@ -1,4 +1,4 @@
-/** What an operator must know about a node's status. `phr status`, `phr doctor`, `/readyz` and the log all say the same. */
+/** The problems in a node's status that need an operator. `phr status`, `phr doctor`, `/readyz` and the log all say the same. */
 import type { NodeStatus } from '#node/api';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/head-statements.ts';
 
@@ -74,7 +74,7 @@ export const withLostVotes = ({ validators }: NodeStatus): NodeStatus['validator
 export const needsRestart = (status: NodeStatus): boolean =>
   status.condition !== 'working' && status.validators.length - withLostVotes(status).length < status.quorum;
 
-/** What the operator should do about a network that has stopped or is about to; undefined when all is well. */
+/** Advice for the operator of a network that has stopped or is about to; undefined when all is well. */
 export function networkAdvice(status: NodeStatus): string | undefined {
   const { condition, validators, quorum, reachable, voting = reachable, sinceBlockMs = 0, rules } = status;
   const names = (members: NodeStatus['validators']): string => members.map(({ name }) => name).join(', ');

@@ -54,7 +54,7 @@ interface SnapshotInit {
   readonly supply?: BlockSupplier;
   /** A backup on the same disk, whose blocks take no room again. */
   readonly earlier?: string | undefined;
-  /** Of the ledger, that become durable at a time. */
+  /** Bytes of the ledger that are made durable in one step. */
   readonly stepBytes?: number;
 }
 

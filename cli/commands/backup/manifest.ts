@@ -44,7 +44,7 @@ const continuousSchema = z.strictObject({
   accountsStamp: z.string(),
 });
 
-/** What the ledger of a backup names and the backup lacks. */
+/** Data that the backup's ledger refers to but that the backup does not contain. */
 export type Missing = z.infer<typeof missingSchema>;
 export type SnapshotManifest = z.infer<typeof snapshotSchema>;
 export type ContinuousManifest = z.infer<typeof continuousSchema>;

@@ -35,7 +35,7 @@ import { formatProgressLine, type ProgressContext } from '../../terminal/progres
 
 const RESTORE = 'restore-';
 const LOCK_RETRY_MS = 200;
-/** What a node noted about the blocks on its disk. A backup has others, so the restored node must look again. */
+/** A node's bookkeeping of its stored blocks. A backup holds different blocks, so a restored node must rebuild it. */
 const INVENTORY_NAMESPACES = ['copies-seen-through', 'bodies-read'];
 /** As in a data directory. The ledger moves last: a node that has it has the rest. */
 const PARTS = [BACKUP_BLOCKS_DIRECTORY, dirname(BACKUP_DATABASES.accounts), dirname(BACKUP_DATABASES.ledger)];

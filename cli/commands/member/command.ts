@@ -266,7 +266,7 @@ function viewText(view: ConsortiumView, roster: readonly RosterEntry[]): string 
 interface RulesView {
   readonly change: RuleChange;
   readonly proposals: readonly RulesProposal[];
-  /** What nodes say of themselves: not proven. */
+  /** The status as the nodes report it, without proof. */
   readonly status: NodeStatus;
 }
 

@@ -30,7 +30,7 @@ export type OpenProposal = Subject & {
   readonly id: Uint8Array;
   /** The institution that it is about; for new rules, the network. */
   readonly name: string;
-  /** What to compare with that institution before voting. A removal and new rules have none. */
+  /** The fingerprint to compare with that institution before voting. A removal and new rules have none. */
   readonly fingerprint: string | null;
   /** The administrators who have voted, the proposer first. */
   readonly voters: readonly Uint8Array[];

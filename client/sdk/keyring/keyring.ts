@@ -85,7 +85,7 @@ export class Keyrings {
   readonly #loader: KeyringLoader;
   /** As of the last `load` or sealing, by patient (hex). */
   readonly #statuses = new Map<string, KeyringStatus>();
-  /** Of patients whose generations are committed, or whose first one will be. */
+  /** Keyrings of patients whose generations are committed, or whose first one will be. */
   readonly #committed = new WeakMap<VaultKeyring, CommittedKeyring>();
   /** The last load of each keyring. Loads take effect in the order of their calls, so keys never go back. */
   readonly #loads = new WeakMap<VaultKeyring, Promise<unknown>>();

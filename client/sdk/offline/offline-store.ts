@@ -29,7 +29,7 @@ export interface OfflineStore {
 
 interface TableInit {
   readonly store: OfflineStore | undefined;
-  /** What a row is, in the singular. It is part of the stored format. */
+  /** The name of the row type, in the singular. It is part of the stored format. */
   readonly kind: string;
   /** Hex that precedes everybody's rows of this kind, so that they can be counted without keys. */
   readonly tag?: string;

@@ -1,4 +1,4 @@
-/** What the write journal keeps of a committed transaction: enough to name it to its sender, or to repeat it. */
+/** The journal's summary of a committed transaction: enough to name it to its sender, or to repeat it. */
 import { grantIdOf } from '#crypto';
 import type { Bodies, TransactionKind } from '#consensus/ledger';
 import { previewResource, type Resource } from '#client/clinical';
@@ -10,7 +10,7 @@ export interface JournalRecord {
   readonly recordId: Uint8Array;
   readonly category?: string;
   readonly month?: string;
-  /** What the record is, such as `Body weight`; absent unless it is a FHIR resource. */
+  /** The record's title, such as `Body weight`; absent unless it is a FHIR resource. */
   readonly title?: string;
   /** Set for a piece of a large file. */
   readonly isFilePart?: true;

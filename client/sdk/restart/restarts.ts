@@ -37,7 +37,7 @@ export interface UndoneChange {
   readonly person: Uint8Array | undefined;
 }
 
-/** What restarts mean for one person on one device. */
+/** The effects of network restarts on one person on one device. */
 export interface RestartReport {
   /** The term of the newest restart. */
   readonly term: number;
@@ -231,7 +231,7 @@ export class Restarts {
       ),
       repeated: [],
       toRedo: entries.filter(({ records }) => records === undefined).map(undoneChange),
-      // What was saved just before the keys changed may be undone too.
+      // Writes from just before the keys changed may be undone too.
       isTruncated: from > 0,
     };
   }

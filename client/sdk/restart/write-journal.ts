@@ -1,4 +1,4 @@
-/** What the network has acknowledged to this device, kept so that a restart by agreement cannot drop it unnoticed. */
+/** The writes that the network acknowledged to this device, kept so that a restart by agreement cannot drop them unnoticed. */
 import { toHex, type PersonKeys } from '#crypto';
 import type { Vault } from '../account/vault.ts';
 import { SealedTable, type OfflineStore } from '../offline/offline-store.ts';
@@ -102,7 +102,7 @@ export class WriteJournal {
   }
 }
 
-/** What a full or missing store refuses is kept for as long as the client lives. */
+/** Entries that a full or missing store refuses are kept for as long as the client lives. */
 function withMemoryFallback(store: OfflineStore): OfflineStore {
   const memory = vaultJournalStore({});
   return {

@@ -1,4 +1,4 @@
-/** What the rules about a patient's teams, card and emergency access share. */
+/** Helpers for the rules on a patient's teams, card and emergency access. */
 import { DOMAIN, equalBytes, verifyTagged } from '#crypto';
 import { cardConsentBytes, homeTeamDoctors, runningPeriods } from '../carers.ts';
 import { readCare, STATE, type PatientCare } from '../schema/index.ts';

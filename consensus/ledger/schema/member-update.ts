@@ -64,7 +64,7 @@ const CHANGE_SHAPES = {
   }),
 };
 type ChangeKind = keyof typeof CHANGE_SHAPES;
-/** What an update changes about a member. */
+/** The change that an update makes to a member. */
 export type MemberChange<K extends ChangeKind = ChangeKind> = Given<ValueOf<(typeof CHANGE_SHAPES)[K]>>;
 
 const changeKindShape = oneOf(Object.keys(CHANGE_SHAPES) as ChangeKind[]);

@@ -97,7 +97,7 @@ export const withoutHeadingLabels = (display: ResourceDisplay): ResourceDisplay 
   ),
 });
 
-/** What an entry is about, with which its line begins. */
+/** The subject of an entry, which begins its line. */
 export const entryHeadPhrase = (display: ResourceDisplay): Phrase =>
   headPhrase(withoutHeadingLabels(display));
 

@@ -5,7 +5,7 @@ import { outbox } from '../../state/outbox.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PendingWrite } from '../../worker/record/outbox.ts';
 
-/** What a form says in place of "saved" when its entry went to the outbox. It follows the entry until it leaves. */
+/** The notice that a form shows in place of "saved" when its entry went to the outbox. It follows the entry until it leaves. */
 export function PendingWriteNotice({ id, pending }: PendingWrite) {
   // The list as it was when the form was sent does not have the entry yet.
   const isListed = useRef(outbox.value).current !== outbox.value;

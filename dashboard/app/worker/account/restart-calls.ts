@@ -5,7 +5,7 @@ import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
-/** What a restart of the network has undone for the signed-in person. */
+/** Changes that a restart of the network has undone for the signed-in person. */
 export const restartCalls = {
   'restart.report': async (context: WorkerContext, { all }: { all: boolean }) => {
     const { client, options } = callerOf(context);

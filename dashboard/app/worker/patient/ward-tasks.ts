@@ -6,7 +6,7 @@ import { requireWriteAccess } from '../record/resolve-access.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 
-/** What waits for a guardian, by the ward's page where it is. */
+/** A guardian's open tasks, grouped by the page that shows them. */
 export async function countWardTasks(context: WorkerContext): Promise<Record<string, number>> {
   const { client, options } = callerOf(context);
   const wards = await client.guardians.wards(client.keys.id, options);

@@ -22,7 +22,7 @@ export interface OutboxItem {
   id: string;
   content?: Pick<PendingEntry, 'createdAtMs' | 'isUrgent' | 'refusal'> & {
     patient: string;
-    /** What it is, its value and its time. */
+    /** The entry's title, value and time. */
     summary: Phrase[];
     /** The full text of a note or a comment. */
     texts: string[];
@@ -124,6 +124,6 @@ export const outboxCalls = {
   'outbox.patient': (context: WorkerContext, { patient }: { patient: string }) =>
     tryLoadPatientIdentity(listChartAccess(context, patient)),
 
-  /** Of everybody who uses this browser; needs no sign-in. */
+  /** Counts the entries of everybody who uses this browser; needs no sign-in. */
   'outbox.count': (_context: WorkerContext): Promise<number> => countOutboxEntries(browserOfflineStore),
 };

@@ -52,7 +52,7 @@ export async function saveForm(
   return toWriteResult(chart, written);
 }
 
-/** What became of a form that can wait in the outbox. */
+/** The outcome of a write that can wait in the outbox. */
 export type FormResult = WriteResult | PendingWrite;
 
 export interface FormInput {
