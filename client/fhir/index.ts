@@ -8,3 +8,4 @@ export { PatientRegistration, type RegisteredPatient } from './account/patient-r
 export { SharedStore } from './account/shared-store.ts';
 export { FhirRouter, type FhirRouterInit } from './router.ts';
 export { FhirServer } from './server.ts';
+export type { StaffPage, StaffVisit } from './auth/staff-page.ts';

@@ -52,6 +52,22 @@ export interface Principal {
   readonly id: string;
   /** When an app's approval ends. */
   readonly endMs?: number | undefined;
+  /** The `client_id` of the system or app. */
+  readonly client?: string | undefined;
+  readonly user?: StaffUser | undefined;
+  /** A code of HL7's PurposeOfUse value set, such as `TREAT`, if the operator stated one. */
+  readonly purpose?: string | undefined;
+  /** Hex ids of the care teams whose patients the caller may see; undefined for all of the account's patients. */
+  readonly teams?: readonly string[] | undefined;
+}
+
+/** A member of staff, as the hospital's OpenID provider names her. */
+export interface StaffUser {
+  /** The id of her Practitioner resource. */
+  readonly id: string;
+  readonly issuer: string;
+  readonly subject: string;
+  readonly name: string;
 }
 
 /** No `client_id` is empty, so this matches no registered system. */
