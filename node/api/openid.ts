@@ -1,0 +1,188 @@
+/**
+ * OpenID Connect relying party (authorization code flow with PKCE), shared by the node's server and the FHIR server.
+ * It is not exported from `index.ts`, so that the pages and the SDK do not load `openid-client`.
+ */
+import * as oidc from 'openid-client';
+
+const PROVIDER_TIMEOUT_SECONDS = 10;
+const SCOPE_DEFAULT = 'openid profile offline_access';
+const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
+
+export interface RelyingPartyInit {
+  readonly issuer: string;
+  readonly clientId: string;
+  readonly clientSecret: string;
+  readonly scope?: string | undefined;
+}
+
+/** The secrets of one sign-in attempt. The caller must bind them to the browser that began it. */
+export interface PendingSignIn {
+  readonly state: string;
+  readonly nonce: string;
+  readonly codeVerifier: string;
+  readonly redirectUri: string;
+}
+
+export type OpenIdClaims = Readonly<Record<string, unknown>>;
+
+/** `refused` is the provider's verdict on a user. `unreachable` means that there was no valid answer. */
+export class OpenIdError extends Error {
+  override readonly name = 'OpenIdError';
+  readonly code: 'refused' | 'unreachable';
+  /** The protocol's or the library's error code. It is safe to log, unlike the library's error, which can hold tokens. */
+  readonly reason: string;
+
+  constructor(code: OpenIdError['code'], reason: string) {
+    super(`OpenID provider: ${code} (${reason})`);
+    this.code = code;
+    this.reason = reason;
+  }
+}
+
+/** HTTPS, or plain HTTP on this machine. */
+export function isSecureUrl(address: string): boolean {
+  const url = URL.parse(address);
+  return url?.protocol === 'https:' || (url?.protocol === 'http:' && LOOPBACK_HOSTS.includes(url.hostname));
+}
+
+/** Discovers the provider on first use, so a server can start while the provider is down. Methods throw `OpenIdError`. */
+export class RelyingParty {
+  readonly #init: RelyingPartyInit;
+  #configuration: Promise<oidc.Configuration> | undefined;
+
+  constructor(init: RelyingPartyInit) {
+    if (!isSecureUrl(init.issuer)) throw new RangeError('the issuer must be an https address');
+    this.#init = init;
+  }
+
+  /** @param parameters further authorization parameters, such as `prompt` */
+  async begin(
+    redirectUri: string,
+    parameters: Readonly<Record<string, string>> = {},
+  ): Promise<{ url: string; pending: PendingSignIn }> {
+    const [state, nonce, codeVerifier] = [
+      oidc.randomState(),
+      oidc.randomNonce(),
+      oidc.randomPKCECodeVerifier(),
+    ];
+    const url = oidc.buildAuthorizationUrl(await this.#discover(), {
+      ...parameters,
+      redirect_uri: redirectUri,
+      scope: this.#init.scope ?? SCOPE_DEFAULT,
+      state,
+      nonce,
+      code_challenge: await oidc.calculatePKCECodeChallenge(codeVerifier),
+      code_challenge_method: 'S256',
+    });
+    return { url: url.href, pending: { state, nonce, codeVerifier, redirectUri } };
+  }
+
+  /** @param query the parameters with which the provider sent the browser back */
+  async finish(pending: PendingSignIn, query: URLSearchParams): Promise<ProviderSession> {
+    const configuration = await this.#discover();
+    const tokens = await oidc
+      .authorizationCodeGrant(configuration, new URL(`?${query.toString()}`, pending.redirectUri), {
+        expectedState: pending.state,
+        expectedNonce: pending.nonce,
+        pkceCodeVerifier: pending.codeVerifier,
+      })
+      .catch(throwOpenIdError);
+    const subject = tokens.claims()?.sub ?? '';
+    const claims = await readClaims(configuration, tokens, subject);
+    return this.resume({ subject, claims, refreshToken: tokens.refresh_token });
+  }
+
+  /** Continues a session that the caller stored. */
+  resume(stored: StoredProviderSession): ProviderSession {
+    return new ProviderSession(() => this.#discover(), stored);
+  }
+
+  #discover(): Promise<oidc.Configuration> {
+    const { issuer, clientId, clientSecret } = this.#init;
+    const url = new URL(issuer);
+    this.#configuration ??= oidc
+      .discovery(url, clientId, undefined, oidc.ClientSecretBasic(clientSecret), {
+        timeout: PROVIDER_TIMEOUT_SECONDS,
+        execute: [
+          oidc.enableNonRepudiationChecks,
+          ...(url.protocol === 'http:' ? [oidc.allowInsecureRequests] : []),
+        ],
+      })
+      .catch((error: unknown) => {
+        this.#configuration = undefined;
+        return throwOpenIdError(error);
+      });
+    return this.#configuration;
+  }
+}
+
+export interface StoredProviderSession {
+  readonly subject: string;
+  readonly refreshToken: string | undefined;
+  readonly claims?: OpenIdClaims;
+}
+
+/** One user's sign-in at the provider. */
+export class ProviderSession {
+  readonly subject: string;
+  /** Claims from the latest ID token and UserInfo response. */
+  claims: OpenIdClaims;
+  /** The provider may replace it at each `recheck`, even at one that then fails. */
+  refreshToken: string | undefined;
+  readonly #discover: () => Promise<oidc.Configuration>;
+  #rechecking: Promise<void> | undefined;
+
+  constructor(discover: () => Promise<oidc.Configuration>, stored: StoredProviderSession) {
+    this.#discover = discover;
+    this.subject = stored.subject;
+    this.claims = stored.claims ?? {};
+    this.refreshToken = stored.refreshToken;
+  }
+
+  /**
+   * Asks whether the user is still enabled, and updates the claims. It uses the refresh grant, because a provider may
+   * honour an access token until it expires. Concurrent calls share one request: a refresh token may be single-use.
+   */
+  recheck(): Promise<void> {
+    this.#rechecking ??= this.#refresh().finally(() => {
+      this.#rechecking = undefined;
+    });
+    return this.#rechecking;
+  }
+
+  async #refresh(): Promise<void> {
+    if (this.refreshToken === undefined) throw new OpenIdError('refused', 'no_refresh_token');
+    const configuration = await this.#discover();
+    const tokens = await oidc.refreshTokenGrant(configuration, this.refreshToken).catch(throwOpenIdError);
+    this.refreshToken = tokens.refresh_token ?? this.refreshToken;
+    this.claims = await readClaims(configuration, tokens, this.subject);
+  }
+}
+
+/** Providers differ in which claims go into the ID token and which into UserInfo, so both are read. */
+async function readClaims(
+  configuration: oidc.Configuration,
+  tokens: oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers,
+  subject: string,
+): Promise<OpenIdClaims> {
+  const signed = tokens.claims();
+  if (signed !== undefined && signed.sub !== subject) throw new OpenIdError('refused', 'subject_changed');
+  if (configuration.serverMetadata().userinfo_endpoint === undefined) return { ...signed };
+  const userInfo = await oidc
+    .fetchUserInfo(configuration, tokens.access_token, subject)
+    .catch(throwOpenIdError);
+  return { ...userInfo, ...signed };
+}
+
+const REFUSALS = ['invalid_grant', 'access_denied', 'login_required', 'interaction_required'];
+
+function throwOpenIdError(error: unknown): never {
+  if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
+    const reason = /^[a-z_]{1,64}$/.test(error.error) ? error.error : 'unknown';
+    throw new OpenIdError(REFUSALS.includes(reason) ? 'refused' : 'unreachable', reason);
+  }
+  throw new OpenIdError(
+    'unreachable',
+    error instanceof Error && 'code' in error ? String(error.code) : 'no_answer',
+  );
+}

@@ -1,0 +1,27 @@
+/** A browser reduced to its cookies. It follows no redirect by itself. */
+export class CookieJar {
+  readonly #cookies = new Map<string, string>();
+
+  /** Sends a GET, or a POST if there is a form. */
+  async fetch(url: string | URL, form?: Record<string, string>): Promise<Response> {
+    const response = await fetch(url, {
+      redirect: 'manual',
+      headers: { cookie: [...this.#cookies.values()].join('; ') },
+      ...(form && { method: 'POST', body: new URLSearchParams(form) }),
+    });
+    for (const cookie of response.headers.getSetCookie())
+      this.#cookies.set(cookie.split('=')[0] ?? '', cookie.split(';')[0] ?? '');
+    return response;
+  }
+}
+
+export const locationOf = (response: Response): URL =>
+  new URL(response.headers.get('location') ?? '', response.url);
+
+/** Fills in the local provider's form. @returns the callback address, not yet visited */
+export async function signInAtProvider(url: string | URL, username: string, password: string): Promise<URL> {
+  const jar = new CookieJar();
+  const submitted = await jar.fetch(locationOf(await jar.fetch(url)), { username, password });
+  if (submitted.status !== 303) throw new Error(`the provider answered ${submitted.status}`);
+  return locationOf(await jar.fetch(locationOf(submitted)));
+}
