@@ -4,6 +4,7 @@ import alerts from './ar/alerts.json' with { type: 'json' };
 import auditor from './ar/auditor.json' with { type: 'json' };
 import clinical from './ar/clinical.json' with { type: 'json' };
 import common from './ar/common.json' with { type: 'json' };
+import desk from './ar/desk.json' with { type: 'json' };
 import doctor from './ar/doctor.json' with { type: 'json' };
 import entry from './ar/entry.json' with { type: 'json' };
 import errors from './ar/errors.json' with { type: 'json' };
@@ -35,6 +36,7 @@ export const arabicCatalogue: Catalogue = {
   ...auditor,
   ...clinical,
   ...common,
+  ...desk,
   ...doctor,
   ...entry,
   ...errors,

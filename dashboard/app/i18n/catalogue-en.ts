@@ -5,6 +5,7 @@ import alerts from './en/alerts.json' with { type: 'json' };
 import auditor from './en/auditor.json' with { type: 'json' };
 import clinical from './en/clinical.json' with { type: 'json' };
 import common from './en/common.json' with { type: 'json' };
+import desk from './en/desk.json' with { type: 'json' };
 import doctor from './en/doctor.json' with { type: 'json' };
 import entry from './en/entry.json' with { type: 'json' };
 import errors from './en/errors.json' with { type: 'json' };
@@ -37,6 +38,7 @@ export const englishCatalogue = {
   ...auditor,
   ...clinical,
   ...common,
+  ...desk,
   ...doctor,
   ...entry,
   ...errors,

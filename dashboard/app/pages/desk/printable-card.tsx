@@ -1,0 +1,56 @@
+import './printable-card.css';
+import { Button, Literal, QrCode } from '../../design/index.ts';
+import { dateText } from '../../i18n/format.ts';
+import { t } from '../../i18n/translate.ts';
+
+/** A patient's card with its instructions. While it is shown, printing leaves out the rest of the page. */
+export function PrintableCard(props: {
+  /** The text from `cards.enrol` or `cards.issue`. */
+  card: string;
+  name: string;
+  /** The institution or team to contact if the card is lost. */
+  home: string;
+  /** Adds how to claim the account. */
+  isUnclaimed?: boolean;
+}) {
+  const { card, name, home, isUnclaimed } = props;
+  return (
+    <>
+      <section class="card-sheet" aria-label={t('card.title')}>
+        <div class="card-faces">
+          <div class="card-face is-front">
+            <div>
+              <p>{t('card.title')}</p>
+              <p class="card-holder">
+                <Literal>{name}</Literal>
+              </p>
+              <p>
+                <Literal>{home}</Literal>
+              </p>
+              <p>{t('card.printed', { date: dateText(Date.now()) })}</p>
+            </div>
+            <QrCode text={card} />
+          </div>
+          <div class="card-face">
+            <p>{t('card.type')}</p>
+            <p class="card-code" translate={false} dir="ltr">
+              {card.replaceAll(/(.{4})(?=.)/g, '$1 ')}
+            </p>
+            <p>{t('card.found', { home })}</p>
+          </div>
+        </div>
+        <ul>
+          <li>{t('card.show')}</li>
+          <li>{t('card.keep')}</li>
+          <li>{t('card.lost', { home })}</li>
+          {isUnclaimed ? <li>{t('card.claim', { address: `${location.origin}/claim` })}</li> : null}
+        </ul>
+      </section>
+      <div class="actions">
+        <Button icon="print" onClick={() => window.print()}>
+          {t('card.print')}
+        </Button>
+      </div>
+    </>
+  );
+}
