@@ -41,6 +41,7 @@ const SKIP_DASHBOARD_BUILD = {
 const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 const POLYFILLS: Record<string, [string, string]> = {
   'Map.groupBy': [POLYFILLS_FILE, 'groupBy'],
+  'Object.groupBy': [POLYFILLS_FILE, 'groupIntoObject'],
   'Promise.withResolvers': [POLYFILLS_FILE, 'withResolvers'],
 };
 const isExternal = (id: string): boolean => id.startsWith('node:') || builtins.has(id) || id === NATIVE;

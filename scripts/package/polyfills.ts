@@ -12,6 +12,13 @@ export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T, index: number
   return groups;
 }
 
+export function groupIntoObject<T>(
+  items: Iterable<T>,
+  keyOf: (item: T, index: number) => PropertyKey,
+): object {
+  return Object.setPrototypeOf(Object.fromEntries(groupBy(items, keyOf)), null) as object;
+}
+
 export function withResolvers<T>(): Partial<PromiseWithResolvers<T>> {
   const parts: Partial<PromiseWithResolvers<T>> = {};
   parts.promise = new Promise<T>((resolve, reject) => Object.assign(parts, { resolve, reject }));

@@ -259,7 +259,8 @@ it('a program that has only the package writes into the record of that patient, 
   const folders = (process.env['PATH'] ?? '').split(':').filter((folder) => !folder.includes('node_modules'));
   const nodeOfMachine = folders.map((folder) => join(folder, 'node')).find((file) => existsSync(file));
   const program = [nodeOfMachine ?? process.execPath, join(installed, 'records.mjs'), ...words];
-  const { out } = await heard(machines.spawn('north', program, { cwd: scratch, isHeard: true }));
+  const { out, err } = await heard(machines.spawn('north', program, { cwd: scratch, isHeard: true }));
+  expect(err).not.toContain('Error');
   expect(JSON.parse(out)).toMatchObject({ valueQuantity: { value: 71.4 } });
   passed += 1;
 });

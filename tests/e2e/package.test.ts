@@ -131,3 +131,13 @@ describe('the licence notices and the SBOM', () => {
     }
   });
 });
+
+it('has an SDK that calls nothing that Node 20 lacks', () => {
+  const newer = [
+    /\b(?:(?:Object|Map)\.groupBy|Array\.fromAsync|Promise\.(?:withResolvers|try)|Iterator\.from|RegExp\.escape)\(/,
+    /\.(?:keys|values|entries)\(\)\.(?:map|filter|some|every|find|flatMap|reduce|take|drop|toArray)\(/,
+    /\.(?:symmetricDifference|difference|isSubsetOf|isSupersetOf|isDisjointFrom)\(/,
+  ];
+  const lines = read(installed, 'lib/client/index.js').split('\n');
+  expect(lines.filter((line) => newer.some((pattern) => pattern.test(line)))).toEqual([]);
+});
