@@ -6,9 +6,11 @@ import { discloseAmong } from './account/disclosure.ts';
 import { RecordSet, type FhirRepository } from './account/record-set.ts';
 import { isRecordOwner } from './account/resource-view.ts';
 import { runBatch } from './handlers/batch.ts';
-import { isReadEntry, parseRequestBundle } from './handlers/bundle-entries.ts';
+import { isReadEntry, parseEntries, parseRequestBundle } from './handlers/bundle-entries.ts';
 import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
+import { matchOperation } from './handlers/match.ts';
+import { processMessage, withEnvelopeSubjects } from './handlers/message.ts';
 import { isWriteMethod, write } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { fhirError, type FhirError } from './fhir-error.ts';
@@ -110,6 +112,10 @@ export class FhirRouter {
     if (FhirRouter.isPublic(request)) return { status: 200, resource: this.#capability(request) };
     const records = new RecordSet(this.#repository, request);
     if (request.path === '' && method === 'POST') return await this.#bundle(records, request);
+    if (request.path === '$process-message' || request.path === 'Patient/$match') {
+      if (method !== 'POST') throw fhirError(405, 'not-supported', `${request.path} takes POST`);
+      return await (type === 'Patient' ? matchOperation(records, request) : this.#bundle(records, request));
+    }
     if (EXPORT.test(request.path) && (method === 'GET' || method === 'POST'))
       return await this.#exports.start(request);
     if (type === 'bulk' && (method === 'GET' || method === 'DELETE')) return this.#exports.answer(request);
@@ -137,7 +143,12 @@ export class FhirRouter {
 
   async #bundle(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
     const context = { records, request, route: (call: FhirRequest) => this.#route(call) };
-    const { type, entries } = parseRequestBundle(context);
+    const { type, sent } = parseRequestBundle(request);
+    if (type === 'message')
+      return { status: 200, resource: await this.#inTurn(request, () => processMessage(context, sent)) };
+    if (request.path !== '')
+      throw fhirError(400, 'invalid', 'this takes a Bundle of the type message', 'Bundle.type');
+    const entries = parseEntries(context, withEnvelopeSubjects(sent));
     const run = (): Promise<object[]> => (type === 'batch' ? runBatch : runTransaction)(context, entries);
     const entry = await (entries.every(isReadEntry) ? run() : this.#inTurn(request, run));
     return {

@@ -13,12 +13,12 @@ interface SearchParameter {
 
 /** The resource types that the FHIR server supports: those that a patient's record can hold. */
 const RESOURCE_TYPES = `
-  Account AdverseEvent AllergyIntolerance Appointment Binary BodyStructure CarePlan CareTeam Claim
+  Account AdverseEvent AllergyIntolerance Appointment Binary BodyStructure CarePlan CareTeam ChargeItem Claim
   ClaimResponse ClinicalImpression Communication CommunicationRequest Composition Condition Consent Coverage
   DetectedIssue Device DeviceMetric DeviceRequest DeviceUseStatement DiagnosticReport DocumentReference
-  Encounter EpisodeOfCare ExplanationOfBenefit FamilyMemberHistory Flag Goal ImagingStudy Immunization
+  Encounter Endpoint EpisodeOfCare ExplanationOfBenefit FamilyMemberHistory Flag Goal ImagingStudy Immunization
   ImmunizationEvaluation ImmunizationRecommendation List Location Media Medication MedicationAdministration
-  MedicationDispense MedicationRequest MedicationStatement MolecularSequence NutritionOrder Observation
+  MedicationDispense MedicationRequest MedicationStatement MessageHeader MolecularSequence NutritionOrder Observation
   Organization Patient Practitioner PractitionerRole Procedure Provenance QuestionnaireResponse RelatedPerson
   RequestGroup ResearchSubject RiskAssessment ServiceRequest Specimen Substance SupplyDelivery SupplyRequest
   Task VisionPrescription

@@ -7,12 +7,14 @@ import { searchParametersFor } from '../search/parameters.ts';
 const SUBJECT_PATHS: ReadonlyMap<string, string> = new Map([
   ['AdverseEvent', 'subject'],
   ['Binary', 'securityContext'],
+  ['MessageHeader', 'focus'],
   ['SupplyRequest', 'deliverTo'],
 ]);
 
 const SHARED_TYPES: ReadonlySet<string> = new Set([
   'Device',
   'DeviceMetric',
+  'Endpoint',
   'Location',
   'Medication',
   'Organization',
@@ -25,7 +27,8 @@ export const subjectPathOf = (type: string): string | undefined =>
   SUBJECT_PATHS.get(type) ?? searchParametersFor(type).get('patient')?.paths[0];
 
 /** Whether the subject element lists others beside the patient. */
-export const hasSeveralSubjects = (type: string): boolean => type === 'Appointment' || type === 'Provenance';
+export const hasSeveralSubjects = (type: string): boolean =>
+  ['Appointment', 'MessageHeader', 'Provenance'].includes(type);
 
 export function subjectReferences(resource: Resource): JsonObject[] {
   const path = subjectPathOf(resource.resourceType);

@@ -154,7 +154,7 @@ function rankOf(entry: BundleEntry): number {
   if (entry.call.method === 'DELETE') return 0;
   if (type === 'Patient') return 1;
   if (type === 'Encounter') return 2;
-  if (type === 'Provenance') return 4;
+  if (type === 'Provenance' || type === 'MessageHeader') return 4;
   if (type === 'PractitionerRole') return 5;
   return isSharedType(type) || type === 'Binary' ? 6 : 3;
 }

@@ -28,20 +28,27 @@ export interface BundleContext {
   readonly route: (call: FhirRequest) => Promise<FhirResponse>;
 }
 
-export function parseRequestBundle({ records, request }: BundleContext): {
-  type: 'batch' | 'transaction';
-  entries: BundleEntry[];
+const BUNDLE_TYPES = ['batch', 'transaction', 'message'] as const;
+
+export function parseRequestBundle({ body }: FhirRequest): {
+  type: (typeof BUNDLE_TYPES)[number];
+  sent: readonly unknown[];
 } {
-  const { resourceType, type, entry = [] } = parseObjectBody(request.body);
-  if (resourceType !== 'Bundle' || (type !== 'transaction' && type !== 'batch') || !Array.isArray(entry))
+  const { resourceType, type: asked, entry = [] } = parseObjectBody(body);
+  const type = BUNDLE_TYPES.find((one) => one === asked);
+  if (resourceType !== 'Bundle' || type === undefined || !Array.isArray(entry))
     throw fhirError(
       400,
       'invalid',
-      'POST here takes a Bundle of the type transaction or batch',
+      'POST here takes a Bundle of the type transaction, batch or message',
       'Bundle.type',
     );
   if (entry.length > ENTRIES_MAX) throw fhirError(413, 'too-costly', `at most ${ENTRIES_MAX} entries`);
-  const entries = entry.map((one: unknown, i): BundleEntry => {
+  return { type, sent: entry };
+}
+
+export function parseEntries({ records, request }: BundleContext, sent: readonly unknown[]): BundleEntry[] {
+  return sent.map((one, i): BundleEntry => {
     const { request: asked, resource: value, fullUrl } = isObject(one) ? one : {};
     const { method, url, ifMatch, ifNoneMatch, ifNoneExist } = isObject(asked) ? asked : {};
     const place = `Bundle.entry[${i}]`;
@@ -69,7 +76,6 @@ export function parseRequestBundle({ records, request }: BundleContext): {
       fullUrls: typeof fullUrl === 'string' ? [fullUrl] : [],
     };
   });
-  return { type, entries };
 }
 
 export const isReadEntry = ({ call }: BundleEntry): boolean =>

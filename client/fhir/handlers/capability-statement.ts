@@ -61,7 +61,13 @@ export function capabilityStatement(
           { code: 'batch' },
           ...(isRead ? [{ code: 'history-system' }, { code: 'search-system' }] : []),
         ],
-        ...(isRead ? { operation: [exportOf('')] } : {}),
+        operation: [
+          ...(isRead ? [exportOf('')] : []),
+          {
+            name: 'process-message',
+            definition: 'http://hl7.org/fhir/OperationDefinition/MessageHeader-process-message',
+          },
+        ],
       },
     ],
   };
@@ -117,6 +123,7 @@ function resourceOf(type: string, most: AccessScopes): object {
         ? [
             { name: 'everything', definition: 'http://hl7.org/fhir/OperationDefinition/Patient-everything' },
             exportOf('patient-'),
+            { name: 'match', definition: 'http://hl7.org/fhir/OperationDefinition/Patient-match' },
             { name: 'summary', definition: 'http://hl7.org/fhir/uv/ips/OperationDefinition/summary' },
           ]
         : []),

@@ -199,6 +199,8 @@ const TYPES: Readonly<Record<string, Members>> = {
   Organization: { kind: 'other', names: 'name type', details: 'type telecom' },
   Location: { kind: 'other', names: 'name type description', details: 'address' },
   Provenance: { kind: 'other', names: 'activity reason', details: 'agent.who', times: 'occurred recorded' },
+  MessageHeader: { kind: 'other', names: 'eventCoding eventUri', details: 'source.name' },
+  Endpoint: { kind: 'other', names: 'name connectionType', details: 'address' },
   AuditEvent: { kind: 'other', names: 'type', details: 'outcomeDesc agent.who', times: 'period recorded' },
   Task: {
     kind: 'order',

@@ -1,0 +1,205 @@
+/** Messages, as converters of HL7 v2 produce them: http://hl7.org/fhir/R4/messaging.html */
+import { hash, randomUUID } from 'node:crypto';
+import {
+  at,
+  elementsOf,
+  isObject,
+  objectsOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
+import { PatientNumbers } from '../account/patient-matching.ts';
+import { hasSeveralSubjects, subjectReferences } from '../account/subjects.ts';
+import { fhirError, operationOutcome } from '../fhir-error.ts';
+import { canonicalJson, mapReferences } from '../format/exact-json.ts';
+import { normalizeLists } from '../format/structure.ts';
+import { conditionMatches } from '../write/conditions.ts';
+import { requireValidResource } from '../write/resource-draft.ts';
+import { parseEntries, parseWriteEntry, type BundleContext, type BundleEntry } from './bundle-entries.ts';
+import { runTransaction } from './transaction.ts';
+
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
+/** Events of HL7 table 0003 that merge, link, move, renumber or delete. Storing their resources would not carry them out. */
+const UNSUPPORTED_EVENT = /^A(?:18|2[349]|3[045679]|4\d|5[01])$/;
+
+const resourceOf = (entry: unknown): Resource => (objectsOf(at(entry, 'resource'))[0] ?? {}) as Resource;
+
+/**
+ * A MessageHeader, and a Provenance of the message itself, often name nobody. They gain a reference to the message's patient,
+ * so that they are stored in her record. Other entries, and Bundles without a MessageHeader, are unchanged.
+ */
+export function withEnvelopeSubjects(entries: readonly unknown[]): readonly unknown[] {
+  if (resourceOf(entries[0]).resourceType !== 'MessageHeader') return entries;
+  const patients = patientReferences(entries);
+  const isEnvelope = ({ reference }: JsonObject): boolean =>
+    reference !== undefined &&
+    (reference === at(entries[0], 'fullUrl') || /^(?:Bundle|MessageHeader)\//.test(textOf(reference) ?? ''));
+  return entries.map((entry, i) => {
+    const resource = resourceOf(entry);
+    if (!isObject(entry) || patients.length !== 1 || (i > 0 && resource.resourceType !== 'Provenance'))
+      return entry;
+    const element = i === 0 ? 'focus' : 'target';
+    const named = objectsOf(resource[element]);
+    return named.every(isEnvelope)
+      ? { ...entry, resource: { ...resource, [element]: [...named, ...patients] } }
+      : entry;
+  });
+}
+
+/** One reference for each patient whom the entries describe or are about. */
+function patientReferences(entries: readonly unknown[]): JsonObject[] {
+  const described: JsonObject[] = [];
+  const names = new Set<unknown>();
+  for (const entry of entries.filter((one) => resourceOf(one).resourceType === 'Patient')) {
+    const id = textOf(resourceOf(entry)['id']);
+    const own = [id && `Patient/${id}`, at(entry, 'fullUrl')].filter(Boolean);
+    for (const name of own) names.add(name);
+    described.push({ reference: own[0] });
+  }
+  const subjects = entries
+    .map(resourceOf)
+    .filter(({ resourceType }) => !hasSeveralSubjects(resourceType))
+    .flatMap(subjectReferences)
+    .filter(({ reference }) => !names.has(reference))
+    .map(({ reference, identifier }) => (reference === undefined ? { identifier } : { reference }));
+  return [...described, ...new Map(subjects.map((one) => [canonicalJson(one), one])).values()];
+}
+
+/** Stores a message's resources as one transaction. The caller holds the write lock. @returns the response message */
+export async function processMessage(context: BundleContext, sent: readonly unknown[]): Promise<Resource> {
+  const { records, request } = context;
+  if (request.query.get('async') === 'true')
+    throw fhirError(400, 'not-supported', 'messages are processed synchronously', 'async');
+  request.access.require('MessageHeader', 'c', 'u');
+  const place = 'Bundle.entry[0].resource';
+  const header = requireValidResource(normalizeLists(resourceOf(sent[0])), 'MessageHeader', place);
+  const event = /(?:^|[_^])(A\d\d)\b/.exec(textOf(at(header, 'eventCoding', 'code')) ?? '')?.[1];
+  if (UNSUPPORTED_EVENT.test(event ?? ''))
+    throw fhirError(
+      422,
+      'not-supported',
+      `a FHIR message cannot carry out the event ${event}`,
+      `${place}.event`,
+    );
+  if (sent.some((entry) => textOf(at(entry, 'fullUrl') ?? at(entry, 'resource', 'id')) === undefined))
+    throw fhirError(400, 'required', 'each entry of a message needs a fullUrl', 'Bundle.entry.fullUrl');
+  const [patient, ...others] = patientReferences(sent);
+  if (patient === undefined || others.length > 0)
+    throw fhirError(
+      422,
+      'processing',
+      'a message must be about one patient, and refer to her in one way',
+      'Bundle.entry',
+    );
+
+  const id = `message-${hash('sha256', canonicalJson(sent.map(resourceOf))).slice(0, 40)}`;
+  const respond = (note: string): Resource =>
+    responseMessage(header, textOf(header['id']) ?? id, request.publicBase, note);
+  // A replayed feed must not undo the corrections that followed this message.
+  if ((await records.find('MessageHeader', id)) !== undefined)
+    return respond('this message was processed before');
+
+  const numbers = new PatientNumbers(records.repository.numberSystems);
+  const requests = objectsOf(withEnvelopeSubjects(sent)).map((entry) => ({
+    request: requestFor(resourceOf(entry), numbers, event !== undefined),
+    ...entry,
+  }));
+  const entries: BundleEntry[] = [];
+  for (const entry of parseEntries(context, requests).slice(1))
+    entries.push(
+      entry.call.method === 'PUT' && entry.call.query.size > 0 ? await asUpdate(context, entry) : entry,
+    );
+  const answers = await runTransaction(context, entries);
+
+  // The header is stored last, because it marks the message as processed.
+  const stored = new Map<string, string | undefined>();
+  for (const [i, { fullUrls, value }] of entries.entries())
+    for (const name of [...fullUrls, `${textOf(at(value, 'resourceType'))}/${textOf(at(value, 'id'))}`])
+      stored.set(name, textOf(at(answers[i], 'fullUrl')));
+  const focus = objectsOf(header['focus']);
+  const hasPatient = focus.some(({ reference }) => reference === patient['reference']);
+  const resource = mapReferences(
+    { ...header, id, focus: hasPatient ? focus : [...focus, patient] },
+    (to) => stored.get(to) ?? to,
+  );
+  await runTransaction(
+    context,
+    parseEntries(context, [{ resource, request: { method: 'PUT', url: `MessageHeader/${id}` } }]),
+  );
+  return respond(
+    event === undefined ? 'stored; only an ADT event changes a known Patient or Encounter' : 'stored',
+  );
+}
+
+/** Entries of a message carry no request. Only a UUID is trusted as an id, because `1` may be local to the message. */
+function requestFor(resource: Resource, numbers: PatientNumbers, isAdt: boolean): object {
+  const { resourceType: type, identifier } = resource;
+  const id = textOf(resource['id']) ?? '';
+  const visits = objectsOf(identifier).filter(({ system, value }) => textOf(system) && textOf(value));
+  const known = type === 'Patient' ? numbers.of(resource) : type === 'Encounter' ? visits : [];
+  if (known.length === 0)
+    return UUID.test(id) && (isAdt || type !== 'Patient')
+      ? { method: 'PUT', url: `${type}/${id}` }
+      : { method: 'POST', url: type };
+  const tokens = known.map(({ system, value }) => encodeURIComponent(`${escaped(system)}|${escaped(value)}`));
+  // Any of a patient's numbers identifies her, but visits can share one, such as an account number.
+  const condition = `identifier=${tokens.join(type === 'Patient' ? ',' : '&identifier=')}`;
+  return isAdt
+    ? { method: 'PUT', url: `${type}?${condition}` }
+    : { method: 'POST', url: type, ifNoneExist: condition };
+}
+
+/** A message says only what its sender knows, so an update keeps other elements, and the numbers of other systems. */
+async function asUpdate({ records }: BundleContext, entry: BundleEntry): Promise<BundleEntry> {
+  const { type, condition } = parseWriteEntry(entry);
+  const { id, ...sent } = objectsOf(entry.value)[0] ?? {};
+  const [match] = condition === undefined ? [] : await conditionMatches(records, condition);
+  const choices = [...(elementsOf(type) ?? [])].flatMap(([name, element]) =>
+    element.type === '[x]' ? name : [],
+  );
+  const elementOf = (name: string): string => choices.find((choice) => name.startsWith(choice)) ?? name;
+  const replaced = new Set(['id', 'text', ...Object.keys(sent).map(elementOf)]);
+  const kept = Object.entries(match?.resource ?? {}).filter(([name]) => !replaced.has(elementOf(name)));
+  const own = objectsOf(sent['identifier']);
+  const others = objectsOf(match?.resource['identifier']).filter(
+    ({ system }) => !own.some((one) => one['system'] === system),
+  );
+  return {
+    ...entry,
+    value: {
+      ...Object.fromEntries(kept),
+      ...sent,
+      ...(others.length > 0 && { identifier: [...own, ...others] }),
+    },
+    fullUrls: typeof id === 'string' ? [...entry.fullUrls, `${type}/${id}`] : entry.fullUrls,
+  };
+}
+
+const escaped = (text: unknown): string => (textOf(text) ?? '').toWellFormed().replaceAll(/[\\|,$]/g, '\\$&');
+
+function responseMessage(
+  { eventCoding, eventUri }: Resource,
+  identifier: string,
+  endpoint: string,
+  diagnostics: string,
+): Resource {
+  const outcome = {
+    ...operationOutcome([{ severity: 'information', code: 'informational', diagnostics }]),
+    id: randomUUID(),
+  };
+  const header = {
+    resourceType: 'MessageHeader',
+    id: randomUUID(),
+    ...(eventCoding === undefined ? { eventUri } : { eventCoding }),
+    source: { endpoint },
+    response: { identifier, code: 'ok', details: { reference: `urn:uuid:${outcome.id}` } },
+  };
+  return {
+    resourceType: 'Bundle',
+    id: randomUUID(),
+    type: 'message',
+    timestamp: new Date().toISOString(),
+    entry: [header, outcome].map((resource) => ({ fullUrl: `urn:uuid:${resource.id}`, resource })),
+  };
+}

@@ -1,0 +1,223 @@
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '#client/clinical';
+import { PatientNumbers } from '../../../../client/fhir/account/patient-matching.ts';
+import { validateStructure } from '../../../../client/fhir/format/structure.ts';
+import { gradeMatch } from '../../../../client/fhir/handlers/match-grade.ts';
+import { responseEntries, responseResources } from '../router-fixture.ts';
+import {
+  createFhirClient,
+  entryStatuses,
+  mrn,
+  openWard,
+  person,
+  putEntry,
+  result,
+  to,
+  type SentResource,
+  type Ward,
+} from '../ward.ts';
+
+let ward: Ward;
+beforeAll(async () => {
+  ward = await openWard();
+});
+afterAll(() => ward.router.close());
+
+describe('Patient/$match', () => {
+  const match = (resource: object, ...more: object[]) =>
+    ward.call('POST', 'Patient/$match', {
+      body: { resourceType: 'Parameters', parameter: [{ name: 'resource', resource }, ...more] },
+    });
+  const grades = async (...args: Parameters<typeof match>) =>
+    responseEntries(await match(...args)).map((entry) =>
+      [at(entry, 'resource', 'name', 'given') ?? 'warning', at(entry, 'search', 'extension', 'valueCode')]
+        .flat()
+        .join(' ')
+        .trim(),
+    );
+  const unnumbered = { identifier: undefined };
+
+  it.each([
+    ['her number and details', person('Ann'), ['Ann certain', 'Ben possible']],
+    ['her number alone', { resourceType: 'Patient', identifier: [mrn('Ann')] }, ['Ann certain']],
+    ['her details alone', person('ÁNN', unnumbered), ['Ann probable', 'Ben possible']],
+    ['a new family name', person('Ann', { name: [{ family: 'Berg', given: ['Ann'] }] }), ['Ann probable']],
+    ['a mistyped name', person('Anne', unnumbered), ['Ann possible', 'Ben possible']],
+    ["her twin's number", person('Ann', { identifier: [mrn('Ben')] }), ['Ann possible', 'Ben possible']],
+    ["her mother's date of birth", person('Ann', { birthDate: '1990-05-06' }), ['Ann possible']],
+    ['a stranger', person('Zoe', { birthDate: '1950-01-01' }), []],
+  ])('grades a twin by %s', async (_, patient, expected) => {
+    expect(await grades(patient)).toEqual(expected);
+  });
+
+  it('is never certain of a sibling, whatever numbers they share', () => {
+    const context = { numbers: new PatientNumbers(['urn:mrn']), isUnique: true };
+    const twin = (given: string, more = {}) => person(given, { identifier: [mrn('1')], ...more });
+    const names = fc.uniqueArray(fc.stringMatching(/^[abc]{2,4}$/), { minLength: 2, maxLength: 2 });
+    fc.assert(
+      fc.property(names, fc.constantFrom('', 'Maria '), ([a, b], first) => {
+        expect(gradeMatch(twin(first + a), twin(first + a), context)?.grade).toBe('certain');
+        expect(gradeMatch(twin(first + a), twin(first + b), context)?.grade).toBe('possible');
+      }),
+    );
+    const [older, younger] = [1, 2].map((order) => twin('Baby', { multipleBirthInteger: order }));
+    expect(gradeMatch(older!, younger!, context)?.grade).toBe('possible');
+  });
+
+  it('limits the answer, and says when count hides a candidate', async () => {
+    const onlyCertain = { name: 'onlyCertainMatches', valueBoolean: true };
+    expect(await grades(person('Ann'), onlyCertain)).toEqual(['Ann certain']);
+    expect(
+      await grades({ resourceType: 'Patient', identifier: [mrn('Ann'), mrn('Ben')] }, onlyCertain),
+    ).toEqual([]);
+    expect(await grades(person('Ann'), { name: 'count', valueInteger: 1 })).toEqual([
+      'Ann certain',
+      'warning',
+    ]);
+  });
+
+  it('keeps to the scopes and the patient of the token', async () => {
+    const body = person('Ann');
+    expect((await ward.call('POST', 'Patient/$match', { body, scopes: 'system/Patient.r' })).status).toBe(
+      403,
+    );
+    const confined = await createFhirClient(ward.router, ward.b).call('POST', 'Patient/$match', { body });
+    expect(responseResources(confined).map(({ id }) => `Patient/${id}`)).toEqual([ward.b]);
+  });
+
+  it('refuses what it cannot compare, and survives any value', async () => {
+    for (const patient of [
+      { resourceType: 'Patient', gender: 'female' },
+      person('Ann', { birthDate: '2.2.2020' }),
+      {},
+    ])
+      expect((await match(patient)).status).toBe(400);
+    expect((await match(person('Ann'), { name: 'onlyCertain', valueBoolean: true })).status).toBe(400);
+    const element = fc.constantFrom('name', 'identifier', 'birthDate', 'telecom', 'address', 'gender');
+    await fc.assert(
+      fc.asyncProperty(element, fc.jsonValue(), async (name, value) => {
+        expect([200, 400]).toContain((await match(person('Ann', { [name]: value }))).status);
+      }),
+      { numRuns: 25 },
+    );
+  });
+});
+
+const header = (id: string, code = 'R01'): SentResource => ({
+  resourceType: 'MessageHeader',
+  id,
+  eventCoding: { system: 'http://terminology.hl7.org/CodeSystem/v2-0003', code },
+  source: { endpoint: 'urn:laboratory' },
+});
+const send = (...resources: SentResource[]) =>
+  ward.call('POST', '$process-message', {
+    body: {
+      resourceType: 'Bundle',
+      type: 'message',
+      entry: resources.map((resource) => ({ fullUrl: `urn:uuid:${crypto.randomUUID()}`, resource })),
+    },
+  });
+
+describe('messages', () => {
+  it("files a converted batch's header and provenance with its patient only", async () => {
+    const provenance = {
+      resourceType: 'Provenance',
+      id: 'v1',
+      target: [to('Bundle/b1')],
+      recorded: '2026-01-01T00:00:00Z',
+      agent: [{ who: { display: 'Laboratory' } }],
+    };
+    const entries = [
+      header('h1'),
+      provenance,
+      person('Ann', { id: 'p1' }),
+      result('Patient/p1', 'Na', { id: 'o1' }),
+    ];
+    expect(entryStatuses(await ward.batch(...entries.map(putEntry)))).toEqual([201, 201, 200, 201]);
+    expect(await ward.total(`${ward.a}/$everything?_type=MessageHeader,Provenance`)).toBe(2);
+    expect(await ward.total(`${ward.b}/$everything?_type=MessageHeader,Provenance`)).toBe(0);
+  });
+
+  it('does not let a replay undo a correction, or a local id replace another result', async () => {
+    const id = '0d9f6c1e-1111-4222-8333-444455556666';
+    const message = (name: string, valueString: string) =>
+      send(
+        header(name),
+        person('Ben', { id: '1' }),
+        result('Patient/1', 'K', { id, valueString }),
+        result('Patient/1', name, { id: '2' }),
+      );
+    const { body } = await message('m1', '6.9');
+    expect(body.entry?.[0]?.resource).toMatchObject({ response: { identifier: 'm1', code: 'ok' } });
+    expect(responseResources({ body }).flatMap((one) => validateStructure({ ...one }))).toEqual([]);
+    await message('m2', '4.1');
+    expect((await message('m1', '6.9')).status).toBe(200);
+    expect((await ward.get(`Observation/${id}`)).body).toMatchObject({
+      valueString: '4.1',
+      subject: to(ward.b),
+    });
+    expect(await ward.total(`Observation?patient=${ward.b}`)).toBe(3);
+  });
+
+  it('updates the patient and her visit from ADT, and keeps what the sender does not know', async () => {
+    const identifier = [mrn('Ben'), { system: 'urn:national', value: '7' }];
+    await ward.put(person('Ben', { identifier, gender: 'male' }), 'Patient?identifier=urn:mrn|Ben');
+    for (const [code, status] of [
+      ['A01', 'in-progress'],
+      ['A03', 'finished'],
+    ] as const) {
+      const visit = {
+        resourceType: 'Encounter',
+        id: '1',
+        identifier: [{ system: 'urn:visit', value: 'a|1,2' }],
+        status,
+        class: { code: 'IMP' },
+        subject: to('Patient/1'),
+      };
+      expect(
+        await send(header(code, code), person('Ben', { id: '1', address: [{ city: code }] }), visit),
+      ).toMatchObject({ status: 200 });
+    }
+    expect((await ward.get(ward.b)).body).toMatchObject({
+      identifier,
+      gender: 'male',
+      address: [{ city: 'A03' }],
+    });
+    expect(responseResources(await ward.get(`Encounter?patient=${ward.b}`))).toMatchObject([
+      { status: 'finished' },
+    ]);
+  });
+
+  it('stores nothing of a merge, or of a message about several patients or an unknown one', async () => {
+    const before = await ward.total('_history');
+    for (const message of [
+      [header('x', 'A40'), person('Ann')],
+      [header('x'), result(ward.a, 'K'), result(ward.b, 'K')],
+      [header('x'), result('Patient/nobody', 'K')],
+    ])
+      expect((await send(...message)).status).toBe(422);
+    expect((await send(result(ward.a, 'K'))).status).toBe(400);
+    expect(await ward.total('_history')).toBe(before);
+  });
+});
+
+it('copies an Endpoint into the record of each study that refers to it', async () => {
+  await ward.put({
+    resourceType: 'Endpoint',
+    id: 'pacs',
+    status: 'active',
+    connectionType: { code: 'dicom-wado-rs' },
+    payloadType: [{ text: 'DICOM' }],
+    address: 'https://pacs.example/wado',
+  });
+  await ward.create({
+    resourceType: 'ImagingStudy',
+    status: 'available',
+    subject: to(ward.a),
+    endpoint: [to('Endpoint/pacs')],
+  });
+  const found = await ward.get(`ImagingStudy?patient=${ward.a}&_include=ImagingStudy:endpoint`);
+  expect(responseResources(found).at(-1)).toMatchObject({ address: 'https://pacs.example/wado' });
+  expect(await ward.total(`${ward.b}/$everything?_type=Endpoint`)).toBe(0);
+});
