@@ -18,6 +18,7 @@ import { explainErrorCode } from './errors/guide.ts';
 import { explainCommand } from './commands/explain.ts';
 import { exportCommand } from './commands/export/command.ts';
 import { fhirCommand } from './commands/fhir/command.ts';
+import { pullCommand } from './commands/fhir/pull.ts';
 import { gatewayCommand } from './commands/gateway.ts';
 import { genesisCommand } from './commands/genesis.ts';
 import { importCommand } from './commands/import/command.ts';
@@ -83,7 +84,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         lostCommand,
         outboxCommand,
       ),
-      ...inGroup('Connect other systems:', gatewayCommand, fhirCommand),
+      ...inGroup('Connect other systems:', gatewayCommand, fhirCommand, pullCommand),
       ...inGroup(
         'Learn and get help:',
         devnetCommand,

@@ -122,6 +122,7 @@ export {
 } from './import/file-people.ts';
 export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
 export { readEntryOrigin } from './identity/entry-origin.ts';
+export { readByteLines } from './import/streams/byte-lines.ts';
 export { shareBirthDate } from './identity/people.ts';
 export { isGloballyUnique, parseReference, referencesIn } from './identity/reference.ts';
 export { compactJson } from './json-bytes.ts';

@@ -6,6 +6,15 @@ export { FhirError } from './fhir-error.ts';
 export { parseRegisteredClients } from './auth/registered-clients.ts';
 export { PatientRegistration, type RegisteredPatient } from './account/patient-registration.ts';
 export { SharedStore } from './account/shared-store.ts';
+export {
+  backendServicesToken,
+  parseClientKey,
+  publicKeySet,
+  type ClientKey,
+} from './pull/backend-services.ts';
+export { pullExport, type PullResult } from './pull/pull.ts';
+export { PULL_PROBLEMS, PullState, type PullProblem } from './pull/pull-state.ts';
+export { RemoteServer, type TokenSource } from './pull/remote-server.ts';
 export { FhirRouter, type FhirRouterInit } from './router.ts';
 export { FhirServer } from './server.ts';
 export type { StaffPage, StaffVisit } from './auth/staff-page.ts';

@@ -1,0 +1,77 @@
+/** Downloads the files that a pulled resource links to, because nobody who reads the record can sign in at the source. */
+import { isObject, textOf, type Resource } from '#client/clinical';
+import { valuesAtPath } from '../search/element-values.ts';
+import { PullError, readBytes, readJson, type RemoteServer } from './remote-server.ts';
+
+const ATTACHMENT_PATHS = [
+  'content.attachment',
+  'presentedForm',
+  'content',
+  'sourceAttachment',
+  'payload.contentAttachment',
+];
+/** Limits for one resource. */
+const ATTACHMENTS_MAX = 64;
+const ATTACHMENT_BYTES_MAX = 16 * 1024 * 1024;
+
+interface Downloads {
+  /** Base64 content by address. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly failure: string | undefined;
+}
+
+/** Replaces each attachment's link with its content, in place. A link that fails is kept. */
+export async function inlineAttachments(
+  resource: Resource,
+  source: RemoteServer,
+  isAnonymous: boolean,
+): Promise<Downloads> {
+  const files = new Map<string, string>();
+  let failure: string | undefined;
+  let bytesLeft = ATTACHMENT_BYTES_MAX;
+  const attachments: Record<string, unknown>[] = ATTACHMENT_PATHS.flatMap((path) =>
+    valuesAtPath(resource, path),
+  ).filter(isObject);
+  for (const [i, attachment] of attachments.entries()) {
+    const url = textOf(attachment['url']);
+    if (url === undefined || 'data' in attachment || /^(?:#|data:)/.test(url)) continue;
+    try {
+      if (i >= ATTACHMENTS_MAX) throw new PullError(`it has more than ${ATTACHMENTS_MAX} files`);
+      const response = await source.request(url, { headers: { accept: '*/*' }, isAnonymous, attemptsMax: 3 });
+      const { bytes, contentType } = await readFile(response, bytesLeft);
+      const data = bytes.toString('base64');
+      bytesLeft -= bytes.length;
+      files.set(url, data);
+      attachment['data'] = data;
+      attachment['contentType'] ??= contentType;
+      delete attachment['url'];
+    } catch (error) {
+      if (!(error instanceof PullError || error instanceof TypeError)) throw error;
+      failure = error instanceof PullError ? error.message : 'the download broke off';
+    }
+  }
+  return { files, failure };
+}
+
+/** A server may answer with the file itself, or with a Binary that holds it. */
+async function readFile(
+  response: Response,
+  bytesMax: number,
+): Promise<{ bytes: Buffer; contentType: string }> {
+  if (response.status !== 200) {
+    await response.body?.cancel();
+    throw new PullError(`the source answered ${response.status}`);
+  }
+  const contentType = response.headers.get('content-type') ?? 'application/octet-stream';
+  const bytes = await readBytes(response, bytesMax);
+  const json = contentType.includes('json') ? await readJson(new Response(new Uint8Array(bytes))) : {};
+  const file =
+    json['resourceType'] === 'Binary'
+      ? {
+          bytes: Buffer.from(textOf(json['data']) ?? '', 'base64'),
+          contentType: textOf(json['contentType']) ?? contentType,
+        }
+      : { bytes, contentType };
+  if (file.bytes.length === 0) throw new PullError('the file is empty');
+  return file;
+}

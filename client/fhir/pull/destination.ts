@@ -1,0 +1,75 @@
+/** The server that a pull writes to. Using its API keeps its lock, its checks and its audit lines in force. */
+import { at, objectsOf, textOf, type Resource } from '#client/clinical';
+import { describeRefusal, PullError, readJson, type RemoteServer } from './remote-server.ts';
+
+interface Outcome {
+  readonly status: number;
+  readonly detail: string;
+}
+
+export class Destination {
+  readonly #server: RemoteServer;
+
+  constructor(server: RemoteServer) {
+    this.#server = server;
+  }
+
+  /** @returns `Patient/id` if exactly one patient is certainly this person */
+  async match(patient: Resource): Promise<string | undefined> {
+    const { resourceType, identifier, name, birthDate, gender, multipleBirthInteger } = patient;
+    const response = await this.#post('Patient/$match', {
+      resourceType: 'Parameters',
+      parameter: [
+        {
+          name: 'resource',
+          resource: { resourceType, identifier, name, birthDate, gender, multipleBirthInteger },
+        },
+        { name: 'onlyCertainMatches', valueBoolean: true },
+      ],
+    });
+    const body = await readJson(response);
+    // The Patient says too little to match.
+    if (response.status === 400) return undefined;
+    if (body['resourceType'] !== 'Bundle') throw this.#refusal(response, body);
+    const [match, ...others] = objectsOf(body['entry']).filter(
+      (entry) => at(entry, 'search', 'mode') === 'match',
+    );
+    const isCertain = objectsOf(at(match, 'search', 'extension')).some(
+      ({ valueCode }) => valueCode === 'certain',
+    );
+    return isCertain && others.length === 0 ? `Patient/${textOf(at(match, 'resource', 'id'))}` : undefined;
+  }
+
+  /** Sends a batch, and returns the outcome of each entry. */
+  async write(entry: readonly object[]): Promise<Outcome[]> {
+    const response = await this.#post('', { resourceType: 'Bundle', type: 'batch', entry });
+    const body = await readJson(response);
+    const answers = objectsOf(body['entry']);
+    if (body['type'] !== 'batch-response' || answers.length !== entry.length)
+      throw this.#refusal(response, body);
+    return answers.map((answer) => {
+      const status = Number.parseInt(textOf(at(answer, 'response', 'status')) ?? '', 10);
+      const detail = describeRefusal(status, at(answer, 'response', 'outcome'));
+      return { status, detail: detail.replaceAll(/Bundle\.entry\[\d+\]\./g, '') };
+    });
+  }
+
+  /** @returns why the resource may still be in the patient's record, or undefined if it is gone */
+  async withdraw(key: string, patient: string): Promise<string | undefined> {
+    const response = await this.#server.request(key, { method: 'DELETE' });
+    const body = await readJson(response);
+    if (response.ok) return undefined;
+    if (response.status !== 404) return describeRefusal(response.status, body);
+    const { ok } = await this.#server.request(patient, { method: 'HEAD' });
+    return ok ? undefined : 'the server does not serve this patient at present';
+  }
+
+  #post(path: string, resource: object): Promise<Response> {
+    const headers = { 'content-type': 'application/fhir+json', prefer: 'return=minimal' };
+    return this.#server.request(path, { method: 'POST', headers, body: () => JSON.stringify(resource) });
+  }
+
+  #refusal({ status }: Response, body: unknown): PullError {
+    return new PullError(`${this.#server.base} refused the pull (${describeRefusal(status, body)})`);
+  }
+}

@@ -1,0 +1,146 @@
+/** The memory of a recurring pull. It holds ids, hashes and times, but no names and no clinical content. */
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import { PullError } from './remote-server.ts';
+
+const SCHEMA = `
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = FULL;
+  CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS copies (key TEXT PRIMARY KEY, local TEXT, subject TEXT, patient TEXT, digest TEXT) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS withdrawals (local TEXT PRIMARY KEY, key TEXT, patient TEXT) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS problems (item TEXT PRIMARY KEY, reason TEXT, detail TEXT, run INTEGER) WITHOUT ROWID;`;
+
+export const PULL_PROBLEMS = {
+  'unmatched-patient': 'patients without a certain match here',
+  'of-unmatched-patient': 'resources of patients who are not matched',
+  'needs-full-pull': 'patients whose match has changed, so that their earlier records need --full',
+  'no-patient': 'resources that do not refer to exactly one patient',
+  unsupported: 'resources of a type that is not stored',
+  refused: 'resources that our server refused',
+  attachment: 'resources that were stored without an attached file',
+  'not-withdrawn': 'copies that should be withdrawn, but are still here',
+  unreadable: 'lines or files that could not be read',
+  'source-error': 'errors and warnings from the source',
+} as const;
+
+export interface PullProblem {
+  /** `Type/id` at the source, or a place in an export. */
+  readonly item: string;
+  readonly reason: keyof typeof PULL_PROBLEMS;
+  readonly detail: string;
+}
+
+/** Where a resource of the source is stored here. */
+export interface Copy {
+  /** `Type/id` at the source. */
+  readonly key: string;
+  /** `Type/id` here. */
+  readonly local: string;
+  /** `Patient/id` at the source, and here. Both are empty for a shared resource. */
+  readonly subject: string;
+  readonly patient: string;
+  /** Hash of the stored content; empty until our server has confirmed a write. */
+  readonly digest: string;
+}
+
+type Withdrawal = Pick<Copy, 'key' | 'local' | 'patient'>;
+type Setting = 'feed' | 'run' | 'since' | 'full-export' | 'incremental-export';
+
+/** Changes are durable after `commit` or `close`. */
+export class PullState {
+  readonly #database: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+
+  /** @param feed describes what is pulled, and where to. A state is valid for one feed only. */
+  constructor(file: string, feed: string) {
+    this.#database = new DatabaseSync(file);
+    this.#database.exec(`${SCHEMA} BEGIN`);
+    const isUsed = this.get('since') !== undefined || this.#sql('SELECT 1 FROM copies').get() !== undefined;
+    const earlier = this.get('feed');
+    if (earlier === feed) return;
+    if (isUsed) {
+      this.close();
+      throw new PullError(`--state belongs to another pull (${earlier}): give each its own directory`);
+    }
+    this.set('feed', feed);
+    this.set('full-export', undefined);
+  }
+
+  get(name: Setting): string | undefined {
+    return this.#sql('SELECT value FROM settings WHERE name = ?').get(name)?.['value']?.toString();
+  }
+
+  set(name: Setting, value: string | undefined): void {
+    this.#sql('REPLACE INTO settings VALUES (?, ?)').run(name, value ?? null);
+    this.commit();
+  }
+
+  copyOf(key: string): Copy | undefined {
+    return this.#sql('SELECT * FROM copies WHERE key = ?').get(key) as Copy | undefined;
+  }
+
+  remember({ key, local, subject, patient, digest }: Copy): void {
+    this.#sql('REPLACE INTO copies VALUES (?, ?, ?, ?, ?)').run(key, local, subject, patient, digest);
+  }
+
+  forget(key: string): void {
+    this.#sql('DELETE FROM copies WHERE key = ?').run(key);
+  }
+
+  /** The source reports a deletion only once, so it stays queued until our server has taken it. */
+  queueWithdrawal({ key, local, patient }: Copy): void {
+    this.#sql('REPLACE INTO withdrawals VALUES (?, ?, ?)').run(local, key, patient);
+    this.forget(key);
+  }
+
+  nextWithdrawal(after = ''): Withdrawal | undefined {
+    return this.#sql('SELECT * FROM withdrawals WHERE local > ? ORDER BY local LIMIT 1').get(after) as
+      | Withdrawal
+      | undefined;
+  }
+
+  endWithdrawal(local: string): void {
+    this.#sql('DELETE FROM withdrawals WHERE local = ?').run(local);
+    this.resolve(local);
+  }
+
+  beginRun(): void {
+    this.set('run', String(Number(this.get('run') ?? 0) + 1));
+  }
+
+  report(item: string, reason: PullProblem['reason'], detail = ''): void {
+    this.#sql('REPLACE INTO problems VALUES (?, ?, ?, ?)').run(item, reason, detail, Number(this.get('run')));
+  }
+
+  resolve(item: string): void {
+    this.#sql('DELETE FROM problems WHERE item = ?').run(item);
+  }
+
+  /** Drops the problems of earlier runs, for reasons that this run has checked again. */
+  resolveEarlier(reasons: readonly string[]): void {
+    for (const reason of reasons)
+      this.#sql('DELETE FROM problems WHERE reason = ? AND run < ?').run(reason, Number(this.get('run')));
+  }
+
+  /** Every open problem, including those of earlier runs. */
+  problems(): Iterable<PullProblem> {
+    return this.#sql(
+      'SELECT item, reason, detail FROM problems',
+    ).iterate() as Iterable<unknown> as Iterable<PullProblem>;
+  }
+
+  commit(): void {
+    this.#database.exec('COMMIT; BEGIN');
+  }
+
+  close(): void {
+    if (this.#database.isTransaction) this.#database.exec('COMMIT');
+    this.#database.close();
+  }
+
+  #sql(text: string): StatementSync {
+    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
+    this.#statements.set(text, statement);
+    return statement;
+  }
+}

@@ -1,0 +1,175 @@
+/** Pulls a Bulk Data export from another FHIR server into the records of the patients whom our server knows. */
+import { at, objectsOf, textOf, type Resource } from '#client/clinical';
+import { isSharedType } from '../account/subjects.ts';
+import { Destination } from './destination.ts';
+import {
+  awaitManifest,
+  ExportEndedError,
+  readExportFile,
+  startExport,
+  type ExportSelection,
+  type Manifest,
+} from './export-client.ts';
+import { PULL_PROBLEMS, type PullState } from './pull-state.ts';
+import type { RemoteServer } from './remote-server.ts';
+import { ResourceCopier } from './resource-copier.ts';
+
+/** A file with more unreadable lines than this is not NDJSON. */
+const UNREADABLE_LINES_MAX = 1_000;
+/** Longer than R4 allows, because some servers' ids are. */
+const SOURCE_ID = /^[\w.-]{1,256}$/;
+/** After a first export with gaps, this `_since` asks for everything again, and for deletions too. */
+const EARLIEST = '1970-01-02T00:00:00Z';
+/** A resource is copied after the ones that it usually refers to. */
+const TYPE_ORDER = [
+  'Patient',
+  'shared',
+  'Encounter',
+  'Observation',
+  'other',
+  'MessageHeader',
+  'Provenance',
+  'Binary',
+];
+
+interface PullInit extends ExportSelection {
+  readonly source: RemoteServer;
+  readonly destination: RemoteServer;
+  readonly state: PullState;
+  /** Asks for everything again, instead of the changes since the last pull. */
+  readonly isFull?: boolean;
+  readonly onProgress?: (text: string) => void;
+}
+
+export type PullResult = ResourceCopier['counts'] & {
+  /** The `_since` of this pull, and of the next one. */
+  readonly since: string | undefined;
+  readonly nextSince: string | undefined;
+};
+
+/** Anything that is not stored is listed in the state's problems. @throws PullError */
+export async function pullExport(init: PullInit): Promise<PullResult> {
+  const { source, state, isFull, onProgress } = init;
+  const destination = new Destination(init.destination);
+  // A wrong address or token should fail before the source does hours of work.
+  await destination.write([]);
+  state.beginRun();
+  const since = isFull === true ? undefined : state.get('since');
+  const isIncremental = since !== undefined;
+  const job = isIncremental ? 'incremental-export' : 'full-export';
+  // An unfinished export of the other kind would later overwrite newer data.
+  state.set(isIncremental ? 'full-export' : 'incremental-export', undefined);
+  const resumed = state.get(job);
+  const address = resumed ?? (await startExport(source, init, since));
+  state.set(job, address);
+  try {
+    const manifest = await awaitManifest(source, address, (text) =>
+      onProgress?.(`waiting for the export  ${text}`),
+    );
+    const { requiresAccessToken, transactionTime } = manifest;
+    const copier = new ResourceCopier({ source, destination, state, isIncremental, requiresAccessToken });
+    const { isWhole, hasMessages } = await new ExportReader(init, manifest, copier).read();
+    // A full export lists no deletions, so the next pull must still ask for those since the last incremental one.
+    if (isWhole && (isIncremental || state.get('since') === undefined)) state.set('since', transactionTime);
+    else if (state.get('since') === undefined) state.set('since', EARLIEST);
+    if (isWhole && !isIncremental) state.resolveEarlier(Object.keys(PULL_PROBLEMS));
+    state.set(job, undefined);
+    if (!hasMessages) await release(source, address);
+    return { ...copier.counts, since, nextSince: state.get('since') };
+  } catch (error) {
+    if (!(error instanceof ExportEndedError)) throw error;
+    state.set(job, undefined);
+    if (resumed === undefined) throw error;
+    return await pullExport(init);
+  }
+}
+
+/** Lets the source delete its files. They expire anyway, so a failure does not matter. */
+const release = (source: RemoteServer, address: string): Promise<void> =>
+  source
+    .request(address, { method: 'DELETE', attemptsMax: 1 })
+    .then(({ body }) => body?.cancel())
+    .catch(() => undefined);
+
+/** Hands the files of one manifest to the copier. */
+class ExportReader {
+  readonly #init: PullInit;
+  readonly #manifest: Manifest;
+  readonly #copier: ResourceCopier;
+  #isWhole = true;
+  #hasMessages = false;
+
+  constructor(init: PullInit, manifest: Manifest, copier: ResourceCopier) {
+    this.#init = init;
+    this.#manifest = manifest;
+    this.#copier = copier;
+  }
+
+  /** `isWhole` is false if asking for the same period again could bring more. */
+  async read(): Promise<{ isWhole: boolean; hasMessages: boolean }> {
+    const copier = this.#copier;
+    await this.#readList('error', (outcome, place) => this.#noteOutcome(outcome, place));
+    await this.#readList('deleted', ({ entry }) => {
+      const taken = objectsOf(entry).map(
+        ({ request }) =>
+          at(request, 'method') === 'DELETE' && copier.delete(textOf(at(request, 'url')) ?? ''),
+      );
+      return taken.length > 0 && taken.every(Boolean);
+    });
+    await this.#readList('output', async (resource) => {
+      const id = textOf(resource['id']) ?? '';
+      if (!SOURCE_ID.test(id)) return false;
+      await copier.copy(`${resource.resourceType}/${id}`, resource);
+      return true;
+    });
+    await copier.withdraw();
+    return { isWhole: this.#isWhole && !copier.needsRetry, hasMessages: this.#hasMessages };
+  }
+
+  /** @param take returns false for a line that it cannot use */
+  async #readList(
+    list: 'output' | 'deleted' | 'error',
+    take: (resource: Resource, place: string) => boolean | Promise<boolean>,
+  ): Promise<void> {
+    const { source, state, onProgress } = this.#init;
+    const files = [...(this.#manifest[list] ?? []).entries()].toSorted(
+      ([, a], [, b]) => rankOf(a.type) - rankOf(b.type),
+    );
+    for (const [done, [index, file]] of files.entries()) {
+      const name = `export of ${this.#manifest.transactionTime}, ${list}[${index}]`;
+      let [lines, unreadable] = [0, 0];
+      for await (const { line, resource } of readExportFile(source, this.#manifest, file)) {
+        lines += 1;
+        onProgress?.(
+          `file ${done + 1} of ${files.length}, ${file.type} ${line}  ${this.#copier.counts.stored} stored`,
+        );
+        const place = `${name}, line ${line}`;
+        if (resource !== undefined && (await take(resource, place))) continue;
+        state.report(place, 'unreadable', `not a valid ${file.type}, or too long`);
+        unreadable += 1;
+        if (unreadable > UNREADABLE_LINES_MAX)
+          throw new ExportEndedError(`a file of ${file.type} is not FHIR NDJSON`);
+      }
+      await this.#copier.flush();
+      const isShort = list === 'output' && lines < (file.count ?? 0);
+      if (isShort) state.report(name, 'unreadable', `it has ${lines} of ${file.count} resources`);
+      if (isShort || unreadable > 0) this.#isWhole = false;
+    }
+  }
+
+  /** The source's own words can name a patient, so only its codes and references are kept. */
+  #noteOutcome({ issue }: Resource, place: string): boolean {
+    const issues = objectsOf(issue).filter(({ severity }) => severity !== 'information');
+    if (issues.length === 0) return issue !== undefined;
+    const codes = issues.flatMap(({ code }) => /^[a-z-]{1,32}$/.exec(textOf(code) ?? '')?.[0] ?? []);
+    const patients = JSON.stringify(issues).match(/\bPatient\/[\w.-]{1,256}/g) ?? [];
+    this.#init.state.report(place, 'source-error', [...codes, ...patients].slice(0, 16).join(' '));
+    this.#hasMessages = true;
+    if (issues.some(({ severity, code }) => severity !== 'warning' || code === 'incomplete'))
+      this.#isWhole = false;
+    return true;
+  }
+}
+
+const rankOf = (type: string): number =>
+  TYPE_ORDER.indexOf(TYPE_ORDER.includes(type) ? type : isSharedType(type) ? 'shared' : 'other');

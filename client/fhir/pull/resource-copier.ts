@@ -1,0 +1,216 @@
+/**
+ * Copies the resources of an export into the right records. The source's ids mean something else here, so none of them is
+ * passed on: a patient is found by `$match`, and every other id is derived from the source, its id and the patient.
+ */
+import { hash } from 'node:crypto';
+import { isObject, parseReference, textOf, type Resource } from '#client/clinical';
+import { isShared, isSharedType, subjectReferences } from '../account/subjects.ts';
+import { canonicalJson, mapReferences } from '../format/exact-json.ts';
+import { isSupportedType } from '../search/parameters.ts';
+import { withoutServerMetadata } from '../write/resource-draft.ts';
+import { inlineAttachments } from './attachments.ts';
+import type { Destination } from './destination.ts';
+import { RESOURCE_BYTES_MAX } from './export-client.ts';
+import type { Copy, PullState } from './pull-state.ts';
+import type { RemoteServer } from './remote-server.ts';
+
+const BATCH_ENTRIES_MAX = 64;
+const BATCH_BYTES_MAX = 4 * 1024 * 1024;
+/** The digest of a copy that exists, but may differ from the source. */
+const STALE = 'stale';
+
+interface CopierInit {
+  readonly source: RemoteServer;
+  readonly destination: Destination;
+  readonly state: PullState;
+  readonly isIncremental: boolean;
+  readonly requiresAccessToken: boolean;
+}
+
+interface PendingCopy {
+  readonly copy: Copy;
+  readonly earlier: Copy | undefined;
+  readonly resource: Resource;
+  readonly missingFile: string | undefined;
+}
+
+export class ResourceCopier {
+  readonly counts = { patients: 0, stored: 0, unchanged: 0, withdrawn: 0 };
+  /** Whether a write failed for a reason that may pass. */
+  needsRetry = false;
+  readonly #init: CopierInit;
+  readonly #pending = new Map<string, PendingCopy>();
+  #pendingBytes = 0;
+
+  constructor(init: CopierInit) {
+    this.#init = init;
+  }
+
+  async copy(key: string, resource: Resource): Promise<void> {
+    const { state } = this.#init;
+    const type = resource.resourceType;
+    if (type === 'Patient') return await this.#matchPatient(key, resource);
+    if (type === 'Binary') return this.#checkBinary(key, resource);
+    if (!isSupportedType(type)) return state.report(key, 'unsupported');
+    if (this.#pending.has(key)) await this.flush();
+    const subject = isShared(resource) ? '' : this.#subjectOf(resource);
+    if (subject === undefined) return state.report(key, 'no-patient');
+    const patient = subject === '' ? '' : state.copyOf(subject)?.patient;
+    const earlier = state.copyOf(key);
+    // The source has corrected whose it is, so it must leave the first record even if it cannot enter another.
+    if (
+      earlier?.patient &&
+      (patient === undefined ? earlier.subject !== subject : earlier.patient !== patient)
+    )
+      state.queueWithdrawal(earlier);
+    if (patient === undefined) return state.report(key, 'of-unmatched-patient', subject);
+    await this.#enqueue({ key, local: this.#localKey(key, patient), subject, patient }, resource);
+  }
+
+  /** Takes a deletion from the source. @returns false if the address names none of the source's resources */
+  delete(address: string): boolean {
+    const { state } = this.#init;
+    const key = this.#sourceKey(address);
+    if (key === undefined) return false;
+    const copy = state.copyOf(key);
+    state.resolve(key);
+    // Accounts are not the source's to delete, and records still refer to its former staff and drugs.
+    if (copy?.patient && copy.local !== copy.patient) state.queueWithdrawal(copy);
+    else state.forget(key);
+    return true;
+  }
+
+  async flush(): Promise<void> {
+    const { state, destination } = this.#init;
+    const pending = [...this.#pending.values()];
+    this.#pending.clear();
+    this.#pendingBytes = 0;
+    // The intent goes to disk first, so that a write whose answer is lost can still be withdrawn.
+    state.commit();
+    if (pending.length === 0) return;
+    const outcomes = await destination.write(
+      pending.map(({ copy, earlier, resource }) => ({
+        resource,
+        // An update must not bring back a copy that was erased or withdrawn here.
+        request: { method: 'PUT', url: copy.local, ...(earlier?.digest && { ifMatch: '*' }) },
+      })),
+    );
+    for (const [i, { copy, earlier, missingFile }] of pending.entries()) {
+      const { status = 500, detail = '' } = outcomes[i] ?? {};
+      if (status === 200 || status === 201) {
+        this.counts.stored += 1;
+        state.endWithdrawal(copy.local);
+        state.remember(missingFile === undefined ? copy : { ...copy, digest: STALE });
+        if (missingFile === undefined) state.resolve(copy.key);
+        else state.report(copy.key, 'attachment', missingFile);
+      } else {
+        const isGone = status === 412 && earlier !== undefined;
+        state.report(
+          copy.key,
+          'refused',
+          isGone ? 'its copy was deleted here, or its patient is no longer served' : detail,
+        );
+        if (status >= 500 || status === 429) this.needsRetry = true;
+        else if (earlier === undefined) state.forget(copy.key);
+      }
+    }
+    state.commit();
+  }
+
+  /** Withdraws the copies that the source has deleted or moved, in this run or an earlier one. */
+  async withdraw(): Promise<void> {
+    const { state, destination } = this.#init;
+    for (let next = state.nextWithdrawal(); next; next = state.nextWithdrawal(next.local)) {
+      const failure = await destination.withdraw(next.local, next.patient);
+      if (failure === undefined) {
+        this.counts.withdrawn += 1;
+        state.endWithdrawal(next.local);
+      } else state.report(next.local, 'not-withdrawn', `the copy of ${next.key}: ${failure}`);
+    }
+  }
+
+  async #matchPatient(key: string, resource: Resource): Promise<void> {
+    const { state, destination, isIncremental } = this.#init;
+    const patient = await destination.match(resource);
+    if (patient === undefined) {
+      state.forget(key);
+      return state.report(key, 'unmatched-patient');
+    }
+    this.counts.patients += 1;
+    if (isIncremental && state.copyOf(key)?.patient !== patient) state.report(key, 'needs-full-pull');
+    state.remember({ key, local: patient, subject: key, patient, digest: '' });
+  }
+
+  #checkBinary(key: string, { data }: Resource): void {
+    const { state } = this.#init;
+    if (state.copyOf(key)?.digest === hash('sha256', textOf(data) ?? '')) state.resolve(key);
+    else state.report(key, 'unsupported', 'a file is stored only as part of a document that links to it');
+  }
+
+  async #enqueue(place: Omit<Copy, 'digest'>, original: Resource): Promise<void> {
+    const { state, source, requiresAccessToken } = this.#init;
+    const { key, local, patient } = place;
+    const content = mapReferences(withoutServerMetadata(original), (to) =>
+      this.#localReference(to, patient),
+    ) as Resource;
+    const meta = { source: `${source.base}/${key}`, ...(isObject(content['meta']) && content['meta']) };
+    const resource = { ...content, id: local.split('/')[1], meta };
+    const copy = { ...place, digest: hash('sha256', canonicalJson(resource)) };
+    const earlier = state.copyOf(key);
+    if (earlier?.digest === copy.digest) {
+      this.counts.unchanged += 1;
+      state.remember(copy);
+      return state.resolve(key);
+    }
+    const { files, failure } = await inlineAttachments(resource, source, !requiresAccessToken);
+    for (const [url, data] of files) {
+      const file = this.#sourceKey(url);
+      if (file?.startsWith('Binary/'))
+        state.remember({ key: file, local, subject: '', patient: '', digest: hash('sha256', data) });
+    }
+    const bytes = Buffer.byteLength(JSON.stringify(resource));
+    if (bytes > RESOURCE_BYTES_MAX)
+      return state.report(key, 'refused', `it is larger than ${RESOURCE_BYTES_MAX} bytes`);
+    state.remember({ ...copy, digest: earlier?.digest ? STALE : '' });
+    this.#pending.set(key, { copy, earlier, resource, missingFile: failure });
+    this.#pendingBytes += bytes;
+    if (this.#pending.size >= BATCH_ENTRIES_MAX || this.#pendingBytes >= BATCH_BYTES_MAX) await this.flush();
+  }
+
+  /** The source's one Patient that a resource is about: directly or, as for a Provenance, through another resource. */
+  #subjectOf(resource: Resource): string | undefined {
+    const [subject, ...others] = new Set(
+      subjectReferences(resource).flatMap(({ reference }) => {
+        const key = this.#sourceKey(textOf(reference) ?? '') ?? '';
+        return key.startsWith('Patient/') ? key : this.#init.state.copyOf(key)?.subject || [];
+      }),
+    );
+    return others.length === 0 ? subject : undefined;
+  }
+
+  #sourceKey(reference: string): string | undefined {
+    const { base } = this.#init.source;
+    const relative = reference.startsWith(`${base}/`) ? reference.slice(base.length + 1) : reference;
+    return /^\/?([A-Z][A-Za-z]{1,63}\/[^/?#]{1,256})(?:\/_history\/[^/]+)?$/.exec(relative)?.[1];
+  }
+
+  #localKey(key: string, patient: string): string {
+    const { type = '' } = parseReference(key);
+    const name = JSON.stringify([this.#init.source.base, key, isSharedType(type) ? '' : patient]);
+    return `${type}/pull-${hash('sha256', name).slice(0, 40)}`;
+  }
+
+  /** A reference to something that is not copied becomes its full address at the source. */
+  #localReference(reference: string, patient: string): string {
+    const { source, state } = this.#init;
+    const key = this.#sourceKey(reference);
+    if (key === undefined)
+      return /^(?:#|[a-z][a-z0-9+.-]*:)/i.test(reference)
+        ? reference
+        : (URL.parse(reference, `${source.base}/`)?.href ?? source.base);
+    const { type = '' } = parseReference(key);
+    const atSource = `${source.base}/${key}`;
+    if (type === 'Binary' || !isSupportedType(type)) return atSource;
+    return state.copyOf(key)?.local ?? (type === 'Patient' ? atSource : this.#localKey(key, patient));
+  }
+}
