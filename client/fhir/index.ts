@@ -3,6 +3,8 @@ export { AccessScopes } from './auth/access.ts';
 export { PersonAccount, type FhirAccount } from './account/account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';
 export { FhirError } from './fhir-error.ts';
+export type { OAuthServerInit } from './auth/oauth-server.ts';
+export { parseOpenIdSettings } from './auth/settings.ts';
 export { parseRegisteredClients } from './auth/registered-clients.ts';
 export { PatientRegistration, type RegisteredPatient } from './account/patient-registration.ts';
 export { SharedStore } from './account/shared-store.ts';

@@ -66,6 +66,7 @@ export class FhirRouter {
   /** Loads the stored subscriptions and starts delivering to those that `authority` still allows. */
   startNotifying(authority: SubscriptionAuthorizer): void {
     this.#subscriptions.start(authority);
+    this.#exports.isAllowed = (access) => authority.remaining(access) !== undefined;
   }
 
   async close(): Promise<void> {
@@ -137,12 +138,18 @@ export class FhirRouter {
         type,
         rest,
       );
-    if (isWriteMethod(method)) return await this.#inTurn(request, () => write(records, request, type));
+    if (isWriteMethod(method)) {
+      const writing = this.#forWriting(records, request);
+      return await this.#inTurn(request, () => write(writing.records, writing.request, type));
+    }
     throw fhirError(405, 'not-supported', `no ${method} at /${request.path.slice(0, 128)}`);
   }
 
   async #bundle(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
-    const context = { records, request, route: (call: FhirRequest) => this.#route(call) };
+    const context = {
+      ...this.#forWriting(records, request),
+      route: (call: FhirRequest) => this.#route({ ...call, access: request.access }),
+    };
     const { type, sent } = parseRequestBundle(request);
     if (type === 'message')
       return { status: 200, resource: await this.#inTurn(request, () => processMessage(context, sent)) };
@@ -155,6 +162,11 @@ export class FhirRouter {
       status: 200,
       resource: { resourceType: 'Bundle', type: `${type}-response`, ...(entry.length > 0 && { entry }) },
     };
+  }
+
+  #forWriting(records: RecordSet, asked: FhirRequest): { records: RecordSet; request: FhirRequest } {
+    const request = { ...asked, access: asked.access.withoutCategories() };
+    return { records: new RecordSet(records.repository, request), request };
   }
 
   #inTurn<T>({ signal }: FhirRequest, task: () => Promise<T>): Promise<T> {

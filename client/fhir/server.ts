@@ -4,13 +4,14 @@ import { LocalServer, readBody } from '../local-server.ts';
 import { AccessScopes } from './auth/access.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { FhirError, fhirError, operationOutcome, toFhirError } from './fhir-error.ts';
-import type { RegisteredClient } from './auth/registered-clients.ts';
 import { FhirRouter } from './router.ts';
-import { OAuthServer } from './auth/oauth-server.ts';
+import { OAuthServer, type OAuthServerInit } from './auth/oauth-server.ts';
 import { acceptsOnlyXml, encodeFhirXml } from './format/xml-encoder.ts';
 
 /** Of one call, which is several Bundles of a laboratory or one large document. */
 export const FHIR_BODY_BYTES_MAX = 32 * 1024 * 1024;
+/** The limit for requests that are read before their sender is known. */
+const FORM_BYTES_MAX = 64 * 1024;
 const CONNECTIONS_MAX = 256;
 const REQUEST_TIMEOUT_MS = 60_000;
 const HOST = /^[A-Za-z0-9.-]{1,253}(?::\d{1,5})?$|^\[[0-9a-f:]{2,45}\](?::\d{1,5})?$/;
@@ -27,16 +28,10 @@ const CROSS_ORIGIN = {
   'access-control-max-age': '86400',
 };
 
-export interface FhirServerInit {
+export interface FhirServerInit extends OAuthServerInit {
   readonly router: FhirRouter;
   /** 0 for any. */
   readonly port: number;
-  /** 32 random bytes or more, as text. */
-  readonly token: string;
-  /** Programs that sign in by themselves, or are let in by a person. */
-  readonly clients?: readonly RegisteredClient[];
-  /** Where callers reach it, when that is not where it listens: behind a proxy. */
-  readonly url?: string;
   /** Told of what is nobody's fault outside; without a word of a request. */
   onFailure(error: unknown): void;
 }
@@ -49,15 +44,8 @@ export class FhirServer extends LocalServer {
   constructor(init: FhirServerInit) {
     super({ port: init.port, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
     this.#init = init;
-    const { clients = [], url, router, token } = init;
-    this.#signIn = new OAuthServer({
-      clients,
-      url,
-      token,
-      patients: (request) => router.patients(request),
-      holder: (request) => router.holder(request),
-    });
-    router.startNotifying(this.#signIn);
+    this.#signIn = new OAuthServer(init, init.router);
+    init.router.startNotifying(this.#signIn);
   }
 
   protected async serve(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -93,12 +81,13 @@ export class FhirServer extends LocalServer {
     const header = (name: string): string | undefined => [incoming.headers[name]].flat()[0];
     const token = inPath ?? (header('authorization') ?? '').replace(/^Bearer +/i, '');
     const isPublic = FhirRouter.isPublic({ method, path }) || OAuthServer.isPublic({ path });
-    const access = isPublic && inPath === undefined ? AccessScopes.none : this.#accessOf(token);
+    const access = isPublic && inPath === undefined ? AccessScopes.none : await this.#accessOf(token);
     if (!path.startsWith('Binary/')) checkFormat(acceptedFormat(incoming));
     const publicBase = this.#init.url ?? `http://${host}/fhir`;
     const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
-    const body = await readBody(incoming, FHIR_BODY_BYTES_MAX);
-    if (body === undefined) throw fhirError(413, 'too-long', `at most ${FHIR_BODY_BYTES_MAX} bytes`);
+    const bytesMax = isPublic ? FORM_BYTES_MAX : FHIR_BODY_BYTES_MAX;
+    const body = await readBody(incoming, bytesMax);
+    if (body === undefined) throw fhirError(413, 'too-long', `at most ${bytesMax} bytes`);
     const request = {
       method,
       path: decoded(path),
@@ -113,8 +102,8 @@ export class FhirServer extends LocalServer {
     return isResourceInXml(request) ? await inJson(request) : request;
   }
 
-  #accessOf(token: string): AccessScopes {
-    const access = this.#signIn.accessOf(token);
+  async #accessOf(token: string): Promise<AccessScopes> {
+    const access = await this.#signIn.accessOf(token);
     if (access !== undefined) return access;
     throw new FhirError(
       401,

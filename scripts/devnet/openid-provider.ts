@@ -26,7 +26,6 @@ export interface OpenIdUser {
   readonly claims?: {
     readonly groups?: readonly string[];
     readonly email?: string;
-    readonly fhirUser?: string;
   };
 }
 
@@ -129,7 +128,7 @@ export class LocalOpenIdProvider {
       cookies: { keys: [randomUUID()], names: { session: `provider_${port}` } },
       claims: {
         openid: ['sub'],
-        profile: ['name', 'preferred_username', 'groups', 'fhirUser'],
+        profile: ['name', 'preferred_username', 'groups'],
         email: ['email'],
       },
       // The library's own pages load a font from another host.

@@ -6,17 +6,17 @@ import type { PhrClient } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
 import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCode } from '../../command.ts';
 import { obtainPassphrase } from '../../passphrase.ts';
+import { readAuthorization } from './authorization.ts';
 import { createPatientRegistration } from './patient-registration.ts';
 import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
 import { openOfflineDirectory } from '../../files/offline-directory.ts';
-import { readFirstLine, readSmallFile, writeNewPrivateFile } from '../../files/small-file.ts';
+import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { journalStoreOf } from '../../write-journal.ts';
 import { logRestarts } from './restart-log.ts';
 import { whenAborted } from '../../wait.ts';
 
 const PORT_DEFAULT = 7_490;
-const CLIENTS_BYTES_MAX = 4 * 1024 * 1024;
 const TOKEN = /^[A-Za-z0-9._~+/=-]{32,256}$/;
 
 export const fhirCommand: Command = {
@@ -31,6 +31,8 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
       'file with the bearer token, created if missing; without it, each start prints a new token',
     '--url <url>': 'public address of the proxy, ending in /fhir',
     '--clients <file>': 'JSON file of programs that have their own permissions',
+    '--openid <file>':
+      "JSON file with the hospital's OpenID provider and the staff who may sign in (docs/SMART.md)",
     '--notify <origins>': 'origins besides this machine that may receive notifications, separated by commas',
     '--subscriptions <file>': 'keeps subscriptions and their headers across restarts',
     '--audit-queue <directory>':
@@ -66,8 +68,8 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
       '--number-system takes one URI, such as urn:oid:1.2.3; repeat the option for several',
     );
   const { token, isNew } = tokenOf(args);
-  const { FhirServer, parseRegisteredClients, PersonAccount, FhirRouter } = await import('#client/fhir');
-  const clients = readOAuthClients(args, parseRegisteredClients);
+  const { FhirServer, PersonAccount, FhirRouter } = await import('#client/fhir');
+  const authorization = await readAuthorization(args);
   const onFailure = (error: unknown): void =>
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
   const personAccount = async () => {
@@ -90,7 +92,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     router,
     port,
     token,
-    clients,
+    ...authorization,
     ...(url === undefined ? {} : { url }),
     onFailure,
   });
@@ -179,21 +181,6 @@ async function enrolledAccount({ options, io }: CommandArgs, numberSystems: read
 /** A failure by its code alone: a message could hold a part of a request. */
 const loggableErrorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : 'internal';
-
-/** @throws UsageError that names what is wrong in the file */
-function readOAuthClients<T>(
-  { options }: CommandArgs,
-  parse: (value: unknown) => readonly T[],
-): readonly T[] {
-  const file = options.path('clients');
-  if (file === undefined) return [];
-  const bytes = readSmallFile(file, CLIENTS_BYTES_MAX, '--clients');
-  try {
-    return parse(JSON.parse(new TextDecoder().decode(bytes)));
-  } catch (error) {
-    throw new UsageError(`--clients: ${error instanceof SyntaxError ? error.message : 'this is no JSON'}`);
-  }
-}
 
 function tokenOf({ options }: CommandArgs): { token: string; isNew: boolean } {
   const file = options.path('token-file');

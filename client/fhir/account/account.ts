@@ -116,6 +116,7 @@ export class PersonAccount implements FhirAccount {
 
   /** Hex ids, as the ledger said a moment ago. */
   async patients(asker: FhirCaller): Promise<readonly string[]> {
+    if (asker.access.principal.teams !== undefined) return [];
     while (performance.now() >= this.#patients.untilMs) {
       const expired = this.#patients;
       const ids = await this.#patientsNow(asker);

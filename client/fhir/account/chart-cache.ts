@@ -1,6 +1,7 @@
 import { fromHex, toHex } from '#crypto';
 import { CATEGORIES, exportEntriesOf, isObject, textOf, withOrigin, type Resource } from '#client/clinical';
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
+import type { AccessScopes } from '../auth/access.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 import { marked } from '../write/meta-tags.ts';
 import { isShared } from './subjects.ts';
@@ -29,6 +30,8 @@ export interface ChartView extends Indexed {
   readonly isComplete: boolean;
   /** Some records are sealed under keys that this account lacks, so waiting does not make the view complete. */
   readonly lacksKeys?: boolean;
+  /** The caller's scopes cover only some categories, so an answer must not claim to be complete. */
+  readonly isRestricted?: boolean;
   /** Deletions, without content, of the resources that have left the record since this process first read it. */
   readonly erased?: readonly ResourceView[];
 }
@@ -205,6 +208,13 @@ export function filterChartView(chart: ChartView, isSeen: (type: string) => bool
   const seen = (views: Iterable<ResourceView>): ResourceView[] =>
     [...views].filter(({ resource }) => isSeen(resource.resourceType));
   return { ...chart, ...indexResources(seen(chart.byKey.values())), erased: seen(chart.erased ?? []) };
+}
+
+/** The record without the categories that the caller's scopes leave out. */
+export function withinCategories(chart: ChartView, access: AccessScopes): ChartView {
+  if (!access.hasCategories) return chart;
+  const seen = [...chart.byKey.values()].filter(({ resource }) => !access.hidesCategoryOf(resource));
+  return { ...chart, ...indexResources(seen), isRestricted: true };
 }
 
 /** The record as it stood at a time. Later pages of a list are cut from this, so that updates do not shift them. */

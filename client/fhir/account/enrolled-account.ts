@@ -42,6 +42,7 @@ export class EnrolledAccount implements FhirAccount {
   }
 
   patients({ access }: FhirCaller): Promise<readonly string[]> {
+    if (access.principal.teams !== undefined) return Promise.resolve([]);
     const ids = [...this.#enrolments.keys()];
     return Promise.resolve(access.patient === undefined ? ids : ids.filter((id) => id === access.patient));
   }

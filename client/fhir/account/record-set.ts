@@ -5,7 +5,13 @@ import { fhirError, notFound } from '../fhir-error.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
 import type { FhirSearchFilter, FhirSearchQuery } from '../search/query-parser.ts';
 import type { FhirAccount } from './account.ts';
-import { filterChartView, type ChartScope, type ChartView, type ChartViews } from './chart-cache.ts';
+import {
+  filterChartView,
+  withinCategories,
+  type ChartScope,
+  type ChartView,
+  type ChartViews,
+} from './chart-cache.ts';
 import { singlePatient } from './patient-matching.ts';
 import {
   isRecordOwner,
@@ -73,7 +79,7 @@ export class RecordSet {
     return new Map(
       patients.flatMap((patient) => {
         const chart = patient === NO_PATIENT ? shared?.chart : loaded.get(patient);
-        return chart === undefined ? [] : [[patient, chart] as const];
+        return chart === undefined ? [] : [[patient, withinCategories(chart, this.caller.access)] as const];
       }),
     );
   }

@@ -1,48 +1,6 @@
-import { elementsOf } from '#client/clinical';
+import type { Resource } from '#client/clinical';
 import { fhirError } from '../fhir-error.ts';
-
-/** What a scope can allow, by its letter: create, read, update, delete, search. */
-export type ScopeInteraction = 'c' | 'r' | 'u' | 'd' | 's';
-
-interface Scope {
-  readonly level: string;
-  readonly type: string;
-  readonly letters: readonly string[];
-}
-
-const SCOPE = /^(patient|user|system)\/(\*|[A-Z][A-Za-z]{1,63})\.(\*|read|write|(?=[cruds])c?r?u?d?s?)$/;
-/** How the first version of SMART says it. */
-const WORDS: Readonly<Record<string, string>> = { read: 'rs', write: 'cud', '*': 'cruds' };
-
-function parseScope(text: string): Scope | undefined {
-  const [whole, level = '', type = '', letters = ''] = SCOPE.exec(text) ?? [];
-  return whole === undefined ? undefined : { level, type, letters: (WORDS[letters] ?? letters).split('') };
-}
-
-const covers = (wide: Scope, narrow: Scope): boolean =>
-  wide.level === narrow.level &&
-  (wide.type === '*' || wide.type === narrow.type) &&
-  narrow.letters.every((letter) => wide.letters.includes(letter));
-
-function intersection(a: Scope, b: Scope): string | undefined {
-  const type = a.type === '*' ? b.type : a.type;
-  const letters = a.letters.filter((letter) => b.letters.includes(letter)).join('');
-  const overlaps = a.level === b.level && (b.type === '*' || b.type === type) && letters !== '';
-  return overlaps ? `${a.level}/${type}.${letters}` : undefined;
-}
-
-/** The requested scopes that are understood and at these levels, each cut down to its part within `most`. */
-export function grantedScopes(asked: string, levels: readonly string[], most?: string): readonly string[] {
-  const within = most?.split(' ').flatMap((text) => parseScope(text) ?? []);
-  const granted = asked.split(/\s+/).flatMap((text) => {
-    const scope = parseScope(text);
-    if (scope === undefined || !levels.includes(scope.level)) return [];
-    if (scope.type !== '*' && elementsOf(scope.type) === undefined) return [];
-    if (within === undefined || within.some((wide) => covers(wide, scope))) return text;
-    return within.flatMap((wide) => intersection(scope, wide) ?? []);
-  });
-  return [...new Set(granted)];
-}
+import { isInCategory, parseScopes, type Scope, type ScopeInteraction } from './scopes.ts';
 
 /** Who presented a token. Subscriptions belong to a principal and stop with it. */
 export interface Principal {
@@ -70,6 +28,14 @@ export interface StaffUser {
   readonly name: string;
 }
 
+/** The resource that a user's `fhirUser` claim leads to. */
+export const practitionerOf = ({ id, issuer, subject, name }: StaffUser): Resource => ({
+  resourceType: 'Practitioner',
+  id,
+  identifier: [{ system: issuer, value: subject }],
+  name: [{ text: name }],
+});
+
 /** No `client_id` is empty, so this matches no registered system. */
 export const UNKNOWN_PRINCIPAL: Principal = { kind: 'system', id: '' };
 
@@ -88,7 +54,7 @@ export class AccessScopes {
 
   constructor(scopes: string, patient?: string, principal = UNKNOWN_PRINCIPAL, most?: AccessScopes) {
     this.scopes = scopes;
-    this.#scopes = scopes.split(' ').flatMap((text) => parseScope(text) ?? []);
+    this.#scopes = parseScopes(scopes);
     this.patient = patient;
     this.principal = principal;
     this.#most = most;
@@ -109,12 +75,36 @@ export class AccessScopes {
     return new AccessScopes(this.scopes, this.patient, this.principal, most);
   }
 
-  /** @param type `*` for all of them */
-  allows(type: string, interaction: ScopeInteraction): boolean {
+  /** Whether a `?category=` scope limits this caller to a part of some type. */
+  get hasCategories(): boolean {
+    return this.#scopes.some(({ category }) => category !== undefined) || this.#most?.hasCategories === true;
+  }
+
+  /** The access for writes, which must check ids and conditions against whole records. */
+  withoutCategories(): AccessScopes {
+    if (!this.hasCategories) return this;
+    const scopes = this.scopes.split(' ').filter((scope) => !scope.includes('?'));
+    return new AccessScopes(scopes.join(' '), this.patient, this.principal, this.#most?.withoutCategories());
+  }
+
+  /** Whether the caller may read or search this resource's type, but only in other categories. */
+  hidesCategoryOf(resource: Resource): boolean {
+    const type = resource.resourceType;
+    return (['r', 's'] as const).some((one) => this.allows(type, one) && !this.allows(type, one, resource));
+  }
+
+  /**
+   * @param type `*` for all of them
+   * @param resource without one, a scope for any category of the type is enough: `RecordSet` hides the other categories
+   */
+  allows(type: string, interaction: ScopeInteraction, resource?: Resource): boolean {
     const isHere = this.#scopes.some(
-      (scope) => (scope.type === '*' || scope.type === type) && scope.letters.includes(interaction),
+      (scope) =>
+        (scope.type === '*' || scope.type === type) &&
+        scope.letters.includes(interaction) &&
+        (resource === undefined || isInCategory(resource, scope)),
     );
-    return isHere && (this.#most?.allows(type, interaction) ?? true);
+    return isHere && (this.#most?.allows(type, interaction, resource) ?? true);
   }
 
   /** @throws FhirError 403 that names the scope */

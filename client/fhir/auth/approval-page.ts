@@ -1,65 +1,83 @@
+/** The page on which a person decides about an app. Its forms post back to the authorization request's address. */
 import { escapeMarkup } from '#client/clinical';
 import type { FhirResponse } from '../request-response.ts';
+import { alertBox, hiddenField, htmlPage, link } from './html-page.ts';
+import type { PatientChoice } from './patient-lookup.ts';
+import { parseScope } from './scopes.ts';
 
-/** What the page asks for; whatever stands in the address comes back with the form. */
-export interface ApprovalPageInit {
-  readonly appName: string;
-  /** Where its code goes. */
-  readonly destination: string;
-  readonly scopes: readonly string[];
-  /** The server's token is asked for until it was given; then this stands for it. */
-  readonly approval?: string;
-  readonly patients?: readonly { readonly id: string; readonly name: string }[];
-  readonly isWrong?: boolean;
-}
-
-/** No script, no frame around it, nothing from elsewhere; the address that led here is told to nobody. */
-export const APPROVAL_PAGE_HEADERS = {
-  'content-security-policy': "default-src 'none'; base-uri 'none'; frame-ancestors 'none'",
-  'referrer-policy': 'no-referrer',
-  'x-content-type-options': 'nosniff',
+const VERBS: Readonly<Record<string, string>> = {
+  c: 'add',
+  r: 'read',
+  u: 'change',
+  d: 'delete',
+  s: 'search',
 };
 
-const renderPage = (title: string, body: string): string => `<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width">
-<title>${escapeMarkup(title)}</title>
-<h1>${escapeMarkup(title)}</h1>
-${body}
-</html>
-`;
+export interface ApprovalPageInit {
+  /** Undefined for an app that is not registered. */
+  readonly appName: string | undefined;
+  /** Sends the browser back to the app with a refusal. */
+  readonly cancelUrl: string;
+  readonly scopes: readonly string[];
+  /** The inputs that authenticate the form. */
+  readonly fields: string;
+  readonly header?: string;
+  /** The patients to choose from. The app cannot be approved while this list is empty. */
+  readonly patients?: readonly PatientChoice[] | undefined;
+  /** The text of the patient search, if there is one. */
+  readonly search?: string | undefined;
+  readonly problem?: string | undefined;
+}
 
-const htmlResponse = (status: number, title: string, body: string): FhirResponse => ({
-  status,
-  headers: APPROVAL_PAGE_HEADERS,
-  text: { mediaType: 'text/html; charset=utf-8', content: renderPage(title, body) },
-});
+export function approvalPage(init: ApprovalPageInit, status = 200): FhirResponse {
+  const { appName, cancelUrl, scopes, fields, header, patients, search, problem } = init;
+  const cancel = link(cancelUrl, 'Cancel');
+  const host = escapeMarkup(new URL(cancelUrl).host);
+  const parts = [
+    `<p>${appName === undefined ? 'This app is not registered. ' : ''}It runs at ${host} and will be able to:</p>`,
+    scopeList(scopes),
+    `<p>Its access lasts up to ${durationOf(scopes)}.</p>`,
+    search === undefined ? '' : searchForm(fields, search),
+    problem === undefined ? '' : alertBox(problem),
+    patients?.length === 0
+      ? `<p>${cancel}</p>`
+      : `<form method="post">${fields}${patientField(patients ?? [])}<p><button>Let it in</button>${cancel}</p></form>`,
+  ];
+  return htmlPage(status, `Let ${appName ?? 'this app'} in?`, parts.join('\n'), header);
+}
 
-export const authorizationErrorPage = (why: string): FhirResponse =>
-  htmlResponse(400, 'This app cannot be let in', `<p>${escapeMarkup(why)}</p>`);
+export function scopeList(scopes: readonly string[]): string {
+  const items = scopes.flatMap((text) => {
+    if (text === 'openid') return 'know who you are';
+    if (text.startsWith('launch')) return 'know which patient you are working with';
+    const scope = parseScope(text);
+    if (scope === undefined) return [];
+    const verbs = new Intl.ListFormat('en-GB').format(scope.letters.map((letter) => VERBS[letter] ?? ''));
+    const kind = [scope.category?.split('|').at(-1), scope.type === '*' ? 'all' : scope.type]
+      .filter(Boolean)
+      .join(' ');
+    const whose = scope.level === 'patient' ? 'one patient' : 'all your patients';
+    return `${verbs} ${escapeMarkup(kind)} records of ${whose} <code>${escapeMarkup(text)}</code>`;
+  });
+  return `<ul>${[...new Set(items)].map((item) => `<li>${item}</li>`).join('')}</ul>`;
+}
 
-/** Where the person at this machine decides about an app. */
-export function approvalPage(asked: ApprovalPageInit): FhirResponse {
-  const { appName, destination, scopes, approval, patients = [], isWrong = false } = asked;
+function durationOf(scopes: readonly string[]): string {
+  if (scopes.includes('offline_access')) return '30 days, even when you are not using it';
+  return scopes.includes('online_access') ? '12 hours' : 'one hour';
+}
+
+const searchForm = (fields: string, search: string): string => `<form method="post">${fields}
+<p><label>Patient’s number or name<br><input name="search" value="${escapeMarkup(search)}" maxlength="128" autocomplete="off" required></label>
+<button>Search</button></p></form>`;
+
+function patientField(patients: readonly PatientChoice[]): string {
+  const [first, second] = patients;
+  if (first === undefined) return '';
+  if (second === undefined)
+    return `${hiddenField('patient', first.id)}<p>Patient: <strong>${escapeMarkup(first.name)}</strong></p>`;
   const options = patients.map(
     ({ id, name }) => `<option value="${escapeMarkup(id)}">${escapeMarkup(name)}</option>`,
   );
-  const fields =
-    approval === undefined
-      ? `<p><label>Token of this FHIR server<br>
-<input type="password" name="token" autocomplete="current-password" required autofocus></label></p>`
-      : `<input type="hidden" name="approval" value="${escapeMarkup(approval)}">
-<p><label>Patient<br><select name="patient" required>${options.join('')}</select></label></p>`;
-  return htmlResponse(
-    isWrong ? 403 : 200,
-    `Let ${appName} in?`,
-    `${isWrong ? '<p role="alert">This is not the token.</p>' : ''}
-<p>It runs at ${escapeMarkup(destination)} and asks for:</p>
-<ul>${scopes.map((scope) => `<li><code>${escapeMarkup(scope)}</code></li>`).join('')}</ul>
-<form method="post">
-${fields}
-<p><button>Let it in</button></p>
-</form>`,
-  );
+  return `<p><label>Patient<br><select name="patient" required>${options.join('')}</select></label></p>`;
 }

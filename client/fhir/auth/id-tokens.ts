@@ -4,6 +4,14 @@ import { exportJWK, generateKeyPair, SignJWT, type CryptoKey, type JWK } from 'j
 export const ID_TOKEN_ALGORITHM = 'RS256';
 const LIFETIME = '1h';
 
+/** The person who approved an app. */
+export interface IdentityClaims {
+  readonly iss: string;
+  readonly sub: string;
+  /** The address of her Practitioner or Patient, if the app asked for it. */
+  readonly fhirUser: string | undefined;
+}
+
 interface Keys {
   readonly privateKey: CryptoKey;
   readonly jwk: JWK;
@@ -22,21 +30,10 @@ export class IdTokenIssuer {
     return { keys: [(await this.#made()).jwk] };
   }
 
-  /** @param user whose account it is, as `Practitioner/<account number>`; left out for who did not ask for it */
-  async issue(init: {
-    issuer: string;
-    clientId: string;
-    subject: string;
-    user: string | undefined;
-    nonce: string | undefined;
-  }): Promise<string> {
-    const { issuer, clientId, subject, user, nonce } = init;
+  async issue(identity: IdentityClaims, clientId: string, nonce: string | undefined): Promise<string> {
     const { privateKey, jwk } = await this.#made();
-    const address = user === undefined ? undefined : `${issuer}/${user}`;
-    return await new SignJWT({ fhirUser: address, profile: address, nonce })
+    return await new SignJWT({ ...identity, profile: identity.fhirUser, nonce })
       .setProtectedHeader({ alg: ID_TOKEN_ALGORITHM, kid: jwk.kid ?? '' })
-      .setIssuer(issuer)
-      .setSubject(subject)
       .setAudience(clientId)
       .setIssuedAt()
       .setExpirationTime(LIFETIME)

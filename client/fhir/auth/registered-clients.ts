@@ -1,12 +1,24 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { createLocalJWKSet, decodeJwt, errors, jwtVerify } from 'jose';
+import {
+  createLocalJWKSet,
+  createRemoteJWKSet,
+  customFetch,
+  decodeJwt,
+  decodeProtectedHeader,
+  jwtVerify,
+  type JWTVerifyGetKey,
+} from 'jose';
 import { z } from 'zod';
+import { parseSettings, purposeSchema, secureUrlSchema, teamsSchema } from './settings.ts';
 import { TokenStore } from './token-store.ts';
 
 /** https://hl7.org/fhir/smart-app-launch/client-confidential-asymmetric.html */
 export const CLIENT_ASSERTION_ALGORITHMS = ['RS384', 'ES384'];
 const ASSERTION_SECONDS_MAX = 5 * 60;
 const CLOCK_SECONDS_MAX = 30;
+/** How long a key that a client has removed from its `jwks_uri` is still accepted. */
+const KEY_SET_CACHE_MS = 60_000;
+const KEY_SET_BYTES_MAX = 64 * 1024;
 
 /** What can be guessed is no secret. */
 const SECRET_LENGTH_MIN = 32;
@@ -16,40 +28,54 @@ const keySchema = z
   .looseObject({ kty: z.enum(['RSA', 'EC']), kid: z.string().min(1) })
   .refine((key) => !('d' in key), 'is a private key');
 
-/** Named as in RFC 7591. */
-const clientSchema = z.strictObject({
-  client_id: z.string().regex(/^[\x21-\x7e]{1,255}$/),
-  client_name: z.string().min(1).max(128).optional(),
-  /** The most that it can be granted. */
-  scope: z.string().min(1).max(4096),
-  jwks: z.object({ keys: z.array(keySchema).min(1).max(16) }).optional(),
-  /** For programs that can not sign: of a random secret, so that this file gives it to nobody. */
-  client_secret_sha256: z
-    .string()
-    .regex(/^[0-9a-f]{64}$/)
-    .optional(),
-  redirect_uris: z.array(z.url()).max(16).optional(),
-});
+/** Named as in RFC 7591, where it has a name. */
+const clientSchema = z
+  .strictObject({
+    client_id: z.string().regex(/^[\x21-\x7e]{1,255}$/),
+    client_name: z.string().min(1).max(128).optional(),
+    /** The most that it can be granted. */
+    scope: z.string().min(1).max(4096),
+    jwks: z.object({ keys: z.array(keySchema).min(1).max(16) }).optional(),
+    jwks_uri: secureUrlSchema.optional(),
+    /** For programs that can not sign: of a random secret, so that this file gives it to nobody. */
+    client_secret_sha256: z
+      .string()
+      .regex(/^[0-9a-f]{64}$/)
+      .optional(),
+    redirect_uris: z.array(z.url()).max(16).optional(),
+    /** The page that opens the app in an EHR launch. */
+    launch_uri: secureUrlSchema.optional(),
+    permissions: z.array(z.enum(['launch', 'introspect'])).optional(),
+    teams: teamsSchema.optional(),
+    purpose: purposeSchema.optional(),
+  })
+  .refine((client) => !(client.jwks && client.jwks_uri), 'takes jwks or jwks_uri, not both');
 const clientsSchema = z.array(clientSchema).max(1000);
 
 export type RegisteredClient = z.infer<typeof clientSchema>;
 
 /** @throws SyntaxError that names the member at fault */
 export function parseRegisteredClients(value: unknown): readonly RegisteredClient[] {
-  const parsed = clientsSchema.safeParse(value);
-  if (parsed.success) return parsed.data;
-  const [issue] = parsed.error.issues;
-  throw new SyntaxError(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`);
+  return parseSettings(clientsSchema, value);
 }
 
 /** The programs that the hospital has registered, and how those with a key prove that they are it. */
 export class RegisteredClients {
   readonly #clients: ReadonlyMap<string, RegisteredClient>;
+  readonly #keys = new Map<string, JWTVerifyGetKey>();
   /** A proof is good for one use. */
   readonly #used = new TokenStore<true>((ASSERTION_SECONDS_MAX + 2 * CLOCK_SECONDS_MAX) * 1000);
 
   constructor(clients: readonly RegisteredClient[]) {
     this.#clients = new Map(clients.map((client) => [client.client_id, client]));
+    for (const { client_id: id, jwks, jwks_uri: address } of this.#clients.values()) {
+      if (jwks !== undefined) this.#keys.set(id, createLocalJWKSet(jwks));
+      if (address !== undefined) this.#keys.set(id, remoteKeySet(address));
+    }
+  }
+
+  get all(): RegisteredClient[] {
+    return [...this.#clients.values()];
   }
 
   find(id: string): RegisteredClient | undefined {
@@ -57,8 +83,8 @@ export class RegisteredClients {
   }
 
   /** Whether this client has to prove itself, by whatever it has. */
-  static isConfidential({ jwks, client_secret_sha256: secret }: RegisteredClient): boolean {
-    return jwks !== undefined || secret !== undefined;
+  static isConfidential(client: RegisteredClient): boolean {
+    return (client.jwks ?? client.jwks_uri ?? client.client_secret_sha256) !== undefined;
   }
 
   static knowsSecret({ client_secret_sha256: wanted }: RegisteredClient, secret: string): boolean {
@@ -71,12 +97,15 @@ export class RegisteredClients {
   }
 
   /** Who signed this `private_key_jwt` (RFC 7523); undefined for whoever is not registered or can not prove it. */
-  async verifyAssertion(assertion: string, audience: string): Promise<RegisteredClient | undefined> {
+  async verifyAssertion(assertion: string, audience: string[]): Promise<RegisteredClient | undefined> {
     try {
       const id = decodeJwt(assertion).iss ?? '';
       const client = this.#clients.get(id);
-      if (client?.jwks === undefined) return undefined;
-      const { payload } = await jwtVerify(assertion, createLocalJWKSet(client.jwks), {
+      const keys = this.#keys.get(id);
+      // Keys come from the registration only. A `jku` header is compared with it and never fetched.
+      const { jku } = decodeProtectedHeader(assertion);
+      if (keys === undefined || (jku !== undefined && jku !== client?.jwks_uri)) return undefined;
+      const { payload } = await jwtVerify(assertion, keys, {
         algorithms: CLIENT_ASSERTION_ALGORITHMS,
         audience,
         issuer: id,
@@ -90,9 +119,27 @@ export class RegisteredClients {
       if (!isShort || this.#used.find(use) !== undefined) return undefined;
       this.#used.keep(use, true);
       return client;
-    } catch (error) {
-      if (error instanceof errors.JOSEError) return undefined;
-      throw error;
+    } catch {
+      // A malformed header, an unusable key and an unreachable key set are not all JOSE errors.
+      return undefined;
     }
   }
 }
+
+/** `jose` follows no redirect and gives up after five seconds. This adds a bound on the size. */
+const remoteKeySet = (address: string): JWTVerifyGetKey =>
+  createRemoteJWKSet(new URL(address), {
+    cacheMaxAge: KEY_SET_CACHE_MS,
+    [customFetch]: async (url, options) => {
+      const { body, status } = await fetch(url, options);
+      let length = 0;
+      const bounded = new TransformStream<Uint8Array, Uint8Array>({
+        transform(chunk, controller) {
+          length += chunk.length;
+          if (length > KEY_SET_BYTES_MAX) throw new RangeError('the key set is too long');
+          controller.enqueue(chunk);
+        },
+      });
+      return new Response(body?.pipeThrough(bounded), { status });
+    },
+  });

@@ -7,8 +7,10 @@ const TOKENS_MAX = 10_000;
 export class TokenStore<T> {
   readonly #lifetimeMs: number;
   readonly #kept = new Map<string, { readonly value: T; readonly untilMs: number }>();
+  readonly #sizeMax: number;
 
-  constructor(lifetimeMs: number) {
+  constructor(lifetimeMs: number, sizeMax = TOKENS_MAX) {
+    this.#sizeMax = sizeMax;
     this.#lifetimeMs = lifetimeMs;
   }
 
@@ -21,8 +23,11 @@ export class TokenStore<T> {
 
   keep(name: string, value: T, endMs = Number.POSITIVE_INFINITY): void {
     const nowMs = Date.now();
+    // Entries can end out of order, and a valid one must not give way to an expired one.
+    if (this.#kept.size >= this.#sizeMax)
+      for (const [old, { untilMs }] of this.#kept) if (untilMs <= nowMs) this.#kept.delete(old);
     for (const [old, { untilMs }] of this.#kept) {
-      if (untilMs > nowMs && this.#kept.size < TOKENS_MAX) break;
+      if (untilMs > nowMs && this.#kept.size < this.#sizeMax) break;
       this.#kept.delete(old);
     }
     this.#kept.set(name, { value, untilMs: Math.min(nowMs + this.#lifetimeMs, endMs) });
@@ -31,6 +36,14 @@ export class TokenStore<T> {
   find(token: string): T | undefined {
     const kept = this.#kept.get(token);
     return kept !== undefined && kept.untilMs > Date.now() ? kept.value : undefined;
+  }
+
+  expiryMs(token: string): number | undefined {
+    return this.#kept.get(token)?.untilMs;
+  }
+
+  values(): T[] {
+    return [...this.#kept.values()].filter(({ untilMs }) => untilMs > Date.now()).map(({ value }) => value);
   }
 
   /** It is good for one use. */

@@ -1,5 +1,5 @@
 import type { Resource } from '#client/clinical';
-import type { Principal } from '../auth/access.ts';
+import type { AccessScopes, Principal } from '../auth/access.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import { withoutCopies, type ResourceView } from '../account/resource-view.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
@@ -33,6 +33,7 @@ interface ExportJob {
   /** Everything written before this time is in the export, so it is a safe `_since` for the next one. */
   readonly transactionMs: number;
   readonly principal: Principal;
+  readonly scopes: string;
   readonly patient: string | undefined;
   readonly stopped: AbortController;
   progress: string;
@@ -50,6 +51,8 @@ interface ExportParameters {
 
 /** Exports of whole records in the background, as files: https://hl7.org/fhir/uv/bulkdata/export.html */
 export class BulkExports {
+  /** Whether the caller who started an export is still allowed in. */
+  isAllowed: (access: AccessScopes) => boolean = () => true;
   readonly #repository: FhirRepository;
   readonly #jobs = new TokenStore<ExportJob>(KEPT_MS);
   readonly #running = new Set<ExportJob>();
@@ -77,6 +80,7 @@ export class BulkExports {
       startedMs: Date.now(),
       transactionMs,
       principal: request.access.principal,
+      scopes: request.access.scopes,
       patient: request.access.patient,
       stopped: new AbortController(),
       progress: 'begun',
@@ -102,6 +106,8 @@ export class BulkExports {
       (types?.includes(resourceType) ?? caller.access.allows(resourceType, 'r'));
     const exported: ResourceView[][] = [];
     for (const [i, patient] of patients.entries()) {
+      if (!this.isAllowed(caller.access))
+        throw fhirError(403, 'forbidden', 'the access that started this export has ended');
       job.progress = `${i} of ${patients.length} patients`;
       const [chart] = (await new RecordSet(this.#repository, caller).searchable([patient])).values();
       if (chart?.isComplete !== true)
@@ -177,7 +183,9 @@ const elementsOf = (type: string, all: readonly string[]): string[] =>
 function fileOf(job: ExportJob, name: string, { access }: FhirRequest): FhirResponse {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined) throw fhirError(404, 'not-found', 'there is no such file');
-  if (file.list === 'output') access.require(file.type, 'r');
+  // A token for some categories must not fetch a file that a wider token exported.
+  const reader = access.scopes === job.scopes ? access : access.withoutCategories();
+  if (file.list === 'output') reader.require(file.type, 'r');
   const content = file.lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   return { status: 200, text: { mediaType: NDJSON, content } };
 }

@@ -1,9 +1,10 @@
 import type { Resource } from '#client/clinical';
-import type { AccessScopes, ScopeInteraction } from '../auth/access.ts';
+import type { AccessScopes } from '../auth/access.ts';
+import type { ScopeInteraction } from '../auth/scopes.ts';
 import { COMMON_PARAMETERS } from '../search/query-parser.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { SUBSCRIPTION_TOPIC } from '../subscriptions/subscription-parser.ts';
-import { capabilitySecurity } from '../auth/oauth-server.ts';
+import { capabilitySecurity } from '../auth/discovery.ts';
 
 interface CapabilityInit {
   /** The most that anybody may do here. */

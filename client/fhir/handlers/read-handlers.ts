@@ -3,6 +3,7 @@ import { chartAsOf, filterChartView, latestUpdateMs, type ChartView } from '../a
 import { disclose, discloseAmong } from '../account/disclosure.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, versionViews, withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import { practitionerOf } from '../auth/access.ts';
 import { fhirError, notFound } from '../fhir-error.ts';
 import {
   etagOf,
@@ -37,11 +38,17 @@ export async function read(
   [type, id]: [string, string],
   version?: string,
 ): Promise<FhirResponse> {
+  const { user } = request.access.principal;
+  if (user?.id === id && type === 'Practitioner' && version === undefined) {
+    if (!request.access.knowsUser) request.access.require(type, 'r');
+    const stored = (await records.chart(NO_PATIENT))?.byKey.get(`${type}/${id}`);
+    return { status: 200, resource: stored?.resource ?? practitionerOf(user) };
+  }
   const isPerson = version === undefined && (type === 'Practitioner' || type === 'Patient');
   const holder = isPerson ? await records.repository.account.holder(request) : undefined;
   const isHolder = holder?.resourceType === type && holder.id === id;
   // An app that was told who approved it may read that person.
-  if (!isHolder || !request.access.knowsUser) request.access.require(type, 'r');
+  if (!isHolder || user !== undefined || !request.access.knowsUser) request.access.require(type, 'r');
   if (isHolder && type === 'Practitioner') return { status: 200, resource: holder };
   const found = await records.find(type, id);
   const wanted =

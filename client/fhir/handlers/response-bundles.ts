@@ -54,7 +54,7 @@ export function proofTagOf(charts: readonly ChartView[]): { tag?: readonly objec
   const height = Math.min(...charts.map((chart) => chart.height));
   // No record was searched: at most the shared store, which has no proof.
   if (!Number.isFinite(height)) return {};
-  const proof = charts.every(({ isComplete }) => isComplete)
+  const proof = charts.every(({ isComplete, isRestricted }) => isComplete && isRestricted !== true)
     ? { code: 'complete', display: `All that was anchored up to block ${height} was searched, by proof` }
     : { code: 'incomplete', display: 'There may be more' };
   return { tag: [{ system: PROOF_SYSTEM, ...proof }] };

@@ -42,6 +42,13 @@ describe('the relying party, against the local OpenID provider', () => {
       await expect(signIn('ana', { [name]: 'x'.repeat(43) })).rejects.toMatchObject({ name: 'OpenIdError' });
   });
 
+  it('refuses metadata that names another issuer', async () => {
+    const other = new RelyingParty({ ...CLIENT, issuer: provider.issuer.replace('127.0.0.1', 'localhost') });
+    await expect(other.begin(CALLBACK)).rejects.toMatchObject({
+      reason: 'OAUTH_JSON_ATTRIBUTE_COMPARISON_FAILED',
+    });
+  });
+
   it('refuses an issuer without TLS on another machine', () => {
     expect(() => new RelyingParty({ ...CLIENT, issuer: 'http://id.example' })).toThrow('https');
   });

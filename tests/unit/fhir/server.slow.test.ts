@@ -388,6 +388,8 @@ describe('programs with tokens of their own', () => {
       expect([elsewhere.status, elsewhere.headers.get('location')]).toEqual([400, null]);
       const plain = await form(question({ code_challenge_method: 'plain' }), { token: TOKEN });
       expect(plain.headers.get('location')).toContain('error=invalid_request');
+      const implicit = await form(question({ response_type: 'token' }), { token: TOKEN });
+      expect(implicit.headers.get('location')).toContain('error=invalid_request');
     });
   });
 });

@@ -1,0 +1,50 @@
+/** Applies the operator's access rules. One rule's scopes are never combined with another rule's teams. */
+import type { OpenIdClaims } from '#node/api/openid.ts';
+import type { Principal } from './access.ts';
+import type { RegisteredClient } from './registered-clients.ts';
+import { coversAll, grantedScopes } from './scopes.ts';
+import type { AccessRule, OpenIdSettings } from './settings.ts';
+
+export interface Rights extends Pick<Principal, 'teams' | 'purpose'> {
+  readonly scopes: readonly string[];
+}
+
+export function matchingRules(settings: OpenIdSettings, subject: string, claims: OpenIdClaims): AccessRule[] {
+  const groups = [claims[settings.groups_claim]].flat();
+  return settings.access.filter((rule) =>
+    rule.group === undefined ? rule.subject === subject : groups.includes(rule.group),
+  );
+}
+
+/** The part of the requested record scopes that a user's rules allow, and the teams for which they allow all of it. */
+export function rightsUnder(rules: readonly AccessRule[], asked: readonly string[]): Rights {
+  const covering = (scopes: readonly string[]): AccessRule[] =>
+    rules.filter((rule) => coversAll(limitOf(rule), scopes));
+  const parts = rules.map((rule) => grantedScopes(asked.join(' '), ['patient', 'user'], limitOf(rule)));
+  const widest = parts.find((part) => coversAll(part.join(' '), parts.flat()));
+  const scopes = widest ?? parts.find((part) => part.length > 0) ?? [];
+  const applied = covering(scopes);
+  const teams = applied.flatMap((rule) => rule.teams);
+  return {
+    scopes,
+    teams: teams.includes('all') ? undefined : [...new Set(teams)],
+    purpose: applied[0]?.purpose,
+  };
+}
+
+/** Names a registered client in a principal. Its own teams narrow the user's, and its purpose comes first. */
+export function throughClient(
+  client: RegisteredClient,
+  user?: Rights,
+): Pick<Principal, 'client' | 'teams' | 'purpose'> {
+  const own = client.teams === 'all' ? undefined : client.teams;
+  return {
+    client: client.client_id,
+    teams: own?.filter((team) => user?.teams?.includes(team) ?? true) ?? user?.teams,
+    purpose: client.purpose ?? user?.purpose,
+  };
+}
+
+/** A user may grant for one patient whatever she may do for all of hers. */
+const limitOf = ({ scope }: AccessRule): string =>
+  `${scope} ${scope.replaceAll(/(?<=^| )user\//g, 'patient/')}`;

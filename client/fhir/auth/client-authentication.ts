@@ -1,0 +1,68 @@
+import { isLoopback } from '#client/sdk';
+import type { FhirRequest } from '../request-response.ts';
+import { AUTH_PATHS } from './discovery.ts';
+import { OAuthError, postedForm } from './oauth-messages.ts';
+import { RegisteredClients, type RegisteredClient } from './registered-clients.ts';
+
+const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer';
+
+export interface CallingClient {
+  /** Empty if the caller gave no name. */
+  readonly id: string;
+  /** Present if the caller proved itself with a key or a secret. */
+  readonly authenticated: RegisteredClient | undefined;
+}
+
+export const isLoopbackUrl = (address: string): boolean => isLoopback(URL.parse(address) ?? { hostname: '' });
+
+/**
+ * @param hasFixedUrl whether the operator set the server's address
+ * @throws OAuthError if a confidential client's proof is wrong or missing
+ */
+export async function identifyClient(
+  clients: RegisteredClients,
+  request: FhirRequest,
+  hasFixedUrl: boolean,
+): Promise<CallingClient> {
+  const form = postedForm(request);
+  const assertion = form.get('client_assertion');
+  if (assertion === null) {
+    const { id, secret } = parseClientCredentials(request, form);
+    const named = clients.find(id);
+    if (named === undefined || !RegisteredClients.isConfidential(named))
+      return { id, authenticated: undefined };
+    if (RegisteredClients.knowsSecret(named, secret)) return { id, authenticated: named };
+    const proof = named.client_secret_sha256 === undefined ? 'client_assertion' : 'its secret';
+    throw new OAuthError('invalid_client', `this client signs in with ${proof}`);
+  }
+  // The caller chooses the Host header, and an assertion for another server must not be valid here.
+  const isOurs = hasFixedUrl || isLoopbackUrl(request.base);
+  const audiences = [
+    `${request.base}/${AUTH_PATHS.token}`,
+    `${request.base}/${request.path}`,
+    request.publicBase,
+  ];
+  const client =
+    isOurs && form.get('client_assertion_type') === ASSERTION_TYPE
+      ? await clients.verifyAssertion(assertion, audiences)
+      : undefined;
+  if (client === undefined)
+    throw new OAuthError(
+      'invalid_client',
+      'client_assertion must be a fresh JWT for this address, signed with a registered key; a jku must be the registered jwks_uri',
+    );
+  return { id: client.client_id, authenticated: client };
+}
+
+/** By which a client names itself, in the header (RFC 6749, 2.3.1) or the form. An app that nobody registered may send any secret. */
+function parseClientCredentials(request: FhirRequest, form: URLSearchParams): { id: string; secret: string } {
+  const [, basic] = /^Basic +([\w+/=-]{1,2048})$/i.exec(request.header('authorization') ?? '') ?? [];
+  if (basic === undefined)
+    return { id: form.get('client_id') ?? '', secret: form.get('client_secret') ?? '' };
+  const [id = '', ...secret] = Buffer.from(basic, 'base64').toString().split(':');
+  // Both are encoded as in a form.
+  const [first = '', second = ''] = [id, secret.join(':')].map(
+    (text) => new URLSearchParams(`_=${text}`).get('_') ?? '',
+  );
+  return { id: first, secret: second };
+}

@@ -1,0 +1,96 @@
+import { textOf } from '#client/clinical';
+import { OpenIdError, type ProviderSession } from '#node/api/openid.ts';
+import { FhirError } from '../fhir-error.ts';
+import { matchingRules } from './access-rules.ts';
+import type { StaffUser } from './access.ts';
+import { sha256 } from './oauth-messages.ts';
+import type { AccessRule, OpenIdSettings } from './settings.ts';
+
+/** How long the provider's last confirmation counts while the provider does not answer. */
+const UNCONFIRMED_MS_MAX = 5 * 60_000;
+const RETRY_MS = 15_000;
+const NAME_LENGTH_MAX = 128;
+
+export interface OpenIdInit {
+  readonly settings: OpenIdSettings;
+  readonly clientSecret: string;
+  /** Receives lines for the security log. */
+  onEvent(line: {
+    readonly event: 'signed-in' | 'sign-in-refused' | 'locked-out' | 'provider-failure';
+    readonly subject?: string;
+    readonly reason?: string;
+  }): void;
+}
+
+/** One sign-in at the provider. The browser session and every approval made in it are valid only while this is. */
+export class StaffIdentity {
+  readonly user: StaffUser;
+  readonly rules: readonly AccessRule[];
+  readonly #init: OpenIdInit;
+  readonly #session: ProviderSession;
+  #confirmedMs = Date.now();
+  #retryMs = 0;
+  #checking: Promise<void> | undefined;
+  #isLockedOut = false;
+
+  constructor(init: OpenIdInit, session: ProviderSession) {
+    const { issuer } = init.settings;
+    const { subject, claims } = session;
+    const name = textOf(claims['name']) ?? textOf(claims['preferred_username']) ?? subject;
+    const id = `staff-${sha256(`${issuer} ${subject}`).toString('hex', 0, 16)}`;
+    this.user = { id, issuer, subject, name: name.slice(0, NAME_LENGTH_MAX) };
+    this.rules = matchingRules(init.settings, subject, claims);
+    this.#init = init;
+    this.#session = session;
+  }
+
+  /** Whether the user is still admitted. @throws FhirError 503 if the provider has not answered for too long */
+  async confirm(): Promise<boolean> {
+    await this.#checkIfDue();
+    if (this.#isLockedOut) return false;
+    if (this.#isFresh) return true;
+    const diagnostics = 'The hospital’s sign-in service is not answering. Try again shortly.';
+    throw new FhirError(503, { code: 'transient', diagnostics }, { 'retry-after': String(RETRY_MS / 1000) });
+  }
+
+  /** Like `confirm`, for background work that asks often: it starts a due check without waiting for it. */
+  poll(): boolean {
+    void this.#checkIfDue();
+    return !this.#isLockedOut && this.#isFresh;
+  }
+
+  get #isFresh(): boolean {
+    return Date.now() - this.#confirmedMs < UNCONFIRMED_MS_MAX;
+  }
+
+  async #checkIfDue(): Promise<void> {
+    const dueMs = Math.max(this.#confirmedMs + this.#init.settings.recheck_seconds * 1000, this.#retryMs);
+    if (this.#isLockedOut || Date.now() < dueMs) return;
+    this.#checking ??= this.#check().finally(() => {
+      this.#checking = undefined;
+    });
+    await this.#checking;
+  }
+
+  async #check(): Promise<void> {
+    const askedMs = Date.now();
+    try {
+      await this.#session.recheck();
+      const current = matchingRules(this.#init.settings, this.user.subject, this.#session.claims);
+      if (this.rules.every((rule) => current.includes(rule))) this.#confirmedMs = askedMs;
+      else this.#lockOut('left_group');
+    } catch (error) {
+      if (error instanceof OpenIdError && error.code === 'refused') return this.#lockOut(error.reason);
+      this.#retryMs = Date.now() + RETRY_MS;
+      this.#init.onEvent({
+        event: 'provider-failure',
+        reason: error instanceof OpenIdError ? error.reason : 'internal',
+      });
+    }
+  }
+
+  #lockOut(reason: string): void {
+    this.#isLockedOut = true;
+    this.#init.onEvent({ event: 'locked-out', subject: this.user.subject, reason });
+  }
+}

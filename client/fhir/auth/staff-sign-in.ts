@@ -1,0 +1,207 @@
+import { randomBytes } from 'node:crypto';
+import { escapeMarkup } from '#client/clinical';
+import { OpenIdError, RelyingParty, type PendingSignIn } from '#node/api/openid.ts';
+import { fhirError } from '../fhir-error.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
+import { AUTH_PATHS } from './discovery.ts';
+import { alertBox, hiddenField, htmlPage, link, redirect, TOKEN_FIELD } from './html-page.ts';
+import { isSameSecret, postedForm, sha256 } from './oauth-messages.ts';
+import { StaffIdentity, type OpenIdInit } from './staff-identity.ts';
+import { TokenStore } from './token-store.ts';
+
+const SESSION_MS = 12 * 60 * 60_000;
+const ATTEMPT_MS = 10 * 60_000;
+/** Anybody can begin a sign-in, and each holds an address of up to 16 KiB. */
+const ATTEMPTS_MAX = 2_000;
+/** Replaces the session cookie, so that the provider does not silently sign the last user in again. */
+const SIGNED_OUT = 'signed-out';
+
+export interface StaffSession {
+  /** Undefined for the holder of the server's token. */
+  readonly identity: StaffIdentity | undefined;
+  readonly csrfToken: string;
+}
+
+interface Attempt {
+  readonly pending: PendingSignIn;
+  /** The cookie of the browser that began it. */
+  readonly browser: string;
+  readonly returnTo: string;
+}
+
+/** Browser sessions: through the hospital's provider, or with the server's token where there is no provider. */
+export class StaffSignIn {
+  readonly #token: string;
+  readonly #provider: { readonly init: OpenIdInit; readonly party: RelyingParty } | undefined;
+  readonly #sessions = new TokenStore<StaffSession>(SESSION_MS);
+  readonly #attempts = new TokenStore<Attempt>(ATTEMPT_MS, ATTEMPTS_MAX);
+
+  constructor(token: string, init: OpenIdInit | undefined) {
+    this.#token = token;
+    if (init === undefined) return;
+    const { issuer, client_id: clientId, scope } = init.settings;
+    this.#provider = {
+      init,
+      party: new RelyingParty({ issuer, clientId, clientSecret: init.clientSecret, scope }),
+    };
+  }
+
+  get hasProvider(): boolean {
+    return this.#provider !== undefined;
+  }
+
+  isServerToken(token: string | null | undefined): boolean {
+    return isSameSecret(token, this.#token);
+  }
+
+  /** The browser's session, if its user is still admitted. @throws FhirError 403, 503 */
+  async sessionOf(request: FhirRequest): Promise<StaffSession | undefined> {
+    const session = this.#find(request);
+    return (await session?.identity?.confirm()) === false ? undefined : session;
+  }
+
+  /** Asks the browser to sign in, and then to come back to this request's address. */
+  async challenge(request: FhirRequest): Promise<FhirResponse> {
+    const { publicBase, path, query } = request;
+    const returnTo = `${publicBase}/${encodeURI(path)}${query.size > 0 ? `?${query}` : ''}`;
+    if (this.#provider === undefined) return this.#askForToken(request, returnTo);
+    const { init, party } = this.#provider;
+    const prompts = new Set([init.settings.prompt ?? []].flat());
+    if (readCookie(request, 'session') === SIGNED_OUT) prompts.add('login');
+    try {
+      const parameters = prompts.size > 0 ? { prompt: [...prompts].join(' ') } : {};
+      const { url, pending } = await party.begin(`${publicBase}/${AUTH_PATHS.callback}`, parameters);
+      // Tabs that sign in at the same time share the cookie.
+      const browser = readCookie(request, 'attempt') ?? randomSecret();
+      this.#attempts.keep(pending.state, { pending, browser, returnTo });
+      return withCookie(redirect(url), request, 'attempt', browser);
+    } catch (error) {
+      return this.#failure(error, request, returnTo);
+    }
+  }
+
+  /** Handles the browser's return from the provider. */
+  async callback(request: FhirRequest): Promise<FhirResponse> {
+    const attempt = this.#attempts.take(request.query.get('state') ?? '');
+    if (!this.#provider || !attempt || !isSameSecret(readCookie(request, 'attempt'), attempt.browser))
+      return failurePage(400, 'This sign-in has expired, or began in another browser.', staffHome(request));
+    const { init, party } = this.#provider;
+    try {
+      const session = await party.finish(attempt.pending, request.query);
+      // Without a refresh token, the server could not learn that the user has been disabled.
+      if (session.refreshToken === undefined) throw new OpenIdError('unreachable', 'no_refresh_token');
+      const identity = new StaffIdentity(init, session);
+      if (identity.rules.length === 0)
+        return this.#refusal(request, attempt.returnTo, { subject: session.subject, reason: 'no_rule' });
+      init.onEvent({ event: 'signed-in', subject: session.subject });
+      return this.#open(request, identity, attempt.returnTo);
+    } catch (error) {
+      return this.#failure(error, request, attempt.returnTo);
+    }
+  }
+
+  /** Works while the provider is down. */
+  signOut(request: FhirRequest): { ended: StaffSession | undefined; page: FhirResponse } {
+    const ended = this.#find(request);
+    const cookie = readCookie(request, 'session');
+    // A cross-site POST has no cookie, and must not overwrite it.
+    if (cookie === undefined) return { ended, page: redirect(staffHome(request)) };
+    this.#sessions.take(cookie);
+    const page = htmlPage(200, 'You have signed out', `<p>${link(staffHome(request), 'Sign in again')}</p>`);
+    return { ended, page: withCookie(page, request, 'session', SIGNED_OUT) };
+  }
+
+  /** @throws FhirError 403 for a POST that did not come from one of this session's pages */
+  #find(request: FhirRequest): StaffSession | undefined {
+    const session = this.#sessions.find(readCookie(request, 'session') ?? '');
+    if (
+      session &&
+      request.method === 'POST' &&
+      !isSameSecret(postedForm(request).get('csrf'), session.csrfToken)
+    )
+      throw fhirError(
+        403,
+        'forbidden',
+        'This form has expired and nothing was changed. Go back and reload the page.',
+      );
+    return session;
+  }
+
+  #askForToken(request: FhirRequest, returnTo: string): FhirResponse {
+    const token = postedForm(request).get('token');
+    if (this.isServerToken(token)) return this.#open(request, undefined, returnTo);
+    const problem = token === null ? '' : alertBox('The token is incorrect.');
+    return htmlPage(
+      403,
+      'Sign in',
+      `${problem}<form method="post">${TOKEN_FIELD}<button>Sign in</button></form>`,
+    );
+  }
+
+  #open(request: FhirRequest, identity: StaffIdentity | undefined, returnTo: string): FhirResponse {
+    this.#sessions.take(readCookie(request, 'session') ?? '');
+    const cookie = this.#sessions.issue({ identity, csrfToken: randomSecret() });
+    return withCookie(redirect(returnTo), request, 'session', cookie);
+  }
+
+  #refusal(
+    request: FhirRequest,
+    returnTo: string,
+    facts: { subject?: string; reason: string },
+  ): FhirResponse {
+    this.#provider?.init.onEvent({ event: 'sign-in-refused', ...facts });
+    const text = 'Your account does not have access to this server. Ask your IT service desk for access.';
+    return withCookie(failurePage(403, text, returnTo), request, 'session', SIGNED_OUT);
+  }
+
+  #failure(error: unknown, request: FhirRequest, returnTo: string): FhirResponse {
+    if (!(error instanceof OpenIdError)) throw error;
+    const { code, reason } = error;
+    if (code === 'refused') return this.#refusal(request, returnTo, { reason });
+    this.#provider?.init.onEvent({ event: 'provider-failure', reason });
+    return failurePage(502, `The hospital’s sign-in service gave no usable answer (${reason}).`, returnTo);
+  }
+}
+
+export const staffHome = ({ publicBase }: FhirRequest): string => `${publicBase}/${AUTH_PATHS.staff}`;
+
+export const csrfField = ({ csrfToken }: StaffSession): string => hiddenField('csrf', csrfToken);
+
+/** Shows who is signed in, at the top of each page. */
+export const sessionHeader = (request: FhirRequest, session: StaffSession): string => `<header>
+${link(staffHome(request), 'PHR Mesh')}<span>${escapeMarkup(session.identity?.user.name ?? 'Operator')}</span>
+<form method="post" action="${escapeMarkup(staffHome(request))}/sign-out">${csrfField(session)}<button>Sign out</button></form>
+</header>`;
+
+const failurePage = (status: number, text: string, retryUrl: string): FhirResponse =>
+  htmlPage(
+    status,
+    'You could not be signed in',
+    `${alertBox(text)}<p>${link(retryUrl, 'Sign in again')}</p>`,
+  );
+
+const randomSecret = (): string => randomBytes(32).toString('base64url');
+
+type CookieKind = 'session' | 'attempt';
+
+const isHttps = ({ publicBase }: FhirRequest): boolean => publicBase.startsWith('https:');
+
+/** Servers on one host share cookies, so the name depends on the server's address. */
+const cookieName = (request: FhirRequest, kind: CookieKind): string =>
+  `${isHttps(request) ? '__Host-' : ''}phr-fhir-${kind}-${sha256(request.publicBase).toString('hex', 0, 4)}`;
+
+const readCookie = (request: FhirRequest, kind: CookieKind): string | undefined =>
+  new RegExp(`(?:^|; )${cookieName(request, kind)}=([\\w-]{1,64})(?:;|$)`).exec(
+    request.header('cookie') ?? '',
+  )?.[1];
+
+function withCookie(
+  response: FhirResponse,
+  request: FhirRequest,
+  kind: CookieKind,
+  value: string,
+): FhirResponse {
+  const reach = isHttps(request) ? 'Path=/; Secure' : `Path=${new URL(request.publicBase).pathname}`;
+  const cookie = `${cookieName(request, kind)}=${value}; ${reach}; HttpOnly; SameSite=Lax`;
+  return { ...response, headers: { ...response.headers, 'set-cookie': cookie } };
+}

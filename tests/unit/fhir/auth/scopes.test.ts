@@ -1,0 +1,90 @@
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { AccessScopes, parseOpenIdSettings, parseRegisteredClients } from '#client/fhir';
+import { rightsUnder } from '../../../../client/fhir/auth/access-rules.ts';
+import { grantedScopes } from '../../../../client/fhir/auth/scopes.ts';
+
+const scope = fc
+  .tuple(
+    fc.constantFrom('*', 'Observation', 'Condition'),
+    fc.constantFrom('r', 'rs', 'cu', 'read', '*'),
+    fc.constantFrom('', '?category=a', '?category=b'),
+  )
+  .map(([type, letters, constraint]) => `user/${type}.${letters}${constraint}`);
+const scopes = fc
+  .array(fc.oneof({ arbitrary: scope, weight: 5 }, fc.string()), { maxLength: 4 })
+  .map((all) => all.join(' '));
+
+/** Everything that these scopes allow, among a few resources. */
+const allowedBy = (text: string): string[] =>
+  ['Observation', 'Condition'].flatMap((resourceType) =>
+    ['a', 'b'].flatMap((code) =>
+      (['r', 's', 'u'] as const)
+        .filter((letter) =>
+          new AccessScopes(text).allows(resourceType, letter, {
+            resourceType,
+            category: [{ coding: [{ code }] }],
+          }),
+        )
+        .map((letter) => `${resourceType} ${code} ${letter}`),
+    ),
+  );
+
+describe('granting scopes', () => {
+  it('gives nothing beyond the request or the limit, and every read that is in both', () => {
+    fc.assert(
+      fc.property(scopes, scopes, (asked, most) => {
+        const granted = allowedBy(grantedScopes(asked, ['user'], most).join(' '));
+        const both = allowedBy(asked).filter((one) => allowedBy(most).includes(one));
+        expect(granted).toEqual(both.filter((one) => !one.endsWith('u') || granted.includes(one)));
+      }),
+    );
+  });
+
+  it("never combines one rule's scopes with another rule's teams", () => {
+    fc.assert(
+      fc.property(fc.array(scope, { minLength: 1, maxLength: 3 }), scopes, (limits, asked) => {
+        const rules = limits.map((limit, i) => ({ scope: limit, teams: [`${i}`], pages: [] }));
+        const rights = rightsUnder(rules, asked.split(' '));
+        expect(rights.teams?.length).toBeGreaterThan(0);
+        for (const team of rights.teams ?? [])
+          expect(allowedBy(limits[Number(team)]!)).toEqual(
+            expect.arrayContaining(allowedBy(rights.scopes.join(' '))),
+          );
+      }),
+    );
+  });
+
+  it.each([
+    'Nothing.rs',
+    'HumanName.rs',
+    'Patient.rs?category=a',
+    '*.rs?category=a',
+    'Observation.rs?code=a',
+    'Observation.rs?category=a&code=b',
+    'Observation.rs?category=',
+    'Observation.cu?category=a',
+  ])('does not grant user/%s', (text) => expect(grantedScopes(`user/${text}`, ['user'])).toEqual([]));
+});
+
+describe('the settings', () => {
+  const example = (name: string): object =>
+    JSON.parse(readFileSync(new URL(`../../../../examples/${name}.json`, import.meta.url), 'utf8')) as object;
+
+  it('accept the examples', () => {
+    expect(parseOpenIdSettings(example('fhir-openid')).recheck_seconds).toBe(60);
+    expect(parseRegisteredClients(example('fhir-clients')).at(-1)?.permissions).toEqual(['launch']);
+  });
+
+  it.each([
+    [{ issuer: 'http://id.example' }, 'issuer'],
+    [{ access: [] }, 'access'],
+    [{ access: [{ teams: 'all' }] }, 'group or subject'],
+    [{ access: [{ group: 'ward' }] }, 'access.0.teams'],
+    [{ access: [{ group: 'ward', teams: ['Ward 3'] }] }, 'access.0.teams'],
+    [{ access: [{ group: 'ward', teams: 'all', scope: 'system/*.rs' }] }, 'access.0.scope'],
+  ])('refuse %j', (change, message) => {
+    expect(() => parseOpenIdSettings({ ...example('fhir-openid'), ...change })).toThrow(message);
+  });
+});
