@@ -54,6 +54,8 @@ export const CARE_PERIODS_MAX = 32;
 /** Those of one institution, so that a copied card cannot take all the places. */
 export const INSTITUTION_PERIODS_MAX = 8;
 export const BARRED_TEAMS_MAX = 64;
+/** The latest uses of a patient's cards that can be found without reading her whole audit list. */
+export const CARD_USES_MAX = 8;
 /** How long care lasts after the last consent of the patient or her card. */
 export const CARE_LIFETIME_MS_MAX = 92 * 24 * 3_600_000;
 /** Boxes with two locks in one generation, and those of one reader and scope. */

@@ -124,7 +124,7 @@ const recordConsent: Rule<'card.consent'> = (run, transaction) => {
   if (consent === null) require(!equalBytes(home, run.sender.home), 'own-case');
   else useCardConsent(run, transaction, consent);
   updateCare(run, patient, { consent: { subject, isByCard: consent !== null } });
-  return { patient, persons: objectors(run, patient), audit: {} };
+  return { patient, persons: objectors(run, patient), audit: { action: consent && 'card' } };
 };
 
 /** Nothing is erased and no readers are merged, so a mistake can be undone. The card and emergency access stay off then. */

@@ -1,7 +1,8 @@
 /** Helpers for the rules on a patient's teams, card and emergency access. */
 import { DOMAIN, equalBytes, verifyTagged } from '#crypto';
+import { CARD_USES_MAX } from '../bounds.ts';
 import { cardConsentBytes, homeTeamDoctors, runningPeriods } from '../carers.ts';
-import { readCare, STATE, type PatientCare } from '../schema/index.ts';
+import { readAuditCount, readCare, STATE, type PatientCare } from '../schema/index.ts';
 import {
   append,
   includesId,
@@ -70,12 +71,16 @@ export function useCardConsent(
   signature: Uint8Array,
 ): Uint8Array {
   const { backend, state, sender, context } = run;
-  const { card, consentCount } = readCare(state.get, body.patient);
+  const { card, cardUses, consentCount } = readCare(state.get, body.patient);
   const keys = card ? STATE.card.read(state.get, card) : undefined;
   require(card !== null && keys !== undefined, 'card-blocked');
   const message = cardConsentBytes({ chainId: context.chainId, sender: sender.id, kind, body }, consentCount);
   require(verifyTagged(backend, DOMAIN.cardConsent, message, signature, keys.sign), 'consent-invalid');
-  updateCare(run, body.patient, { consentCount: consentCount + 1 });
+  updateCare(run, body.patient, {
+    consentCount: consentCount + 1,
+    // This transaction's line is the next in her list.
+    cardUses: [...cardUses, readAuditCount(state.get, body.patient)].slice(-CARD_USES_MAX),
+  });
   return card;
 }
 

@@ -99,7 +99,7 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
       care.needsOutsideApproval && authority.ground !== 'card' && authority.ground !== 'patient',
   });
   storeLockedBoxes(run, body);
-  return outcome(run, body);
+  return outcome(run, body, card && 'card');
 };
 
 function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Authority {
@@ -194,7 +194,7 @@ const endCare: Rule<'care.end'> = (run, { body }) => {
     (one) => !equalBytes(one.team, team) && !(bar && includesId(one.referrers, team)),
   );
   updateCare(run, patient, { periods, barred, ...(bar && { starts: { count: 0, sinceMs: 0 } }) });
-  return outcome(run, body);
+  return outcome(run, body, bar ? 'bar' : null);
 };
 
 /** A team that can take on a patient in this scope. @throws Refused */
@@ -209,10 +209,10 @@ export function requireWorkingTeam(run: Run, id: Uint8Array, scope: Scope): Team
 const findPeriod = ({ state, context }: Run, { patient, team }: PeriodName): CarePeriod | undefined =>
   runningPeriods(readCare(state.get, patient), context.timeMs).find((one) => equalBytes(one.team, team));
 
-const outcome = (run: Run, { patient, team }: PeriodName): Outcome => ({
+const outcome = (run: Run, { patient, team }: PeriodName, action: 'card' | 'bar' | null = null): Outcome => ({
   patient,
   persons: teamOf(run, team).members.map(({ person }) => person),
-  audit: { subject: team },
+  audit: { subject: team, action },
 });
 
 export const CARE_RULES = {

@@ -19,7 +19,8 @@ export const AUDIT_STATE = {
     grant: idOrNull,
     request: idOrNull,
     records: listShape(idShape, 0, 64),
-    action: orNull(oneOf(REPORT_ACTIONS)),
+    /** What a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
+    action: orNull(oneOf([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
   auditCount: LIST.audit.count,
 };

@@ -2,6 +2,7 @@
 import { SEAL_PUBLIC_KEY_BYTES } from '#crypto';
 import {
   BARRED_TEAMS_MAX,
+  CARD_USES_MAX,
   CARE_PERIODS_MAX,
   IDENTIFIERS_MAX,
   KEY_REQUEST_ITEMS_MAX,
@@ -145,6 +146,8 @@ export const CARE_STATE = {
     consent: orNull(objectShape({ subject: idShape, isByCard: booleanShape })),
     /** Consents that her cards have given. */
     consentCount: countShape,
+    /** Positions in her audit list of the latest of those consents, so that other lines cannot bury them. */
+    cardUses: listShape(countShape, 0, CARD_USES_MAX),
     closure: closureShape,
     /** Care was extended, or her card blocked, since she last consented. */
     needsOutsideApproval: booleanShape,
@@ -179,6 +182,7 @@ export const readCare = (get: Get, patient: Id): PatientCare =>
     enrolment: null,
     consent: null,
     consentCount: 0,
+    cardUses: [],
     closure: null,
     needsOutsideApproval: false,
     starts: { count: 0, sinceMs: 0 },
