@@ -131,3 +131,4 @@ export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { CallOptions, KnownValue, Progress } from './transport/call-options.ts';
 export { mapConcurrently, SerialQueue } from './transport/concurrency.ts';
 export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';
+export type { PendingAct } from './teams/teams.ts';

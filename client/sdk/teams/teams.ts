@@ -9,6 +9,7 @@ import {
   linkOf,
   sealTeamSecret,
   teamIdOf,
+  toHex,
   toggleTeamBackLink,
   type CID,
   type Scope,
@@ -72,6 +73,8 @@ export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: 
 export class Teams {
   readonly #connection: Connection;
   readonly #keys: TeamKeys;
+  /** By institution: how much of its list was read, and which acts were open. An act that opens again is listed again. */
+  readonly #seenActs = new Map<string, { count: number; open: Uint8Array[] }>();
 
   constructor(connection: Connection, keys: TeamKeys) {
     this.#connection = connection;
@@ -112,19 +115,25 @@ export class Teams {
    * records. Those under `CONSORTIUM` need an administrator from outside the team's institution.
    */
   async pending(institution: Uint8Array, options: CallOptions = {}): Promise<PendingAct[]> {
-    const acts = await followState(
+    const seen = this.#seenActs.get(toHex(institution));
+    const { listed, acts } = await followState(
       this.#connection.state,
       (get, { timeMs }) => {
         const count = readCount(get, 'joint-acts-at', institution);
-        const ids = Array.from({ length: Math.min(count, JOINT_ACTS_MAX) }, (_, i) =>
+        // A restart from a backup can shorten the list.
+        const unread = seen && seen.count <= count ? count - seen.count : count;
+        const added = Array.from({ length: Math.min(unread, JOINT_ACTS_MAX) }, (_, i) =>
           readItem(get, 'joint-acts-at', institution, count - 1 - i),
         );
-        return uniqueIds(ids.filter((id) => id !== undefined))
+        const open = uniqueIds([...added.filter((id) => id !== undefined), ...(seen?.open ?? [])])
+          .slice(0, JOINT_ACTS_MAX)
           .flatMap((id) => STATE.jointAct.read(get, id) ?? [])
           .filter((act) => timeMs < act.timeMs + JOINT_ACT_LIFETIME_MS);
+        return { listed: count, acts: open };
       },
       options,
     );
+    this.#seenActs.set(toHex(institution), { count: listed, open: acts.map(({ id }) => id) });
     return acts.map(
       (act) =>
         ({ ...act, body: KINDS[act.kind].body(decode(act.body, act.body.length), 'body') }) as PendingAct,

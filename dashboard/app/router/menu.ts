@@ -24,7 +24,10 @@ const single = (path: string, label: TranslationKey, icon: IconName): MenuSectio
   pages: [page(path, label)],
 });
 
-const ACCOUNT: MenuSection = { ...single('/account', 'shell.account', 'account'), owns: ['/patient/card'] };
+const ACCOUNT: MenuSection = {
+  ...single('/account', 'shell.account', 'account'),
+  owns: ['/patient/card', '/patient/number'],
+};
 
 const TEAM_PAGES = [
   page('/doctor/ward', 'team.list.title'),
@@ -56,6 +59,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
         page('/patient/accesses', 'patient.accesses.title'),
         page('/patient/requests', 'patient.requests.title'),
         page('/patient/doctors', 'patient.doctors.title'),
+        page('/patient/teams', 'team.care.title'),
         page('/patient/emergency', 'patient.emergency.title'),
         page('/patient/guardians', 'patient.guardians.menu'),
       ],
@@ -81,6 +85,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
         page('/doctor/shared', 'doctor.shared.title'),
         page('/doctor/delegations', 'doctor.delegations.title'),
         page('/doctor/requests', 'doctor.requests.title'),
+        page('/doctor/pending', 'team.pending.title'),
       ],
     },
   ],
@@ -102,6 +107,8 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
       pages: [
         page('/administrator/people', 'shell.menu.everyone'),
         page('/administrator/approvals', 'administrator.approvals.title'),
+        page('/administrator/pending', 'team.pending.title'),
+        page('/administrator/teams', 'team.care.title'),
         page('/administrator/moves', 'administrator.moves.menu'),
         page('/administrator/guardians', 'administrator.guardians.menu'),
         page('/administrator/recovery', 'administrator.recovery.menu'),

@@ -7,6 +7,7 @@ import { patientsInCharge } from './record/chart-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts';
 import { newShares } from './doctor/new-shares.ts';
+import { countPendingActs } from './team/pending-acts.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
 export async function countProfessionalTasks(context: WorkerContext): Promise<Record<string, number>> {
@@ -24,15 +25,17 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
-  const [requests, unread, shares] = await Promise.all([
+  const [requests, unread, shares, acts] = await Promise.all([
     countOpenRequests(signedIn().client, { signal }),
     unreadMessages(context),
     underShares(context),
+    countPendingActs(context),
   ]);
   return {
     ...shares,
     '/doctor/messages': unread,
     '/doctor/requests': requests,
+    '/doctor/pending': acts,
   };
 }
 
@@ -54,14 +57,16 @@ async function forAdministrator(context: WorkerContext): Promise<Record<string, 
   const { client, person } = context.signedIn();
   const options = { signal: context.signal };
   const { id } = await ownInstitution(client, options);
-  const [applications, urgent] = await Promise.all([
+  const [applications, urgent, acts] = await Promise.all([
     client.people.waiting(id, options),
     emergencies(context, ({ countersign, review }) => countersign || review),
+    countPendingActs(context),
   ]);
   const isMine = (approvals: readonly Uint8Array[]): boolean =>
     approvals.some((one) => toHex(one) === person.id);
   return {
     '/administrator/emergencies': urgent,
+    '/administrator/pending': acts,
     '/administrator/approvals': applications.filter(({ approvals }) => !isMine(approvals)).length,
   };
 }

@@ -50,7 +50,7 @@ export function AccessReviewPanel() {
                         <ConfirmButton
                           action="cancel-card"
                           call="team.block-card"
-                          input={undefined}
+                          input={{}}
                           onDone={access.reload}
                         />
                       ),

@@ -60,7 +60,10 @@ export function Page() {
           {person.role === 'patient' ? (
             <Panel title={t('account.card')}>
               <p>{t('account.card.text')}</p>
-              <Link to="/patient/card">{t('account.card.show')}</Link>
+              <div class="actions">
+                <Link to="/patient/card">{t('account.card.show')}</Link>
+                <Link to="/patient/number">{t('account.slip.show')}</Link>
+              </div>
             </Panel>
           ) : null}
           {person.state === 'active' && ['doctor', 'administrator'].includes(person.role) ? (

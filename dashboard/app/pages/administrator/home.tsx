@@ -7,7 +7,7 @@ import { CallResult } from '../common/call-result.tsx';
 import type { ComponentChildren } from 'preact';
 import { numberText } from '../../i18n/format.ts';
 
-const ROLES = ['patient', 'doctor', 'researcher', 'auditor', 'administrator'] as const;
+const ROLES = ['patient', 'doctor', 'staff', 'researcher', 'auditor', 'administrator'] as const;
 
 interface StatTile {
   label: string;
@@ -28,7 +28,12 @@ export function Page() {
         {(now) => {
           const mine = now.waiting - now.waitingForOthers;
           const isQuiet =
-            mine + now.emergenciesToCountersign + now.emergenciesToReview + now.proposalsToReview === 0;
+            mine +
+              now.actsToApprove +
+              now.emergenciesToCountersign +
+              now.emergenciesToReview +
+              now.proposalsToReview ===
+            0;
           return (
             <>
               {isQuiet ? <Notice tone="good" {...titleAndText('administrator.home.quiet')} /> : null}
@@ -42,6 +47,12 @@ export function Page() {
                     ...(now.waitingForOthers > 0
                       ? { note: t('administrator.home.others', { count: now.waitingForOthers }) }
                       : {}),
+                  },
+                  {
+                    label: t('team.pending.title'),
+                    value: now.actsToApprove,
+                    isWaiting: now.actsToApprove > 0,
+                    to: '/administrator/pending',
                   },
                   {
                     label: t('administrator.home.countersign'),

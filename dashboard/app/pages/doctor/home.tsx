@@ -100,6 +100,12 @@ function Tasks({ view }: { view: DoctorHome }) {
     { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
     // These counts arrive later, so they come last: no link moves while somebody is about to click it.
     { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },
+    {
+      to: '/doctor/pending',
+      icon: 'administrative',
+      text: 'team.pending.count',
+      count: counted('/doctor/pending'),
+    },
     { to: '/doctor/messages', icon: 'message', text: 'clinical.unread', count: counted('/doctor/messages') },
     {
       to: '/doctor/delegations',

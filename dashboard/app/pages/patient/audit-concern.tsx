@@ -16,20 +16,23 @@ const REMEDY_PAGES = {
   guardian: '/patient/guardians',
   request: '/patient/requests',
   doctor: '/patient/doctors',
+  team: '/patient/teams',
   message: '/patient/messages',
 };
 
 /** The remedies that a guardian has on her ward's pages. */
-const WARD_REMEDIES: ReadonlySet<string> = new Set(['emergency', 'request', 'doctor', 'message']);
+const WARD_REMEDIES: ReadonlySet<string> = new Set(['emergency', 'request', 'doctor', 'team', 'message']);
 
 /** The page that ends the kind of access behind an entry, unless that access is a share. */
-function remedyFor({ kind, isOwn, actorRole, grant }: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {
+function remedyFor({ kind, isOwn, actorRole, grant, team }: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {
   if (isOwn || kind.startsWith('recovery.')) return ['account'];
-  if (kind.startsWith('emergency.')) return ['emergency'];
+  if (team !== null || actorRole === 'staff' || kind.startsWith('card.')) return ['team'];
+  if (kind.startsWith('emergency.') || kind === 'key.request') return ['emergency'];
   if (actorRole === 'device') return ['device'];
   if (actorRole === 'patient' || kind.startsWith('guardianship.')) return ['guardian'];
   if (kind === 'grant.request') return ['request'];
-  return kind.startsWith('assignment.') || (actorRole === 'doctor' && grant === '') ? ['doctor'] : [];
+  if (kind.startsWith('assignment.')) return ['doctor'];
+  return actorRole === 'doctor' && grant === '' ? ['doctor', 'team'] : [];
 }
 
 /** What a patient can do about an entry that she does not recognise. */

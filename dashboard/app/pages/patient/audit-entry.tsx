@@ -12,6 +12,7 @@ import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { chartLocation, patientBase } from '../record/chart-location.ts';
+import { teamText } from '../team/team-fields.tsx';
 import { WardBar } from './ward-bar.tsx';
 
 interface AuditEntryProof {
@@ -44,10 +45,12 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
         <SummaryList
           rows={[
             { label: t('patient.line.who'), value: <Literal>{actorText(row)}</Literal> },
-            row.subject !== '' && {
-              label: t('patient.line.whom'),
-              value: personNameText(row.subjectName, row.subject),
-            },
+            row.team !== null && { label: t('team.name'), value: <Literal>{teamText(row.team)}</Literal> },
+            row.team === null &&
+              row.subject !== '' && {
+                label: t('patient.line.whom'),
+                value: personNameText(row.subjectName, row.subject),
+              },
             { label: t('patient.line.when'), value: <Time atMs={row.timeMs} withSeconds /> },
             { label: t('patient.line.sure'), value: t(`patient.accesses.certainty.${row.assurance}`) },
             row.records.length !== 0 && {

@@ -30,7 +30,7 @@ import { chartLocation, patientBase } from '../record/chart-location.ts';
 import { WardBar } from './ward-bar.tsx';
 import { textFor } from './ward-text.ts';
 
-type Filter = 'seen' | 'others' | 'all';
+type Filter = 'seen' | 'others' | 'all' | 'keys' | 'card';
 
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
@@ -52,18 +52,26 @@ export function Page({ parameters }: PageProps) {
         choices={[
           { value: 'others', label: t('patient.accesses.others') },
           { value: 'seen', label: t('patient.accesses.seen') },
+          { value: 'keys', label: t('team.history.keys') },
+          { value: 'card', label: t('team.history.card') },
           { value: 'all', label: t('patient.accesses.all') },
         ]}
       />
       <CallResult state={state}>
         {(view) => (
           <>
-            <AuditEntryList
-              rows={view.rows.filter((row) => isShown(row, filter))}
-              isWhole={view.older === 0}
-            />
-            <ShowMore older={view.older} onMore={() => setLimit(2 * view.rows.length)} />
-            {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
+            {filter === 'keys' || filter === 'card' ? (
+              <KeyHistory patient={patient} list={filter} />
+            ) : (
+              <>
+                <AuditEntryList
+                  rows={view.rows.filter((row) => isShown(row, filter))}
+                  isWhole={view.older === 0}
+                />
+                <ShowMore older={view.older} onMore={() => setLimit(2 * view.rows.length)} />
+                {view.older === 0 ? <ProofStatus {...view.proof} /> : null}
+              </>
+            )}
             <Refused refusals={view.refusals} />
             <DownloadAuditLog patient={patient} />
             <Notice title={t('patient.accesses.certainty.title')}>
@@ -73,6 +81,25 @@ export function Page({ parameters }: PageProps) {
         )}
       </CallResult>
     </PageLayout>
+  );
+}
+
+/** Unlike the other filters, these two cover the whole history at once. */
+function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' }) {
+  const state = useCall('team.key-history', { patient });
+  return (
+    <>
+      <p class="soft">{t(`team.history.${list}.text`)}</p>
+      <CallResult state={state}>
+        {(history) =>
+          history[list].length === 0 ? (
+            <EmptyState title={t(`team.history.${list}.none`)} />
+          ) : (
+            <AuditEntryList rows={history[list]} isWhole />
+          )
+        }
+      </CallResult>
+    </>
   );
 }
 

@@ -29,8 +29,9 @@ export function actorText({ actorName, actorRole, actorHome, actor, isOwn, ward 
 /** An audit entry as a sentence. */
 export function auditEntryText(row: AuditEntryView): string {
   const name = actorText(row);
-  const subject = row.subject === '' ? '' : personNameText(row.subjectName, row.subject);
-  const key = `patient.act.${row.kind}${row.action === '' ? '' : `.${row.action}`}`;
+  const subject = row.team?.name ?? (row.subject === '' ? '' : personNameText(row.subjectName, row.subject));
+  const variant = row.kind === 'key.request' && row.team !== null ? 'team' : row.action;
+  const key = `patient.act.${row.kind}${variant === '' ? '' : `.${variant}`}`;
   const facts = { name, subject, kind: row.kind, count: row.records.length };
   return textFor(row.ward, hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
 }

@@ -105,7 +105,7 @@ function Choice({ patient, view, reload }: SectionProps) {
       {canBeLive && kind === 'deposit' ? <p>{t('patient.emergency.widen.text')}</p> : null}
       {isOn && patient === '' ? (
         <p>
-          <a href="/patient/card">{t('patient.emergency.card')}</a>
+          <a href="/patient/number">{t('patient.emergency.card')}</a>
         </p>
       ) : null}
       {running === undefined ? null : <ProgressBar step={running.step} label={t('design.commit.waiting')} />}

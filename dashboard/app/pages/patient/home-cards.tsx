@@ -9,6 +9,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { KeyInformationSections } from '../record/key-information.tsx';
+import { CardUses } from '../team/card-uses.tsx';
 import { auditEntryText } from './audit-text.ts';
 import { LatestReadings, LatestResults } from './home-measurements.tsx';
 
@@ -21,6 +22,7 @@ export function HomeCards({ view }: { view: PatientHome }) {
   const hasNoReadings = latest.kind === 'ready' && !latest.isReloading && latest.value.vitals.length === 0;
   return (
     <>
+      <CardUses />
       <GapNotice proof={facts?.proof ?? null} />
       <FirstSteps hasNoReadings={hasNoReadings} />
       <Dependants />
@@ -63,8 +65,10 @@ export function HomeCards({ view }: { view: PatientHome }) {
 function FirstSteps({ hasNoReadings }: { hasNoReadings: boolean }) {
   const emergency = useCall('patient.emergency', undefined);
   const doctors = useCall('patient.doctors', undefined);
+  const teams = useCall('team.of-patient', {});
+  const hasNoTeam = teams.kind === 'ready' && teams.value.periods.length === 0;
   const isUndecided = emergency.kind === 'ready' && emergency.value.setting.height === 0;
-  const hasNoDoctor = doctors.kind === 'ready' && doctors.value.length === 0;
+  const hasNoDoctor = hasNoTeam && doctors.kind === 'ready' && doctors.value.length === 0;
   const steps = (
     [
       ['emergency', 'emergency', '/patient/emergency', isUndecided],
@@ -94,18 +98,23 @@ function Dependants() {
   const state = useCall('patient.guardians', undefined);
   const wards = state.kind === 'ready' ? state.value.wards.filter((ward) => ward.state === 'active') : [];
   return wards.length === 0 ? null : (
-    <Panel title={t('ties.guardian.wards')} icon="people">
-      <List>
-        {wards.map(({ patient, patientName, hasKeys }) => (
-          <ListRow
-            key={patient}
-            to={hasKeys ? `/patient/wards/${patient}` : '/patient/guardians'}
-            title={<Literal>{personNameText(patientName, patient)}</Literal>}
-            action={<Icon name="next" />}
-          />
-        ))}
-      </List>
-    </Panel>
+    <>
+      {wards.map(({ patient, patientName }) => (
+        <CardUses key={patient} ward={patient} name={personNameText(patientName, patient)} />
+      ))}
+      <Panel title={t('ties.guardian.wards')} icon="people">
+        <List>
+          {wards.map(({ patient, patientName, hasKeys }) => (
+            <ListRow
+              key={patient}
+              to={hasKeys ? `/patient/wards/${patient}` : '/patient/guardians'}
+              title={<Literal>{personNameText(patientName, patient)}</Literal>}
+              action={<Icon name="next" />}
+            />
+          ))}
+        </List>
+      </Panel>
+    </>
   );
 }
 

@@ -43,7 +43,10 @@ export const patientRoutes: PageRoute[] = [
   page('/wards/:patient/records/:id/node', 'record.node.title', loadEncryptedViewPage),
   page('/wards/:patient/series/:code', 'record.series.title', loadSeriesPage),
   page('/emergency', 'patient.emergency.title', () => import('./emergency.tsx')),
-  page('/card', 'account.card', () => import('./patient-card.tsx')),
+  page('/card', 'account.card', () => import('../team/patient-card.tsx')),
+  page('/number', 'account.slip', () => import('./number-slip.tsx')),
+  page('/teams', 'team.care.title', () => import('../team/patient-teams.tsx')),
+  page('/wards/:patient/teams', 'team.care.title', () => import('../team/patient-teams.tsx')),
   page('/devices', 'patient.devices.title', () => import('./devices.tsx')),
   page('/download', 'patient.download.title', () => import('./download-record.tsx')),
 ];

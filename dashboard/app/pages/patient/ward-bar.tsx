@@ -9,6 +9,7 @@ import type { ChartLocation } from '../record/chart-location.ts';
 export const WARD_SECTIONS = [
   ['', 'ties.guardian.section.record'],
   ['/doctors', 'ties.guardian.section.doctors'],
+  ['/teams', 'team.care.title'],
   ['/sharing', 'ties.guardian.section.sharing'],
   ['/requests', 'patient.requests.title'],
   ['/accesses', 'ward.patient.accesses.title'],

@@ -1,10 +1,11 @@
 import { useState } from 'preact/hooks';
-import { fieldErrorIf, Form, PageLayout, SubmitRow, TextField, type FieldError } from '../../design/index.ts';
+import { fieldErrorIf, Form, PageLayout, SubmitRow, type FieldError } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { OwnTeam } from './own-team.tsx';
+import { CardField } from './team-fields.tsx';
 
 /** Admits a patient by her card. The card's text is a key, so the form keeps no draft. */
 export function Page() {
@@ -30,15 +31,7 @@ function AdmitForm({ team }: { team: string }) {
   };
   return (
     <Form onSubmit={submit} problems={problems}>
-      <TextField
-        name="card"
-        label={t('team.card')}
-        hint={t('team.card.hint')}
-        autocomplete="off"
-        lengthMax={1000}
-        value={card}
-        onInput={setCard}
-      />
+      <CardField hint={t('team.card.hint')} value={card} onInput={setCard} />
       <ActionStatus of={admit} working={t('design.commit.waiting')} />
       <SubmitRow label={t('team.admit.action')} isBusy={admit.isRunning} />
     </Form>

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Button } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import type { CallName, InputOf } from '../../worker/calls.ts';
+import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { shortId } from '../common/person-name.tsx';
 
@@ -14,7 +14,13 @@ const BUTTON_KINDS = {
   emergency: 'primary',
   consent: 'primary',
   withdraw: 'danger',
+  end: 'danger',
   bar: 'danger',
+  unbar: 'primary',
+  'give-full': 'primary',
+  'give-summary': 'primary',
+  'give-home': 'primary',
+  'new-card': 'primary',
   'cancel-card': 'danger',
 } as const;
 
@@ -28,7 +34,7 @@ export function ConfirmButton<N extends CallName>({
   subject?: { id: string; name: string };
   call: N;
   input: InputOf<N>;
-  onDone: () => void;
+  onDone: (output: OutputOf<N>) => void;
 }) {
   const [isOpen, setOpen] = useState(false);
   const values = { name: subject?.name ?? '', number: shortId(subject?.id ?? '') };

@@ -17,7 +17,7 @@ export function Page() {
   );
 }
 
-function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
+export function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
   const state = useCall('team.members', { team });
   const [chosen, setChosen] = useState('');
   const onDone = (): void => {
@@ -25,7 +25,7 @@ function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
     state.reload();
     onChanged();
   };
-  const actions: DataTableColumn<OutputOf<'team.members'>['members'][number]> = {
+  const actions = (canPromote: boolean): DataTableColumn<OutputOf<'team.members'>['members'][number]> => ({
     label: t('team.actions'),
     cell: (member) => (
       <div class="actions">
@@ -36,7 +36,7 @@ function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
           input={{ team, person: member.id }}
           onDone={onDone}
         />
-        {member.isLead ? null : (
+        {member.isLead || !canPromote ? null : (
           <ConfirmButton
             action="promote"
             subject={member}
@@ -47,10 +47,10 @@ function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
         )}
       </div>
     ),
-  };
+  });
   return (
     <CallResult state={state}>
-      {({ members, candidates, canManage }) => {
+      {({ members, candidates, canManage, canRemove }) => {
         const candidate = candidates.find(({ id }) => id === chosen);
         return (
           <>
@@ -73,7 +73,7 @@ function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
                     </span>
                   ),
                 },
-                ...(canManage ? [actions] : []),
+                ...(canRemove ? [actions(canManage)] : []),
               ]}
             />
             {candidates.length === 0 ? null : (

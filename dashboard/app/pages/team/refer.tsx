@@ -7,13 +7,10 @@ import {
   Notice,
   PageLayout,
   RadiosField,
-  SelectField,
   SubmitRow,
   TextArea,
-  TextField,
   type FieldError,
 } from '../../design/index.ts';
-import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useAction } from '../../state/use-action.ts';
@@ -24,6 +21,7 @@ import { ActionStatus } from '../common/action-status.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
+import { CardField, TeamField } from './team-fields.tsx';
 
 /** Refers a patient to a team, or hands her over to a new home team. */
 export function Page({ parameters }: PageProps) {
@@ -92,20 +90,7 @@ function ReferralForm(props: {
   };
   return (
     <Form onSubmit={submit} problems={problems}>
-      <SelectField
-        name="team"
-        label={t('team.name')}
-        value={team}
-        onChange={setTeam}
-        options={[
-          { value: '', label: t('team.choose') },
-          ...teams.map(({ id, name, home }) => ({
-            value: id,
-            label: listText([name, home]),
-            isLiteral: true,
-          })),
-        ]}
-      />
+      <TeamField teams={teams} value={team} onChange={setTeam} />
       <RadiosField
         name="kind"
         label={t('team.refer.kind')}
@@ -117,17 +102,7 @@ function ReferralForm(props: {
           disabled: isSummaryTeam && value !== 'summary',
         }))}
       />
-      {kind === 'home' ? (
-        <TextField
-          name="card"
-          label={t('team.card')}
-          hint={t('team.refer.card')}
-          autocomplete="off"
-          lengthMax={1000}
-          value={card}
-          onInput={setCard}
-        />
-      ) : null}
+      {kind === 'home' ? <CardField hint={t('team.refer.card')} value={card} onInput={setCard} /> : null}
       {kind === 'summary' ? null : (
         <TextArea
           name="letter"

@@ -2,6 +2,7 @@ import { equalBytes } from '#crypto';
 import { PERSON_ROLES } from '#consensus/ledger';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
+import { countPendingActs } from '../team/pending-acts.ts';
 import { ownInstitution } from './people.ts';
 import { peopleAt } from './person-rows.ts';
 import { hasVoted } from './proposals.ts';
@@ -16,6 +17,7 @@ export interface AdministratorHome {
   emergenciesToCountersign: number;
   emergenciesToReview: number;
   proposalsToReview: number;
+  actsToApprove: number;
   /** Emergencies of before that were not looked at. */
   olderEmergencies: number;
   /** Active people by role. */
@@ -28,11 +30,12 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
   // Once for the institution, and for no page to wait for: nobody who registered twice is found without it.
   void client.identities.ensureKey().catch(() => undefined);
   const { id, name } = await ownInstitution(client, options);
-  const [waiting, { people: ours }, emergencies, proposals] = await Promise.all([
+  const [waiting, { people: ours }, emergencies, proposals, actsToApprove] = await Promise.all([
     client.people.waiting(id, options),
     peopleAt(client, [id], PERSON_ROLES, options),
     findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
     client.consortium.openProposals(options),
+    countPendingActs(context),
   ]);
   const isMine = (approvals: readonly Uint8Array[]): boolean =>
     approvals.some((one) => equalBytes(one, client.keys.id));
@@ -47,6 +50,7 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
     emergenciesToCountersign: emergencies.concerns.filter(({ may }) => may.countersign).length,
     emergenciesToReview: emergencies.concerns.filter(({ may }) => may.review).length,
     proposalsToReview: proposals.filter((proposal) => !hasVoted(client, proposal)).length,
+    actsToApprove,
     olderEmergencies: emergencies.older,
     active: Object.fromEntries(active),
     suspended: ours.filter(({ status }) => status === 'suspended').length,

@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { recordedBy, type NumberedAuditLine } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
+import { lookUpTeams, type TeamName } from '../team/teams.ts';
 import { guardianNames } from './guardians.ts';
 
 /**
@@ -14,7 +15,7 @@ export type AuditAssurance = 'construction' | 'word';
 export interface AuditEntryView {
   position: number;
   kind: string;
-  /** What was reported, when it is a report: open, search, export, print. */
+  /** A report's action (open, search, export, print), `card` for a use of the card, or `bar`. */
   action: string;
   actor: string;
   actorName: string;
@@ -27,6 +28,8 @@ export interface AuditEntryView {
   ward: string;
   subject: string;
   subjectName: string;
+  /** The subject, if it is a care team. */
+  team: TeamName | null;
   records: string[];
   height: number;
   timeMs: number;
@@ -64,13 +67,23 @@ export async function loadAuditEntries(
   };
 }
 
+const teamIn = ({ kind, subject }: NumberedAuditLine): Uint8Array | null =>
+  kind.startsWith('care.') || kind === 'key.request' || kind === 'person.enrol' ? subject : null;
+
 export async function describeAuditEntries(
   chart: ChartAccess,
   rows: readonly NumberedAuditLine[],
 ): Promise<AuditEntryView[]> {
   const { client, patient, options } = chart;
   const ids = rows.flatMap(({ actor, subject }) => [actor, subject]);
-  const who = await lookUpPeople(client, ids, options);
+  const [who, teamOf] = await Promise.all([
+    lookUpPeople(client, ids, options),
+    lookUpTeams(
+      client,
+      rows.map(teamIn).filter((id) => id !== null),
+      options,
+    ),
+  ]);
   const [own, reader] = [toHex(patient), toHex(client.keys.id)];
   // Another patient acts for her only as a guardian.
   const isAboutGuardian = ({ actor, kind }: NumberedAuditLine): boolean =>
@@ -81,6 +94,7 @@ export async function describeAuditEntries(
   const nameOf = (id: string): string => names?.get(id) ?? who(id).name;
   return rows.map((row): AuditEntryView => {
     const [actor, subject] = [toHex(row.actor), row.subject === null ? '' : toHex(row.subject)];
+    const team = teamIn(row);
     return {
       position: row.position,
       kind: row.kind,
@@ -93,6 +107,7 @@ export async function describeAuditEntries(
       ward: own === reader ? '' : own,
       subject,
       subjectName: nameOf(subject),
+      team: team && teamOf(team),
       records: row.records.map(toHex),
       height: row.height,
       timeMs: row.timeMs,

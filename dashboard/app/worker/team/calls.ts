@@ -1,6 +1,10 @@
 import { parseHexId } from '../directory.ts';
 import { transaction } from '../rpc/context.ts';
 import { admit, getCare, refer } from './care.ts';
+import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from './history.ts';
+import { barTeam, blockCard, getPatientTeams, issueOwnCard } from './patient-teams.ts';
+import { approveAct, listPendingActs } from './pending-acts.ts';
+import { getTeamSettings, listInstitutionTeams, proposeTeam } from './settings.ts';
 import { addMember, getMembers, listAllTeams, listOwnTeams, renewKeys } from './teams.ts';
 import { getWardList } from './ward-list.ts';
 
@@ -9,7 +13,7 @@ interface PeriodInput {
   team: string;
 }
 
-/** What the members of a care team do, and how a patient ends their access. */
+/** Calls for care teams: their members', their administrators' and their patients'. */
 export const teamCalls = {
   'team.mine': listOwnTeams,
   'team.all': listAllTeams,
@@ -26,11 +30,22 @@ export const teamCalls = {
   'team.discharge': transaction(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.end(parseHexId(patient), parseHexId(team), options),
   ),
-  'team.bar': transaction(({ client, options }, { team }: { team: string }) =>
-    client.carePeriods.bar(client.keys.id, parseHexId(team), options),
-  ),
-  'team.block-card': transaction(({ client, options }) => client.cards.block(client.keys.id, options)),
   'team.extend': transaction(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.extend(parseHexId(patient), parseHexId(team), options),
   ),
+  'team.institution': listInstitutionTeams,
+  'team.settings': getTeamSettings,
+  'team.propose': proposeTeam,
+  'team.queue': listPendingActs,
+  'team.approve': approveAct,
+  'team.of-patient': getPatientTeams,
+  'team.bar': barTeam,
+  'team.unbar': transaction(({ client, options }, { patient, team }: PeriodInput) =>
+    client.carePeriods.open({ patient: parseHexId(patient), team: parseHexId(team) }, options),
+  ),
+  'team.block-card': blockCard,
+  'team.new-card': issueOwnCard,
+  'team.key-history': getKeyHistory,
+  'team.card-audit': getNewCardUses,
+  'team.acknowledge-card': acknowledgeCardUses,
 };

@@ -1,15 +1,18 @@
 import { equalBytes, toHex, type Scope } from '#crypto';
-import type { Team } from '#consensus/ledger';
-import { ClientError, mapConcurrently, type PhrClient } from '#client/sdk';
+import { RULES, rulesAt, TEAM_MEMBERS_MIN, type Team } from '#consensus/ledger';
+import { ClientError, followState, mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
 import { peopleAt } from '../administrator/person-rows.ts';
 import { describeProfessional, institutionDisplayName, lookUpPeople, parseHexId } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { currentInstitutions } from '../institutions.ts';
 
-export interface TeamRow {
+export interface TeamName {
   id: string;
   name: string;
   home: string;
+}
+
+export interface TeamRow extends TeamName {
   scope: Scope;
   isMine: boolean;
 }
@@ -22,10 +25,30 @@ export const teamRow = (client: PhrClient, team: Team & { name: string }): TeamR
   isMine: team.members.some(({ person }) => equalBytes(person, client.keys.id)),
 });
 
-const isLeadOf = (client: PhrClient, { members }: Team): boolean =>
-  members.some(({ person, isLead }) => isLead && equalBytes(person, client.keys.id));
+/** Names teams. A patient may bar any id, so one that is no team gets its first digits. */
+export async function lookUpTeams(
+  client: PhrClient,
+  ids: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<(id: Uint8Array) => TeamName> {
+  const rows = (await client.teams.find(ids, options)).map((team) => teamRow(client, team));
+  return (id) =>
+    rows.find((row) => row.id === toHex(id)) ?? { id: toHex(id), name: toHex(id).slice(0, 8), home: '' };
+}
 
-const byName = (a: { name: string }, b: { name: string }): number => a.name.localeCompare(b.name);
+export const areTeamsAvailable = (client: PhrClient, options: CallOptions): Promise<boolean> =>
+  followState(client, (get, { height }) => rulesAt(get, height + 1) >= RULES.careTeams, options);
+
+export const canTakePatients = ({ keyNumber, members }: Team): boolean =>
+  keyNumber > 0 && members.length >= TEAM_MEMBERS_MIN;
+
+export const leadsOf = ({ members }: Team): Uint8Array[] =>
+  members.filter(({ isLead }) => isLead).map(({ person }) => person);
+
+const isLeadOf = (client: PhrClient, team: Team): boolean =>
+  leadsOf(team).some((lead) => equalBytes(lead, client.keys.id));
+
+export const byName = (a: { name: string }, b: { name: string }): number => a.name.localeCompare(b.name);
 
 export async function listOwnTeams(context: WorkerContext): Promise<TeamRow[]> {
   const { client, options } = callerOf(context);
@@ -38,7 +61,7 @@ export async function listAllTeams(context: WorkerContext): Promise<TeamRow[]> {
   const teams = await mapConcurrently(currentInstitutions(client), ({ id }) => client.teams.at(id, options));
   return teams
     .flat()
-    .filter(({ keyNumber, members }) => keyNumber > 0 && members.length > 1)
+    .filter(canTakePatients)
     .map((team) => teamRow(client, team))
     .toSorted(byName);
 }
@@ -51,15 +74,26 @@ export async function getMembers(context: WorkerContext, input: { team: string }
   const ids = team.members.map(({ person }) => toHex(person));
   const canManage = isLeadOf(client, team);
   const who = await lookUpPeople(client, ids, options);
-  const colleagues = canManage
-    ? (await peopleAt(client, [team.home], ['doctor', 'staff'], options)).people
+  const candidates = canManage
+    ? await activeClinicians(client, team.home, (id) => !ids.includes(id), options)
     : [];
-  const candidates = await mapConcurrently(
-    colleagues.filter(({ id, status }) => status === 'active' && !ids.includes(toHex(id))),
-    (person) => describeProfessional(client, person, options),
-  );
+  const canRemove = canManage || context.signedIn().person.role === 'administrator';
   const members = team.members.map(({ person, role, isLead }) => ({ ...who(person), role, isLead }));
-  return { canManage, members: members.toSorted(byName), candidates: candidates.toSorted(byName) };
+  return { canManage, canRemove, members: members.toSorted(byName), candidates };
+}
+
+/** An institution's doctors and staff whose hex id `isWanted` accepts, by name. */
+export async function activeClinicians(
+  client: PhrClient,
+  home: Uint8Array,
+  isWanted: (id: string) => boolean,
+  options: CallOptions,
+) {
+  const { people } = await peopleAt(client, [home], ['doctor', 'staff'], options);
+  const wanted = people.filter(({ id, status }) => status === 'active' && isWanted(toHex(id)));
+  return (await mapConcurrently(wanted, (person) => describeProfessional(client, person, options))).toSorted(
+    byName,
+  );
 }
 
 export async function addMember(

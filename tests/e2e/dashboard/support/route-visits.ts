@@ -18,6 +18,7 @@ export interface RouteParameters {
   sharedRecord: string;
   /** Of whom a guardian opens it. */
   wardRecord: string;
+  team: string;
 }
 
 const PATIENT = 'ove-lindqvist';
@@ -67,7 +68,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(PATIENT, '/patient/download', '/patient/sealed', '/patient/guardians', '/patient/messages'),
     ['/patient/messages/:person', { who: PATIENT, path: `/patient/messages/${id(DOCTOR)}` }],
     ['/patient/wards/:patient', { who: GUARDIAN, path: inCare }],
-    ...['doctors', 'sharing', 'sharing/new', 'messages', 'requests', 'accesses', 'emergency'].map(
+    ...['doctors', 'teams', 'sharing', 'sharing/new', 'messages', 'requests', 'accesses', 'emergency'].map(
       (page): [string, RouteVisit] => [
         `/patient/wards/:patient/${page}`,
         { who: GUARDIAN, path: `${inCare}/${page}` },
@@ -88,6 +89,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/patients/:patient/entries/:kind', { who: DOCTOR, path: `${ward}/entries/condition` }],
     ['/patient/series/:code', { who: PATIENT, path: '/patient/series/8867-4' }],
     ['/patient/accesses/:position', { who: PATIENT, path: found.access }],
+    ...by(PATIENT, '/patient/teams', '/patient/number'),
     ...by(ASKED, '/patient/requests', '/account/alerts'),
     ['/patient/requests/:id', { who: ASKED, path: found.request }],
     ...by(DOCTOR, '/doctor', '/doctor/patients', '/doctor/requests', '/doctor/requests/new'),
@@ -109,11 +111,14 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/shared/:grant', { who: DELEGATE, path: found.grant }],
     ['/doctor/shared/:grant/records/:id', { who: DELEGATE, path: found.sharedRecord }],
     ['/doctor/shared/:grant/series/:code', { who: DELEGATE, path: `${found.grant}/series/8867-4` }],
+    ...by(DOCTOR, '/doctor/pending'),
     ...by(RESEARCHER, '/researcher', '/researcher/ask', '/researcher/requests', '/researcher/accesses'),
     ['/researcher/studies/:protocol', { who: RESEARCHER, path: '/researcher/studies/PHR-2026-014' }],
     ...by(ADMINISTRATOR, '/administrator', '/administrator/approvals', '/administrator/people'),
     ...by(ADMINISTRATOR, '/administrator/recovery', '/administrator/emergencies', '/administrator/node'),
-    ...by(ADMINISTRATOR, '/administrator/proposals'),
+    ...by(ADMINISTRATOR, '/administrator/proposals', '/administrator/pending'),
+    ...by(ADMINISTRATOR, '/administrator/teams', '/administrator/teams/new'),
+    ['/administrator/teams/:team', { who: ADMINISTRATOR, path: found.team }],
     ...by(ADMINISTRATOR, '/administrator/backups', '/administrator/moves', '/administrator/guardians'),
     ['/administrator/moves/:id', { who: ADMINISTRATOR, path: `/administrator/moves/${id(GUARDIAN)}` }],
     [
@@ -150,6 +155,7 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
     access: await firstLink(patient, '/patient/accesses', '/patient/accesses/'),
     request: await firstLink(asked, '/patient/requests', '/patient/requests/'),
     wardRecord: await firstLink(guardian, ward, `${ward}/records/`),
+    team: await firstLink(await windowOf(ADMINISTRATOR), '/administrator/teams', '/administrator/teams/'),
     grant,
     sharedRecord: await firstLink(delegate, grant, `${grant}/records/`, TIMELINE_TAB),
   };
@@ -158,7 +164,7 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
 async function firstLink(page: Page, list: string, prefix: string, tab?: number): Promise<string> {
   await navigateAndWait(page, list);
   if (tab !== undefined) await page.getByRole('tab').nth(tab).press('Enter');
-  const link = page.locator(`main a[href^="${prefix}"]:visible`).first();
+  const link = page.locator(`main a[href^="${prefix}"]:not([href$="/new"]):visible`).first();
   await link.waitFor();
   return (await link.getAttribute('href')) ?? '';
 }

@@ -9,13 +9,13 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { id, name } = now.person;
   return (
-    <PageLayout title={t('account.card')} lead={t('account.card.text')}>
-      <section class="recovery-sheet recovery-columns" aria-label={t('account.card')}>
+    <PageLayout title={t('account.slip')} lead={t('account.slip.text')}>
+      <section class="recovery-sheet recovery-columns" aria-label={t('account.slip')}>
         <div>
           <h2>
             <Literal>{name}</Literal>
           </h2>
-          <p>{t('account.card.finder')}</p>
+          <p>{t('account.slip.finder')}</p>
           <p class="soft small">
             <Literal isCode>{id}</Literal>
           </p>

@@ -1,0 +1,66 @@
+import { useState } from 'preact/hooks';
+import { EmptyState, FocusOnMount, Link, Notice, PageLayout, Panel } from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useCall, type CallState } from '../../state/use-call.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { CallResult } from '../common/call-result.tsx';
+import { PrintableCard } from '../desk/printable-card.tsx';
+import { textFor } from '../patient/ward-text.ts';
+import { ConfirmButton } from './confirm-button.tsx';
+
+export function Page() {
+  const state = useCall('team.of-patient', {});
+  return (
+    <PageLayout title={t('account.card')} lead={t('account.card.text')}>
+      <CallResult state={state}>
+        {({ isAvailable }) => (isAvailable ? null : <EmptyState title={t('team.off')} />)}
+      </CallResult>
+      <CardPanel ward="" state={state} />
+      <p>
+        <Link to="/patient/teams">{t('team.card-use.manage')}</Link>
+      </p>
+      <p>
+        <Link to="/patient/number">{t('account.slip.show')}</Link>
+      </p>
+    </PageLayout>
+  );
+}
+
+/** Cancels or replaces the card. A new card exists only on this page, so it stays there even if `state` fails to reload. */
+export function CardPanel({ ward, state }: { ward: string; state: CallState<OutputOf<'team.of-patient'>> }) {
+  const [issued, setIssued] = useState<OutputOf<'team.new-card'>>();
+  const show = (card?: OutputOf<'team.new-card'>): void => {
+    setIssued(card);
+    state.reload();
+  };
+  return (
+    <>
+      {state.kind === 'ready' && state.value.isAvailable ? (
+        <Panel title={t('team.own.card')} icon="key">
+          <p role="status">
+            {textFor(ward, state.value.hasCard ? 'team.own.card.active' : 'team.own.card.none')}
+          </p>
+          <div class="actions">
+            <ConfirmButton action="new-card" call="team.new-card" input={{ patient: ward }} onDone={show} />
+            {state.value.hasCard ? (
+              <ConfirmButton
+                action="cancel-card"
+                call="team.block-card"
+                input={{ patient: ward }}
+                onDone={() => show()}
+              />
+            ) : null}
+          </div>
+        </Panel>
+      ) : null}
+      {issued === undefined ? null : (
+        <>
+          <FocusOnMount key={issued.card}>
+            <Notice tone="wait" {...titleAndText('team.new-card.done')} />
+          </FocusOnMount>
+          <PrintableCard {...issued} />
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,146 @@
+import { useState } from 'preact/hooks';
+import {
+  Button,
+  CommitNotice,
+  EmptyState,
+  Literal,
+  Notice,
+  PageLayout,
+  Panel,
+  SummaryList,
+  Time,
+  type SummaryRow,
+} from '../../design/index.ts';
+import { dateText } from '../../i18n/format.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useConfirmation } from '../../state/use-confirmation.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { ActorName } from '../administrator/actor-name.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { shortId } from '../common/person-name.tsx';
+import { teamText } from './team-fields.tsx';
+
+type Act = OutputOf<'team.queue'>[number];
+type TeamChange = Extract<Act, { proposed: object }>;
+
+/** The joint acts that an administrator or doctor can approve, and those for which she is waiting. */
+export function Page() {
+  const state = useCall('team.queue', undefined);
+  const { asked, ask, height, onClose, onDone } = useConfirmation<Act>(state.reload);
+  const [isComplete, setComplete] = useState(true);
+  return (
+    <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
+      <CommitNotice height={height} what={t(isComplete ? 'team.pending.done' : 'team.pending.again')} />
+      <CallResult state={state}>
+        {(acts) =>
+          acts.length === 0 ? (
+            <EmptyState {...titleAndText('team.pending.none')} />
+          ) : (
+            acts.map((act, i) => (
+              <Panel key={act.id} title={`${i + 1}. ${t(`team.pending.${act.kind}`)}`}>
+                <SummaryList
+                  rows={[
+                    ...detailsOf(act),
+                    { label: t('team.pending.by'), value: <ActorName {...act.by} withHome /> },
+                    { label: t('team.pending.expires'), value: <Time atMs={act.expiresAtMs} /> },
+                  ]}
+                />
+                {act.kind === 'extend' && act.needsOutsideApproval ? (
+                  <p>{t('team.pending.outside')}</p>
+                ) : null}
+                {act.canApprove ? (
+                  <div class="actions">
+                    <Button onClick={() => ask(act)}>{t('team.approve')}</Button>
+                  </div>
+                ) : (
+                  <Notice tone="wait" text={t(`team.pending.waits.${awaitedRole(act)}`)} />
+                )}
+              </Panel>
+            ))
+          )
+        }
+      </CallResult>
+      {asked === undefined ? null : (
+        <ConfirmDialog
+          title={t(`team.pending.${asked.kind}`)}
+          call="team.approve"
+          input={{ id: asked.id }}
+          action={t('team.approve')}
+          kind="primary"
+          onClose={onClose}
+          onDone={(done) => {
+            setComplete(done.isComplete);
+            onDone(done);
+          }}
+        >
+          <SummaryList rows={detailsOf(asked)} />
+          <p>{t(`team.pending.${asked.kind}.text`)}</p>
+        </ConfirmDialog>
+      )}
+    </PageLayout>
+  );
+}
+
+function awaitedRole(act: Act) {
+  if ('proposed' in act) return 'colleague';
+  return act.by.role === 'doctor' ? 'administrator' : 'doctor';
+}
+
+function detailsOf(act: Act): (SummaryRow | false)[] {
+  if ('proposed' in act) return teamRows(act);
+  const patient = { label: t('doctor.column.patient'), value: <Patient {...act.patient} /> };
+  if (act.kind === 'card')
+    return [patient, { label: t('team.pending.letters'), value: <Literal isCode>{act.letters}</Literal> }];
+  if (act.kind === 'extend')
+    return [
+      patient,
+      { label: t('team.name'), value: <Literal>{teamText(act.team)}</Literal> },
+      act.untilMs !== null && { label: t('team.until'), value: <Literal>{dateText(act.untilMs)}</Literal> },
+    ];
+  return [
+    patient,
+    act.survivor !== null && { label: t('team.pending.survivor'), value: <Patient {...act.survivor} /> },
+  ];
+}
+
+/** Every setting, with the present value below those that change. */
+function teamRows({ proposed, present }: TeamChange): SummaryRow[] {
+  const row = (label: string, text: (settings: TeamChange['proposed']) => string): SummaryRow => ({
+    label,
+    value: (
+      <>
+        <Literal>{text(proposed)}</Literal>
+        {present === null || text(present) === text(proposed) ? null : (
+          <div class="soft small">{t('team.pending.was', { value: text(present) })}</div>
+        )}
+      </>
+    ),
+  });
+  return [
+    row(t('team.name'), ({ name }) => name || t('design.unknown')),
+    row(t('team.scope'), ({ scope }) => t(`team.scope.${scope}`)),
+    row(
+      t('team.leads'),
+      ({ leads }) =>
+        listText(leads.map(({ name, id }) => `${name} (${shortId(id)})`).toSorted()) || t('keys.none'),
+    ),
+    row(t('team.successor'), ({ successor }) =>
+      successor ? `${teamText(successor)} (${shortId(successor.id)})` : t('keys.none'),
+    ),
+  ];
+}
+
+/** Duplicates share a name and a date of birth, so the account number is always shown. */
+function Patient({ id, name, born }: { id: string; name: string; born: string }) {
+  const date = born.length === 'YYYY-MM-DD'.length ? dateText(Date.parse(born), 'UTC') : born;
+  return (
+    <>
+      {name === '' ? t('team.pending.unnamed') : <Literal>{name}</Literal>}
+      {born === '' ? null : <div class="soft small">{t('team.pending.born', { date })}</div>}
+      <div class="soft small">{t('team.pending.number', { number: shortId(id) })}</div>
+    </>
+  );
+}

@@ -1,0 +1,54 @@
+/** A patient's teams and card, as she or her guardian manages them. */
+import { toHex } from '#crypto';
+import { lookUpPerson, parseHexId } from '../directory.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
+import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { areTeamsAvailable, lookUpTeams } from './teams.ts';
+
+export async function getPatientTeams(context: WorkerContext, input: WriteTarget) {
+  const { client, patient, options } = await requireWriteAccess(context, input.patient);
+  const [{ periods, barred, card }, isAvailable] = await Promise.all([
+    client.carePeriods.of(patient, options),
+    areTeamsAvailable(client, options),
+  ]);
+  const teamOf = await lookUpTeams(client, [...periods.map(({ team }) => team), ...barred], options);
+  return {
+    patient: toHex(patient),
+    isAvailable,
+    hasCard: card !== null,
+    periods: periods.map(({ team, scope, ground, sinceMs, untilMs }) => ({
+      ...teamOf(team),
+      scope,
+      ground,
+      sinceMs,
+      untilMs,
+    })),
+    barred: barred.map(teamOf),
+  };
+}
+
+export async function barTeam(context: WorkerContext, input: WriteTarget & { team: string }) {
+  const { client, patient, options } = await requireWriteAccess(context, input.patient);
+  const { height } = await client.carePeriods.bar(patient, parseHexId(input.team), options);
+  return { height };
+}
+
+export async function blockCard(context: WorkerContext, input: WriteTarget) {
+  const { client, patient, options } = await requireWriteAccess(context, input.patient);
+  const { height } = await client.cards.block(patient, options);
+  return { height };
+}
+
+/** Replaces her card, and returns what is printed on the new one. */
+export async function issueOwnCard(context: WorkerContext, input: WriteTarget) {
+  const chart = await requireWriteAccess(context, input.patient);
+  const { client, patient, options } = chart;
+  // Read first: a failure afterwards would lose the only copy of the card.
+  const [identity, person] = await Promise.all([
+    tryLoadPatientIdentity(chart),
+    lookUpPerson(client, patient, options),
+  ]);
+  const { card } = await client.cards.issue(patient, options);
+  return { card, name: identity.name || person.name, home: person.home };
+}

@@ -1,0 +1,161 @@
+/** Joint acts that wait for a second person. The ledger decides who may approve; this only chooses whom to ask. */
+import { cardIdOf, equalBytes, teamIdOf, toHex } from '#crypto';
+import {
+  CONSORTIUM,
+  findMember,
+  homeTeamDoctors,
+  inChargeOf,
+  isFullCarer,
+  isSameId,
+  JOINT_ACT_LIFETIME_MS,
+  readCare,
+  readPerson,
+  readTeam,
+  runningPeriods,
+  STATE,
+  type Bodies,
+  type Get,
+  type Person,
+} from '#consensus/ledger';
+import { ClientError, followState, mapConcurrently, type PendingAct } from '#client/sdk';
+import { listedName, lookUpPeople, lookUpPerson, ownPerson, readableProfile } from '../directory.ts';
+import { currentInstitutions } from '../institutions.ts';
+import { listChartAccess } from '../record/chart-access.ts';
+import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { leadsOf, lookUpTeams } from './teams.ts';
+
+type ListedAct = PendingAct & { listedAt: Uint8Array };
+
+export async function listPendingActs(context: WorkerContext) {
+  const { client, options } = callerOf(context);
+  return await mapConcurrently(await findActs(context), async (act) => ({
+    id: toHex(act.id),
+    by: await lookUpPerson(client, act.by, options),
+    expiresAtMs: act.timeMs + JOINT_ACT_LIFETIME_MS,
+    canApprove: act.canApprove,
+    ...(await describeAct(context, act)),
+  }));
+}
+
+/** Runs after every block, so it unlocks no record and skips the lists of other institutions. */
+export async function countPendingActs(context: WorkerContext): Promise<number> {
+  return (await findActs(context, { isHomeOnly: true })).filter(({ canApprove }) => canApprove).length;
+}
+
+/** `isComplete` is false if the first person lost her right meanwhile, so that the act waits again. */
+export async function approveAct(context: WorkerContext, input: { id: string }) {
+  const { client, options } = callerOf(context);
+  // Sending an act that a colleague has just approved would propose it again.
+  const act = (await findActs(context)).find(({ id, canApprove }) => canApprove && toHex(id) === input.id);
+  if (act === undefined) throw new ClientError('not-found', { what: 'pending act' });
+  const { height } = await (act.kind === 'card.set'
+    ? client.cards.approve(act.body, options)
+    : client.teams.approve(act, options));
+  const waiting = await followState(client, (get) => STATE.jointAct.read(get, act.id), options);
+  return { height, isComplete: waiting === undefined };
+}
+
+/** The acts to which the signed-in person is a party, newest first. */
+async function findActs(context: WorkerContext, { isHomeOnly = false } = {}) {
+  const { client, options } = callerOf(context);
+  const me = await ownPerson(client, options);
+  // An act about a patient is listed at her institution, which need not be her doctor's.
+  const homes =
+    me.role === 'doctor' && !isHomeOnly ? currentInstitutions(client).map(({ id }) => id) : [me.home];
+  const lists = await Promise.all(
+    [...homes, CONSORTIUM].map(async (listedAt) =>
+      (await client.teams.pending(listedAt, options)).map((act): ListedAct => ({ ...act, listedAt })),
+    ),
+  );
+  const acts = lists.flat().toSorted((a, b) => b.timeMs - a.timeMs);
+  return await followState(
+    client,
+    (get, { timeMs }) =>
+      acts.flatMap((act) => {
+        const first = readPerson(get, act.by);
+        if (first?.status !== 'active' || ![me, first].every((one) => isParty(get, act, one, timeMs)))
+          return [];
+        const canApprove = act.kind === 'team.set' ? !equalBytes(first.id, me.id) : first.role !== me.role;
+        return [{ ...act, canApprove }];
+      }),
+    options,
+  );
+}
+
+function isParty(get: Get, act: ListedAct, person: Person, timeMs: number): boolean {
+  const isAdministrator = person.role === 'administrator';
+  const isPerson = (id: Uint8Array): boolean => equalBytes(id, person.id);
+  if (act.kind === 'team.set') return isAdministrator;
+  const { patient } = act.body;
+  const care = readCare(get, patient);
+  if (care.closure !== null && act.kind !== 'person.close') return false;
+  if (act.kind === 'care.extend') {
+    const { team } = act.body;
+    const isRunning = runningPeriods(care, timeMs).some(
+      (one) => one.untilMs !== null && equalBytes(one.team, team),
+    );
+    if (!isRunning || care.needsOutsideApproval !== equalBytes(act.listedAt, CONSORTIUM)) return false;
+    return isAdministrator
+      ? isSameId(readTeam(get, team)?.home, person.home) !== care.needsOutsideApproval
+      : findMember(get, team, person.id) !== undefined;
+  }
+  if (isAdministrator) return isSameId(readPerson(get, patient)?.home, person.home);
+  if (act.kind === 'card.set') return homeTeamDoctors(get, patient).some(isPerson);
+  return [patient, act.body.closure?.survivor ?? patient].every(
+    (id) => isFullCarer(get, id, person.id, timeMs) || inChargeOf(get, id, timeMs).some(isPerson),
+  );
+}
+
+async function describeAct(context: WorkerContext, act: ListedAct) {
+  const { client, options } = callerOf(context);
+  if (act.kind === 'team.set') return await describeTeamChange(context, act.listedAt, act.body);
+  const patient = await identify(context, act.body.patient);
+  if (act.kind === 'card.set')
+    return { kind: 'card' as const, patient, letters: toHex(cardIdOf(act.body.card)).slice(0, 8) };
+  if (act.kind === 'person.close') {
+    const { closure } = act.body;
+    const survivor = closure?.survivor ? await identify(context, closure.survivor) : null;
+    return { kind: closure?.reason ?? ('reopen' as const), patient, survivor };
+  }
+  const { team } = act.body;
+  const [teamOf, { periods }] = await Promise.all([
+    lookUpTeams(client, [team], options),
+    client.carePeriods.of(act.body.patient, options),
+  ]);
+  return {
+    kind: 'extend' as const,
+    patient,
+    team: teamOf(team),
+    untilMs: periods.find((one) => equalBytes(one.team, team))?.untilMs ?? null,
+    needsOutsideApproval: equalBytes(act.listedAt, CONSORTIUM),
+  };
+}
+
+/** A team's proposed settings, beside its present ones if it exists. */
+async function describeTeamChange(context: WorkerContext, home: Uint8Array, body: Bodies['team.set']) {
+  const { client, options } = callerOf(context);
+  const describe = async ({ profile, scope, leads, successor }: Bodies['team.set']) => ({
+    name: await client.teams.nameOf({ profile }, options),
+    scope,
+    leads: leads.map(await lookUpPeople(client, leads, options)),
+    successor: successor && (await lookUpTeams(client, [successor], options))(successor),
+  });
+  const [team] = await client.teams.find([teamIdOf(client.chainId, home, body.nonce)], options);
+  return {
+    kind: team ? ('change-team' as const) : ('new-team' as const),
+    proposed: await describe(body),
+    present: team ? await describe({ ...team, leads: leadsOf(team) }) : null,
+  };
+}
+
+/** A doctor reads the name in the record. An administrator reads the profile, which opens only at the patient's institution. */
+async function identify(context: WorkerContext, patient: Uint8Array) {
+  const { client, options } = callerOf(context);
+  const id = toHex(patient);
+  if (context.signedIn().person.role === 'doctor')
+    return { id, ...(await tryLoadPatientIdentity(listChartAccess(context, id))) };
+  const person = await followState(client, (get) => readPerson(get, patient), options);
+  const profile = person && (await readableProfile(client, person, options));
+  return { id, ...(profile ? { name: listedName(profile), born: profile.birthDate } : UNNAMED_PATIENT) };
+}
