@@ -31,6 +31,8 @@ const DOCTOR = 'alice-berg';
 /** Something is shared with him. */
 const DELEGATE = 'bob-whitfield';
 const ADMINISTRATOR = 'north-admin-1';
+/** Her institution has a care team. */
+const TEAM_ADMINISTRATOR = 'south-admin-1';
 const AUDITOR = 'ada-nilsen';
 const RESEARCHER = 'henrik-solberg';
 
@@ -40,7 +42,17 @@ const TIMELINE_TAB = 1;
 const OWN_TIMELINE_TAB = 2;
 
 /** Everybody who visits a route. */
-export const VISITORS = [PATIENT, ASKED, GUARDIAN, DOCTOR, DELEGATE, ADMINISTRATOR, AUDITOR, RESEARCHER];
+export const VISITORS = [
+  PATIENT,
+  ASKED,
+  GUARDIAN,
+  DOCTOR,
+  DELEGATE,
+  ADMINISTRATOR,
+  TEAM_ADMINISTRATOR,
+  AUDITOR,
+  RESEARCHER,
+];
 
 const by = (who: string | null, ...paths: string[]): [string, RouteVisit][] =>
   paths.map((path) => [path, { who, path }]);
@@ -117,8 +129,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(ADMINISTRATOR, '/administrator', '/administrator/approvals', '/administrator/people'),
     ...by(ADMINISTRATOR, '/administrator/recovery', '/administrator/emergencies', '/administrator/node'),
     ...by(ADMINISTRATOR, '/administrator/proposals', '/administrator/pending'),
-    ...by(ADMINISTRATOR, '/administrator/teams', '/administrator/teams/new'),
-    ['/administrator/teams/:team', { who: ADMINISTRATOR, path: found.team }],
+    ...by(TEAM_ADMINISTRATOR, '/administrator/teams', '/administrator/teams/new'),
+    ['/administrator/teams/:team', { who: TEAM_ADMINISTRATOR, path: found.team }],
     ...by(ADMINISTRATOR, '/administrator/backups', '/administrator/moves', '/administrator/guardians'),
     ['/administrator/moves/:id', { who: ADMINISTRATOR, path: `/administrator/moves/${id(GUARDIAN)}` }],
     [
@@ -155,7 +167,11 @@ export async function findParameters(windowOf: (who: string) => Promise<Page>): 
     access: await firstLink(patient, '/patient/accesses', '/patient/accesses/'),
     request: await firstLink(asked, '/patient/requests', '/patient/requests/'),
     wardRecord: await firstLink(guardian, ward, `${ward}/records/`),
-    team: await firstLink(await windowOf(ADMINISTRATOR), '/administrator/teams', '/administrator/teams/'),
+    team: await firstLink(
+      await windowOf(TEAM_ADMINISTRATOR),
+      '/administrator/teams',
+      '/administrator/teams/',
+    ),
     grant,
     sharedRecord: await firstLink(delegate, grant, `${grant}/records/`, TIMELINE_TAB),
   };
