@@ -66,7 +66,7 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: '748936a5a138d8b3b09faeefbb227e14a18ac91975fb77f2820d9968ed790e33',
+    root: 'cf6e582c3286cc4f0479be0ba3ec0378aefa0148bc4f99fe24ade179cdc074ca',
     versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 89 } },
     refusals: 102,
   },
