@@ -58,15 +58,22 @@ export async function applyAsPatient(
   return finish(page, who);
 }
 
-export async function applyAsDoctor(
+export const applyAsDoctor = (page: Page, who: JourneyApplicant) =>
+  applyAsClinician(page, who, 'doctor', 'Cardiology');
+export const applyAsStaff = (page: Page, who: JourneyApplicant, job: string) =>
+  applyAsClinician(page, who, 'staff', job);
+
+async function applyAsClinician(
   page: Page,
   who: JourneyApplicant,
+  role: 'doctor' | 'staff',
+  speciality: string,
 ): Promise<{ id: string; code: string }> {
   await page.goto('/register/professional');
-  await tickCheckbox(page.getByLabel(uiText('shell.role.doctor')));
+  await tickCheckbox(page.getByLabel(uiText(`shell.role.${role}`)));
   await press(page, uiText('design.continue'));
   await nameOf(page, who);
-  await typeInto(page.getByLabel(uiText('public.register.speciality')), 'Cardiology');
+  await typeInto(page.getByLabel(uiText('public.register.speciality')), speciality);
   await typeInto(page.getByLabel(uiText('public.register.licence')), `LIC-${who.account}`);
   await press(page, uiText('design.continue'));
   await press(page, uiText('design.continue'));
