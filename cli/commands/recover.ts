@@ -54,7 +54,7 @@ Exit codes: 0 the network is working, or your approval is in; 3 the network is s
     const point = context.options.text('approve');
     const status = await fetchRestartStatus(context);
     if (point === undefined) {
-      report(status, context);
+      report(status, context, 'No restart is needed.');
       return status.condition === 'working' ? EXIT.ok : EXIT.degraded;
     }
     checkRestartPoint(status, point, context.options.flag('anyway'));
@@ -146,10 +146,11 @@ async function approve(client: PhrClient, before: RestartStatus, context: Comman
       const approvers = approversOf(status, term);
       const isIn = approvers.some(({ self }) => self);
       const isWaitingForOthers = isIn && approvers.length < membershipMajority(status.validators.length);
-      const hasRestarted = status.height > height;
+      // Members report their new state a moment after the first block. Until then the status asks for another restart.
+      const hasRestarted = status.height > height && isRunning(status);
       if (!hasRestarted && !isWaitingForOthers && Date.now() < deadlineMs) continue;
       if (!context.options.flag('json')) printRow(context.io, 'term'.padEnd(15), String(term));
-      report(status, context);
+      report(status, context, 'The network is running again. Check "phr status".');
       return hasRestarted || isWaitingForOthers ? EXIT.ok : EXIT.degraded;
     }
   } finally {
@@ -157,10 +158,12 @@ async function approve(client: PhrClient, before: RestartStatus, context: Comman
   }
 }
 
+const isRunning = (status: NodeStatus): boolean => status.condition !== 'stopped' && !needsRestart(status);
+
 const approversOf = ({ validators, restart }: RestartStatus, term: number): NodeStatus['validators'] =>
   validators.filter(({ id }) => restart.approvals.some((one) => one.term === term && one.institution === id));
 
-function report(status: RestartStatus, { options, io }: CommandContext): void {
+function report(status: RestartStatus, { options, io }: CommandContext, ifRunning: string): void {
   const groups = status.restart.approvals.map(({ term }) => approversOf(status, term));
   const approvedBy = (groups.toSorted((a, b) => b.length - a.length)[0] ?? []).map(({ name }) => name);
   const needed = membershipMajority(status.validators.length);
@@ -173,7 +176,7 @@ function report(status: RestartStatus, { options, io }: CommandContext): void {
   const row = (label: string, ...rest: [text: string, style?: Parameters<typeof printRow>[3]]): void =>
     printRow(io, `${label.padEnd(14)} `, ...rest);
   row('condition', describeNetworkCondition(status));
-  if (condition !== 'stopped' && !needsRestart(status)) return row('next', 'No restart is needed.', 'green');
+  if (isRunning(status)) return row('next', ifRunning, 'green');
   row('restart point', point, 'bold');
   row('last block', `${new Date(timeMs).toISOString()}; a restart loses whatever was saved after it`);
   for (const member of status.validators) row(...memberRow(member));
@@ -191,7 +194,7 @@ function nextStep(status: RestartStatus, approvals: number, needed: number): str
     return `A restart is probably not needed. ${networkAdvice(status) ?? ''}`.trim();
   const missing = needed - approvals;
   return (
-    `Compare the restart point with the other institutions. Then an administrator of ${missing} ` +
-    `${missing === 1 ? 'more institution runs' : 'more institutions each run'} "phr recover --approve ${restartPointOf(status)}" at their own node.`
+    `Compare the restart point with the other institutions. Then an administrator of ` +
+    `${missing === 1 ? '1 more institution' : `each of ${missing} more institutions`} runs "phr recover --approve ${restartPointOf(status)}" at their own node.`
   );
 }

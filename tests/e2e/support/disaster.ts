@@ -108,10 +108,12 @@ export class Disaster {
   /** The first three of the running nodes approve. */
   async restart(point: string, running: readonly NodeName[] = NODE_NAMES): Promise<void> {
     const flags = running.length < NODE_NAMES.length ? ['--anyway'] : [];
+    let last = { out: '' };
     for (const name of running.slice(0, 3))
       await expect
-        .poll(() => this.approve(name, point, name, ...flags), WAIT)
+        .poll(async () => (last = await this.approve(name, point, name, ...flags)), WAIT)
         .toMatchObject({ code: 0, err: '' });
+    expect(last.out).toContain('The network is running again.');
     for (const name of running) await this.untilWorking(name);
   }
 
