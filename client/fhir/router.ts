@@ -119,7 +119,8 @@ export class FhirRouter {
     }
     if (EXPORT.test(request.path) && (method === 'GET' || method === 'POST'))
       return await this.#exports.start(request);
-    if (type === 'bulk' && (method === 'GET' || method === 'DELETE')) return this.#exports.answer(request);
+    if (type === 'bulk' && (method === 'GET' || method === 'DELETE'))
+      return await this.#exports.answer(request);
     if (type === 'Subscription') return await this.#subscriptions.answer(request);
     if (request.path === '' && method === 'GET' && request.query.size > 0)
       return await search(records, request);

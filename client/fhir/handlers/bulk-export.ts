@@ -1,35 +1,31 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Resource } from '#client/clinical';
 import type { AccessScopes, Principal } from '../auth/access.ts';
 import { RecordSet, type FhirRepository } from '../account/record-set.ts';
-import { withoutCopies, type ResourceView } from '../account/resource-view.ts';
+import type { ResourceView } from '../account/resource-view.ts';
+import { isShared } from '../account/subjects.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
-import { FhirError, fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
+import { FhirError, fhirError, operationOutcome, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { operationParameters } from './operations.ts';
 import { subsetResource } from '../search/search.ts';
-import { SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
-import { TokenStore } from '../auth/token-store.ts';
+import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
+import { ExportFiles, type ExportFile } from './export-files.ts';
 
-/** How long an export can be fetched after it was asked for. */
+/** How long an export can be fetched after it has finished. */
 const KEPT_MS = 60 * 60_000;
 const RUNNING_MAX = 4;
-/** Of one file: each is made whole when it is fetched. */
-const LINES_MAX = 10_000;
+/** Finished exports that are kept; the oldest gives way. */
+const KEPT_MAX = 128;
 const NDJSON = 'application/fhir+ndjson';
 const FORMATS = new Set([NDJSON, 'application/ndjson', 'ndjson']);
 /** How exports are asked for; the rest of the guide's parameters is refused, or ignored where the caller wants that. */
 const PARAMETERS = new Set(['_outputFormat', '_since', '_type', '_elements', 'patient']);
 
-interface ExportFile {
-  /** The list of the manifest in which it stands. */
-  readonly list: 'output' | 'deleted' | 'error';
-  readonly type: string;
-  readonly lines: readonly Resource[];
-}
-
 interface ExportJob {
   readonly request: string;
-  readonly startedMs: number;
+  expiresMs: number;
   /** Everything written before this time is in the export, so it is a safe `_since` for the next one. */
   readonly transactionMs: number;
   readonly principal: Principal;
@@ -38,7 +34,7 @@ interface ExportJob {
   readonly stopped: AbortController;
   progress: string;
   files?: readonly ExportFile[];
-  failure?: Error;
+  failure?: FhirError;
 }
 
 interface ExportParameters {
@@ -46,7 +42,7 @@ interface ExportParameters {
   readonly sinceMs: number;
   readonly elements: readonly string[];
   readonly patients: readonly string[];
-  readonly ignored: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /** Exports of whole records in the background, as files: https://hl7.org/fhir/uv/bulkdata/export.html */
@@ -54,7 +50,7 @@ export class BulkExports {
   /** Whether the caller who started an export is still allowed in. */
   isAllowed: (access: AccessScopes) => boolean = () => true;
   readonly #repository: FhirRepository;
-  readonly #jobs = new TokenStore<ExportJob>(KEPT_MS);
+  readonly #jobs = new Map<string, ExportJob>();
   readonly #running = new Set<ExportJob>();
 
   constructor(repository: FhirRepository) {
@@ -77,7 +73,7 @@ export class BulkExports {
     const query = request.query.size === 0 ? '' : `?${request.query}`;
     const job: ExportJob = {
       request: `${request.publicBase}/${request.path}${query}`,
-      startedMs: Date.now(),
+      expiresMs: Number.POSITIVE_INFINITY,
       transactionMs,
       principal: request.access.principal,
       scopes: request.access.scopes,
@@ -85,66 +81,103 @@ export class BulkExports {
       stopped: new AbortController(),
       progress: 'begun',
     };
-    this.#running.add(job);
-    void this.#run(job, asked, { ...request, signal: job.stopped.signal })
-      .catch((error: unknown) => {
-        job.failure = error instanceof Error ? error : new Error('an export failed', { cause: error });
-      })
-      .finally(() => this.#running.delete(job));
-    return { status: 202, headers: { 'content-location': `${request.base}/bulk/${this.#jobs.issue(job)}` } };
+    const id = randomUUID();
+    const finished = [...this.#jobs.values()].filter((one) => !this.#running.has(one));
+    if (finished.length >= KEPT_MAX) finished[0]?.stopped.abort();
+    this.#jobs.set(id, job);
+    job.stopped.signal.addEventListener('abort', () => this.#jobs.delete(id));
+    void this.#run(job, asked, { ...request, signal: job.stopped.signal });
+    return { status: 202, headers: { 'content-location': `${request.base}/bulk/${id}` } };
   }
 
+  /** Writes the files, and keeps them until the export is deleted or expires. */
   async #run(job: ExportJob, asked: ExportParameters, caller: FhirRequest): Promise<void> {
-    const { patients, sinceMs, types, elements, ignored } = asked;
-    const warnings = ignored.map((name): OutcomeIssue => ({
-      code: 'not-supported',
-      diagnostics: `${name.slice(0, 64)} was ignored`,
-    }));
+    const files = new ExportFiles();
+    this.#running.add(job);
+    try {
+      await this.#collect(job, asked, caller, files);
+      job.files = await files.finish();
+    } catch (error) {
+      // A transient code would tell the client to keep polling.
+      job.failure = fhirError(
+        500,
+        'processing',
+        `the export failed, so start another: ${toFhirError(error).message}`,
+      );
+    }
+    this.#running.delete(job);
+    job.expiresMs = Date.now() + KEPT_MS;
+    await delay(KEPT_MS, undefined, { signal: caller.signal, ref: false }).catch(() => undefined);
+    job.stopped.abort();
+    await files.discard().catch(() => undefined);
+  }
+
+  async #collect(
+    job: ExportJob,
+    asked: ExportParameters,
+    caller: FhirRequest,
+    files: ExportFiles,
+  ): Promise<void> {
+    const { patients, sinceMs, types, elements, warnings } = asked;
+    const warn = (code: OutcomeIssue['code'], diagnostics: string): Promise<void> =>
+      files.add('error', operationOutcome([{ severity: 'warning', code, diagnostics }]));
+    for (const warning of warnings) await warn('not-supported', warning);
     const isAsked = ({ resource: { resourceType }, updatedMs, isDeleted }: ResourceView): boolean =>
       updatedMs >= sinceMs &&
       (!isDeleted || sinceMs > 0) &&
       (types?.includes(resourceType) ?? caller.access.allows(resourceType, 'r'));
-    const exported: ResourceView[][] = [];
+    /** One copy of each shared resource: the one that was updated last. */
+    const shared = new Map<string, { updatedMs: number; list: ExportFile['list']; line: Resource }>();
     for (const [i, patient] of patients.entries()) {
       if (!this.isAllowed(caller.access))
         throw fhirError(403, 'forbidden', 'the access that started this export has ended');
+      caller.signal.throwIfAborted();
       job.progress = `${i} of ${patients.length} patients`;
+      const { views, isComplete } = await this.#disclose(patient, isAsked, caller);
+      if (!isComplete) await warn('incomplete', `some records of Patient/${patient} could not be read`);
+      for (const view of views) {
+        const { key, resource, updatedMs, isDeleted } = view;
+        const list = isDeleted ? 'deleted' : 'output';
+        const line = isDeleted
+          ? deletionBundle(view)
+          : subsetResource(resource, {
+              summary: 'false',
+              elements: elementsOf(resource.resourceType, elements),
+            });
+        if (!isShared(resource)) await files.add(list, line);
+        else if (updatedMs >= (shared.get(key)?.updatedMs ?? 0)) shared.set(key, { updatedMs, list, line });
+      }
+    }
+    for (const { list, line } of shared.values()) await files.add(list, line);
+  }
+
+  /** A patient whose audit line is refused, as after a discharge, is left out instead of failing the export. */
+  async #disclose(
+    patient: string,
+    isAsked: (view: ResourceView) => boolean,
+    caller: FhirRequest,
+  ): Promise<{ views: ResourceView[]; isComplete: boolean }> {
+    try {
       const [chart] = (await new RecordSet(this.#repository, caller).searchable([patient])).values();
-      if (chart?.isComplete !== true)
-        warnings.push({
-          code: 'incomplete',
-          diagnostics: `some records of Patient/${patient} could not be read`,
-        });
       const views = [...(chart?.byKey.values() ?? []), ...(chart?.erased ?? [])].filter(isAsked);
       await this.#repository.account.report(patient, views, 'export', caller);
-      exported.push(views);
+      return { views, isComplete: chart?.isComplete === true };
+    } catch (error) {
+      if (toFhirError(error).status !== 403) throw error;
+      return { views: [], isComplete: false };
     }
-    const { output = [], deleted = [] } = Object.groupBy(withoutCopies(exported.flat()), ({ isDeleted }) =>
-      isDeleted ? 'deleted' : 'output',
-    );
-    const subset = ({ resource }: ResourceView): Resource =>
-      subsetResource(resource, { summary: 'false', elements: elementsOf(resource.resourceType, elements) });
-    job.files = [
-      ...filesOf('output', output.map(subset)),
-      ...filesOf('deleted', deleted.map(deletionBundle)),
-      ...filesOf(
-        'error',
-        warnings.map((issue) => operationOutcome([{ ...issue, severity: 'warning' }])),
-      ),
-    ];
   }
 
   /** Its state, one of its files, or its end. @throws FhirError 404 */
-  answer(request: FhirRequest): FhirResponse {
+  async answer(request: FhirRequest): Promise<FhirResponse> {
     const [, id = '', file, ...rest] = request.path.split('/');
-    const job = this.#jobs.find(id);
+    const job = this.#jobs.get(id);
     const { access } = request;
     if (job === undefined || !access.owns(job.principal) || job.patient !== access.patient || rest.length > 0)
       throw fhirError(404, 'not-found', 'there is no such export, or not any more');
-    if (file !== undefined) return fileOf(job, file, request);
+    if (file !== undefined) return await fileOf(job, file, request);
     if (request.method === 'DELETE') {
       job.stopped.abort();
-      this.#jobs.take(id);
       return { status: 202 };
     }
     if (job.failure !== undefined) throw job.failure;
@@ -154,7 +187,7 @@ export class BulkExports {
   }
 
   stop(): void {
-    for (const { stopped } of this.#running) stopped.abort();
+    for (const { stopped } of this.#jobs.values()) stopped.abort();
   }
 }
 
@@ -164,15 +197,6 @@ const deletionBundle = ({ key }: ResourceView): Resource => ({
   entry: [{ request: { method: 'DELETE', url: key } }],
 });
 
-const filesOf = (list: ExportFile['list'], resources: readonly Resource[]): ExportFile[] =>
-  [...Map.groupBy(resources, ({ resourceType }) => resourceType)].flatMap(([type, lines]) =>
-    Array.from({ length: Math.ceil(lines.length / LINES_MAX) }, (_, i) => ({
-      list,
-      type,
-      lines: lines.slice(i * LINES_MAX, (i + 1) * LINES_MAX),
-    })),
-  );
-
 /** An element of one type is named with it: `Patient.name`. */
 const elementsOf = (type: string, all: readonly string[]): string[] =>
   all.flatMap((element) => {
@@ -180,20 +204,19 @@ const elementsOf = (type: string, all: readonly string[]): string[] =>
     return second === undefined ? first : first === type ? second : [];
   });
 
-function fileOf(job: ExportJob, name: string, { access }: FhirRequest): FhirResponse {
+async function fileOf(job: ExportJob, name: string, { access }: FhirRequest): Promise<FhirResponse> {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined) throw fhirError(404, 'not-found', 'there is no such file');
   // A token for some categories must not fetch a file that a wider token exported.
   const reader = access.scopes === job.scopes ? access : access.withoutCategories();
   if (file.list === 'output') reader.require(file.type, 'r');
-  const content = file.lines.map((line) => `${JSON.stringify(line)}\n`).join('');
-  return { status: 200, text: { mediaType: NDJSON, content } };
+  return { status: 200, text: { mediaType: NDJSON, content: await file.read() } };
 }
 
 function manifestOf(job: ExportJob, files: readonly ExportFile[], address: string): FhirResponse {
   const listed = (wanted: ExportFile['list']): object[] =>
-    files.flatMap(({ list, type, lines }, i) =>
-      list === wanted ? { type, url: `${address}/${i}.ndjson`, count: lines.length } : [],
+    files.flatMap(({ list, type, count }, i) =>
+      list === wanted ? { type, url: `${address}/${i}.ndjson`, count } : [],
     );
   const manifest = {
     transactionTime: new Date(job.transactionMs).toISOString(),
@@ -205,7 +228,7 @@ function manifestOf(job: ExportJob, files: readonly ExportFile[], address: strin
   };
   return {
     status: 200,
-    headers: { expires: new Date(job.startedMs + KEPT_MS).toUTCString() },
+    headers: { expires: new Date(job.expiresMs).toUTCString() },
     text: { mediaType: 'application/json', content: JSON.stringify(manifest) },
   };
 }
@@ -220,12 +243,17 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
   const [unknown] = ignored;
   if (unknown !== undefined && !prefersLenient(request))
     refuse(unknown, `an export takes ${[...PARAMETERS].join(', ')}`);
-  if (!FORMATS.has(parameters.get('_outputFormat') ?? NDJSON))
+  if (!FORMATS.has(parameters.get('_outputFormat')?.replace(' ', '+') ?? NDJSON))
     refuse('_outputFormat', `_outputFormat is ${NDJSON}`);
   const listed = (name: string): string[] =>
     parameters.getAll(name).flatMap((text) => text.split(',').filter((one) => one !== ''));
   const { access } = request;
-  const types = parseTypes(parameters);
+  const unsupported = prefersLenient(request) ? listed('_type').filter((type) => !isSupportedType(type)) : [];
+  const types = unsupported.length === 0 ? parseTypes(parameters) : listed('_type').filter(isSupportedType);
+  const warnings = [...ignored, ...unsupported].map((name) => `${name.slice(0, 64)} was ignored`);
+  // The guide has no `patient` at this level, but release 0.1.0 accepted it.
+  if (request.path === '$export' && parameters.has('patient'))
+    warnings.push('patient was applied, but belongs to Patient/$export');
   for (const type of types ?? []) access.require(type, 'r', 's');
   if (!SUPPORTED_RESOURCE_TYPES.some((type) => access.allows(type, 'r') && access.allows(type, 's')))
     access.require('*', 'r', 's');
@@ -234,5 +262,5 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
     named.add(await records.requirePatient(records.relative(reference).replace(/^Patient\//, '')));
   if (parameters.has('patient') && named.size === 0) refuse('patient', 'patient is empty');
   const patients = named.size === 0 ? await records.patients() : [...named];
-  return { types, sinceMs: parseSince(parameters), elements: listed('_elements'), patients, ignored };
+  return { types, sinceMs: parseSince(parameters), elements: listed('_elements'), patients, warnings };
 }
