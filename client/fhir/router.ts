@@ -10,7 +10,7 @@ import { isReadEntry, parseEntries, parseRequestBundle } from './handlers/bundle
 import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
 import { matchOperation } from './handlers/match.ts';
-import { processMessage, withEnvelopeSubjects } from './handlers/message.ts';
+import { processMessage, withMessagePatient } from './handlers/message.ts';
 import { isWriteMethod, write } from './handlers/write-handlers.ts';
 import type { FhirRequest, FhirResponse } from './request-response.ts';
 import { fhirError, type FhirError } from './fhir-error.ts';
@@ -156,7 +156,7 @@ export class FhirRouter {
       return { status: 200, resource: await this.#inTurn(request, () => processMessage(context, sent)) };
     if (request.path !== '')
       throw fhirError(400, 'invalid', 'this takes a Bundle of the type message', 'Bundle.type');
-    const entries = parseEntries(context, withEnvelopeSubjects(sent));
+    const entries = parseEntries(context, withMessagePatient(sent));
     const run = (): Promise<object[]> => (type === 'batch' ? runBatch : runTransaction)(context, entries);
     const entry = await (entries.every(isReadEntry) ? run() : this.#inTurn(request, run));
     return {

@@ -26,10 +26,10 @@ const UNSUPPORTED_EVENT = /^A(?:18|2[349]|3[045679]|4\d|5[01])$/;
 const resourceOf = (entry: unknown): Resource => (objectsOf(at(entry, 'resource'))[0] ?? {}) as Resource;
 
 /**
- * A MessageHeader, and a Provenance of the message itself, often name nobody. They gain a reference to the message's patient,
- * so that they are stored in her record. Other entries, and Bundles without a MessageHeader, are unchanged.
+ * Converters name no patient in the MessageHeader, the message's Provenance or a Specimen. In a message about one patient,
+ * these gain a reference to her. Other entries, and Bundles without a MessageHeader, are unchanged.
  */
-export function withEnvelopeSubjects(entries: readonly unknown[]): readonly unknown[] {
+export function withMessagePatient(entries: readonly unknown[]): readonly unknown[] {
   if (resourceOf(entries[0]).resourceType !== 'MessageHeader') return entries;
   const patients = patientReferences(entries);
   const isEnvelope = ({ reference }: JsonObject): boolean =>
@@ -37,8 +37,10 @@ export function withEnvelopeSubjects(entries: readonly unknown[]): readonly unkn
     (reference === at(entries[0], 'fullUrl') || /^(?:Bundle|MessageHeader)\//.test(textOf(reference) ?? ''));
   return entries.map((entry, i) => {
     const resource = resourceOf(entry);
-    if (!isObject(entry) || patients.length !== 1 || (i > 0 && resource.resourceType !== 'Provenance'))
-      return entry;
+    if (!isObject(entry) || patients.length !== 1) return entry;
+    if (resource.resourceType === 'Specimen')
+      return { ...entry, resource: { subject: patients[0], ...resource } };
+    if (i > 0 && resource.resourceType !== 'Provenance') return entry;
     const element = i === 0 ? 'focus' : 'target';
     const named = objectsOf(resource[element]);
     return named.every(isEnvelope)
@@ -101,7 +103,7 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     return respond('this message was processed before');
 
   const numbers = new PatientNumbers(records.repository.numberSystems);
-  const requests = objectsOf(withEnvelopeSubjects(sent)).map((entry) => ({
+  const requests = objectsOf(withMessagePatient(sent)).map((entry) => ({
     request: requestFor(resourceOf(entry), numbers, event !== undefined),
     ...entry,
   }));

@@ -131,10 +131,11 @@ describe('messages', () => {
     const entries = [
       header('h1'),
       provenance,
+      { resourceType: 'Specimen', id: 's1' },
       person('Ann', { id: 'p1' }),
       result('Patient/p1', 'Na', { id: 'o1' }),
     ];
-    expect(entryStatuses(await ward.batch(...entries.map(putEntry)))).toEqual([201, 201, 200, 201]);
+    expect(entryStatuses(await ward.batch(...entries.map(putEntry)))).toEqual([201, 201, 201, 200, 201]);
     expect(await ward.total(`${ward.a}/$everything?_type=MessageHeader,Provenance`)).toBe(2);
     expect(await ward.total(`${ward.b}/$everything?_type=MessageHeader,Provenance`)).toBe(0);
   });
