@@ -1,6 +1,8 @@
 /** A FHIR R4 server for the records of one account. A client of the network like any other. */
 export { AccessScopes } from './auth/access.ts';
-export { PersonAccount, type FhirAccount } from './account/account.ts';
+export type { FhirAccount } from './account/account.ts';
+export { PersonAccount } from './account/person-account.ts';
+export { TeamAccount } from './institution/team-account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';
 export { FhirError } from './fhir-error.ts';
 export type { OAuthServerInit } from './auth/oauth-server.ts';

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { CryptoError } from '#crypto';
 import type { SharedStore } from '#client/fhir';
 import type { PhrClient } from '#client/sdk';
@@ -14,6 +15,7 @@ import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { journalStoreOf } from '../../write-journal.ts';
 import { logRestarts } from './restart-log.ts';
+import { openTeamAccount } from './team-account.ts';
 import { whenAborted } from '../../wait.ts';
 
 const PORT_DEFAULT = 7_490;
@@ -37,6 +39,8 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     '--subscriptions <file>': 'keeps subscriptions and their headers across restarts',
     '--audit-queue <directory>':
       'queues encrypted audit entries while the network has no quorum; without it, reads that need an entry get a 503',
+    '--index <directory>':
+      "serve the patients of the account's care teams, and keep their encrypted index here; recommended for an institution",
     '--data <directory>':
       'write-only mode: serve the patients enrolled in this "phr gateway" directory instead of an account',
     '--number-system <uri>': {
@@ -45,9 +49,9 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
       repeatable: true,
     },
     '--shared <directory>':
-      "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet",
+      "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default with --index: its subdirectory shared)",
     '--registrar <account>':
-      "an administrator's account, with which programs can register patients for the doctor",
+      "an administrator's account, with which programs can register patients for the doctor; prefer --index and enrolment at a desk",
     '--registrar-passphrase-file <file>':
       "file whose first line is the registrar's passphrase; without it, a terminal prompts for it",
     '--codes <directory>': "where to write the new patients' recovery codes",
@@ -67,6 +71,10 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     throw new UsageError(
       '--number-system takes one URI, such as urn:oid:1.2.3; repeat the option for several',
     );
+  const index = options.path('index');
+  for (const other of ['data', 'registrar'])
+    if (index !== undefined && options.text(other) !== undefined)
+      throw new UsageError(`--index serves care teams, so it cannot be used with --${other}`);
   const { token, isNew } = tokenOf(args);
   const { FhirServer, PersonAccount, FhirRouter } = await import('#client/fhir');
   const authorization = await readAuthorization(args);
@@ -77,7 +85,10 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     const client = await connectPerson(args, queue === undefined ? undefined : openOfflineDirectory(queue));
     void logRestarts([client], args.io);
     const shared = await openSharedStore(client, args);
-    const account = new PersonAccount(client, onFailure, await createPatientRegistration(client, args));
+    const account =
+      index === undefined
+        ? new PersonAccount(client, onFailure, await createPatientRegistration(client, args))
+        : await openTeamAccount(client, index, io, onFailure);
     return { account, shared, numberSystems };
   };
   const served =
@@ -112,7 +123,8 @@ async function openSharedStore(
   { keys }: PhrClient,
   { options }: CommandArgs,
 ): Promise<SharedStore | undefined> {
-  const directory = options.path('shared');
+  const index = options.path('index');
+  const directory = options.path('shared') ?? (index && join(index, 'shared'));
   if (directory === undefined) return undefined;
   const fhir = await import('#client/fhir');
   try {

@@ -1,31 +1,17 @@
-import { fromHex, toHex } from '#crypto';
-import {
-  ledgerRefusalOf,
-  mapConcurrently,
-  type CallOptions,
-  type PhrClient,
-  type UploadRecord,
-} from '#client/sdk';
+import { fromHex, toHex, type Scope } from '#crypto';
+import { ledgerRefusalOf, type CallOptions, type PhrClient, type UploadRecord } from '#client/sdk';
 import type { Resource } from '#client/clinical';
-import { ChartCache, type ChartScope, type ChartView, type ChartViews } from './chart-cache.ts';
+import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
+import type { ChartPool } from './chart-pool.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { PatientRegistration } from './patient-registration.ts';
 import type { ResourceView } from './resource-view.ts';
 
-/** Opened records that are held in memory, of all patients together: whose nobody asked for the longest go first. */
-const OPENED_MAX = 200_000;
-/** Who somebody is may be as old as this where many are asked about: to look at each anew takes a request each. */
-const PERSON_MS = 5_000;
-const FEW_PATIENTS = 16;
-
 /** Audit lines that are sent for one block: a first search needs hundreds. */
 export const LINES_TOGETHER = 32;
 /** How often queued audit lines are sent. */
 const FLUSH_EVERY_MS = 10_000;
-
-/** How long a doctor whose charge of a patient has ended may still be answered. */
-const PATIENTS_MS = 5_000;
 
 /** Whose account it is: a patient, or what there is to say of a professional. */
 export type AccountHolder = Resource & { readonly id: string };
@@ -37,7 +23,9 @@ export interface FhirAccount {
   /** Hex ids. */
   patients(asker: FhirCaller): Promise<readonly string[]>;
   /** Records of these patients, by their ids. Writes no audit line: see `report`. */
-  views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews>;
+  views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews>;
+  /** Present for an institution. Without it, a look-up goes through all the account's patients. */
+  readonly directory?: PatientDirectory;
   /**
    * Writes the audit lines for sending these resources, or for a search if there are none. An export always gets lines;
    * anything else does unless the same client caused one within the last hour.
@@ -67,36 +55,51 @@ export interface FhirAccount {
   close(): Promise<void>;
 }
 
+export interface TeamPatients {
+  readonly id: string;
+  readonly name: string;
+  /** `sinceMs` is the start of her care. */
+  readonly patients: readonly { readonly patient: string; readonly sinceMs: number }[];
+}
+
+/** Finds an institution's patients without opening their records. */
+export interface PatientDirectory {
+  /** Catches up with the ledger. The account answers as of the last call, or later. */
+  follow(): Promise<void>;
+  serves(patient: string, caller: FhirCaller): Promise<boolean>;
+  /** How much of her record the caller's teams may see, if any. */
+  scopeOf(patient: string, caller: FhirCaller): Scope | undefined;
+  /** The patients, visible or not, whose records have any of these `TERMS`. */
+  holders(terms: readonly string[]): Promise<string[]>;
+  /** An empty view that stands for the records which the index rules out, and says whether that is certain. */
+  coverage(scope: ChartScope): ChartView;
+  /** Her record and her care have not changed after this ledger time. */
+  changedMs(patient: string): number;
+  teams(caller: FhirCaller): Promise<TeamPatients[]>;
+  /** @throws FhirError 400 if one request may not open or disclose the records of so many patients */
+  requireFew(count: number): void;
+}
+
 export interface LedgerRecordStatus {
   readonly patient: Uint8Array;
   readonly erasedHeight: number | null;
 }
 
-/** One's own record, or those of the patients whom a doctor is in charge of. */
-export class PersonAccount implements FhirAccount {
+/** An account that reads and writes all its patients' records through one client. */
+export abstract class ClientAccount implements FhirAccount {
+  protected readonly charts: ChartPool;
   readonly #client: PhrClient;
-  readonly #charts = new Map<string, ChartCache>();
-
-  readonly registration?: NonNullable<FhirAccount['registration']>;
   readonly #onFailure: (error: unknown) => void;
-  #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
   readonly #closed = new AbortController();
   #flushing: Promise<void>;
   #flushTimer: NodeJS.Timeout | undefined;
   #holder: AccountHolder | undefined;
 
-  constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: PatientRegistration) {
+  constructor(client: PhrClient, charts: ChartPool, onFailure: (error: unknown) => void) {
+    this.charts = charts;
     this.#client = client;
     this.#onFailure = onFailure;
     this.#flushing = this.#flushQueued();
-    if (registration !== undefined)
-      this.registration = {
-        register: (...args) =>
-          registration.register(...args).finally(() => {
-            this.#patients = { ids: [], untilMs: 0 };
-          }),
-        finish: (applicants) => registration.finish(applicants),
-      };
   }
 
   async holder(options: CallOptions): Promise<AccountHolder | undefined> {
@@ -114,39 +117,9 @@ export class PersonAccount implements FhirAccount {
     return this.#holder;
   }
 
-  /** Hex ids, as the ledger said a moment ago. */
-  async patients(asker: FhirCaller): Promise<readonly string[]> {
-    if (asker.access.principal.teams !== undefined) return [];
-    while (performance.now() >= this.#patients.untilMs) {
-      const expired = this.#patients;
-      const ids = await this.#patientsNow(asker);
-      // A list that was read while somebody was being registered may lack her.
-      if (this.#patients === expired) this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
-    }
-    const { ids } = this.#patients;
-    const { patient } = asker.access;
-    return patient === undefined ? ids : ids.filter((id) => id === patient);
-  }
+  abstract patients(asker: FhirCaller): Promise<readonly string[]>;
 
-  async #patientsNow(options: CallOptions): Promise<string[]> {
-    const { care, keys, people } = this.#client;
-    const myself = await people.find(keys.id, options);
-    if (myself?.role === 'patient') return [toHex(keys.id)];
-    const assigned = await care.patients(keys.id, options);
-    return assigned.flatMap(({ patient, status, hasKeys }) =>
-      status === 'active' && hasKeys ? [toHex(patient)] : [],
-    );
-  }
-
-  async views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews> {
-    const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
-    const unreported = { ...options, reports: 'on-disclosure' } as const;
-    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => [
-      patient,
-      await this.#chart(patient).view(scope, unreported, ageMs),
-    ];
-    return new Map(await mapConcurrently(patients, viewOf));
-  }
+  abstract views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews>;
 
   async report(
     name: string,
@@ -199,7 +172,7 @@ export class PersonAccount implements FhirAccount {
   }
 
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void {
-    if (bytes !== undefined) this.#chart(patient).remember(recordId, bytes);
+    if (bytes !== undefined) this.charts.get(patient).remember(recordId, bytes);
   }
 
   /** Audit lines that are still queued are sent after the next start. */
@@ -221,18 +194,5 @@ export class PersonAccount implements FhirAccount {
     this.#flushTimer = setTimeout(() => {
       this.#flushing = this.#flushQueued();
     }, FLUSH_EVERY_MS).unref();
-  }
-
-  #chart(patient: string): ChartCache {
-    const chart = this.#charts.get(patient) ?? new ChartCache(this.#client, fromHex(patient));
-    this.#charts.delete(patient);
-    this.#charts.set(patient, chart);
-    let opened = [...this.#charts.values()].reduce((sum, { size }) => sum + size, 0);
-    for (const [name, { size }] of this.#charts) {
-      if (opened <= OPENED_MAX || name === patient) break;
-      this.#charts.delete(name);
-      opened -= size;
-    }
-    return chart;
   }
 }

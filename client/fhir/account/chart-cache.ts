@@ -48,6 +48,16 @@ const OPENED_TOGETHER = 512;
 /** How long a patient's erasure may take to reach what is in memory here. */
 const ERASED_CHECK_MS = 60_000;
 
+/** The only trace of erased resources, without which their deletion could not be reported. */
+export interface ErasureMemory {
+  /** The keys of the patient's own resources in the last complete view. */
+  readonly keys: readonly string[];
+  readonly erased: readonly { readonly key: string; readonly timeMs: number }[];
+}
+
+/** Stands for a record that cannot be shown. */
+export const EMPTY_CHART: ChartView = { ...indexResources([]), height: 0, isComplete: false };
+
 interface Known {
   readonly chart: ChartView;
   /** Of the search that it was made from. */
@@ -65,19 +75,32 @@ export class ChartCache {
   readonly #patient: Uint8Array;
   readonly #opened = new Map<string, readonly Resource[]>();
   readonly #known = new Map<ChartScope, Known>();
-  /** The keys of the patient's own resources in the last complete view. */
-  #keys: readonly string[] = [];
-  #erased: readonly ResourceView[] = [];
+  #keys: ErasureMemory['keys'];
+  #erased: readonly ResourceView[];
   #refreshed: Promise<unknown> = Promise.resolve();
   #checkedMs: number;
   /** Here, so far. */
   #writes = 0;
   #term: number | undefined;
 
-  constructor(client: PhrClient, patient: Uint8Array) {
+  constructor(client: PhrClient, patient: Uint8Array, erasures?: ErasureMemory) {
     this.#client = client;
     this.#patient = patient;
     this.#checkedMs = Date.now();
+    this.#keys = erasures?.keys ?? [];
+    this.#erased = erasures?.erased.map(({ key, timeMs }) => this.#deletion(key, timeMs)) ?? [];
+  }
+
+  get erasures(): ErasureMemory {
+    return {
+      keys: this.#keys,
+      erased: this.#erased.map(({ key, updatedMs }) => ({ key, timeMs: updatedMs })),
+    };
+  }
+
+  /** Makes the next view check for erased records at once. */
+  expectErasure(): void {
+    this.#refreshed = this.#refreshed.then(() => (this.#checkedMs = 0));
   }
 
   /** Records that are held here. */
@@ -164,13 +187,15 @@ export class ChartCache {
     const gone = this.#keys.filter((key) => !byKey.has(key));
     // Not earlier than the `transactionTime` of any export that still had them.
     const timeMs = gone.length === 0 ? 0 : (await this.#client.head(options)).time + 1;
-    const deletions = gone.map((key) => {
-      const [resourceType = '', id = ''] = key.split('/');
-      const kept = { id, versions: [{ resource: marked({ resourceType }, 'deleted'), timeMs }] };
-      return buildResourceView({ patient: toHex(this.#patient), key, kept });
-    });
+    const deletions = gone.map((key) => this.#deletion(key, timeMs));
     this.#erased = [...this.#erased.filter(({ key }) => !byKey.has(key)), ...deletions];
     this.#keys = all.flatMap(({ key, resource }) => (isShared(resource) ? [] : key));
+  }
+
+  #deletion(key: string, timeMs: number): ResourceView {
+    const [resourceType = '', id = ''] = key.split('/');
+    const kept = { id, versions: [{ resource: marked({ resourceType }, 'deleted'), timeMs }] };
+    return buildResourceView({ patient: toHex(this.#patient), key, kept });
   }
 
   /** A search finds an erased record until somebody tries to open it; here it was opened before. */

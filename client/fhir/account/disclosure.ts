@@ -3,7 +3,7 @@ import { mapConcurrently } from '#client/sdk';
 import { FhirError } from '../fhir-error.ts';
 import { isWrittenHere } from '../write/meta-tags.ts';
 import { LINES_TOGETHER } from './account.ts';
-import { indexResources, type ChartViews } from './chart-cache.ts';
+import { EMPTY_CHART, type ChartViews } from './chart-cache.ts';
 import type { RecordSet } from './record-set.ts';
 import { newestResource, NO_PATIENT, type ResourceView } from './resource-view.ts';
 import { isShared } from './subjects.ts';
@@ -41,7 +41,7 @@ export async function discloseAmong<T extends Revealed>(
     for (const [patient, refusal] of refusals) {
       if (charts.size === 1) throw refusal;
       withheld.add(patient);
-      allowed.set(patient, { ...indexResources([]), height: 0, isComplete: false });
+      allowed.set(patient, EMPTY_CHART);
     }
   }
 }
@@ -59,6 +59,7 @@ async function writeLines(
     ...[...sent, ...counted].filter(isPersonal).map(({ patient }) => patient),
   ]);
   patients.delete(NO_PATIENT);
+  repository.account.directory?.requireFew(patients.size);
   const byPatient = Map.groupBy(sent, ({ patient }) => patient);
   const refusals = new Map<string, FhirError>();
   const writeLine = async (patient: string): Promise<void> => {

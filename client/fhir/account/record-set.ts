@@ -4,7 +4,10 @@ import { AccessScopes } from '../auth/access.ts';
 import { fhirError, notFound } from '../fhir-error.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
 import type { FhirSearchFilter, FhirSearchQuery } from '../search/query-parser.ts';
-import type { FhirAccount } from './account.ts';
+import { findCandidates } from '../institution/candidates.ts';
+import { findMatches } from '../search/search.ts';
+import { filterTerms, TERMS } from '../institution/terms.ts';
+import type { FhirAccount, PatientDirectory, TeamPatients } from './account.ts';
 import {
   filterChartView,
   withinCategories,
@@ -26,6 +29,9 @@ import { isSharedType } from './subjects.ts';
 /** The form of the ids of accounts and records. */
 export const LEDGER_ID = /^[0-9a-f]{64}$/;
 
+/** Stands in a selection for the records that the index has ruled out. */
+const RULED_OUT = 'ruled out';
+
 /** Everything that the server reads and writes. */
 export interface FhirRepository {
   readonly account: FhirAccount;
@@ -45,6 +51,7 @@ export class RecordSet {
   readonly repository: FhirRepository;
   readonly caller: FhirCaller & Pick<FhirRequest, 'base' | 'publicBase'>;
   readonly #loaded = { person: new Map<string, ChartView>(), all: new Map<string, ChartView>() };
+  #followed: Promise<void> | undefined;
 
   constructor(repository: FhirRepository, caller: RecordSet['caller']) {
     this.repository = repository;
@@ -52,17 +59,59 @@ export class RecordSet {
   }
 
   /** The patients whom the caller may see. */
-  patients(): Promise<readonly string[]> {
-    return this.repository.account.patients(this.caller);
+  async patients(): Promise<readonly string[]> {
+    await this.#directory();
+    return await this.repository.account.patients(this.caller);
   }
 
-  /** Includes patients hidden from the caller: ids and numbers must be unique among all of them. */
-  allPatients(): Promise<readonly string[]> {
-    return this.repository.account.patients({ ...this.caller, access: AccessScopes.whole });
+  /** The visible patients whose records or care may have changed at this ledger time or later. */
+  async changedSince(timeMs: number): Promise<readonly string[]> {
+    const directory = await this.#directory();
+    return (await this.patients()).filter((patient) => (directory?.changedMs(patient) ?? timeMs) >= timeMs);
+  }
+
+  /** The care teams that the caller may see. */
+  async teams(): Promise<TeamPatients[]> {
+    return (await (await this.#directory())?.teams(this.caller)) ?? [];
+  }
+
+  /**
+   * The patients whose records may have one of these `TERMS`: without an index, all. It includes patients hidden from the
+   * caller, because ids and numbers must be unique among all of them.
+   */
+  async holders(terms: readonly string[]): Promise<readonly string[]> {
+    const directory = await this.#directory();
+    return await (directory?.holders(terms) ??
+      this.repository.account.patients({ ...this.caller, access: AccessScopes.whole }));
+  }
+
+  async visibleHolders(terms: readonly string[]): Promise<string[]> {
+    return (await this.holders(terms)).filter((patient) => this.isVisible(patient));
+  }
+
+  /** The only patient of a patient's own server or of a confined token. */
+  async onlyPatient(): Promise<string | undefined> {
+    const { patient } = this.caller.access;
+    if (patient !== undefined) return await this.patientId(patient);
+    return this.isInstitution ? undefined : (await this.patients()).find((one) => this.isOwnAccount(one));
+  }
+
+  /** An institution keeps the original of every shared resource in its store, and looks for none in unrelated records. */
+  get isInstitution(): boolean {
+    return this.repository.account.directory !== undefined;
   }
 
   isVisible(patient: string): boolean {
-    return (this.caller.access.patient ?? patient) === patient;
+    const { access } = this.caller;
+    if ((access.patient ?? patient) !== patient) return false;
+    if (access.principal.teams === undefined || !LEDGER_ID.test(patient)) return true;
+    return this.repository.account.directory?.scopeOf(patient, this.caller) !== undefined;
+  }
+
+  async #directory(): Promise<PatientDirectory | undefined> {
+    const { directory } = this.repository.account;
+    await (this.#followed ??= directory?.follow());
+    return directory;
   }
 
   /** Whether the server runs under this patient's own account. */
@@ -102,6 +151,7 @@ export class RecordSet {
   reload(patient: string): void {
     this.#loaded.all.delete(patient);
     this.#loaded.person.delete(patient);
+    this.#followed = undefined;
   }
 
   /** The Patient of each of these accounts. */
@@ -113,8 +163,12 @@ export class RecordSet {
 
   /** The visible account with this id or alias. */
   async patientId(id: string): Promise<string | undefined> {
-    const patients = await this.patients();
-    if (LEDGER_ID.test(id)) return patients.includes(id) ? id : undefined;
+    if (LEDGER_ID.test(id)) {
+      const directory = await this.#directory();
+      const isServed = (await directory?.serves(id, this.caller)) ?? (await this.patients()).includes(id);
+      return isServed ? id : undefined;
+    }
+    const patients = await this.visibleHolders([TERMS.key(`Patient/${id}`)]);
     const people = (await this.people(patients)).filter((view) => patientAliases(view).includes(id));
     return singlePatient(
       people.map(({ patient }) => patient),
@@ -133,16 +187,21 @@ export class RecordSet {
   async find(type: string, id: string): Promise<ResourceView | undefined> {
     const patient = type === 'Patient' ? await this.patientId(id) : undefined;
     if (patient !== undefined) return (await this.chart(patient))?.byKey.get(`Patient/${patient}`);
-    const patients = await this.patients();
+    const key = `${type}/${id}`;
+    const [original] =
+      this.isInstitution && this.isVisible(NO_PATIENT) ? await this.copies(key, [NO_PATIENT]) : [];
+    if (original !== undefined) return original;
     // Most ids are those of a first record, and the ledger says whose record that is.
     const entry = LEDGER_ID.test(id)
       ? await this.repository.account.entryOf(fromHex(id), this.caller)
       : undefined;
     if (entry === undefined && type === 'Patient') return undefined;
-    const owners = patients.filter((one) => entry !== undefined && one === toHex(entry.patient));
-    const erasedBy = entry?.erasedHeight === null ? undefined : owners[0];
-    const among = entry === undefined || isSharedType(type) ? [...patients, NO_PATIENT] : owners;
-    const key = `${type}/${id}`;
+    const owner = entry && (await this.patientId(toHex(entry.patient)));
+    const erasedBy = entry?.erasedHeight === null ? undefined : owner;
+    const among =
+      entry === undefined || isSharedType(type)
+        ? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]
+        : [owner ?? []].flat();
     const copies = await this.copies(
       key,
       among.filter((one) => this.isVisible(one) && one !== erasedBy),
@@ -162,7 +221,7 @@ export class RecordSet {
 
   /** Every resource with this key, by default also in records that the caller cannot see. */
   async copies(key: string, among?: readonly string[]): Promise<ResourceView[]> {
-    const charts = await this.charts(among ?? [...(await this.allPatients()), NO_PATIENT]);
+    const charts = await this.charts(among ?? [...(await this.holders([TERMS.key(key)])), NO_PATIENT]);
     return [...charts.values()].flatMap(({ byKey }) => byKey.get(key) ?? []);
   }
 
@@ -182,14 +241,38 @@ export class RecordSet {
     const isLinked =
       includes.length + reverse.length > 0 || filters.some(({ chained }) => chained !== undefined);
     const hasStore = (isSharedType(type) || type === 'Binary') && this.isVisible(NO_PATIENT);
-    const patients = named ?? [...(await this.patients()), ...(hasStore ? [NO_PATIENT] : [])];
-    const charts = await this.charts(patients, type === 'Patient' && !isLinked ? 'person' : 'all');
-    if (named === undefined || !isLinked) return { query, charts };
+    const scope = type === 'Patient' && !isLinked ? 'person' : 'all';
+    const patients = named ?? [...(await this.#searched(query, scope)), ...(hasStore ? [NO_PATIENT] : [])];
+    const charts = await this.charts(patients, scope);
+    if (!isLinked || (named === undefined && !this.isInstitution)) return { query, charts };
     // A chain or an include can lead to another patient, such as the subscriber of a policy.
     const candidates = [...charts.values()].flatMap(({ byType }) => byType.get(type) ?? []);
     const references = new Set(candidates.flatMap(({ resource }) => referencesIn(resource)));
-    const related = (await this.patients()).filter((patient) => references.has(`Patient/${patient}`));
-    return { query, charts: await this.charts([...named, ...related]) };
+    const related: string[] = [];
+    for (const id of [...references].flatMap((one) => /^Patient\/([0-9a-f]{64})$/.exec(one)?.[1] ?? []))
+      if ((await this.patientId(id)) !== undefined) related.push(id);
+    if (this.isInstitution && (reverse.length > 0 || filters.some(({ from }) => from !== undefined))) {
+      const plain = { ...query, filters: filters.filter(({ chained }) => chained === undefined) };
+      const matches = findMatches({ charts, access: this.caller.access }, plain);
+      related.push(...(await this.visibleHolders(matches.map(({ key }) => TERMS.reference(key)))));
+    }
+    return { query, charts: await this.charts([...new Set([...patients, ...related])]) };
+  }
+
+  /** The records for a search that names no patient. */
+  async #searched({ type, filters }: FhirSearchQuery, scope: ChartScope): Promise<readonly string[]> {
+    const directory = await this.#directory();
+    if (directory === undefined || this.caller.access.patient !== undefined) return await this.patients();
+    // Of the shared types, only a Device can belong to a patient.
+    if (isSharedType(type) && type !== 'Device') return [];
+    // Blocks that arrive during the look-up may not be indexed by its end.
+    const { height } = directory.coverage(scope);
+    // Demographics are in memory, and a later page needs those who matched at the time of the first.
+    const narrowing =
+      scope === 'person' ? filters.filter((filter) => filterTerms(type, filter) !== undefined) : filters;
+    const patients = await findCandidates(this, type, narrowing);
+    this.#loaded[scope].set(RULED_OUT, { ...directory.coverage(scope), height });
+    return [...patients, RULED_OUT];
   }
 
   /** Replaces aliases and this server's address in a search, and notes which patients it names. */

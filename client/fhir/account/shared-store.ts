@@ -103,7 +103,7 @@ const slotOf = (keys: DraftKeys, name: string, part: number, parts: number): Uin
   draftSlot(keys, `shared resource part/${name}/${part}/${parts}`);
 
 /** One line for each sealed part. */
-function seal(keys: DraftKeys, name: string, plaintext: Uint8Array): Uint8Array {
+export function seal(keys: DraftKeys, name: string, plaintext: Uint8Array): Uint8Array {
   const length = Math.ceil(plaintext.length / DRAFT_BYTES_MAX);
   const lines = Array.from({ length }, (_, i) => {
     const part = plaintext.subarray(i * DRAFT_BYTES_MAX, (i + 1) * DRAFT_BYTES_MAX);
@@ -112,7 +112,7 @@ function seal(keys: DraftKeys, name: string, plaintext: Uint8Array): Uint8Array 
   return utf8(lines.join('\n'));
 }
 
-function unseal(candidates: readonly DraftKeys[], name: string, file: Uint8Array): Uint8Array {
+export function unseal(candidates: readonly DraftKeys[], name: string, file: Uint8Array): Uint8Array {
   const lines = new TextDecoder().decode(file).split('\n');
   for (const keys of candidates) {
     try {

@@ -62,7 +62,7 @@ export function splitEscaped(text: string, separator: ',' | '|' | '$'): string[]
   return [...parts, text.slice(start)];
 }
 
-const unescaped = (text: string): string => text.replaceAll(/\\([$,|\\])/g, '$1');
+export const unescaped = (text: string): string => text.replaceAll(/\\([$,|\\])/g, '$1');
 
 /** @param text one value, with its escapes @throws FhirError for a value that does not fit the parameter */
 export function createMatcher(
@@ -106,9 +106,14 @@ function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): 
 export const foldText = (text: string): string =>
   text.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase();
 
-function tokenMatcher(text: string): ValueMatcher {
+/** The system is undefined if any will do, and the code is empty. */
+export function parseToken(text: string): { system: string | undefined; code: string } {
   const [first = '', ...rest] = splitEscaped(text, '|').map(unescaped);
-  const [system, code] = rest.length === 0 ? [undefined, first] : [first, rest.join('|')];
+  return rest.length === 0 ? { system: undefined, code: first } : { system: first, code: rest.join('|') };
+}
+
+function tokenMatcher(text: string): ValueMatcher {
+  const { system, code } = parseToken(text);
   return (value) =>
     tokenValues(value).some((token) => {
       if (token.code === undefined || (code !== '' && token.code !== code)) return false;

@@ -120,7 +120,7 @@ const containedAt = (from: Candidate, parameter: SearchParameter): Candidate[] =
     }))
     .filter(({ key }) => referencesAt(from, parameter).includes(key));
 
-function filterPredicate(context: SearchContext, filter: FhirSearchFilter): ResourcePredicate {
+export function filterPredicate(context: SearchContext, filter: FhirSearchFilter): ResourcePredicate {
   const { parameter, modifier, target, chained, values } = filter;
   if (modifier === 'missing') {
     const isWanted = values[0] === 'true';

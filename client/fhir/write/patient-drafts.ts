@@ -1,5 +1,5 @@
 /** Decides whom each Patient in a request describes: somebody known, or somebody to register. */
-import { isObject, type JsonObject } from '#client/clinical';
+import { isObject, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
 import {
   areNamesakes,
   DECLARE_SYSTEM,
@@ -13,12 +13,13 @@ import { LEDGER_ID, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson } from '../format/exact-json.ts';
+import { TERMS } from '../institution/terms.ts';
 import { withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 
 export class PatientDrafts {
   readonly numbers: PatientNumbers;
   readonly #records: RecordSet;
-  #matcher: PatientMatcher | undefined;
+  #everybody: PatientMatcher | undefined;
 
   constructor(records: RecordSet) {
     this.#records = records;
@@ -27,7 +28,14 @@ export class PatientDrafts {
 
   /** The accounts, visible or not, that have a number in this Patient or Reference. */
   async byNumbers(holder: JsonObject): Promise<string[]> {
-    return this.numbers.of(holder).length === 0 ? [] : (await this.#loadMatcher()).byNumbers(holder);
+    const terms = this.numbers
+      .of(holder)
+      .map(({ system, value }) =>
+        system === PERSON_SYSTEM
+          ? TERMS.key(`Patient/${textOf(value)}`)
+          : TERMS.identifier('Patient', textOf(system) ?? '', textOf(value) ?? ''),
+      );
+    return terms.length === 0 ? [] : (await this.#matcher(terms)).byNumbers(holder);
   }
 
   /** Sets `existing` or `replaces` if the Patient is known. @throws FhirError unless that is certain */
@@ -116,7 +124,7 @@ export class PatientDrafts {
         this.numbers.differ(resource, other.resource);
       if (!applicants.filter((other) => areNamesakes(resource, other.resource)).every(isOther))
         throw describedTwice(place);
-      const namesakes = (await this.#loadMatcher()).namesakesOf(resource);
+      const namesakes = (await this.#matcher([TERMS.type('Patient')])).namesakesOf(resource);
       const others = new Set(namesakes.filter(isOther).map(({ patient }) => patient));
       applicants.push({
         resource,
@@ -147,13 +155,15 @@ export class PatientDrafts {
         `${place}: this account number is not among the server's patients`,
         `${place}.id`,
       );
-    if ((await this.#loadMatcher()).hasAlias(id))
+    if ((await this.#matcher([TERMS.key(`Patient/${id}`)])).hasAlias(id))
       throw fhirError(409, 'duplicate', `${place}: this id is taken`, `${place}.id`);
   }
 
   /** A patient's own server believes the first Patient if her record has none, and recognises it afterwards. */
   async #ownAccount(draft: ResourceDraft): Promise<string | undefined> {
-    const own = (await this.#records.patients()).filter((patient) => this.#records.isOwnAccount(patient));
+    const own = [(await this.#records.onlyPatient()) ?? []]
+      .flat()
+      .filter((patient) => this.#records.isOwnAccount(patient));
     const [stored] = await this.#records.people(own);
     return stored &&
       (isPlaceholder(stored) || (draft.resource['name'] !== undefined && addsNothing(draft, stored)))
@@ -161,12 +171,13 @@ export class PatientDrafts {
       : undefined;
   }
 
-  async #loadMatcher(): Promise<PatientMatcher> {
-    this.#matcher ??= new PatientMatcher(
-      await this.#records.people(await this.#records.allPatients()),
-      this.numbers,
-    );
-    return this.#matcher;
+  /** A matcher that knows at least the patients with these terms. */
+  async #matcher(terms: readonly string[]): Promise<PatientMatcher> {
+    const records = this.#records;
+    const matcher =
+      this.#everybody ?? new PatientMatcher(await records.people(await records.holders(terms)), this.numbers);
+    if (!records.isInstitution) this.#everybody = matcher;
+    return matcher;
   }
 }
 

@@ -1,4 +1,4 @@
-import { fromHex, toHex } from '#crypto';
+import { fromHex, scopeOfCategory, toHex } from '#crypto';
 import { ClientError, isLedgerRefusal, resourceRecord, type UploadRecord } from '#client/sdk';
 import { disclose } from '../account/disclosure.ts';
 import type { Applicant } from '../account/patient-registration.ts';
@@ -168,6 +168,10 @@ export class ResourceWriter {
         return [write, { ...record, ...(hit && { amends: { recordId: hit.recordId, header: hit.header } }) }];
       }),
     );
+    const scope = this.#records.repository.account.directory?.scopeOf(patient, this.#request);
+    for (const [{ place }, { category }] of scope === 'summary' ? uploads : [])
+      if (scopeOfCategory(category) === 'full')
+        throw fhirError(403, 'forbidden', `${place}: the team has only this patient's summary`, place);
     const fresh = await this.#unanchored(patient, [...uploads.values()]);
     const freshBytes = new Set(fresh.map(({ resource }) => resource));
     if (fresh.length < uploads.size) this.#records.reload(patient);

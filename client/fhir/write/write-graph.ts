@@ -12,6 +12,7 @@ import {
 } from '../account/subjects.ts';
 import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson, listReferences, splitVersion } from '../format/exact-json.ts';
+import { TERMS } from '../institution/terms.ts';
 import { valuesAtPath } from '../search/element-values.ts';
 import { referencedType } from '../search/matchers.ts';
 import { isSupportedType } from '../search/parameters.ts';
@@ -86,10 +87,7 @@ export class WriteGraph {
 
   /** @throws FhirError for a reference that cannot be resolved, or a patient who is not certain */
   async resolve(): Promise<void> {
-    const records = this.#records;
-    this.only = (await records.patients()).find(
-      (one) => one === records.caller.access.patient || records.isOwnAccount(one),
-    );
+    this.only = await this.#records.onlyPatient();
     const nodes = this.written.filter(({ draft }) => draft?.method !== 'DELETE');
     for (const node of nodes) {
       await this.#linkSubjects(node);
@@ -143,7 +141,7 @@ export class WriteGraph {
     const store = isSharedType(type) || records.isVisible(NO_PATIENT) ? [NO_PATIENT] : [];
     const [near] = await records.copies(key, [patient ?? [], store].flat());
     if (near !== undefined || !(isAnywhere || isSharedType(type) || type === 'Binary')) return near;
-    const found = withoutCopies(await records.copies(key, await records.patients()));
+    const found = withoutCopies(await records.copies(key, await records.visibleHolders([TERMS.key(key)])));
     return found.length === 1 ? found[0] : undefined;
   }
 

@@ -13,6 +13,7 @@ import {
 import { isShared, mapSubjects } from '../account/subjects.ts';
 import { fhirError } from '../fhir-error.ts';
 import { listReferences, mapReferences, parseExactJson, splitVersion } from '../format/exact-json.ts';
+import { TERMS } from '../institution/terms.ts';
 import { ContentIds } from './content-id.ts';
 import {
   aliasesOf,
@@ -105,9 +106,17 @@ export class WritePlanner {
   }
 
   /** The record of its patient, or every record that holds a copy or waits for one. */
-  async #requiredHomes({ patient, stored, resource, draft, place }: WriteNode): Promise<string[]> {
+  async #requiredHomes(node: WriteNode): Promise<string[]> {
+    const { patient, stored, resource, draft, place } = node;
     if (patient !== undefined) return [patient];
     const records = this.#records;
+    // Senders repeat their staff in every message. The store is written last, so the copies are as new as it is.
+    if (
+      records.isInstitution &&
+      stored?.patient === NO_PATIENT &&
+      !this.#planOne(node, NO_PATIENT, await records.chart(NO_PATIENT)).isNeeded
+    )
+      return [NO_PATIENT];
     if (stored !== undefined) {
       const homes = [
         stored,
@@ -117,17 +126,17 @@ export class WritePlanner {
       throw fhirError(
         403,
         'forbidden',
-        `${place} is shared with other records, so a token for one patient cannot change it`,
+        `${place} is shared with other records, which this token cannot change`,
         place,
       );
     }
-    if (draft?.id === undefined) return [];
-    const key = `${resource.resourceType}/${draft.id}`;
-    const charts = await records.charts(await records.patients());
-    const waiting = [...charts].flatMap(([home, chart]) => (indexOf(chart).references.has(key) ? home : []));
     // The store keeps the original, which outlives any patient's stay.
     const isStored =
       isShared(resource) && records.repository.shared !== undefined && this.#graph.only === undefined;
+    if (draft?.id === undefined) return isStored && records.isInstitution ? [NO_PATIENT] : [];
+    const key = `${resource.resourceType}/${draft.id}`;
+    const charts = await records.charts(await records.visibleHolders([TERMS.reference(key)]));
+    const waiting = [...charts].flatMap(([home, chart]) => (indexOf(chart).references.has(key) ? home : []));
     return isStored ? [NO_PATIENT, ...waiting] : waiting;
   }
 
@@ -189,7 +198,8 @@ export class WritePlanner {
       const isPublic =
         type !== 'Patient' && (homes.size > 1 || home === NO_PATIENT || usedElsewhere.has(node));
       const chart = await this.#records.chart(home);
-      for (const id of contentIds.candidates(draft, [...homes].toSorted().join(' '))) {
+      const owners = home === NO_PATIENT ? home : [...homes].toSorted().join(' ');
+      for (const id of contentIds.candidates(draft, owners)) {
         const key = `${type}/${id}`;
         const earlier = chart?.byOwnKey.get(key);
         // A new prescription must not be linked to a drug that was edited after it was first sent.

@@ -124,11 +124,22 @@ export class Keyrings {
   /** What the vault holds for this patient, without asking anybody. */
   remembered(patient: Uint8Array): VaultKeyring {
     const { keyrings } = this.#connection.vault;
-    const found = keyrings.find((keyring) => equalBytes(keyring.patient, patient));
+    // Ids are public, and the first byte spares a server with many patients most of the comparisons.
+    const found = keyrings.find(
+      (keyring) => keyring.patient[0] === patient[0] && equalBytes(keyring.patient, patient),
+    );
     if (found) return found;
     const fresh = emptyKeyring(patient);
     keyrings.push(fresh);
     return fresh;
+  }
+
+  /** Drops a patient's keys, unless some exist only here. Her status stays, for an upload that is under way. */
+  forget(patient: Uint8Array): void {
+    const { keyrings } = this.#connection.vault;
+    const at = keyrings.findIndex((keyring) => keyring.isPublished && equalBytes(keyring.patient, patient));
+    if (at >= 0) keyrings.splice(at, 1);
+    this.#compartments.clear();
   }
 
   /**

@@ -25,6 +25,8 @@ import type { PhrClient } from '../client.ts';
 
 /** Probes of one counter in one round: two rounds find a counter below 8 and four one below 2,000. */
 const PROBES_MAX = 8;
+/** Counters that are remembered between uploads. */
+const COUNTERS_MAX = 100_000;
 
 /** A counter that is being found. */
 interface CounterProbe extends LengthProbe {
@@ -100,6 +102,7 @@ export class LaneCounters {
     }: { wanted: readonly CounterRequest[]; isIndexed: boolean; end?: number | undefined },
     options: CallOptions,
   ): Promise<void> {
+    if (this.#next.size > COUNTERS_MAX) this.forget();
     const hunts = new Map<string, CounterProbe>();
     for (const { kit, keywords } of wanted) {
       for (const keyword of keywords) {

@@ -31,6 +31,7 @@ import {
   type OpenOptions,
 } from './open-record.ts';
 import { search, type Hit, type SearchInit, type SearchResult } from '../search/search.ts';
+import { forgetSearches } from '../search/local-search.ts';
 import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
@@ -226,6 +227,12 @@ export class Records {
     );
     const generations = patients.flatMap((patient) => generationKeys(get, patient, keys.id));
     await state.read([...lanes, ...generations], options);
+  }
+
+  /** Drops a patient's keys and search state from memory, for a program with many patients. A later call loads them again. */
+  forget(patient: Uint8Array): void {
+    this.#keyrings.forget(patient);
+    forgetSearches(this.#connection, patient);
   }
 
   /** See `findNamedRecord`: one record by its name, also of a life whose log would take long. */

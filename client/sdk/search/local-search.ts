@@ -61,6 +61,13 @@ export async function searchLocally(
   };
 }
 
+/** Drops a patient's log, and the search keys that were derived for it. */
+export function forgetSearches(connection: Connection, patient: Uint8Array): void {
+  patientLogCacheFor(connection).forget(patient);
+  const [cache, prefix] = [compartmentCaches.get(connection), toHex(patient)];
+  for (const name of cache?.keys() ?? []) if (name.startsWith(prefix)) cache?.delete(name);
+}
+
 /** What a log says when it is looked at: it may grow afterwards. */
 interface LocalResult extends Pick<PatientLog, 'height' | 'streams'> {
   readonly hits: readonly Hit[];

@@ -133,6 +133,10 @@ export class PatientLogCache {
     return lane;
   }
 
+  forget(patient: Uint8Array): void {
+    this.#readings.delete(toHex(patient));
+  }
+
   #readingOf(patient: Uint8Array): LogCacheEntry {
     const name = toHex(patient);
     const known = this.#readings.get(name);
@@ -302,8 +306,8 @@ async function isDone(shared: Promise<void>, options: CallOptions): Promise<bool
 }
 
 /** Who looks at one record, not at a list of many, wants what its devices have: see `stateKeys.look`. */
-export const lookStateKeys = (patient: Uint8Array, { reports }: CallOptions): Uint8Array[] =>
-  reports === 'openings' ? [] : [stateKeys.look(patient)];
+export const lookStateKeys = (patient: Uint8Array, { reports, isBackground }: CallOptions): Uint8Array[] =>
+  reports === 'openings' || isBackground === true ? [] : [stateKeys.look(patient)];
 
 /** What is counted of each lane. */
 export const laneStateKeys = (patient: Uint8Array, writer: Uint8Array): Uint8Array[] => [

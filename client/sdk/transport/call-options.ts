@@ -29,6 +29,8 @@ export interface CallOptions {
    * index them and awaits `records.disclosed` before anything leaves it. Default: `now`.
    */
   readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
+  /** Nobody is looking at the result, so a search does not ask the patient's devices for their newest readings. */
+  readonly isBackground?: boolean;
   /** Number of audit lines that are sent side by side. The default of 4 suits a browser. */
   readonly together?: number;
   /**

@@ -88,13 +88,23 @@ export interface FhirFixture extends Clinic {
   call(
     method: string,
     address: string,
-    more?: { body?: unknown; headers?: Record<string, string>; scopes?: string; client?: string },
+    more?: {
+      body?: unknown;
+      headers?: Record<string, string>;
+      scopes?: string;
+      client?: string;
+      principal?: Partial<AccessScopes['principal']>;
+    },
   ): Promise<FhirTestResponse>;
 }
 
 /** A router at a client, called without HTTP. */
 export function createRouterCaller(router: FhirRouter, patient?: string): FhirFixture['call'] {
-  return async (method, address, { body, headers = {}, scopes = 'system/*.cruds', client = '' } = {}) => {
+  return async (
+    method,
+    address,
+    { body, headers = {}, scopes = 'system/*.cruds', client = '', principal } = {},
+  ) => {
     const url = new URL(address, 'http://fhir.test/fhir/');
     const answer = await router.answer({
       method,
@@ -106,7 +116,7 @@ export function createRouterCaller(router: FhirRouter, patient?: string): FhirFi
       base: 'http://fhir.test/fhir',
       publicBase: 'http://fhir.test/fhir',
       signal: new AbortController().signal,
-      access: new AccessScopes(scopes, patient, { kind: 'system', id: client }),
+      access: new AccessScopes(scopes, patient, { kind: 'system', id: client, ...principal }),
       header: (name) => headers[name],
     });
     return {

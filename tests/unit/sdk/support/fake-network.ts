@@ -42,6 +42,7 @@ import {
   headerVersionAt,
   readNonce,
   readPerson,
+  restoreState,
   signTransaction,
   RULES_KNOWN,
   validatorsAt,
@@ -231,6 +232,22 @@ export class FakeNetwork {
       proof: new Uint8Array(),
     });
     return undefined;
+  }
+
+  /** Ledger and blocks as plain data, for a benchmark that keeps them between runs. */
+  save() {
+    const { chain, heads, blocks, timeMs } = this;
+    return { rows: [...this.state.entries()], chain, heads, blocks, timeMs, parent: this.#parent };
+  }
+
+  /** Continues a new network from what `save` returned. */
+  load({ rows, chain, heads, blocks, timeMs, parent }: ReturnType<FakeNetwork['save']>): void {
+    Object.assign(this, { state: restoreState(rows), chain, heads, timeMs, height: chain.length });
+    for (const [cid, bytes] of blocks) this.blocks.set(cid, bytes);
+    [this.#parent, this.#blockMs] = [parent, timeMs];
+    this.recordLog = createRecordLog(this);
+    this.tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
+    this.directory = new FakeDirectory(this);
   }
 
   /** Backs up ledger and blocks. The returned function restores them and restarts the network by agreement. */

@@ -1,0 +1,66 @@
+import { toHex } from '#crypto';
+import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
+import type { FhirCaller } from '../request-response.ts';
+import { ClientAccount, type FhirAccount } from './account.ts';
+import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
+import { ChartPool } from './chart-pool.ts';
+import type { PatientRegistration } from './patient-registration.ts';
+
+const OPEN_RECORDS_MAX = 200_000;
+/** Maximum age of demographics in a list of many patients, since refreshing takes a request for each. */
+const PERSON_MS = 5_000;
+const FEW_PATIENTS = 16;
+/** How long a doctor whose charge of a patient has ended may still be answered. */
+const PATIENTS_MS = 5_000;
+
+/** One's own record, or those of the patients whom a doctor is in charge of. */
+export class PersonAccount extends ClientAccount {
+  readonly registration?: NonNullable<FhirAccount['registration']>;
+  #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
+
+  constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: PatientRegistration) {
+    super(client, new ChartPool(client, { recordsMax: OPEN_RECORDS_MAX }), onFailure);
+    if (registration !== undefined)
+      this.registration = {
+        register: (...args) =>
+          registration.register(...args).finally(() => {
+            this.#patients = { ids: [], untilMs: 0 };
+          }),
+        finish: (applicants) => registration.finish(applicants),
+      };
+  }
+
+  /** Hex ids, as the ledger said a moment ago. */
+  async patients(asker: FhirCaller): Promise<readonly string[]> {
+    if (asker.access.principal.teams !== undefined) return [];
+    while (performance.now() >= this.#patients.untilMs) {
+      const expired = this.#patients;
+      const ids = await this.#patientsNow(asker);
+      // A list that was read while somebody was being registered may lack her.
+      if (this.#patients === expired) this.#patients = { ids, untilMs: performance.now() + PATIENTS_MS };
+    }
+    const { ids } = this.#patients;
+    const { patient } = asker.access;
+    return patient === undefined ? ids : ids.filter((id) => id === patient);
+  }
+
+  async #patientsNow(options: CallOptions): Promise<string[]> {
+    const { care, keys, people } = this.clientFor();
+    const myself = await people.find(keys.id, options);
+    if (myself?.role === 'patient') return [toHex(keys.id)];
+    const assigned = await care.patients(keys.id, options);
+    return assigned.flatMap(({ patient, status, hasKeys }) =>
+      status === 'active' && hasKeys ? [toHex(patient)] : [],
+    );
+  }
+
+  async views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews> {
+    const ageMs = scope === 'person' && patients.length > FEW_PATIENTS ? PERSON_MS : 0;
+    const unreported = { ...options, reports: 'on-disclosure' } as const;
+    const viewOf = async (patient: string): Promise<readonly [string, ChartView]> => [
+      patient,
+      await this.charts.get(patient).view(scope, unreported, ageMs),
+    ];
+    return new Map(await mapConcurrently(patients, viewOf));
+  }
+}

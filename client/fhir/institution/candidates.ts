@@ -1,0 +1,32 @@
+/** Narrows a search that names no patient to the records that can hold a match. */
+import type { RecordSet } from '../account/record-set.ts';
+import type { FhirSearchFilter } from '../search/query-parser.ts';
+import { filterPredicate } from '../search/search.ts';
+import { filterTerms, subjectFilter, TERMS } from './terms.ts';
+
+/** The visible patients whose records may have a resource of this type that passes all the filters. */
+export async function findCandidates(
+  records: RecordSet,
+  type: string,
+  filters: readonly FhirSearchFilter[],
+): Promise<readonly string[]> {
+  let found: Set<string> | undefined;
+  for (const filter of filters) {
+    const [terms, ofSubject] = [filterTerms(type, filter), subjectFilter(filter)];
+    const some = ofSubject
+      ? await findCandidates(records, 'Patient', [ofSubject])
+      : terms && (await records.holders(terms));
+    if (some !== undefined) found = found?.intersection(new Set(some)) ?? new Set(some);
+  }
+  const patients = [...(found ?? (await records.holders([TERMS.type(type)])))].filter((one) =>
+    records.isVisible(one),
+  );
+  if (type !== 'Patient') return patients;
+  const charts = await records.charts(patients, 'person');
+  const tests = filters
+    .filter(({ chained }) => chained === undefined)
+    .map((filter) => filterPredicate({ charts, access: records.caller.access }, filter));
+  return patients.filter((patient) =>
+    charts.get(patient)?.all.some((view) => tests.every((test) => test(view))),
+  );
+}

@@ -1,0 +1,132 @@
+/**
+ * The index on disk, in SQLite. Values are encrypted under the account's keys, and names and terms are keyed hashes. Without
+ * the keys, the file shows how many patients and terms there are, and which patients share a term.
+ */
+import { createHmac } from 'node:crypto';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import { draftKeys, draftSlot, toHex, utf8, type DraftKeys } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { seal, unseal } from '../account/shared-store.ts';
+import { parseExactJson } from '../format/exact-json.ts';
+
+/** Raise this when rows or terms change: the index is then rebuilt from the ledger. */
+const FORMAT = 1;
+
+// A power cut may lose the newest commits but keeps their order, so the cursor is never ahead of the rows.
+const SCHEMA = `
+  PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = NORMAL;
+  PRAGMA secure_delete = ON;
+  CREATE TABLE IF NOT EXISTS owner (fingerprint TEXT);
+  CREATE TABLE IF NOT EXISTS boxes (slot TEXT, kind TEXT, box BLOB, PRIMARY KEY (slot, kind));
+  CREATE TABLE IF NOT EXISTS terms (slot TEXT, term TEXT, PRIMARY KEY (slot, term)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS slots_by_term ON terms (term);`;
+
+/** @template Rows the type of each kind of row */
+export class IndexFile<Rows> {
+  readonly #database: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+  readonly #keys: DraftKeys;
+  readonly #hashKey: Uint8Array;
+  /** The name behind each slot that was listed or written. */
+  readonly #names = new Map<string, string>();
+
+  /** Empties a file of another format, network or key. @throws an SQLite error if it is damaged or in use */
+  constructor(file: string, { keys, chainId }: Pick<PhrClient, 'keys' | 'chainId'>) {
+    this.#keys = draftKeys(keys.root, keys.id);
+    this.#hashKey = draftSlot(this.#keys, `fhir index/${FORMAT}/${toHex(chainId)}`);
+    this.#database = new DatabaseSync(file);
+    this.#database.exec(SCHEMA);
+    const fingerprint = this.#hash('owner');
+    this.transaction(() => {
+      if (this.#sql('SELECT 1 FROM owner WHERE fingerprint = ?').get(fingerprint) !== undefined) return;
+      this.#database.exec('DELETE FROM owner; DELETE FROM boxes; DELETE FROM terms');
+      this.#sql('INSERT INTO owner VALUES (?)').run(fingerprint);
+    });
+  }
+
+  /** @throws CryptoError `open-failed` for a damaged row */
+  get<Kind extends keyof Rows & string>(kind: Kind, name: string): Rows[Kind] | undefined {
+    const row = this.#sql('SELECT * FROM boxes WHERE slot = ? AND kind = ?').get(this.#slotOf(name), kind);
+    return row && this.#open(kind, row)[1];
+  }
+
+  /** @throws CryptoError `open-failed` for a damaged row */
+  list<Kind extends keyof Rows & string>(kind: Kind): [string, Rows[Kind]][] {
+    return Array.from(this.#sql('SELECT * FROM boxes WHERE kind = ?').iterate(kind), (row) =>
+      this.#open(kind, row),
+    );
+  }
+
+  put<Kind extends keyof Rows & string>(kind: Kind, name: string, value: Rows[Kind]): void {
+    const slot = this.#slotOf(name);
+    const box = seal(this.#keys, `index/${kind}/${slot}`, utf8(JSON.stringify([name, value])));
+    this.#sql('REPLACE INTO boxes VALUES (?, ?, ?)').run(slot, kind, box);
+    this.#names.set(slot, name);
+  }
+
+  setTerms(name: string, terms: Iterable<string>): void {
+    const slot = this.#slotOf(name);
+    const added = new Set(Array.from(terms, (term) => this.#hash(`term ${term}`)));
+    for (const row of this.#sql('SELECT term FROM terms WHERE slot = ?').all(slot)) {
+      const term = String(row['term']);
+      if (!added.delete(term)) this.#sql('DELETE FROM terms WHERE slot = ? AND term = ?').run(slot, term);
+    }
+    for (const term of added) this.#sql('INSERT INTO terms VALUES (?, ?)').run(slot, term);
+  }
+
+  namesWith(term: string): string[] {
+    return this.#sql('SELECT slot FROM terms WHERE term = ?')
+      .all(this.#hash(`term ${term}`))
+      .flatMap((row) => this.#names.get(String(row['slot'])) ?? []);
+  }
+
+  /** Deletes every row and term under this name. */
+  delete(name: string): void {
+    const slot = this.#slotOf(name);
+    this.#sql('DELETE FROM boxes WHERE slot = ?').run(slot);
+    this.#sql('DELETE FROM terms WHERE slot = ?').run(slot);
+  }
+
+  /** Removes deleted rows from the write-ahead log too. */
+  scrub(): void {
+    this.#database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+  }
+
+  transaction(change: () => void): void {
+    this.#database.exec('BEGIN IMMEDIATE');
+    try {
+      change();
+      this.#database.exec('COMMIT');
+    } finally {
+      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
+    }
+  }
+
+  close(): void {
+    if (this.#database.isOpen) this.#database.close();
+  }
+
+  #open<Kind extends keyof Rows & string>(kind: Kind, row: Record<string, unknown>): [string, Rows[Kind]] {
+    const slot = String(row['slot']);
+    const plaintext = unseal([this.#keys], `index/${kind}/${slot}`, row['box'] as Uint8Array);
+    const entry = parseExactJson(new TextDecoder().decode(plaintext)) as [string, Rows[Kind]];
+    this.#names.set(slot, entry[0]);
+    return entry;
+  }
+
+  #slotOf(name: string): string {
+    return this.#hash(`name ${name}`);
+  }
+
+  #hash(text: string): string {
+    return createHmac('sha256', this.#hashKey).update(text).digest().toString('base64url', 0, 15);
+  }
+
+  #sql(text: string): StatementSync {
+    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
+    this.#statements.set(text, statement);
+    return statement;
+  }
+}

@@ -1,0 +1,217 @@
+/** Keeps a `PatientIndex` in step with the ledger: first who is in care, which is quick, and then what their records hold. */
+import { ClientError, SerialQueue, type CallOptions, type PhrClient } from '#client/sdk';
+import type { ChartPool } from '../account/chart-pool.ts';
+import { FhirError } from '../fhir-error.ts';
+import { readChanges, type LedgerChanges } from './ledger-changes.ts';
+import { hasFullScope, type IndexedPatient, type PatientIndex } from './patient-index.ts';
+
+const POLL_MS = 2_000;
+/** Records that are opened side by side, so that their keys come with one request to the ledger. */
+const RECORDS_TOGETHER = 16;
+/** How long a request waits for the index before it gets a 503. */
+const WAIT_MS_MAX = 20_000;
+const RETRY_MS_MAX = 600_000;
+
+export interface IndexerInit {
+  readonly client: PhrClient;
+  readonly index: PatientIndex;
+  readonly charts: ChartPool;
+  readonly onFailure: (error: unknown) => void;
+  /** Told how many records wait to be indexed. */
+  readonly onProgress?: ((waiting: number, patients: number) => void) | undefined;
+}
+
+export class Indexer {
+  readonly #init: IndexerInit;
+  readonly #stopped = new AbortController();
+  readonly #options: CallOptions = {
+    signal: this.#stopped.signal,
+    reports: 'on-disclosure',
+    isBackground: true,
+  };
+  readonly #follows = new SerialQueue();
+  readonly #batches = new SerialQueue();
+  /** The next look at the ledger, which all callers share until it begins. */
+  #nextFollow: Promise<void> | undefined;
+  /** Patients whose batch has not begun. */
+  readonly #queued = new Set<string>();
+  /** The last batch of each patient that has not ended. */
+  readonly #pending = new Map<string, Promise<void>>();
+  readonly #failures = new Map<string, { delayMs: number; retryAtMs: number }>();
+  /** No period ends before this time. */
+  #nextExpiryMs = 0;
+  #isResumed = false;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(init: IndexerInit) {
+    this.#init = init;
+    void this.#poll(false);
+  }
+
+  /** Patients whose latest changes could not be read. They hold up nobody else. */
+  get failed(): ReadonlyMap<string, unknown> {
+    return this.#failures;
+  }
+
+  /** Resolves when the index knows who is in care now. @throws ClientError, FhirError */
+  async follow(): Promise<void> {
+    await this.#within(this.#follow());
+  }
+
+  /** Waits for the records that are known to have changed, or only for those of some patients. @throws FhirError 503 */
+  async settle(patients?: readonly string[]): Promise<void> {
+    if (patients === undefined) return await this.#within(this.#batches.drained());
+    await this.#within(Promise.all(patients.flatMap((patient) => this.#pending.get(patient) ?? [])));
+  }
+
+  enqueue(patients: readonly string[]): void {
+    const fresh = patients.filter((patient) => !this.#queued.has(patient));
+    for (let i = 0; i < fresh.length; i += RECORDS_TOGETHER) {
+      const batch = fresh.slice(i, i + RECORDS_TOGETHER);
+      const done: Promise<void> = this.#batches.run(async () => {
+        for (const patient of batch) this.#queued.delete(patient);
+        if (!this.#stopped.signal.aborted) await this.#indexBatch(batch);
+        for (const patient of batch) if (this.#pending.get(patient) === done) this.#pending.delete(patient);
+      });
+      for (const patient of batch) {
+        this.#queued.add(patient);
+        this.#pending.set(patient, done);
+      }
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    clearTimeout(this.#timer);
+    await this.#follows.drained();
+    await this.#batches.drained();
+  }
+
+  /** An outage is logged once, not at each poll. */
+  async #poll(wasFailing: boolean): Promise<void> {
+    let isFailing = false;
+    try {
+      await this.#follow();
+      this.enqueue(
+        [...this.#failures].flatMap(([patient, { retryAtMs }]) =>
+          retryAtMs <= performance.now() && !this.#pending.has(patient) ? patient : [],
+        ),
+      );
+    } catch (error) {
+      isFailing = true;
+      if (!wasFailing && !this.#stopped.signal.aborted) this.#init.onFailure(error);
+    }
+    if (!this.#stopped.signal.aborted)
+      this.#timer = setTimeout(() => void this.#poll(isFailing), POLL_MS).unref();
+  }
+
+  #follow(): Promise<void> {
+    const { client, index, onProgress } = this.#init;
+    this.#nextFollow ??= this.#follows.run(async () => {
+      this.#nextFollow = undefined;
+      const changes = await readChanges(client, index, (timeMs) => this.#expiredBy(timeMs), this.#options);
+      if (changes !== undefined) this.#apply(changes);
+      if (this.#isResumed) return;
+      this.#isResumed = true;
+      this.enqueue([...index.patients].flatMap(([patient, { isStale }]) => (isStale ? patient : [])));
+      onProgress?.(this.#queued.size, index.patients.size);
+    });
+    return this.#nextFollow;
+  }
+
+  #expiredBy(timeMs: number): string[] {
+    if (timeMs < this.#nextExpiryMs) return [];
+    const ends = [...this.#init.index.patients].map(([patient, entry]) => ({
+      patient,
+      endMs: firstEndMs(entry),
+    }));
+    this.#nextExpiryMs = ends.reduce((first, { endMs }) => Math.min(first, endMs), Number.POSITIVE_INFINITY);
+    return ends.flatMap(({ patient, endMs }) => (endMs <= timeMs ? patient : []));
+  }
+
+  #apply({ cursor, periods: all, written, erased }: LedgerChanges): void {
+    const { index, charts } = this.#init;
+    const dropped: string[] = [];
+    const changed = new Map<string, IndexedPatient>();
+    for (const [patient, periods] of all) {
+      const known = index.patients.get(patient);
+      // Nothing that was read under the full scope may outlive it.
+      const kept =
+        known && periods.length > 0 && hasFullScope(known.periods) === hasFullScope(periods)
+          ? known
+          : undefined;
+      if (known !== kept) dropped.push(patient);
+      if (periods.length === 0) continue;
+      const isStale = (kept?.isStale ?? true) || written.has(patient);
+      const entry = { ...kept, periods, isStale, changedMs: cursor.timeMs };
+      changed.set(patient, entry);
+      this.#nextExpiryMs = Math.min(this.#nextExpiryMs, firstEndMs(entry));
+    }
+    index.advance(cursor, dropped, changed);
+    for (const patient of dropped) {
+      charts.drop(patient);
+      this.#failures.delete(patient);
+    }
+    for (const patient of erased) charts.peek(patient)?.expectErasure();
+    this.enqueue([...changed].flatMap(([patient, { isStale }]) => (isStale ? patient : [])));
+  }
+
+  async #indexBatch(batch: readonly string[]): Promise<void> {
+    const { index, onProgress } = this.#init;
+    await Promise.all(
+      batch.map((patient) =>
+        this.#indexRecord(patient).catch((error: unknown) => this.#fail(patient, error)),
+      ),
+    );
+    if (!this.#stopped.signal.aborted) onProgress?.(this.#queued.size, index.patients.size);
+  }
+
+  async #indexRecord(patient: string): Promise<void> {
+    const { index, charts } = this.#init;
+    const before = index.patients.get(patient);
+    if (before === undefined) return;
+    const cache = charts.get(patient);
+    const chart = await cache.view('all', this.#options);
+    const isPersonKnown = chart.isComplete || (await cache.view('person', this.#options)).isComplete;
+    const entry = index.patients.get(patient);
+    if (entry === undefined || hasFullScope(entry.periods) !== hasFullScope(before.periods))
+      return charts.drop(patient);
+    const coverage = chart.isComplete ? 'all' : isPersonKnown ? 'person' : 'part';
+    const changedMs = (chart.erased ?? []).reduce(
+      (last, { updatedMs }) => Math.max(last, updatedMs),
+      entry.changedMs,
+    );
+    index.putRecord(
+      patient,
+      { ...entry, coverage, changedMs, isStale: entry !== before },
+      chart,
+      cache.erasures,
+    );
+    this.#failures.delete(patient);
+  }
+
+  #fail(patient: string, error: unknown): void {
+    const { index, charts, onFailure } = this.#init;
+    if (this.#stopped.signal.aborted || !index.patients.has(patient)) return charts.drop(patient);
+    const earlier = this.#failures.get(patient);
+    const delayMs = Math.min(2 * (earlier?.delayMs ?? POLL_MS), RETRY_MS_MAX);
+    this.#failures.set(patient, { delayMs, retryAtMs: performance.now() + delayMs });
+    // A team gets a patient's keys a few blocks after her admission.
+    const isExpected = error instanceof ClientError && error.code === 'no-access' && delayMs < RETRY_MS_MAX;
+    if (!isExpected) onFailure(error);
+  }
+
+  async #within(work: Promise<unknown>): Promise<void> {
+    const { promise, reject } = Promise.withResolvers<never>();
+    const giveUp = (): void =>
+      reject(indexBehind(`the index is catching up, with ${this.#pending.size} records to read`));
+    const timer = setTimeout(giveUp, WAIT_MS_MAX);
+    await Promise.race([work, promise]).finally(() => clearTimeout(timer));
+  }
+}
+
+const firstEndMs = ({ periods }: IndexedPatient): number =>
+  Math.min(...periods.map(({ untilMs }) => untilMs ?? Number.POSITIVE_INFINITY));
+
+export const indexBehind = (reason: string): FhirError =>
+  new FhirError(503, { code: 'transient', diagnostics: `${reason}: try again` }, { 'retry-after': '5' });

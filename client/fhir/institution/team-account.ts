@@ -1,0 +1,151 @@
+import { scopeOfCategory } from '#crypto';
+import { mapConcurrently, type PhrClient } from '#client/sdk';
+import { ClientAccount, type PatientDirectory, type TeamPatients } from '../account/account.ts';
+import {
+  EMPTY_CHART,
+  indexResources,
+  type ChartScope,
+  type ChartView,
+  type ChartViews,
+} from '../account/chart-cache.ts';
+import { ChartPool } from '../account/chart-pool.ts';
+import { isRecordOwner, type ResourceView } from '../account/resource-view.ts';
+import { fhirError } from '../fhir-error.ts';
+import type { FhirCaller } from '../request-response.ts';
+import { indexBehind, Indexer, type IndexerInit } from './indexer.ts';
+import { hasFullScope, PatientIndex, type TeamPeriod } from './patient-index.ts';
+
+/** Patients whose records and keys stay in memory, and so the most that one request may open. */
+const OPEN_PATIENTS_MAX = 1_000;
+const OPEN_RECORDS_MAX = 20_000;
+
+export interface TeamAccountInit extends Pick<IndexerInit, 'onFailure' | 'onProgress'> {
+  /** Path of the index. */
+  readonly file: string;
+}
+
+/** An institution's account: it serves the patients of the care teams that it is a member of. */
+export class TeamAccount extends ClientAccount implements PatientDirectory {
+  readonly directory: PatientDirectory = this;
+  readonly #index: PatientIndex;
+  readonly #indexer: Indexer;
+
+  constructor(client: PhrClient, { file, ...listeners }: TeamAccountInit) {
+    const index = new PatientIndex(file, client);
+    const charts = new ChartPool(client, {
+      patientsMax: OPEN_PATIENTS_MAX,
+      recordsMax: OPEN_RECORDS_MAX,
+      erasuresOf: (patient) => index.erasures(patient),
+    });
+    super(client, charts, listeners.onFailure);
+    this.#index = index;
+    this.#indexer = new Indexer({ client, index, charts, ...listeners });
+  }
+
+  async follow(): Promise<void> {
+    await this.#indexer.follow();
+  }
+
+  async patients(caller: FhirCaller): Promise<readonly string[]> {
+    const { patient } = caller.access;
+    if (patient !== undefined) return (await this.serves(patient, caller)) ? [patient] : [];
+    await this.#indexer.settle();
+    return [...this.#index.patients.keys()].filter((one) => this.scopeOf(one, caller) !== undefined);
+  }
+
+  async serves(patient: string, caller: FhirCaller): Promise<boolean> {
+    await this.#indexer.settle([patient]);
+    return this.scopeOf(patient, caller) !== undefined;
+  }
+
+  scopeOf(patient: string, caller: FhirCaller): TeamPeriod['scope'] | undefined {
+    const periods = this.#periods(patient, caller);
+    return periods.length === 0 ? undefined : hasFullScope(periods) ? 'full' : 'summary';
+  }
+
+  async holders(terms: readonly string[]): Promise<string[]> {
+    await this.#indexer.settle();
+    return this.#index.holders(terms);
+  }
+
+  coverage(scope: ChartScope): ChartView {
+    const isComplete = this.#index.gaps[scope].size + this.#indexer.failed.size === 0;
+    return { ...EMPTY_CHART, height: this.#index.cursor?.height ?? 0, isComplete };
+  }
+
+  changedMs(patient: string): number {
+    const entry = this.#index.patients.get(patient);
+    return entry === undefined || entry.isStale ? Number.POSITIVE_INFINITY : entry.changedMs;
+  }
+
+  async teams(caller: FhirCaller): Promise<TeamPatients[]> {
+    const stays = (await this.patients(caller)).flatMap((patient) =>
+      this.#periods(patient, caller).map(({ team, sinceMs }) => ({ team, patient, sinceMs })),
+    );
+    const byTeam = Map.groupBy(stays, ({ team }) => team);
+    return (this.#index.cursor?.teams ?? [])
+      .filter(({ id }) => caller.access.principal.teams?.includes(id) ?? true)
+      .map((team) => ({ ...team, patients: byTeam.get(team.id) ?? [] }));
+  }
+
+  requireFew(count: number): void {
+    if (count <= OPEN_PATIENTS_MAX) return;
+    const advice = 'name a patient or an identifier, or use $export';
+    throw fhirError(
+      400,
+      'too-costly',
+      `this request concerns more than ${OPEN_PATIENTS_MAX} patients: ${advice}`,
+    );
+  }
+
+  async views(patients: readonly string[], scope: ChartScope, caller: FhirCaller): Promise<ChartViews> {
+    await this.#indexer.settle(patients);
+    if (scope === 'person') return new Map(patients.map((patient) => [patient, this.#people(patient)]));
+    this.requireFew(patients.length);
+    return new Map(
+      await mapConcurrently(
+        patients,
+        async (patient) => [patient, await this.#chart(patient, caller)] as const,
+      ),
+    );
+  }
+
+  override async close(): Promise<void> {
+    await Promise.all([this.#indexer.stop(), super.close()]);
+    this.#index.close();
+  }
+
+  #people(patient: string): ChartView {
+    if (!this.#index.patients.has(patient)) return EMPTY_CHART;
+    const people = this.#index.people(patient);
+    return this.#indexer.failed.has(patient) ? { ...people, isComplete: false } : people;
+  }
+
+  async #chart(patient: string, caller: FhirCaller): Promise<ChartView> {
+    // She can leave while a long request, such as an export, is running.
+    if (!this.#index.patients.has(patient)) return EMPTY_CHART;
+    // A number or a condition may have been looked up in her outdated terms, so this request must not go on to write.
+    if (this.#indexer.failed.has(patient)) {
+      this.#indexer.enqueue([patient]);
+      throw indexBehind("the latest changes to a patient's record could not be read yet");
+    }
+    const chart = await this.charts.get(patient).view('all', { ...caller, reports: 'on-disclosure' });
+    if (this.scopeOf(patient, caller) !== 'summary') return chart;
+    // The account may hold the whole record through a team that the caller is not in.
+    const summary = indexResources([...chart.byKey.values()].filter(isInSummary));
+    return { ...summary, height: chart.height, isComplete: false, lacksKeys: true };
+  }
+
+  /** The periods through which the caller sees a patient. */
+  #periods(patient: string, { access }: FhirCaller): readonly TeamPeriod[] {
+    const entry = this.#index.patients.get(patient);
+    if (entry?.coverage === undefined || (access.patient ?? patient) !== patient) return [];
+    return entry.periods.filter(({ team }) => access.principal.teams?.includes(team) ?? true);
+  }
+}
+
+const isInSummary = (view: ResourceView): boolean =>
+  isRecordOwner(view) ||
+  view.kept.versions.every(
+    ({ hit }) => hit !== undefined && scopeOfCategory(hit.compartment.category) === 'summary',
+  );

@@ -1,0 +1,235 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { readAuditCount } from '#consensus/ledger';
+import { createTeam, DAY_MS, wait } from '../sdk/support/region.ts';
+import { DESK_SYSTEM, openHospital, type Hospital } from './hospital.ts';
+import { responseResources } from './router-fixture.ts';
+import { entryStatuses, mrn, postEntry, putEntry, result, to } from './ward.ts';
+
+type Admitted = Awaited<ReturnType<Hospital['admit']>>;
+
+describe("an institution's FHIR server", () => {
+  const directory = mkdtempSync(join(tmpdir(), 'phr-index-'));
+  const file = join(directory, 'index.sqlite');
+  let hospital: Hospital;
+  let server: Awaited<ReturnType<Hospital['start']>>;
+  let ann: Admitted;
+  let ben: Admitted;
+  const byNumber = (value: string): string => `Patient?identifier=${DESK_SYSTEM}|${value}`;
+  const lineCount = ({ id }: Admitted): number =>
+    readAuditCount((key) => hospital.network.state.get(key), id);
+  const restart = async (meanwhile?: () => Promise<unknown>): Promise<void> => {
+    await server.get(byNumber('nobody'));
+    await server.router.close();
+    await meanwhile?.();
+    server = await hospital.start(file);
+  };
+
+  beforeAll(async () => {
+    hospital = await openHospital();
+    ann = await hospital.admit('Annabel');
+    server = await hospital.start(file);
+    ben = await hospital.admit('Benedict');
+  });
+  afterAll(async () => {
+    await server.router.close();
+    rmSync(directory, { recursive: true });
+  });
+
+  it('serves the patients admitted before and after its start, and no others', async () => {
+    expect(await server.total('Patient')).toBe(2);
+    expect(responseResources(await server.get(byNumber('Benedict')))[0]?.id).toBe(toHex(ben.id));
+    expect((await server.get(byNumber('nobody'))).body).toMatchObject({
+      total: 0,
+      meta: { tag: [{ code: 'complete' }] },
+    });
+    expect((await server.get(`Patient/${toHex(hospital.patient)}`)).status).toBe(404);
+    expect((await server.post(result(`Patient/${toHex(hospital.patient)}`, 'Sodium'))).status).toBe(422);
+  });
+
+  it('touches only the patient whom a request is about, even after a restart', async () => {
+    const doctor = { resourceType: 'Practitioner', id: 'lab-1', name: [{ family: 'Okafor' }] };
+    const lab = { resourceType: 'Organization', identifier: [{ system: 'urn:labs', value: '1' }] };
+    const send = (number: string) =>
+      server.transaction(
+        putEntry(doctor),
+        postEntry(lab, 'urn:uuid:lab', 'identifier=urn:labs|1'),
+        putEntry({
+          resourceType: 'Encounter',
+          id: number,
+          status: 'finished',
+          class: { code: 'IMP' },
+          subject: to(byNumber(number)),
+        }),
+        postEntry(
+          result(byNumber(number), 'Sodium', {
+            identifier: [{ system: 'urn:orders', value: number }],
+            encounter: to(`Encounter/${number}`),
+            performer: [to('Practitioner/lab-1'), to('urn:uuid:lab')],
+          }),
+          undefined,
+          `identifier=urn:orders|${number}`,
+        ),
+      );
+    expect(entryStatuses(await send('Benedict'))).toEqual([201, 201, 201, 201]);
+    await restart();
+    const before = lineCount(ben);
+    expect(entryStatuses(await send('Annabel'))).toEqual([200, 200, 201, 201]);
+    expect(entryStatuses(await send('Annabel'))).toEqual([200, 200, 200, 200]);
+    for (const search of [
+      'Patient?name=annab',
+      'Patient?name=annab&_revinclude=Observation:patient',
+      'Observation?identifier=Annabel',
+      'Observation?encounter=Annabel',
+      'Observation?patient.identifier=Annabel',
+      'Observation?patient.given=annabel',
+      'Encounter?_id=Annabel',
+      'Practitioner?name=okafor',
+    ])
+      expect(await server.total(search), search).toBe(1);
+    const included = await server.get(`Observation?patient=${ann.reference}&_include=Observation:performer`);
+    expect(responseResources(included)).toHaveLength(3);
+    expect((await server.get('Observation/none')).status).toBe(404);
+    expect(server.client.vault.keyrings.map(({ patient }) => toHex(patient))).toEqual([toHex(ann.id)]);
+    expect(lineCount(ben)).toBe(before);
+
+    expect((await server.put({ ...doctor, name: [{ family: 'Adeyemi' }] })).status).toBe(200);
+    expect(await server.total('Observation?performer:Practitioner.name=adeyemi')).toBe(2);
+    expect(lineCount(ben)).toBeGreaterThan(before);
+  });
+
+  it('keeps names, numbers and ids off its disk, and a second server out', async () => {
+    await expect(hospital.start(file)).rejects.toThrow('locked');
+    const disk = Buffer.concat(readdirSync(directory).map((name) => readFileSync(join(directory, name))));
+    expect(disk.includes('slots_by_term')).toBe(true);
+    for (const secret of [
+      'Annabel',
+      '1970-02-02',
+      'urn:orders',
+      'Ward 4',
+      toHex(ann.id),
+      Buffer.from(ann.id),
+    ])
+      expect(disk.includes(secret)).toBe(false);
+  });
+
+  it("puts a critical result on the team's worklist and raises the notice", async () => {
+    const { gp, nightNurse, network } = hospital;
+    await gp.alerts.setNotices(ann.id, true);
+    await server.create(
+      result(byNumber('Annabel'), 'Potassium', {
+        code: { coding: [{ system: 'http://loinc.org', code: '2823-3' }] },
+        effectiveDateTime: new Date(network.timeMs).toISOString(),
+        valueQuantity: { value: 6.9, unit: 'mmol/L' },
+        interpretation: [
+          {
+            coding: [
+              { system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationInterpretation', code: 'HH' },
+            ],
+          },
+        ],
+      }),
+    );
+    expect((await nightNurse.alerts.list({ patient: ann.id })).alerts).toHaveLength(1);
+    const { open, responders } = await nightNurse.alerts.notices(ann.id);
+    expect(open).toHaveLength(1);
+    expect(responders).toContainEqual(hospital.consultant.keys.id);
+  });
+
+  it('follows demographics that were changed while it was stopped', async () => {
+    await restart(async () => {
+      const other = await hospital.start();
+      const { body } = await other.get(ben.reference);
+      expect((await other.put({ ...body, identifier: [mrn('7')] })).status).toBe(200);
+      await other.router.close();
+    });
+    expect(await server.total('Patient?identifier=urn:mrn|7')).toBe(1);
+    expect((await server.post(result(byNumber('Benedict'), 'Urea'))).status).toBe(422);
+  });
+
+  it("holds up only the patient whose record cannot be read, and doesn't claim completeness", async () => {
+    const { records } = server.client;
+    const { search } = records;
+    const broken = vi
+      .spyOn(records, 'search')
+      .mockImplementation((init, options) =>
+        toHex(init.patient) === toHex(ben.id)
+          ? Promise.reject(new Error('unreadable'))
+          : search(init, options),
+      );
+    const urea = result(ben.reference, 'Urea', { identifier: [{ value: 'u1' }] });
+    await hospital.gp.createResource(urea, { patient: ben.id });
+    expect((await server.get('Observation?identifier=u1')).body.meta.tag?.[0]?.code).toBe('incomplete');
+    expect((await server.get(ann.reference)).status).toBe(200);
+    broken.mockRestore();
+    const create = async () => (await server.post(urea, { 'if-none-exist': 'identifier=u1' })).status;
+    // The background retry may come first.
+    expect([503, 200]).toContain(await create());
+    expect(await create()).toBe(200);
+    expect(hospital.failures.splice(0)).not.toEqual([]);
+  });
+
+  it("confines a user to her teams' patients and to their scope", async () => {
+    const { network, consultant, program, gp, ward } = hospital;
+    const pharmacy = await createTeam(network, 'Pharmacy', 1, [consultant, program], { scope: 'summary' });
+    await gp.carePeriods.open({ patient: ann.id, team: pharmacy });
+    const call = (method: string, address: string, body?: object) =>
+      server.call(method, address, { body, principal: { teams: [toHex(pharmacy)] } });
+    expect((await call('GET', 'Patient')).body.total).toBe(1);
+    for (const address of [ben.reference, 'Encounter/Benedict', 'Encounter/Annabel'])
+      expect((await call('GET', address)).status, address).toBe(404);
+    expect((await call('GET', 'Observation')).body).toMatchObject({
+      total: 0,
+      meta: { tag: [{ code: 'incomplete' }] },
+    });
+    expect(
+      (await call('POST', 'Observation', result('', 'Urea', { subject: { identifier: mrn('7') } }))).status,
+    ).toBe(422);
+    expect((await call('POST', 'Observation', result(ann.reference, 'Urea'))).status).toBe(403);
+
+    await consultant.carePeriods.end(ann.id, ward);
+    expect((await server.get('Encounter/Annabel')).status).toBe(404);
+    expect(await server.total(byNumber('Annabel'))).toBe(1);
+    await gp.carePeriods.bar(ann.id, pharmacy);
+    expect(await server.total(byNumber('Annabel'))).toBe(0);
+    expect(server.client.vault.keyrings.map(({ patient }) => toHex(patient))).not.toContain(toHex(ann.id));
+  });
+
+  it('follows erasures, and remembers them across a restart', async () => {
+    const maria = await hospital.join('maria', 'patient', 0);
+    const { id } = maria.keys;
+    const write = (text: string) => maria.createResource(result(`Patient/${toHex(id)}`, text));
+    const [first, second] = [await write('Lithium'), await write('Lithium level')];
+    await maria.carePeriods.open({ patient: id, team: hospital.ward });
+    expect(await server.total('Observation?code:text=lithium')).toBe(2);
+    await maria.erasure.erase(id, [first.recordId]);
+    expect(await server.total('Observation?code:text=lithium')).toBe(1);
+    await restart(() => maria.erasure.erase(id, [second.recordId]));
+    expect(JSON.stringify((await server.get('Observation/_history')).body).match(/"DELETE"/g)).toHaveLength(
+      2,
+    );
+    await maria.submit('person.erase', { patient: id });
+    expect((await server.get(`Patient/${toHex(id)}`)).status).toBe(404);
+  });
+
+  it('forgets what a restart of the network has undone', async () => {
+    const restore = hospital.network.backUp();
+    const send = async () => (await server.put(result(ben.reference, 'Calcium', { id: 'ca' }))).status;
+    expect([await send(), await send()]).toEqual([201, 200]);
+    restore();
+    expect(await send()).toBe(201);
+  });
+
+  it('drops a patient when her care runs out, and all of a team that it leaves', async () => {
+    const { network, dayNurse, consultant, ward, program } = hospital;
+    wait(network, 93 * DAY_MS);
+    expect(await server.total('Patient')).toBe(0);
+    await dayNurse.carePeriods.admit({ card: ben.card, team: ward });
+    expect((await server.get('Observation/ca')).status).toBe(200);
+    await consultant.submit('team.remove', { team: ward, person: program.keys.id });
+    expect(await server.total('Patient')).toBe(0);
+  });
+});
