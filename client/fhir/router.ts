@@ -9,6 +9,7 @@ import { runBatch } from './handlers/batch.ts';
 import { isReadEntry, parseEntries, parseRequestBundle } from './handlers/bundle-entries.ts';
 import { BulkExports } from './handlers/bulk-export.ts';
 import { capabilityStatement } from './handlers/capability-statement.ts';
+import { answerGroup } from './handlers/group.ts';
 import { matchOperation } from './handlers/match.ts';
 import { processMessage, withMessagePatient } from './handlers/message.ts';
 import { isWriteMethod, write } from './handlers/write-handlers.ts';
@@ -31,8 +32,7 @@ import {
 import { runTransaction } from './handlers/transaction.ts';
 import { RESOURCE_ID } from './write/resource-draft.ts';
 
-/** Of all that the account may read; there are no groups. */
-const EXPORT = /^(?:Patient\/)?\$export$/;
+const EXPORT = /^(?:Patient\/|Group\/[^/]+\/)?\$export$/;
 
 export interface FhirRouterInit extends FhirRepository {
   /** The most that anybody may do here, as SMART scopes; all that the account can unless it is given. */
@@ -121,6 +121,7 @@ export class FhirRouter {
       return await this.#exports.start(request);
     if (type === 'bulk' && (method === 'GET' || method === 'DELETE'))
       return await this.#exports.answer(request);
+    if (type === 'Group') return await answerGroup(records, request);
     if (type === 'Subscription') return await this.#subscriptions.answer(request);
     if (request.path === '' && method === 'GET' && request.query.size > 0)
       return await search(records, request);

@@ -8,6 +8,7 @@ import { isShared } from '../account/subjects.ts';
 import { parseSince, parseTypes } from '../search/query-parser.ts';
 import { prefersLenient, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError, operationOutcome, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
+import { requireTeam } from './group.ts';
 import { operationParameters } from './operations.ts';
 import { subsetResource } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
@@ -42,6 +43,8 @@ interface ExportParameters {
   readonly sinceMs: number;
   readonly elements: readonly string[];
   readonly patients: readonly string[];
+  /** Patients who came into care after `sinceMs`. The caller has none of their earlier records, so it gets them all. */
+  readonly admitted: ReadonlySet<string>;
   readonly warnings: readonly string[];
 }
 
@@ -61,9 +64,10 @@ export class BulkExports {
   async start(request: FhirRequest): Promise<FhirResponse> {
     if (!/respond-async/.test(request.header('prefer') ?? ''))
       throw fhirError(400, 'invalid', 'an export takes the header Prefer: respond-async');
-    const asked = await parseExportParameters(new RecordSet(this.#repository, request), request);
     // Records carry the time of their block, which can be behind this machine's clock.
     const transactionMs = (await this.#repository.account.ledgerTimeMs(request)) + 1;
+    // Patients are chosen after that time is fixed, so that no change falls between two exports.
+    const asked = await parseExportParameters(new RecordSet(this.#repository, request), request);
     if (this.#running.size >= RUNNING_MAX)
       throw new FhirError(
         429,
@@ -118,12 +122,12 @@ export class BulkExports {
     caller: FhirRequest,
     files: ExportFiles,
   ): Promise<void> {
-    const { patients, sinceMs, types, elements, warnings } = asked;
+    const { patients, admitted, sinceMs, types, elements, warnings } = asked;
     const warn = (code: OutcomeIssue['code'], diagnostics: string): Promise<void> =>
       files.add('error', operationOutcome([{ severity: 'warning', code, diagnostics }]));
     for (const warning of warnings) await warn('not-supported', warning);
-    const isAsked = ({ resource: { resourceType }, updatedMs, isDeleted }: ResourceView): boolean =>
-      updatedMs >= sinceMs &&
+    const isAsked = ({ resource: { resourceType }, patient, updatedMs, isDeleted }: ResourceView): boolean =>
+      (updatedMs >= sinceMs || admitted.has(patient)) &&
       (!isDeleted || sinceMs > 0) &&
       (types?.includes(resourceType) ?? caller.access.allows(resourceType, 'r'));
     /** One copy of each shared resource: the one that was updated last. */
@@ -257,10 +261,34 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
   for (const type of types ?? []) access.require(type, 'r', 's');
   if (!SUPPORTED_RESOURCE_TYPES.some((type) => access.allows(type, 'r') && access.allows(type, 's')))
     access.require('*', 'r', 's');
+  if (parameters.has('patient') && listed('patient').length === 0) refuse('patient', 'patient is empty');
+  const sinceMs = parseSince(parameters);
+  const selected = await selectPatients(records, request, listed('patient'), sinceMs);
+  return { ...selected, types, sinceMs, elements: listed('_elements'), warnings };
+}
+
+/** The patients whose records can hold something for the export. */
+async function selectPatients(
+  records: RecordSet,
+  { path }: FhirRequest,
+  references: readonly string[],
+  sinceMs: number,
+): Promise<Pick<ExportParameters, 'patients' | 'admitted'>> {
+  const [level, id = ''] = path.split('/');
+  const teams = level === 'Group' ? [await requireTeam(records, id)] : await records.teams();
+  const stays = teams.flatMap(({ patients }) => patients);
+  const members = new Set(level === 'Group' ? stays.map(({ patient }) => patient) : await records.patients());
   const named = new Set<string>();
-  for (const reference of listed('patient'))
-    named.add(await records.requirePatient(records.relative(reference).replace(/^Patient\//, '')));
-  if (parameters.has('patient') && named.size === 0) refuse('patient', 'patient is empty');
-  const patients = named.size === 0 ? await records.patients() : [...named];
-  return { types, sinceMs: parseSince(parameters), elements: listed('_elements'), patients, warnings };
+  for (const reference of references) {
+    const patient = await records.requirePatient(records.relative(reference).replace(/^Patient\//, ''));
+    if (!members.has(patient))
+      throw fhirError(400, 'value', `${reference.slice(0, 128)} is not in this Group`, 'patient');
+    named.add(patient);
+  }
+  const admitted = new Set(stays.flatMap((stay) => (stay.sinceMs >= sinceMs ? stay.patient : [])));
+  const changed = sinceMs > 0 ? new Set(await records.changedSince(sinceMs)) : members;
+  const patients = [...(named.size > 0 ? named : members)].filter(
+    (one) => changed.has(one) || admitted.has(one),
+  );
+  return { patients, admitted };
 }

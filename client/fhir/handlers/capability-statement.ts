@@ -5,6 +5,7 @@ import { COMMON_PARAMETERS } from '../search/query-parser.ts';
 import { searchParametersFor, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
 import { SUBSCRIPTION_TOPIC } from '../subscriptions/subscription-parser.ts';
 import { capabilitySecurity } from '../auth/discovery.ts';
+import { GROUP_PARAMETERS } from './group.ts';
 
 interface CapabilityInit {
   /** The most that anybody may do here. */
@@ -52,7 +53,7 @@ export function capabilityStatement(
         security: capabilitySecurity(base, isSignedIn),
         resource: [
           ...SUPPORTED_RESOURCE_TYPES.map((type) => resourceOf(type, most)),
-          ...(isRead ? [SUBSCRIPTION] : []),
+          ...(isRead ? [GROUP, SUBSCRIPTION] : []),
         ],
         interaction: [
           {
@@ -92,10 +93,19 @@ const SUBSCRIPTION = {
   ],
 };
 
-const exportOf = (level: '' | 'patient-'): object => ({
+const exportOf = (level: '' | 'patient-' | 'group-'): object => ({
   name: 'export',
   definition: `http://hl7.org/fhir/uv/bulkdata/OperationDefinition/${level}export`,
 });
+
+const GROUP = {
+  type: 'Group',
+  documentation:
+    "A care team's patients. With _since, an export has the whole record of a patient who joined later",
+  interaction: [{ code: 'read' }, { code: 'search-type' }],
+  searchParam: GROUP_PARAMETERS.map(({ name, kind }) => ({ name, type: kind })),
+  operation: [exportOf('group-')],
+};
 
 function resourceOf(type: string, most: AccessScopes): object {
   const allowed = INTERACTIONS.filter(([, scope]) => most.allows(type, scope));

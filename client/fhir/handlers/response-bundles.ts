@@ -1,5 +1,5 @@
 import type { ChartView } from '../account/chart-cache.ts';
-import type { FhirRequest } from '../request-response.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
 import { subsetResource, type Page, type SearchMatches } from '../search/search.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
@@ -46,6 +46,20 @@ export function searchBundle(
     total: found.all.length,
     link: linksOf(place, query, found),
     ...(entry.length === 0 ? {} : { entry }),
+  };
+}
+
+/** The whole answer to a search of resources that are in no record. */
+export function searchset(matches: readonly { fullUrl: string; resource: Resource }[]): FhirResponse {
+  const entry = matches.map((match) => ({ ...match, search: { mode: 'match' } }));
+  return {
+    status: 200,
+    resource: {
+      resourceType: 'Bundle',
+      type: 'searchset',
+      total: entry.length,
+      ...(entry.length > 0 && { entry }),
+    },
   };
 }
 

@@ -7,6 +7,7 @@ import { RecordSet, type FhirRepository } from '../account/record-set.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
 import { resourceResponse, type FhirRequest, type FhirResponse } from '../request-response.ts';
 import { FhirError, fhirError } from '../fhir-error.ts';
+import { searchset } from '../handlers/response-bundles.ts';
 import { notificationBundle, subscriptionStatus, type SubscriptionState } from './notification-bundle.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
 import { queryPredicate } from '../search/search.ts';
@@ -325,11 +326,6 @@ function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
     else part.push(view);
   }
   return parts;
-}
-
-function searchset(matches: readonly { fullUrl: string; resource: Resource }[]): FhirResponse {
-  const entry = matches.map((match) => ({ ...match, search: { mode: 'match' } }));
-  return { status: 200, resource: { resourceType: 'Bundle', type: 'searchset', total: entry.length, entry } };
 }
 
 const addressOf = (base: string, { id }: StoredSubscription): string => `${base}/Subscription/${id}`;

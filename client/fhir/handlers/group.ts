@@ -1,0 +1,83 @@
+/** Each care team is a read-only Group of the patients in its care. */
+import type { Resource } from '#client/clinical';
+import { disclose } from '../account/disclosure.ts';
+import type { RecordSet } from '../account/record-set.ts';
+import { fhirError, notFound } from '../fhir-error.ts';
+import type { FhirRequest, FhirResponse } from '../request-response.ts';
+import { createMatcher, matchesAnyValue, splitEscaped } from '../search/matchers.ts';
+import type { SearchParameter } from '../search/parameters.ts';
+import { SUBSETTED } from '../write/meta-tags.ts';
+import { searchset } from './response-bundles.ts';
+
+type Team = Awaited<ReturnType<RecordSet['teams']>>[number];
+
+export const GROUP_PARAMETERS: readonly SearchParameter[] = [
+  { name: '_id', kind: 'token', paths: ['id'] },
+  { name: 'actual', kind: 'token', paths: ['actual'] },
+  { name: 'identifier', kind: 'token', paths: ['identifier'] },
+  { name: 'name', kind: 'string', paths: ['name'] },
+  { name: 'type', kind: 'token', paths: ['type'] },
+];
+/** An institution's teams fit on one page. */
+const IGNORED = new Set(['_count', '_format', '_pretty', '_total']);
+
+export async function answerGroup(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
+  const { method, path, access } = request;
+  if (method !== 'GET' && method !== 'HEAD')
+    throw fhirError(
+      405,
+      'not-supported',
+      "a Group is a care team's patients, and changes only by admission and discharge",
+    );
+  if (path === 'Group') return await searchGroups(records, request);
+  access.require('Group', 'r');
+  const team = await requireTeam(records, path.slice('Group/'.length));
+  await disclose(records, { sent: [], named: team.patients.map(({ patient }) => patient) });
+  const member = team.patients.map(({ patient, sinceMs }) => ({
+    entity: { reference: `Patient/${patient}` },
+    period: { start: new Date(sinceMs).toISOString() },
+  }));
+  return { status: 200, resource: { ...groupOf(team), ...(member.length > 0 && { member }) } };
+}
+
+/** @throws FhirError 404 */
+export async function requireTeam(records: RecordSet, id: string): Promise<Team> {
+  const team = (await records.teams()).find((one) => one.id === id);
+  if (team === undefined) throw notFound(`Group/${id}`);
+  return team;
+}
+
+/** Leaves out the members, so that looking for a Group's id discloses nobody. */
+async function searchGroups(records: RecordSet, { access, query, base }: FhirRequest): Promise<FhirResponse> {
+  access.require('Group', 's');
+  let groups = (await records.teams()).map(groupOf);
+  for (const [name, text] of query) {
+    if (IGNORED.has(name)) continue;
+    const parameter = GROUP_PARAMETERS.find((one) => one.name === name);
+    if (parameter === undefined)
+      throw fhirError(
+        400,
+        'not-supported',
+        `a Group is searched by ${GROUP_PARAMETERS.map((one) => one.name).join(', ')}`,
+        name,
+      );
+    const tests = splitEscaped(text, ',').map((value) => createMatcher(parameter, undefined, value));
+    groups = groups.filter((group) => tests.some((test) => matchesAnyValue(group, parameter, test)));
+  }
+  return searchset(
+    groups.map((group) => ({
+      fullUrl: `${base}/Group/${group.id}`,
+      resource: { ...group, meta: { tag: [SUBSETTED] } },
+    })),
+  );
+}
+
+const groupOf = ({ id, name, patients }: Team): Resource & { id: string } => ({
+  resourceType: 'Group',
+  id,
+  identifier: [{ system: 'urn:phr-mesh:team', value: id }],
+  type: 'person',
+  actual: true,
+  name,
+  quantity: patients.length,
+});
