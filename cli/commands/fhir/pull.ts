@@ -132,7 +132,7 @@ async function serversOf(
   const from = secureUrl(positionals[0] ?? '', 'the source');
   const to = secureUrl(options.requiredText('to'), '--to');
   if (from === to) throw new UsageError('the source and --to are the same server');
-  if (/\$export$/.test(from))
+  if (from.endsWith('$export'))
     throw new UsageError('the source is a base URL, without $export; choose a Group with --group');
   const tokenUrl = options.text('token-url');
   const origins = [

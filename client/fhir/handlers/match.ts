@@ -5,6 +5,7 @@ import { PatientNumbers } from '../account/patient-matching.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import { isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError, operationOutcome, type OutcomeIssue } from '../fhir-error.ts';
+import { TERMS } from '../institution/terms.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
 import { parseDateSpan } from '../search/element-values.ts';
 import { parseObjectBody } from '../write/resource-draft.ts';
@@ -29,7 +30,14 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
   request.access.require('Patient', 's');
   const numbers = new PatientNumbers(records.repository.numberSystems);
   const { patient, onlyCertain, count } = parseMatchParameters(request, numbers);
-  const searched = await records.charts(await records.patients(), 'person');
+  // A certain match needs a number, which the index finds without comparing everybody.
+  const terms = numbers
+    .of(patient)
+    .map(({ system, value }) => TERMS.identifier('Patient', String(system), String(value)));
+  const searched = await records.charts(
+    await (onlyCertain ? records.visibleHolders(terms) : records.patients()),
+    'person',
+  );
   const people = [...searched.values()].flatMap(({ all }) => all.filter(isRecordOwner));
   const isUnique = people.filter(({ resource }) => numbers.share(patient, resource)).length === 1;
   const candidates = people

@@ -12,7 +12,7 @@ import { inlineAttachments } from './attachments.ts';
 import type { Destination } from './destination.ts';
 import { RESOURCE_BYTES_MAX } from './export-client.ts';
 import type { Copy, PullState } from './pull-state.ts';
-import type { RemoteServer } from './remote-server.ts';
+import { PullError, type RemoteServer } from './remote-server.ts';
 
 const BATCH_ENTRIES_MAX = 64;
 const BATCH_BYTES_MAX = 4 * 1024 * 1024;
@@ -136,6 +136,10 @@ export class ResourceCopier {
       state.forget(key);
       return state.report(key, 'unmatched-patient');
     }
+    if (patient === key)
+      throw new PullError(
+        'the source serves the same accounts as your server, so a pull would duplicate their records',
+      );
     this.counts.patients += 1;
     if (isIncremental && state.copyOf(key)?.patient !== patient) state.report(key, 'needs-full-pull');
     state.remember({ key, local: patient, subject: key, patient, digest: '' });

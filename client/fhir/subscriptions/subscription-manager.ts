@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import { isObject, type Resource } from '#client/clinical';
 import { AccessScopes } from '../auth/access.ts';
 import type { ChartViews } from '../account/chart-cache.ts';
@@ -18,6 +18,8 @@ import { readSubscriptions, type StoredSubscription, type SubscriptionStore } fr
 const SUBSCRIPTIONS_MAX = 100;
 const LIFETIME_MS_MAX = 365 * 24 * 60 * 60_000;
 const POLL_MS = 10_000;
+/** Without an index, an erasure can take a minute to show in a cached record. */
+const RECHECK_MS = 90_000;
 const ANSWER_MS_MAX = 10_000;
 const ANSWER_MS_MAX_AT_END = 2_000;
 /** Of one notification. */
@@ -52,12 +54,12 @@ export class SubscriptionManager {
   readonly #cut = new AbortController();
   /** Subscriptions for which `onOff` was called. */
   readonly #reported = new WeakSet<StoredSubscription>();
-  /** The subscriptions that have been told of an erasure. */
-  readonly #toldErased = new WeakMap<ResourceView, Set<string>>();
   #authority: SubscriptionAuthorizer | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Block time at which there was nothing more to tell. */
   #seenMs = 0;
+  /** When to look once more even if no block has come. */
+  #recheckMs = Number.POSITIVE_INFINITY;
   #turn: Promise<void> = Promise.resolve();
 
   constructor(init: SubscriptionManagerInit) {
@@ -129,6 +131,7 @@ export class SubscriptionManager {
       sinceMs: await this.#init.repository.account.ledgerTimeMs(request),
       endMs,
       told: {},
+      toldErased: [],
       count: 0,
       status: 'requested',
     };
@@ -166,11 +169,14 @@ export class SubscriptionManager {
     const all = [...this.#all.values()].filter((kept) => this.#review(kept));
     if (all.length === 0) return;
     const headMs = await this.#init.repository.account.ledgerTimeMs({ signal: this.#stopped.signal });
-    if (headMs === this.#seenMs && all.every(({ status }) => status === 'active')) return;
+    const isQuiet = headMs === this.#seenMs;
+    const isDue = Date.now() >= this.#recheckMs;
+    if (isQuiet && !isDue && all.every(({ status }) => status === 'active')) return;
+    if (!isQuiet || isDue) this.#recheckMs = isQuiet ? Number.POSITIVE_INFINITY : Date.now() + RECHECK_MS;
     this.#seenMs = headMs;
     for (const kept of all) {
       if (this.#stopped.signal.aborted) return;
-      await this.#tell(kept).catch((error: unknown) => {
+      await this.#tell(kept, headMs).catch((error: unknown) => {
         // One subscriber's filter must not hold up the others.
         if (!(error instanceof FhirError)) throw error;
         kept.status = 'error';
@@ -217,27 +223,32 @@ export class SubscriptionManager {
     return { ...resource, id, meta, status: this.#statusOf(kept), end, channel };
   }
 
-  async #tell(kept: StoredSubscription): Promise<void> {
+  async #tell(kept: StoredSubscription, headMs: number): Promise<void> {
     const allowed = this.#allowed(kept);
     if (typeof allowed === 'string') return;
     const { plan, access } = allowed;
     const caller = { access, signal: this.#stopped.signal, base: kept.base, publicBase: kept.base };
     const records = new RecordSet(this.#init.repository, caller);
     const filters = await Promise.all(plan.filters.map((filter) => records.resolve(filter)));
-    for (const patient of await records.patients()) {
+    const toldErased = new Set(kept.toldErased);
+    let isCaughtUp = true;
+    for (const patient of await records.changedSince(kept.checkedMs ?? kept.sinceMs)) {
       const own = filters.filter(({ patients }) => patients?.includes(patient) ?? true);
       if (filters.length > 0 && own.length === 0) continue;
-      const charts = await records.searchable([patient]);
+      const charts = await records.searchable([patient]).catch(unlessRefused);
       records.reload(patient);
-      const chart = charts.get(patient);
+      const chart = charts?.get(patient);
       // What may be missing now would be older than what was told by then.
-      if (chart === undefined || !(chart.isComplete || chart.lacksKeys === true)) continue;
+      if (charts === undefined || !(chart?.isComplete === true || chart?.lacksKeys === true)) {
+        isCaughtUp = false;
+        continue;
+      }
       const sinceMs = kept.told[patient] ?? kept.sinceMs;
       // Nothing is left of an erased resource to test a filter on, except its type.
       const erased = (chart.erased ?? []).filter(
         (view) =>
           view.updatedMs > kept.sinceMs + 1 &&
-          this.#toldErased.get(view)?.has(kept.id) !== true &&
+          !toldErased.has(erasureId(view)) &&
           (own.length === 0 || own.some(({ type }) => type === view.resource.resourceType)),
       );
       for (const some of [...blocksOf(erased), ...blocksOf(changesSince(sinceMs, own, { charts, access }))]) {
@@ -247,13 +258,13 @@ export class SubscriptionManager {
           () => true,
           unlessRefused,
         );
+        isCaughtUp &&= isReported === true;
         if (isReported !== true) break;
         kept.count += some.length;
         const isTaken = await this.#send(kept, plan, some);
         if (!isTaken) kept.count -= some.length;
         for (const view of isTaken ? some : []) {
-          if (erased.includes(view))
-            this.#toldErased.set(view, new Set(this.#toldErased.get(view)).add(kept.id));
+          if (erased.includes(view)) kept.toldErased.push(erasureId(view));
           else kept.told[patient] = view.updatedMs;
         }
         kept.status = isTaken ? 'active' : 'error';
@@ -261,6 +272,7 @@ export class SubscriptionManager {
         if (!isTaken) return;
       }
     }
+    if (isCaughtUp) kept.checkedMs = headMs;
   }
 
   async #send(
@@ -327,6 +339,10 @@ function blocksOf(changed: readonly ResourceView[]): ResourceView[][] {
   }
   return parts;
 }
+
+/** A hash, so that the file of subscriptions does not list what patients have erased. */
+const erasureId = ({ patient, key, updatedMs }: ResourceView): string =>
+  hash('sha256', `${patient} ${key} ${updatedMs}`).slice(0, 24);
 
 const addressOf = (base: string, { id }: StoredSubscription): string => `${base}/Subscription/${id}`;
 const notifiedOf = (kept: StoredSubscription): SubscriptionState => ({

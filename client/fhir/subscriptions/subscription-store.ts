@@ -25,6 +25,10 @@ const keptSchema = z.object({
   endMs: z.number(),
   /** By patient: the block time up to which changes were delivered. */
   told: z.record(z.string(), z.number()),
+  /** The erasures that were delivered. */
+  toldErased: z.array(z.string()).default([]),
+  /** The block time up to which every patient's changes were delivered. */
+  checkedMs: z.number().optional(),
   count: z.number(),
   status: z.enum(['requested', 'active', 'error']),
 });

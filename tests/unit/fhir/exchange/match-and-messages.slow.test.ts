@@ -1,9 +1,9 @@
-import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '#client/clinical';
 import { PatientNumbers } from '../../../../client/fhir/account/patient-matching.ts';
 import { validateStructure } from '../../../../client/fhir/format/structure.ts';
 import { gradeMatch } from '../../../../client/fhir/handlers/match-grade.ts';
+import { fc } from '../../../seeded.ts';
 import { responseEntries, responseResources } from '../router-fixture.ts';
 import {
   createFhirClient,

@@ -1,7 +1,6 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { at } from '#client/clinical';
 import {
@@ -13,6 +12,7 @@ import {
   type FhirRouter,
 } from '#client/fhir';
 import { phr } from '../../cli/run-phr.ts';
+import { fc } from '../../../seeded.ts';
 import { fhirUploadRecord, openFhirFixture, responseResources } from '../router-fixture.ts';
 import { mrn, openWard, person, result, to, type Ward } from '../ward.ts';
 import { ndjson, startMockSource } from './mock-source.ts';
@@ -216,6 +216,12 @@ it('asks for a period again after a short file or an error at the source', async
   });
   expect((await feed.pull()).nextSince).toMatch(/^2001/);
   expect(feed.problems()).toEqual(['output[0] unreadable', 'line 1 source-error']);
+});
+
+it('refuses to copy a record into itself', async () => {
+  const feed = await openFeed();
+  feed.publish([{ ...ANN, id: ward.a.replace('Patient/', '') }]);
+  await expect(feed.pull()).rejects.toThrow('same accounts');
 });
 
 it('accounts for every line, whatever it holds', async () => {

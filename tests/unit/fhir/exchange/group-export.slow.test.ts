@@ -1,0 +1,118 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { AccessScopes } from '#client/fhir';
+import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { until } from '../../../until.ts';
+import { DESK_SYSTEM, openHospital, type Hospital } from '../hospital.ts';
+import { responseResources } from '../router-fixture.ts';
+import { result, to } from '../ward.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'phr-group-'));
+let hospital: Hospital;
+let server: Awaited<ReturnType<Hospital['start']>>;
+let [group, ann] = ['', ''];
+let subscriptions = '[]';
+
+async function start(): Promise<void> {
+  const store = {
+    read: (): unknown => JSON.parse(subscriptions),
+    write: (value: unknown) => void (subscriptions = JSON.stringify(value)),
+  };
+  server = await hospital.start(join(directory, 'index'), store);
+  server.router.startNotifying({ owner: AccessScopes.whole, remaining: (granted) => granted });
+}
+
+beforeAll(async () => {
+  hospital = await openHospital();
+  group = `Group/${toHex(hospital.ward)}`;
+  ann = (await hospital.admit('Ann')).reference;
+  await start();
+});
+afterAll(async () => {
+  await server.router.close();
+  rmSync(directory, { recursive: true });
+});
+
+const kickOff = (address: string) =>
+  server.call('GET', address, { headers: { prefer: 'respond-async, handling=lenient' } });
+
+async function exported(query = '', from = group) {
+  const job = (await kickOff(`${from}/$export?_type=Observation${query}`)).headers['content-location']!;
+  await until(async () => expect((await server.get(job)).status).toBe(200));
+  const manifest = JSON.parse((await server.get(job)).text) as Record<string, { url: string }[]> & {
+    transactionTime: string;
+  };
+  const read = async (list: string) =>
+    (await Promise.all(manifest[list]!.map(async ({ url }) => (await server.get(url)).text))).join('');
+  return {
+    since: `&_since=${manifest.transactionTime}`,
+    output: await read('output'),
+    deleted: await read('deleted'),
+    error: await read('error'),
+  };
+}
+
+it('lists teams without their patients, who need a read', async () => {
+  const [found] = responseResources(await server.get('Group?name=ward'));
+  expect(found).toMatchObject({ id: toHex(hospital.ward), quantity: 1 });
+  expect(found).not.toHaveProperty('member');
+  expect(await server.total('Group?name=other')).toBe(0);
+  expect((await server.get(group)).body).toMatchObject({ member: [{ entity: to(ann) }] });
+  expect((await server.call('GET', group, { scopes: 'system/Patient.rs' })).status).toBe(403);
+  expect((await server.call('DELETE', group)).status).toBe(405);
+  expect((await kickOff(`Group/${toHex(hospital.practice)}/$export`)).status).toBe(404);
+});
+
+it('finds a certain match through the index', async () => {
+  const body = { resourceType: 'Patient', identifier: [{ system: DESK_SYSTEM, value: 'Ann' }] };
+  expect((await server.call('POST', 'Patient/$match?onlyCertainMatches=true', { body })).body.total).toBe(1);
+});
+
+it("exports only the team's patients, and names the parameters that it ignored", async () => {
+  const { consultant, program, offices } = hospital;
+  const other = `Group/${toHex(await foundTeam('Theatre', offices[1]!, [consultant, program], {}))}`;
+  await server.create(result(ann, 'Sodium'));
+  const { output, error } = await exported(',Unknown&_typeFilter=x&_outputFormat=application/fhir+ndjson');
+  expect(output).toContain('Sodium');
+  expect(error.match(/\w+ was ignored/g)).toEqual(['_typeFilter was ignored', 'Unknown was ignored']);
+  expect((await exported('', other)).output).toBe('');
+  expect((await kickOff(`${other}/$export?patient=${ann}`)).status).toBe(400);
+});
+
+it("exports a new patient's earlier records, and reports her erasure once across restarts", async () => {
+  const maria = await hospital.join('maria', 'patient', 0);
+  const patient = maria.keys.id;
+  const { recordId } = await maria.createResource(result(`Patient/${toHex(patient)}`, 'Lithium'));
+  const before = await exported();
+  await maria.carePeriods.open({ patient, team: hospital.ward });
+  const admitted = await exported(before.since);
+  expect(admitted.output.match(/Lithium|Sodium/g)).toEqual(['Lithium']);
+
+  const heard: string[] = [];
+  const send = vi.spyOn(globalThis, 'fetch').mockImplementation(async (_, init) => {
+    heard.push(...((init!.body as string).match(/DELETE|POST/g) ?? []));
+    return new Response();
+  });
+  onTestFinished(() => send.mockRestore());
+  await server.create({
+    resourceType: 'Subscription',
+    criteria: 'urn:phr-mesh:topic:record-changed',
+    channel: { type: 'rest-hook', endpoint: 'http://hook.localhost/' },
+  });
+  await server.router.close();
+  await maria.erasure.erase(patient, [recordId]);
+  await start();
+  await until(() => expect(heard).toEqual(['DELETE']));
+  await server.router.close();
+  await start();
+  const erased = await exported(admitted.since);
+  expect([erased.output, erased.deleted.match(/Observation\/\w+/g)]).toEqual([
+    '',
+    [`Observation/${toHex(recordId)}`],
+  ]);
+  await server.create(result(`Patient/${toHex(patient)}`, 'Urea'));
+  await until(() => expect(heard).toEqual(['DELETE', 'POST']));
+});
