@@ -126,6 +126,9 @@ export class BulkExports {
     const warn = (code: OutcomeIssue['code'], diagnostics: string): Promise<void> =>
       files.add('error', operationOutcome([{ severity: 'warning', code, diagnostics }]));
     for (const warning of warnings) await warn('not-supported', warning);
+    // A patient whose keys have not arrived yet is in no list, and a later `_since` would skip her record.
+    if (this.#repository.account.directory?.coverage('person').isComplete === false)
+      await warn('incomplete', 'some patients could not be read: ask for this period again later');
     const isAsked = ({ resource: { resourceType }, patient, updatedMs, isDeleted }: ResourceView): boolean =>
       (updatedMs >= sinceMs || admitted.has(patient)) &&
       (!isDeleted || sinceMs > 0) &&
@@ -155,7 +158,7 @@ export class BulkExports {
     for (const { list, line } of shared.values()) await files.add(list, line);
   }
 
-  /** A patient whose audit line is refused, as after a discharge, is left out instead of failing the export. */
+  /** A patient who is not served just now, as after a discharge, is left out instead of failing the export. */
   async #disclose(
     patient: string,
     isAsked: (view: ResourceView) => boolean,
@@ -167,7 +170,7 @@ export class BulkExports {
       await this.#repository.account.report(patient, views, 'export', caller);
       return { views, isComplete: chart?.isComplete === true };
     } catch (error) {
-      if (toFhirError(error).status !== 403) throw error;
+      if (!(error instanceof FhirError) && toFhirError(error).status !== 403) throw error;
       return { views: [], isComplete: false };
     }
   }

@@ -38,6 +38,7 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
     await (onlyCertain ? records.visibleHolders(terms) : records.patients()),
     'person',
   );
+  const isIndexed = records.repository.account.directory?.coverage('person').isComplete ?? true;
   const people = [...searched.values()].flatMap(({ all }) => all.filter(isRecordOwner));
   const isUnique = people.filter(({ resource }) => numbers.share(patient, resource)).length === 1;
   const candidates = people
@@ -51,7 +52,7 @@ export async function matchOperation(records: RecordSet, request: FhirRequest): 
     const matches = allowed.slice(0, count);
     const warnings = [
       ...(allowed.length > count ? ['there are more candidates: raise count, or send more details'] : []),
-      ...([...charts.values()].every(({ isComplete }) => isComplete)
+      ...(isIndexed && [...charts.values()].every(({ isComplete }) => isComplete)
         ? []
         : ['some patients could not be compared']),
     ];

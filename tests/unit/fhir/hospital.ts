@@ -1,6 +1,6 @@
 /** An institution's server on the in-memory network, as a member of Ward 4. */
 import { toHex } from '#crypto';
-import { FhirRouter, SharedStore, TeamAccount } from '#client/fhir';
+import { FhirRouter, SharedStore, TeamAccount, type FhirRouterInit } from '#client/fhir';
 import type { OfflineStore } from '#client/sdk';
 import { openRegion } from '../sdk/support/region.ts';
 import { createFhirClient } from './ward.ts';
@@ -23,14 +23,19 @@ export async function openHospital() {
   const onFailure = (error: unknown): void => void failures.push(error);
 
   /** Starts a server, whose router the caller must close. */
-  const start = async (file = ':memory:') => {
+  const start = async (file = ':memory:', notify: FhirRouterInit['notify'] = {}) => {
     const client = network.client(program.keys, { node: 1 });
     const repository = {
       account: new TeamAccount(client, { file, onFailure }),
       shared: await SharedStore.open(files, client.keys),
       numberSystems: [DESK_SYSTEM, 'urn:mrn'],
     };
-    const router = new FhirRouter({ ...repository, version: '1', notify: { pollMs: 10 }, onFailure });
+    const router = new FhirRouter({
+      ...repository,
+      version: '1',
+      notify: { pollMs: 10, ...notify },
+      onFailure,
+    });
     return { client, repository, router, ...createFhirClient(router) };
   };
 

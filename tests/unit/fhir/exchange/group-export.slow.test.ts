@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { AccessScopes } from '#client/fhir';
-import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import { createTeam } from '../../sdk/support/region.ts';
 import { until } from '../../../until.ts';
 import { DESK_SYSTEM, openHospital, type Hospital } from '../hospital.ts';
 import { responseResources } from '../router-fixture.ts';
@@ -21,7 +21,7 @@ async function start(): Promise<void> {
     read: (): unknown => JSON.parse(subscriptions),
     write: (value: unknown) => void (subscriptions = JSON.stringify(value)),
   };
-  server = await hospital.start(join(directory, 'index'), store);
+  server = await hospital.start(join(directory, 'index'), { store });
   server.router.startNotifying({ owner: AccessScopes.whole, remaining: (granted) => granted });
 }
 
@@ -72,8 +72,8 @@ it('finds a certain match through the index', async () => {
 });
 
 it("exports only the team's patients, and names the parameters that it ignored", async () => {
-  const { consultant, program, offices } = hospital;
-  const other = `Group/${toHex(await foundTeam('Theatre', offices[1]!, [consultant, program], {}))}`;
+  const { consultant, program, network } = hospital;
+  const other = `Group/${toHex(await createTeam(network, 'Theatre', 1, [consultant, program]))}`;
   await server.create(result(ann, 'Sodium'));
   const { output, error } = await exported(',Unknown&_typeFilter=x&_outputFormat=application/fhir+ndjson');
   expect(output).toContain('Sodium');
