@@ -101,6 +101,7 @@ export {
   toggleTeamBackLink,
 } from './keys/team.ts';
 export { boxLabel, openKeyBox, sealKeyBox, verifyKeyBox } from './generation/key-box.ts';
+export { markedOwner } from './generation/owner-mark.ts';
 export { openSupplement, sealSupplement } from './generation/supplement.ts';
 export { openCondition, sealCondition, type ConditionKey, type GrantCondition } from './grant/condition.ts';
 export { createGrant, type CreateGrantInit, type GrantDraft } from './grant/create-grant.ts';

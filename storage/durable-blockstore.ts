@@ -52,7 +52,7 @@ export interface BlockstoreOptions {
   /** Hears of each block that does not match its hash. */
   readonly onDamage?: DamageListener;
   /** Whether a block, by the SHA-256 of its bytes, was erased: it is neither taken nor given any more. Default: none. */
-  readonly isErased?: (digest: Uint8Array) => boolean;
+  readonly isErased?: (digest: Uint8Array, offered?: Uint8Array) => boolean;
   /** What the log asks of the disk; a test passes one that fails. */
   readonly logDisk?: JournalDisk;
   /** Size above which the log is emptied, in bytes; default BLOCK_LOG_BYTES_MAX. */
@@ -84,7 +84,7 @@ export class DurableBlockstore extends BaseBlockstore {
   readonly #made = new Set<string>();
   readonly #shards = new Set<string>();
   readonly #queue = new KeyedQueue();
-  readonly #isErased: (digest: Uint8Array) => boolean;
+  readonly #isErased: (digest: Uint8Array, offered?: Uint8Array) => boolean;
   readonly #openLog: () => Promise<BlockLog>;
   readonly #options: BlockstoreOptions;
   #log: BlockLog | undefined;
@@ -154,7 +154,7 @@ export class DurableBlockstore extends BaseBlockstore {
     if (sha256Hex(bytes) !== name) throw new StorageError('block-mismatch');
     await this.#queue.run(name, async () => {
       // Asked when it is this write's turn: an erasure that came meanwhile is not undone.
-      if (this.#isErased(cid.multihash.digest)) throw new StorageError('block-erased');
+      if (this.#isErased(cid.multihash.digest, bytes)) throw new StorageError('block-erased');
       try {
         await this.#write(name, bytes);
       } catch (error) {

@@ -28,9 +28,15 @@ export function boxLabel(
 }
 
 const computeBox = (generation: OpenGeneration, reader: KeyBoxReader, salt: Uint8Array): Uint8Array =>
-  lock({ secret: generation.secret, label: boxLabel(generation, reader), seal: reader.seal, salt });
+  lock({
+    owner: generation.patient,
+    secret: generation.secret,
+    label: boxLabel(generation, reader),
+    seal: reader.seal,
+    salt,
+  });
 
-/** Seals the generation's secret into 1,168 bytes. */
+/** Seals the generation's secret into 1,208 bytes. */
 export const sealKeyBox = (backend: Backend, generation: OpenGeneration, reader: KeyBoxReader): Uint8Array =>
   computeBox(generation, reader, backend.random(SALT_BYTES));
 

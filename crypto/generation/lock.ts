@@ -1,5 +1,5 @@
 /**
- * The format that key boxes share: 32 secret bytes under an X-Wing key, as `salt | ciphertext | masked secret` (SCHEME 11).
+ * The format that key boxes share: 32 secret bytes under an X-Wing key, as `mark | salt | ciphertext | masked secret` (SCHEME 11).
  * The randomness comes from the secret and the public salt, so everybody who has the secret can check a box. That is safe
  * only for a random secret: never lock anything guessable in this way.
  */
@@ -9,24 +9,26 @@ import { concatBytes, xorBytes } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { kdf } from '../hash.ts';
 import type { SealKeyPair } from '../keys/person.ts';
+import { OWNER_MARK_BYTES, ownerMark } from './owner-mark.ts';
 
 export const SALT_BYTES = 16;
-const MASKED_OFFSET = SALT_BYTES + 1120;
+const CIPHERTEXT_OFFSET = OWNER_MARK_BYTES + SALT_BYTES;
+const MASKED_OFFSET = CIPHERTEXT_OFFSET + 1120;
 const BOX_BYTES = MASKED_OFFSET + 32;
 
 /** Turns the inner key w into the mask. With one lock, w is the mask. */
 export type SecondLock = (innerKey: Uint8Array, cipherText: Uint8Array) => Uint8Array;
 const NO_SECOND_LOCK: SecondLock = (innerKey) => innerKey;
 
-export const saltOf = (box: Uint8Array): Uint8Array => box.subarray(0, SALT_BYTES);
-const cipherTextOf = (box: Uint8Array): Uint8Array => box.subarray(SALT_BYTES, MASKED_OFFSET);
+export const saltOf = (box: Uint8Array): Uint8Array => box.subarray(OWNER_MARK_BYTES, CIPHERTEXT_OFFSET);
+const cipherTextOf = (box: Uint8Array): Uint8Array => box.subarray(CIPHERTEXT_OFFSET, MASKED_OFFSET);
 
 const innerKeyOf = (shared: Uint8Array, label: Uint8Array, cipherText: Uint8Array): Uint8Array =>
   kdf(DOMAIN.lockInner, shared, [label, cipherText], 32);
 
-/** The box of 1,168 bytes. `seal` must be a valid X-Wing public key. */
+/** The box of 1,208 bytes. `seal` must be a valid X-Wing public key. */
 export function lock(
-  { secret, label, seal, salt }: Record<'secret' | 'label' | 'seal' | 'salt', Uint8Array>,
+  { owner, secret, label, seal, salt }: Record<'owner' | 'secret' | 'label' | 'seal' | 'salt', Uint8Array>,
   secondLock = NO_SECOND_LOCK,
 ): Uint8Array {
   const { cipherText, sharedSecret } = xWing.encapsulate(
@@ -34,7 +36,7 @@ export function lock(
     kdf(DOMAIN.lockCoins, secret, [label, salt], 64),
   );
   const mask = secondLock(innerKeyOf(sharedSecret, label, cipherText), cipherText);
-  return concatBytes(salt, cipherText, xorBytes(secret, mask));
+  return concatBytes(ownerMark(owner), salt, cipherText, xorBytes(secret, mask));
 }
 
 /** The inner key w of a box, 32 bytes; undefined for a malformed box. Never throws. */

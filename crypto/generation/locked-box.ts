@@ -45,13 +45,13 @@ function compute(
   const r = hashToScalar(DOMAIN.lockScalar, secret, label, salt);
   const E = group.multiplyBase(r);
   const box = lock(
-    { secret, label, seal: reader.seal, salt },
+    { owner: generation.patient, secret, label, seal: reader.seal, salt },
     secondLock(label, E, group.multiply(r, reader.networkKey)),
   );
   return { box, label, r, E };
 }
 
-/** Seals the secret of the reader's scope into a box of 1,168 bytes, with a capsule of 128 for the ledger. */
+/** Seals the secret of the reader's scope into a box of 1,208 bytes, with a capsule of 128 for the ledger. */
 export function sealLockedBox(
   backend: Backend,
   generation: OpenGeneration,

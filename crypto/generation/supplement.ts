@@ -1,9 +1,10 @@
 /** A supplement carries what a generation's secret cannot derive, in one sealed part for each scope (SCHEME 11). */
 import type { Backend } from '../backend/backend.ts';
-import { concatBytes, uint32 } from '../bytes.ts';
+import { concatBytes, equalBytes, uint32 } from '../bytes.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { openPadded, sealPadded, type PaddedBoxKey } from '../padded-box.ts';
 import { secretOfScope, type OpenGeneration, type Scope } from './generation.ts';
+import { OWNER_MARK_BYTES, ownerMark } from './owner-mark.ts';
 
 const STEP_BYTES = 4096;
 const LENGTH_BYTES = 4;
@@ -23,15 +24,17 @@ export function sealSupplement(
   const seal = (scope: Scope): Uint8Array =>
     sealPadded(backend, keyOf(generation, scope), parts[scope], STEP_BYTES);
   const summary = seal('summary');
-  return concatBytes(uint32(summary.length), summary, seal('full'));
+  return concatBytes(ownerMark(generation.patient), uint32(summary.length), summary, seal('full'));
 }
 
 /** The part of one scope; undefined if it does not open. Throws as `secretOfScope`. */
 export function openSupplement(
   generation: OpenGeneration,
-  block: Uint8Array,
+  marked: Uint8Array,
   scope: Scope,
 ): Uint8Array | undefined {
+  if (!equalBytes(marked.subarray(0, OWNER_MARK_BYTES), ownerMark(generation.patient))) return undefined;
+  const block = marked.subarray(OWNER_MARK_BYTES);
   if (block.length < LENGTH_BYTES) return undefined;
   const split = LENGTH_BYTES + new DataView(block.buffer, block.byteOffset).getUint32(0);
   return openPadded(

@@ -37,14 +37,20 @@ export const isTeamSecret = (key: TeamPublicKey, secret: Uint8Array): boolean =>
 const labelOf = (key: TeamPublicKey, { id, seal }: KeyBoxReader): Uint8Array =>
   hash(DOMAIN.teamLabel, key.team, uint32(key.number), key.seal, id, seal);
 
-/** Seals a team key's secret to a member, in 1,168 bytes. */
+/** Seals a team key's secret to a member, in 1,208 bytes. */
 export const sealTeamSecret = (
   backend: Backend,
   key: TeamPublicKey,
   secret: Uint8Array,
   member: KeyBoxReader,
 ): Uint8Array =>
-  lock({ secret, label: labelOf(key, member), seal: member.seal, salt: backend.random(SALT_BYTES) });
+  lock({
+    owner: key.team,
+    secret,
+    label: labelOf(key, member),
+    seal: member.seal,
+    salt: backend.random(SALT_BYTES),
+  });
 
 /** The secret, if the box opens and holds that of this key. Never throws. */
 export const openTeamSecret = (

@@ -1,4 +1,4 @@
-import { CID, concatBytes, toHex, uint64, utf8 } from '#crypto';
+import { CID, concatBytes, markedOwner, toHex, uint64, utf8 } from '#crypto';
 import { readPerson, readsOf, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
 import type { PrivateRow } from '#storage';
 import { REFERENCE_KIND, type BlockReferences } from './block-references.ts';
@@ -49,6 +49,8 @@ export interface BlockRetentionInit {
   decode(wire: Uint8Array): DecodedTransaction;
   /** The body blocks that a header held here names, erased or not; undefined when header or list of its body is not here. */
   bodyOf(header: CID): Promise<CID[] | undefined>;
+  /** A block that is held here, erased or not. */
+  read(cid: CID): Promise<Uint8Array | undefined>;
   delete(cid: CID): Promise<void>;
   /** Called with attachments that this node is to have, before the block that links them counts as gone through. */
   want(cids: readonly CID[]): void;
@@ -208,7 +210,7 @@ export class BlockRetention {
     switch (one.kind) {
       case 'keep':
         return [
-          ...references.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment, one.areKeys),
+          ...references.link(one.owner, one.person, one.cids, REFERENCE_KIND.attachment),
           ...this.#ofTheGone(one),
         ];
       case 'record': {
@@ -234,9 +236,11 @@ export class BlockRetention {
 
   /** What is linked for a patient who left, before or since, leaves as well. */
   #ofTheGone({ owner, person }: { owner: Uint8Array; person: Uint8Array }): PrivateRow[] {
-    const { state } = this.#init;
-    const isGone = readPerson(readsOf(state()), person)?.status === 'revoked';
-    return isGone ? [[LEAVING, owner, person]] : [];
+    return this.#isGone(person) ? [[LEAVING, owner, person]] : [];
+  }
+
+  #isGone(person: Uint8Array): boolean {
+    return readPerson(readsOf(this.#init.state()), person)?.status === 'revoked';
   }
 
   /** A deposit goes with whatever its holders have dealt since. */
@@ -247,10 +251,9 @@ export class BlockRetention {
 
   /** Refused from here on, deleted soon: what the owner alone keeps as far as it is known now. */
   #leaving(owner: Uint8Array, person: Uint8Array): PrivateRow[] {
-    return [
-      [LEAVING, owner, person],
-      ...this.#init.references.erased(this.#init.references.goingWith(owner)),
-    ];
+    const { references } = this.#init;
+    const going = references.blocksOf(owner).filter(({ isKept, isDisputed }) => !isKept && !isDisputed);
+    return [[LEAVING, owner, person], ...going.map((block) => references.erased(block, false))];
   }
 
   async #leave(): Promise<void> {
@@ -309,9 +312,8 @@ export class BlockRetention {
     if (this.#task.isStopped) throw new Error('stopped');
     // Its body may have come after the record was agreed on.
     await this.#readAll([owner]);
-    const going = this.#init.references.goingWith(owner);
-    store.write(this.#init.references.erased(going));
-    for (const { cid } of going) await this.#init.delete(cid);
+    const going = await this.#condemn(owner);
+    for (const cid of going) await this.#init.delete(cid);
     onRelease(owner);
     store.write([
       ...this.#init.references.release(owner, person),
@@ -320,6 +322,32 @@ export class BlockRetention {
       SECURE_DELETE_PENDING,
     ]);
     logger.info({ blocks: going.length }, 'blocks-erased');
+  }
+
+  /**
+   * Marks as erased the blocks that go with `owner`, and returns them. A block with an owner mark goes when that person is
+   * erased and at no other time, whoever links it.
+   */
+  async #condemn(owner: Uint8Array): Promise<CID[]> {
+    const { store, references, read } = this.#init;
+    const marks = new Map<string, Uint8Array | undefined>();
+    for (const { cid } of references.blocksOf(owner)) {
+      const bytes = await read(cid);
+      if (bytes !== undefined) marks.set(String(cid), markedOwner(bytes));
+    }
+    const going: CID[] = [];
+    // Listed again, because another record may have come to keep a block during the reads.
+    const rows = references.blocksOf(owner).flatMap((block) => {
+      const person = marks.get(String(block.cid));
+      if (person !== undefined && !this.#isGone(person)) return references.restore(block.cid, person);
+      if (person === undefined && block.isKept) return [];
+      const isSeen = marks.has(String(block.cid));
+      // A disputed block may be arriving just now, and be somebody else's key box.
+      if (isSeen || !block.isDisputed) going.push(block.cid);
+      return [references.erased(block, isSeen)];
+    });
+    store.write(rows);
+    return going;
   }
 
   async #readAll(owners: readonly Uint8Array[]): Promise<void> {

@@ -1,4 +1,4 @@
-import { equalBytes, grantIdOf, sharingIdOf, type CID } from '#crypto';
+import { grantIdOf, sharingIdOf, type CID } from '#crypto';
 import {
   anchoredIn,
   attachmentsOf,
@@ -6,7 +6,6 @@ import {
   personConcerned,
   readCount,
   readDeal,
-  readGenerations,
   readGrant,
   readGrantIds,
   readHeld,
@@ -19,13 +18,12 @@ import {
 
 /** What a committed transaction does to the blocks that nodes keep. Ids are 32 bytes. */
 export type RetentionEffect =
-  /** `owner` keeps these blocks, on behalf of `person`; key boxes even if somebody else linked them first. */
+  /** `owner` keeps these blocks, on behalf of `person`. */
   | {
       readonly kind: 'keep';
       readonly owner: Uint8Array;
       readonly person: Uint8Array;
       readonly cids: CID[];
-      readonly areKeys?: boolean;
     }
   /** A record's header is kept; its body is what the header says, once it is here. */
   | { readonly kind: 'record'; readonly owner: Uint8Array; readonly person: Uint8Array; readonly header: CID }
@@ -40,8 +38,6 @@ export type RetentionEffect =
   | { readonly kind: 'release'; readonly owner: Uint8Array; readonly person: Uint8Array }
   /** All that is kept for a person goes. */
   | { readonly kind: 'forget'; readonly person: Uint8Array };
-
-const SEALING_KINDS = /^(?:keyring\.|care\.open)/;
 
 /** The effects of one transaction; `hash` is its id. `state` is that of its block or any later one. */
 export function retentionEffects(
@@ -113,7 +109,6 @@ export function retentionEffects(
           owner: hash,
           person,
           cids: attachmentsOf(transaction),
-          areKeys: !equalBytes(sender, person),
         },
         ...newestOf('emergency.share', person, { boxes: null, sealed: null }),
       ];
@@ -126,12 +121,7 @@ export function retentionEffects(
       const cids = attachmentsOf(transaction);
       if (cids.length === 0) return [];
       const person = personConcerned(transaction, (key) => state.get(key));
-      const isCommitted = readGenerations((key) => state.get(key), person) !== undefined;
-      // Not for her own keyring, or any patient could keep another's block from being erased by calling it a key box.
-      const areKeys =
-        transaction.kind === 'team.change' ||
-        (isCommitted && !equalBytes(sender, person) && SEALING_KINDS.test(transaction.kind));
-      return [{ kind: 'keep', owner: hash, person, cids, areKeys }];
+      return [{ kind: 'keep', owner: hash, person, cids }];
     }
   }
 }

@@ -109,7 +109,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   await using files = new AsyncDisposableStack();
   const store = files.adopt(openLedgerStore(join(dataDir, 'ledger'), { onDamage }), (it) => it.close());
   const references = new BlockReferences(store);
-  const isErased = (digest: Uint8Array): boolean => references.isErased(digest);
+  const isErased = (digest: Uint8Array, offered?: Uint8Array): boolean =>
+    references.isErased(digest, offered);
   const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased, onDamage });
   files.defer(() => blockstore.close());
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
@@ -526,6 +527,7 @@ function openRetention(
     state: () => application.state,
     height: () => application.height,
     decode: application.decode,
+    read: (cid) => blockstore.findEvenErased(cid),
     bodyOf: (header) => bodyBlocks(header, (cid) => blockstore.findEvenErased(cid)),
     delete: (cid) => blockstore.delete(cid),
     want: (cids) => attachments.want(cids),

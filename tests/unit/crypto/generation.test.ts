@@ -61,7 +61,7 @@ describe('a key box', () => {
   const box = sealKeyBox(nobleBackend, generation, reader);
 
   it('follows the formulas', () => {
-    const salt = box.slice(0, 16);
+    const salt = box.slice(40, 56);
     const label = hash(
       tag('lock-label'),
       bytes(1),
@@ -77,8 +77,11 @@ describe('a key box', () => {
       kdf(tag('lock-coins'), generation.secret, [label, salt], 64),
     );
     const mask = kdf(tag('lock-inner'), sharedSecret, [label, cipherText], 32);
-    expect(box).toEqual(concatBytes(salt, cipherText, xor(generation.secret, mask)));
+    expect(box).toEqual(
+      concatBytes(utf8('phr-keys'), bytes(2), salt, cipherText, xor(generation.secret, mask)),
+    );
     expect(verifyKeyBox(generation, reader, box)).toBe(true);
+    expect(verifyKeyBox(generation, reader, flipped(box, 8))).toBe(false);
   });
 
   it('opens for its reader, also after a change of keys, and nowhere else', async () => {
@@ -95,7 +98,7 @@ describe('a key box', () => {
     const other = sealKeyBox(nobleBackend, { ...generation, secret: bytes(9) }, reader);
     for (const wrong of [
       other,
-      ...[16, 1110, -1].map((at) => flipped(box, at)),
+      ...[56, 1150, -1].map((at) => flipped(box, at)),
       box.slice(1),
       new Uint8Array(box.length),
     ]) {
@@ -115,14 +118,17 @@ describe('a supplement', () => {
   const block = sealSupplement(nobleBackend, generation, parts);
 
   it('follows the formulas, and its first part needs only the summary secret', () => {
-    expect([block.length, block.slice(0, 4)]).toEqual([4 + 4176 + 8272, uint32(4176)]);
+    expect([block.length, block.slice(0, 44)]).toEqual([
+      44 + 4176 + 8272,
+      concatBytes(utf8('phr-keys'), bytes(2), uint32(4176)),
+    ]);
     const keys = kdf(
       tag('generation-supplement'),
       secretsOf(generation).summary,
-      [generation.commitments.summary, block.slice(4, 36)],
+      [generation.commitments.summary, block.slice(44, 76)],
       88,
     );
-    const padded = xchacha20poly1305(keys.slice(0, 32), keys.slice(32, 56)).decrypt(block.slice(68, 4180));
+    const padded = xchacha20poly1305(keys.slice(0, 32), keys.slice(32, 56)).decrypt(block.slice(108, 4220));
     expect(padded).toEqual(concatBytes(uint32(1), parts.summary, new Uint8Array(4091)));
     expect(openBoth(generation, block)).toEqual(parts);
   });
@@ -137,7 +143,7 @@ describe('a supplement', () => {
         fc.nat(block.length - 1),
         (at) => !openBoth(generation, flipped(block, at)) && !openBoth(generation, block.slice(0, at)),
       ),
-      { numRuns: 50 },
+      { numRuns: 50, examples: [[8], [42]] },
     );
   });
 });

@@ -52,17 +52,17 @@ describe('a box with two locks', () => {
   const secret = secretOfScope(generation, 'summary');
 
   it('follows the formulas, and opens only with both keys', async () => {
-    const r = hashToScalar(DOMAIN.lockScalar, secret, label, box.slice(0, 16));
+    const r = hashToScalar(DOMAIN.lockScalar, secret, label, box.slice(40, 56));
     const G2 = hasher.hashToCurve(new Uint8Array(), { DST: DOMAIN.lockBase }).toBytes();
     expect(capsule.slice(0, 64)).toEqual(concatBytes(group.multiplyBase(r), group.multiply(r, G2)));
     const keys = { innerKey: await openInnerLock(card.seal, label, box), point: group.multiply(k, E) };
     const mask = kdf(
       DOMAIN.lockMask,
       concatBytes(keys.innerKey, keys.point),
-      [label, box.slice(16, 1136), E],
+      [label, box.slice(56, 1176), E],
       32,
     );
-    expect(box.slice(1136).map((byte, i) => byte ^ mask[i])).toEqual(secret);
+    expect(box.slice(1176).map((byte, i) => byte ^ mask[i])).toEqual(secret);
     expect(openLockedBox({ box, label, E, ...keys })).toEqual(secret);
     for (const lacking of [{ point: E }, { innerKey: E }])
       expect(openLockedBox({ box, label, E, ...keys, ...lacking })).not.toEqual(secret);

@@ -8,6 +8,7 @@ import {
   linkOf,
   parseLink,
   recordIdOf,
+  sealKeyBox,
   sha256,
   toHex,
   utf8,
@@ -24,7 +25,7 @@ import { openBlockstore, openLedgerStore } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { genesisOf } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
-import { newestSerial } from '../sdk/support/generations.ts';
+import { generationOf, newestSerial } from '../sdk/support/generations.ts';
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -40,7 +41,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     const store = openLedgerStore(join(directory, 'ledger'));
     const references = new BlockReferences(store);
     const blocks = await openBlockstore(join(directory, 'blocks'), {
-      isErased: (digest) => references.isErased(digest),
+      isErased: (digest, bytes) => references.isErased(digest, bytes),
     });
     const read = async (cid: CID) => await blocks.findEvenErased(cid);
     const retention = new BlockRetention({
@@ -51,6 +52,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       state: () => network.state,
       height: () => store.head()?.height ?? 0,
       decode: decodeTransaction,
+      read,
       bodyOf: (header) => bodyBlocks(header, read),
       delete: async (cid) => {
         if (faults.deletes > 0) {
@@ -228,24 +230,64 @@ describe('what a node keeps', () => {
     expect(await node.holds(header)).toBe(false);
   });
 
-  test('a key box stays when its sender linked it under another account first, and erases that', async () => {
-    const node = await openNode(clinic);
-    const { network, maria, alice } = clinic;
-    const puppet = await registerAndApprove(network, 'puppet', 'patient');
-    const [box] = await alice.put([{ codec: 'raw', bytes: utf8('a key box') }]);
-    for (const [sender, { id: patient }] of [
-      [puppet, puppet.keys],
-      [alice, maria.keys],
-    ])
-      await sender.submit('keyring.update', {
-        patient,
-        entries: [{ recipient: patient, box }],
-        kitSerial: newestSerial(network, patient),
-      });
-    await node.follow();
-    await puppet.erasure.erasePerson(puppet.keys.id);
-    await node.follow();
-    expect(await node.holds(box)).toBe(true);
+  async function linkAsKeys(
+    sender: PhrClient,
+    { keys: { id: patient } }: PhrClient,
+    box: CID,
+  ): Promise<void> {
+    const kitSerial = newestSerial(clinic.network, patient);
+    await sender.submit('keyring.update', { patient, entries: [{ recipient: patient, box }], kitSerial });
+  }
+
+  async function storeKeyBox(owner: PhrClient): Promise<CID> {
+    const { network } = clinic;
+    const { id, seal } = owner.keys;
+    const generation = { ...generationOf(network, id, newestSerial(network, id)), secret: id };
+    const bytes = sealKeyBox(network.backend, generation, { id, seal: seal.publicKey });
+    return (await owner.put([{ codec: 'raw', bytes }]))[0]!;
+  }
+
+  test.each([
+    ['alice', 'after'],
+    ['maria', 'after'],
+    ['maria', 'before'],
+  ] as const)(
+    'a key box that %s sends stays when another account links it first and is erased %s that',
+    async (sender, when) => {
+      const puppet = await registerAndApprove(clinic.network, `puppet ${sender} ${when}`, 'patient');
+      const box = await storeKeyBox(clinic.maria);
+      const [node, late] = [await openNode(clinic), await openNode(clinic, [box])];
+      await linkAsKeys(puppet, puppet, box);
+      const steps = [
+        () => linkAsKeys(clinic[sender], clinic.maria, box),
+        () => puppet.erasure.erasePerson(puppet.keys.id),
+      ];
+      for (const step of when === 'after' ? steps : steps.toReversed()) {
+        await step();
+        await Promise.all([node.follow(), late.follow()]);
+      }
+      await late.put(box);
+      expect([await node.holds(box), await late.holds(box)]).toEqual([true, true]);
+    },
+  );
+
+  test('a doctor keeps nothing of an erased person by linking it as a key box', async () => {
+    const { network, alice, maria } = clinic;
+    const ida = await registerAndApprove(network, 'ida', 'patient');
+    const [record] = await ida.records.upload({ patient: ida.keys.id, records: wearableReadings(1) });
+    const body = decodeRecordHeader(network.blocks.get(String(record!.header))!).bodyCid;
+    const [box, overtaken] = [await storeKeyBox(ida), await storeKeyBox(ida)];
+    await linkAsKeys(alice, maria, overtaken);
+    for (const cid of [box, overtaken]) await linkAsKeys(ida, ida, cid);
+    const hers = [body, box, overtaken];
+    const [node, late] = [await openNode(clinic), await openNode(clinic, [body, box])];
+    await Promise.all([node.follow(), late.follow()]);
+    for (const cid of [body, box]) await linkAsKeys(alice, maria, cid);
+    await ida.erasure.erasePerson(ida.keys.id);
+    await Promise.all([node.follow(), late.follow()]);
+    expect(await Promise.all(hers.map(node.holds))).toEqual([false, false, false]);
+    for (const cid of hers)
+      for (const one of [node, late]) await expect(one.put(cid)).rejects.toThrow('erased');
   });
 
   test('what a deletion left undone is done later, also after a restart', async () => {
@@ -323,6 +365,7 @@ test('records whose bodies are not here are looked at once after a crash, some a
       state: () => genesisState(genesisOf()),
       height: () => 0,
       decode: decodeTransaction,
+      read: () => Promise.resolve(undefined),
       bodyOf: asked,
       delete: () => Promise.resolve(),
       want: () => undefined,

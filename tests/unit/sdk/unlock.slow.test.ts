@@ -189,7 +189,7 @@ describe('a client that unlocks', () => {
   test('opens the other items when a box is missing or malformed', async () => {
     const { network, request, run, evidence, rounds } = await createScene();
     network.blocks.delete(request.items[1]!.box.toString());
-    for (const length of [5, 1168]) {
+    for (const length of [5, 1208]) {
       network.blocks.set(request.items[2]!.box.toString(), new Uint8Array(length));
       expect(await run()).toEqual([true, false, false, true]);
     }

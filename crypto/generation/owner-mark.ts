@@ -1,0 +1,17 @@
+/**
+ * Key boxes and supplements begin with the id of the patient or team that they belong to (SCHEME 11). Anybody can link any
+ * block, but nobody can change its bytes, so this mark tells nodes whose erasure deletes it.
+ */
+import { concatBytes, equalBytes, utf8 } from '../bytes.ts';
+
+const PREFIX = utf8('phr-keys');
+export const OWNER_MARK_BYTES = PREFIX.length + 32;
+
+/** The mark of 40 bytes for an id of 32. */
+export const ownerMark = (owner: Uint8Array): Uint8Array => concatBytes(PREFIX, owner);
+
+/** The id of 32 bytes in a block's mark (SCHEME 11); undefined for a block without one. Never throws. */
+export function markedOwner(block: Uint8Array): Uint8Array | undefined {
+  const isMarked = block.length >= OWNER_MARK_BYTES && equalBytes(block.subarray(0, PREFIX.length), PREFIX);
+  return isMarked ? Uint8Array.from(block.subarray(PREFIX.length, OWNER_MARK_BYTES)) : undefined;
+}
