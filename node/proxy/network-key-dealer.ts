@@ -142,17 +142,21 @@ export class NetworkKeyDealer {
     };
   }
 
-  /** Confirms a key that settled without this node, since only confirmed holders count when a member is removed. */
+  /**
+   * Confirms a key that settled without this node, since only confirmed holders count when a member is removed. A node that
+   * was dealt a false box names only the good deals, so that the cheat cannot block its own removal.
+   */
   #confirmLate(get: Get): NetworkKeyStep | undefined {
-    const key = readNetworkKeys(get).find(
-      (one) => !one.confirmedBy.some(this.#isSelf) && this.#shares.of(get, one) !== undefined,
-    );
-    return (
-      key && {
-        kind: 'key.confirm',
-        body: { number: key.number, epoch: key.epoch, deals: key.deals, newKey: null },
-      }
-    );
+    for (const key of readNetworkKeys(get)) {
+      if (key.confirmedBy.some(this.#isSelf)) continue;
+      const { number, epoch } = key;
+      const deals = this.#shares.goodDeals(get, key);
+      const hasComplained = STATE.keyShare.read(get, number, this.#init.keys.id)?.accused.length !== 0;
+      // If no box opens, this node has lost its own key.
+      if (deals.length > 0 && !hasComplained)
+        return { kind: 'key.confirm', body: { number, epoch, deals, newKey: null } };
+    }
+    return undefined;
   }
 
   #seedOf(round: Round, id: Uint8Array): Uint8Array | undefined {

@@ -23,10 +23,15 @@ interface NetworkKeyShare {
   readonly seed: Uint8Array;
 }
 
+interface Opened {
+  readonly share: NetworkKeyShare | undefined;
+  readonly goodDeals: readonly Uint8Array[];
+}
+
 /** Opens this node's shares of the network keys from the ledger's state, and keeps them in memory only. */
 export class NetworkKeyShares {
   readonly #init: NetworkKeySharesInit;
-  readonly #opened = new Map<number, { deals: string; share: NetworkKeyShare | undefined }>();
+  readonly #opened = new Map<number, Opened & { deals: string }>();
 
   constructor(init: NetworkKeySharesInit) {
     this.#init = init;
@@ -34,32 +39,44 @@ export class NetworkKeyShares {
 
   /** Undefined if this node is no holder, was dealt a false share, or has lost the key to its boxes. */
   of(get: Get, key: NetworkKey): NetworkKeyShare | undefined {
-    const deals = key.deals.map(toHex).join();
-    const known = this.#opened.get(key.number);
-    if (known?.deals === deals) return known.share;
-    const share = this.#open(get, key);
-    this.#opened.set(key.number, { deals, share });
-    return share;
+    return this.#openOnce(get, key).share;
   }
 
-  #open(get: Get, key: NetworkKey): NetworkKeyShare | undefined {
+  /** The key's deals whose box for this node is good; all of them if it has its share. */
+  goodDeals(get: Get, key: NetworkKey): readonly Uint8Array[] {
+    return this.#openOnce(get, key).goodDeals;
+  }
+
+  #openOnce(get: Get, key: NetworkKey): Opened {
+    const deals = key.deals.map(toHex).join();
+    const known = this.#opened.get(key.number);
+    if (known?.deals === deals) return known;
+    const opened = { ...this.#open(get, key), deals };
+    this.#opened.set(key.number, opened);
+    return opened;
+  }
+
+  #open(get: Get, key: NetworkKey): Opened {
     const { backend, keys, formerKeys = [] } = this.#init;
     const parts = STATE.keyShare.read(get, key.number, keys.id)?.parts;
     const index = readInstitution(get, keys.id)?.index;
-    if (parts === undefined || index === undefined) return undefined;
+    if (parts === undefined || index === undefined) return { share: undefined, goodDeals: [] };
     const holder = { id: keys.id, index, seal: { ...keys.seal, former: formerKeys.map(({ seal }) => seal) } };
-    try {
-      const dealt = parts.map((part) => ({
-        from: part.dealer.index,
-        ...openSubShares(backend, { ...part, owner: key.id, epoch: key.epoch, holder, count: 1 }),
-      }));
-      const [share] = joinDealtShares(backend, { index, commitments: [key.commitments], dealt });
-      const seeds = dealt.map(({ lock }) => lock);
-      const seed = key.epoch === key.createdEpoch ? joinNetworkSeeds(key.id, seeds).seed : seeds[0];
-      return share && seed && { index, share, seed };
-    } catch (error) {
-      if (error instanceof CryptoError) return undefined;
-      throw error;
-    }
+    const opened = parts.map(({ commitments, ...part }) => {
+      const init = { ...part, commitments: [commitments], owner: key.id, epoch: key.epoch, holder, count: 1 };
+      try {
+        return { from: part.dealer.index, ...openSubShares(backend, init) };
+      } catch (error) {
+        if (error instanceof CryptoError) return undefined;
+        throw error;
+      }
+    });
+    const dealt = opened.filter((part) => part !== undefined);
+    const goodDeals = key.deals.filter((_, i) => opened[i] !== undefined);
+    if (dealt.length < parts.length) return { share: undefined, goodDeals };
+    const [share] = joinDealtShares(backend, { index, commitments: [key.commitments], dealt });
+    const seeds = dealt.map(({ lock }) => lock);
+    const seed = key.epoch === key.createdEpoch ? joinNetworkSeeds(key.id, seeds).seed : seeds[0];
+    return { share: share && seed && { index, share, seed }, goodDeals };
   }
 }

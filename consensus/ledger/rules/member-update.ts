@@ -180,7 +180,7 @@ function replaceNodeKey(run: Run, member: InstitutionEntry, change: MemberChange
   require(last.fromHeight <= context.height, 'change-scheduled', { fromHeight: last.fromHeight });
   requireMoved(run, last);
   const others = last.members.filter((one) => !equalBytes(one.id, member.id));
-  requireKeyHolders(run, others, 0);
+  requireKeyHolders(run, others);
   const { id, validatorKey, peerId } = member;
   const epoch = last.number + 1;
   const members = last.members.map((one) =>

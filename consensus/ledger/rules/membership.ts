@@ -1,5 +1,4 @@
 import { compareBytes, equalBytes, personIdOf, toHex } from '#crypto';
-import { faultBound } from '../../block.ts';
 import { ADMISSION_LIFETIME_MS_MAX, INSTITUTIONS_MAX, MEMBERS_MIN, SEATS_MAX } from '../bounds.ts';
 import { applicantId, applicantOf, CHANGE_DELAY_HEIGHTS, epochAt, readSchedule } from '../membership.ts';
 import type { Overlay } from '../overlay.ts';
@@ -137,7 +136,7 @@ function removed(run: Run, proposal: Proposal, last: Epoch, untilHeight: number)
   const leaver = readInstitution(state.get, proposal.institution);
   if (leaver === undefined) refuse('institution-unknown', { institution: toHex(proposal.institution) });
   const staying = last.members.filter(({ id }) => !equalBytes(id, leaver.id));
-  requireKeyHolders(run, staying, faultBound(staying.length));
+  requireKeyHolders(run, staying, leaver.id);
   STATE.institution.write(state, leaver.id, { ...leaver, untilHeight });
   return staying;
 }

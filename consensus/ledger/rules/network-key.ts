@@ -9,6 +9,7 @@ import {
   toHex,
   verifyNewKeyDeal,
 } from '#crypto';
+import { faultBound } from '../../block.ts';
 import { epochAt, readSchedule } from '../membership.ts';
 import {
   confirmedHoldersAmong,
@@ -117,9 +118,21 @@ function isEnough({ state }: Run, { members }: Epoch, confirmedBy: readonly Uint
 
 function confirmLate({ state, sender }: Run, key: NetworkKey, deals: readonly Uint8Array[]): Outcome {
   require(includesId(key.holders, sender.id), 'not-a-holder', { node: toHex(sender.id) });
-  require(isSameDeals(key.deals, deals), 'reshare-unknown');
+  require(isSameDeals(
+    key.deals.filter((id) => includesId(deals, id)),
+    deals,
+  ), 'reshare-unknown');
   require(!includesId(key.confirmedBy, sender.id), 'already-decided-by-sender');
-  STATE.networkKey.write(state, key.number, { ...key, confirmedBy: [...key.confirmedBy, sender.id] });
+  if (deals.length === key.deals.length) {
+    STATE.networkKey.write(state, key.number, { ...key, confirmedBy: [...key.confirmedBy, sender.id] });
+    return OUTCOME;
+  }
+  const share = STATE.keyShare.read(state.get, key.number, sender.id) ?? refuse('not-a-holder');
+  require(share.accused.length === 0, 'already-decided-by-sender');
+  const accused = key.deals.flatMap((id, i) =>
+    includesId(deals, id) ? [] : (share.parts[i]?.dealer.id ?? []),
+  );
+  STATE.keyShare.write(state, key.number, sender.id, { ...share, accused });
   return OUTCOME;
 }
 
@@ -146,10 +159,11 @@ function settle(
   for (const [at, holder] of holders.entries()) {
     const parts = deals.map((deal) => ({
       dealer: deal.dealer,
+      commitments: deal.commitments,
       lock: deal.lock,
       box: deal.boxes[at] ?? refuse('shares-wrong'),
     }));
-    STATE.keyShare.write(state, number, holder, { parts });
+    STATE.keyShare.write(state, number, holder, { parts, accused: [] });
   }
   STATE.networkKey.write(state, number, {
     number,
@@ -183,13 +197,32 @@ function removeDealing({ state }: Run, number: number): void {
   state.remove(STATE.keyDealing.key(number));
 }
 
-/** Every network key must keep its threshold of confirmed holders among `staying`, and `spare` more. @throws Refused */
-export function requireKeyHolders({ state }: Run, staying: Epoch['members'], spare: number): void {
+/** Every network key must keep its threshold of confirmed holders among `staying`, and spare ones after a removal. @throws Refused */
+export function requireKeyHolders(run: Run, staying: Epoch['members'], leaver?: Uint8Array): void {
+  const { state } = run;
   for (const key of readNetworkKeys(state.get)) {
     const holders = confirmedHoldersAmong(state.get, key, staying);
-    const needed = key.threshold + spare;
+    const needed = key.threshold + (leaver === undefined ? 0 : spareHolders(run, key, staying, leaver));
     require(holders >= needed, 'holders-too-few', { networkKey: key.number, holders, needed });
   }
+}
+
+/**
+ * How many of the confirmed holders who stay may be faulty. If a member without a share accuses the leaver, one of those two
+ * is faulty, and neither is among these holders. So the complaint need not be proven.
+ */
+function spareHolders(
+  { state }: Run,
+  key: NetworkKey,
+  staying: Epoch['members'],
+  leaver: Uint8Array,
+): number {
+  const isAccused = staying.some(
+    ({ id }) =>
+      !includesId(key.confirmedBy, id) &&
+      includesId(STATE.keyShare.read(state.get, key.number, id)?.accused ?? [], leaver),
+  );
+  return isAccused ? Math.max(0, faultBound(staying.length + 1) - 1) : faultBound(staying.length);
 }
 
 export const NETWORK_KEY_RULES = {

@@ -45,7 +45,10 @@ export const NETWORK_KEY_KINDS = {
       newKey: orNull(objectShape({ lock: idShape, proof: bytesShape(64) })),
     },
   }),
-  /** A member confirms that these deals, named by their transactions in the ledger's order, give it a share. */
+  /**
+   * A member confirms that these deals, named by their transactions in the ledger's order, give it a share. Naming only some
+   * of the deals that have settled is a complaint against the other dealers.
+   */
   'key.confirm': kind({
     by: ['node'],
     since: RULES.networkKey,
@@ -83,7 +86,13 @@ export const NETWORK_KEY_STATE = {
   ),
   /** A holder's boxes from the deals that settled. */
   keyShare: at<[number: number, holder: Id]>('key-share', 2).holds(STATE_VALUE_BYTES_MAX, {
-    parts: listShape(objectShape({ dealer: dealerShape, lock: idShape, box: boxShape }), 1, INSTITUTIONS_MAX),
+    parts: listShape(
+      objectShape({ dealer: dealerShape, commitments: commitmentsShape, lock: idShape, box: boxShape }),
+      1,
+      INSTITUTIONS_MAX,
+    ),
+    /** The dealers whose boxes the holder has declared false. */
+    accused: listShape(idShape, 0, INSTITUTIONS_MAX),
   }),
   /** A creation or re-sharing in progress. It is removed with its deals when it settles or a later epoch's begins. */
   keyDealing: at<[number: number]>('key-dealing', 1).holds(STATE_VALUE_BYTES_MAX, {

@@ -225,6 +225,33 @@ describe('with a dead member', () => {
   });
 });
 
+describe.each([[['fifth']], [['fifth', 'sixth']]])('a dealer who leaves %j without a share', (victims) => {
+  const honest = [...THREE, ...victims];
+
+  test('can be removed, before any other member, and the victims then get their shares', () => {
+    const chain = newChain([...INSTITUTIONS, ...victims]);
+    const body = dealOf(chain, 'west');
+    const boxes = epochAt(chain.get, 1).members.map(({ id }, i) =>
+      victims.some((name) => toHex(node(name).id) === toHex(id))
+        ? body.boxes[i]!.toReversed()
+        : body.boxes[i]!,
+    );
+    send(chain, 'west', { kind: 'key.deal', body: { ...body, boxes } });
+    settleNetworkKey(chain, INSTITUTIONS);
+    expect(shareOf(chain, node('fifth'))).toBeUndefined();
+    // A holder's complaint would not show that one of the f faulty members is outside the remaining holders.
+    const complaint = { number: 1, epoch: 0, deals: keyOf(chain).deals.slice(1), newKey: null };
+    expect(send(chain, 'north', { kind: 'key.confirm', body: complaint })).not.toBe('ok');
+    expect(() => remove(chain.fork(), 'west', honest)).toThrow('holders-too-few');
+
+    settleNetworkKey(chain, honest);
+    expect(() => remove(chain.fork(), 'north', honest)).toThrow('holders-too-few');
+    remove(chain, 'west', honest);
+    expect(settleNetworkKey(chain).number).toBe(2);
+    for (const number of [1, 2]) expectUsable(chain, honest.slice(-3), number);
+  });
+});
+
 describe('former holders', () => {
   test('three of them know the first key, and have no share of the newest', () => {
     const chain = withKey(FIVE);
