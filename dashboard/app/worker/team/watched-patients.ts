@@ -3,12 +3,9 @@ import { toHex } from '#crypto';
 import { readNotices, stateKeys } from '#consensus/ledger';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** As many as one key request unlocks. */
-const ADMISSIONS_WATCHED_MAX = 64;
-
 /**
  * A patient who agreed to notices is opened only while one is open. Without notices, only the record itself shows an urgent
- * value: the newest admissions are opened, and the rest, such as a practice's home patients, are `unwatched`. Ids are hex.
+ * value: every admission and referral is opened, the newest first, and a practice's home patients are `unwatched`. Ids are hex.
  */
 export async function watchedTeamPatients({
   signedIn,
@@ -27,8 +24,7 @@ export async function watchedTeamPatients({
   const withoutNotices = periods.filter(({ patient }) => !readNotices(get, patient).isOn);
   const admitted = withoutNotices
     .filter(({ untilMs }) => untilMs !== null)
-    .toSorted((a, b) => b.consentedAtMs - a.consentedAtMs)
-    .slice(0, ADMISSIONS_WATCHED_MAX);
+    .toSorted((a, b) => b.consentedAtMs - a.consentedAtMs);
   const watched = idsOf([...noticed, ...admitted]);
   return { watched, unwatched: idsOf(withoutNotices).filter((id) => !watched.includes(id)) };
 }
