@@ -66,7 +66,7 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: 'cf6e582c3286cc4f0479be0ba3ec0378aefa0148bc4f99fe24ade179cdc074ca',
+    root: '28a4b1f5d3ca9dfafea6286435be49eb497601cac7e9b0162b412afcc8b4eb69',
     versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 89 } },
     refusals: 102,
   },

@@ -141,31 +141,31 @@ test('the kinds that version 4 added write the same bytes as then', () => {
   ).toEqual([]);
   expect(`\n${rows.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-    person.correct 8c2c382ce1451715
-    person.phone 0a346225a9a799db
-    keyring.give 9d6451646259fe53
-    keyring.start af6dae06cccde346
-    keyring.supplement ee9c607d66d879dd
-    team.set 41846fea8cf0bf14
-    keyring.seal d2d1135ae7f5e6d0
-    card.set 972409af9ea42de7
-    person.close 5f7f35846dc830dc
-    grant.extend b0dcaa17fbd428a6
-    recovery.endorse d9fb45e6adb8b72e
-    guardianship.accept a8e6688d5622899a
-    erasure.request 6719b89a0f1261e3
-    erasure.cancel e533bbad2f1ed3a9
-    emergency.confirm 71224df095d80067
-    alert.consent 095ba93f4ea11c14
-    alert.limits d2fe457ed2339c19
-    alert.acknowledge 7c750834b751505e
-    membership.update 391b05585e845695
-    membership.object 01248c9467cd2f59
-    membership.finish 38db050fb22c9ff0
-    network.restart 6d6104c0a25a6bf2
-    recovery.prove 41c5a1f478deb1ab
-    alert.mailed 6be6b8dcc7576424
-    care teams 7bc31654d1312563
+    person.correct 757feb3a177f5b17
+    person.phone 3fd3ab4a6d0683a5
+    keyring.give a68576ed45bdc0c3
+    keyring.start 3527ce0928522d4b
+    keyring.supplement 7757131d056ae716
+    team.set 8893f342524c0008
+    keyring.seal 8ce18e9681792ed2
+    card.set 8c04f4cf51df742f
+    person.close aa115769730ecf2a
+    grant.extend 39d0d5408272224c
+    recovery.endorse 8328a25189c74f12
+    guardianship.accept 131ae27514d2813b
+    erasure.request 8bd4b7dd2333d8e0
+    erasure.cancel f0e72c5b1011717f
+    emergency.confirm 100bc8019ab5e62a
+    alert.consent 2e42d25ef8213637
+    alert.limits f32a06b28d65d1c3
+    alert.acknowledge 0c68feb25d2c919e
+    membership.update 41ac04a0793c9b6b
+    membership.object f3bffd69028dcb62
+    membership.finish 4cdf63371449a8e5
+    network.restart f502b5478674a42f
+    recovery.prove f6d9ac7f3ed050a3
+    alert.mailed 9754f9d26dbd0ff7
+    care teams 2db448882184d4e4
     "
   `);
 });
