@@ -2,10 +2,15 @@ import { CryptoError } from './crypto-error.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
+const SHORT_ASCII = /^[ -~]{1,64}$/;
 
 /** UTF-8 bytes of a text (SCHEME 1). A lone surrogate becomes U+FFFD. Never throws. */
 export function utf8(text: string): Uint8Array {
-  return encoder.encode(text);
+  // A browser's encoder takes microseconds for each call, and most texts here are short ASCII labels.
+  if (!SHORT_ASCII.test(text)) return encoder.encode(text);
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 /** One array of bytes holding all parts in order: the `|` of SCHEME 1. Never throws. */
@@ -68,9 +73,7 @@ export function uint32(value: number): Uint8Array {
   if (!Number.isInteger(value) || value < 0 || value > 0xffff_ffff) {
     throw new CryptoError('input-invalid', 'not an unsigned 32-bit integer');
   }
-  const bytes = new Uint8Array(4);
-  new DataView(bytes.buffer).setUint32(0, value);
-  return bytes;
+  return Uint8Array.of(value >>> 24, value >>> 16, value >>> 8, value);
 }
 
 /** The `u64` of SCHEME 1: big-endian, 8 bytes, of a safe integer. Throws CryptoError('input-invalid') for any other. */
@@ -78,9 +81,7 @@ export function uint64(value: number): Uint8Array {
   if (!Number.isSafeInteger(value) || value < 0) {
     throw new CryptoError('input-invalid', 'not an unsigned safe integer');
   }
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, BigInt(value));
-  return bytes;
+  return concatBytes(uint32(Math.floor(value / 2 ** 32)), uint32(value % 2 ** 32));
 }
 
 /** Values of letters by their code; `NO_VALUE` for all others. */

@@ -1,7 +1,7 @@
 import { utf8 } from './bytes.ts';
 import type { DomainTag } from './domain-tags.ts';
 import { frame } from './hash.ts';
-import { compressWords, scheduleWords, SHA256_INITIAL, wordsOf } from './sha256-words.ts';
+import { compressWords, scheduleWords, SHA256_INITIAL } from './sha256-words.ts';
 
 const KEY_WORDS = 8;
 const BLOCK_WORDS = 16;
@@ -10,6 +10,8 @@ const OUTER_PAD = 0x5c5c5c5c;
 
 const block = new Int32Array(BLOCK_WORDS);
 const prepared = new Int32Array(64);
+/** Reused by `messageOf`: allocating a schedule costs more than computing it. */
+const schedules: Int32Array[] = [];
 const inner = new Int32Array(KEY_WORDS);
 const outer = new Int32Array(KEY_WORDS);
 
@@ -45,17 +47,18 @@ function startWith(state: Int32Array, keys: Int32Array, at: number, pad: number)
   compressWords(state, prepared);
 }
 
-/** Schedules of the blocks of a message that stands behind one block of key, padding included. */
+/** Schedules of the blocks of a message that stands behind one block of key, padding included. Valid until the next call. */
 function messageOf(bytes: Uint8Array): Int32Array[] {
   const count = Math.ceil((bytes.length + 9) / 64);
-  const padded = new Uint8Array(count * 64);
-  padded.set(bytes);
-  padded[bytes.length] = 0x80;
-  new DataView(padded.buffer).setUint32(padded.length - 4, (64 + bytes.length) * 8);
-  const words = wordsOf(padded);
-  return Array.from({ length: count }, (_, i) => {
-    const schedule = new Int32Array(64);
-    scheduleWords(words.subarray(i * BLOCK_WORDS, (i + 1) * BLOCK_WORDS), schedule);
-    return schedule;
-  });
+  for (let n = 0; n < count; n++) {
+    for (let i = 0, at = 64 * n; i < BLOCK_WORDS; i++) {
+      let word = 0;
+      for (const end = at + 4; at < end; at++)
+        word = (word << 8) | (at < bytes.length ? (bytes[at] as number) : at === bytes.length ? 0x80 : 0);
+      block[i] = word;
+    }
+    if (n === count - 1) block[BLOCK_WORDS - 1] = (64 + bytes.length) * 8;
+    scheduleWords(block, (schedules[n] ??= new Int32Array(64)));
+  }
+  return schedules.slice(0, count);
 }

@@ -131,29 +131,33 @@ const periodShape = objectShape({
 });
 
 export const CARE_STATE = {
-  care: at<[patient: Id]>('care', 1).holds(16 * SMALL, {
-    /** May include periods that have run out, see `runningPeriods`. */
-    periods: listShape(periodShape, 0, CARE_PERIODS_MAX),
-    barred: listShape(idShape, 0, BARRED_TEAMS_MAX),
-    /** Null if she has none, or it was blocked. */
-    card: idOrNull,
-    /** The transaction that switched emergency access on. Emergencies name it in place of a deposit. */
-    emergency: idOrNull,
-    emergencyHeight: heightShape,
-    /** Present while she is unclaimed. */
-    enrolment: orNull(objectShape({ by: idShape, timeMs: timeShape })),
-    /** The last `card.consent`. */
-    consent: orNull(objectShape({ subject: idShape, isByCard: booleanShape })),
-    /** Consents that her cards have given. */
-    consentCount: countShape,
-    /** Positions in her audit list of the latest of those consents, so that other lines cannot bury them. */
-    cardUses: listShape(countShape, 0, CARD_USES_MAX),
-    closure: closureShape,
-    /** Care was extended, or her card blocked, since she last consented. */
-    needsOutsideApproval: booleanShape,
-    /** Generations that her teams have started since `sinceMs`. */
-    starts: objectShape({ count: countShape, sinceMs: timeShape }),
-  }),
+  care: at<[patient: Id]>('care', 1).holds(
+    16 * SMALL,
+    {
+      /** May include periods that have run out, see `runningPeriods`. */
+      periods: listShape(periodShape, 0, CARE_PERIODS_MAX),
+      barred: listShape(idShape, 0, BARRED_TEAMS_MAX),
+      /** Null if she has none, or it was blocked. */
+      card: idOrNull,
+      /** The transaction that switched emergency access on. Emergencies name it in place of a deposit. */
+      emergency: idOrNull,
+      emergencyHeight: heightShape,
+      /** Present while she is unclaimed. */
+      enrolment: orNull(objectShape({ by: idShape, timeMs: timeShape })),
+      /** The last `card.consent`. */
+      consent: orNull(objectShape({ subject: idShape, isByCard: booleanShape })),
+      /** Consents that her cards have given. */
+      consentCount: countShape,
+      /** Positions in her audit list of the latest of those consents, so that other lines cannot bury them. */
+      cardUses: listShape(countShape, 0, CARD_USES_MAX),
+      closure: closureShape,
+      /** Care was extended, or her card blocked, since she last consented. */
+      needsOutsideApproval: booleanShape,
+      /** Generations that her teams have started since `sinceMs`. */
+      starts: objectShape({ count: countShape, sinceMs: timeShape }),
+    },
+    64,
+  ),
   card: at<[id: Id]>('card', 1).holds(SMALL, cardFields),
   /** A patient's place in the list `team-patients` of a team. */
   teamPatient: at<[team: Id, patient: Id]>('team-patient', 2).holds(16, { position: countShape }),
