@@ -172,3 +172,4 @@ export { seededRandom, simulateWearable, type WearableInit } from './vitals/wear
 export { addedSearchNames, searchTermsOf, splitQueryWords } from './search/search-terms.ts';
 export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';
+export { markStaffEntry } from './staff-entry.ts';

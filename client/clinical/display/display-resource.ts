@@ -1,4 +1,5 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { isStaffEntry } from '../staff-entry.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
   conceptName,
@@ -133,9 +134,12 @@ export function displayResource(
     about,
     labels: isVoid ? [keyedPhrase(isEnteredInError(json) ? 'entered-in-error' : 'older-version')] : labels,
     statement: isAlone ? [word, ' (', statement, ')'] : statement,
-    qualifiers: [isVoid ? '' : statusRuleOf(json).aside, ...(draft.qualifiers ?? []), ...warnings].filter(
-      (one): one is Phrase => !isEmptyPhrase(one),
-    ),
+    qualifiers: [
+      isVoid ? '' : statusRuleOf(json).aside,
+      isStaffEntry(json) ? keyedPhrase('staff-entry') : '',
+      ...(draft.qualifiers ?? []),
+      ...warnings,
+    ].filter((one): one is Phrase => !isEmptyPhrase(one)),
     value: unsaid(
       isEmptyPhrase(draft.statement) && isEmptyPhrase(draft.value)
         ? narrativeText(json['text'])

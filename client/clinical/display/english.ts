@@ -124,6 +124,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   'both-sides': 'both sides',
   subpotent: 'subpotent, does not count',
   implausible: 'implausible, not believed',
+  'staff-entry': 'entered by staff, not by a doctor',
   reported: 'reported, not prescribed here',
   'no-substitution': 'no substitution',
   'valid-until': 'prescription valid until {end}',

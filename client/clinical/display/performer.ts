@@ -1,4 +1,5 @@
 import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { isStaffEntry } from '../staff-entry.ts';
 import { referenceText } from './datatypes/element.ts';
 import { isEmptyPhrase, type Phrase } from './phrase.ts';
 import type { RecordContext } from './record-context.ts';
@@ -13,6 +14,7 @@ const OF_MESSAGES = ['sender'] as const;
  * nobody, or the patient: then whoever put it into the record says more.
  */
 export function performerOf(resource: JsonObject, context: RecordContext): Phrase {
+  if (isStaffEntry(resource)) return '';
   const members: readonly string[] = resourceTypeOf(resource) === 'Communication' ? OF_MESSAGES : MEMBERS;
   const names = members
     .flatMap((member) => objectsOf(resource[member]))

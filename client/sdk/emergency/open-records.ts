@@ -146,12 +146,12 @@ async function openBatch(
   const { releases, receipt } = await release(connection, scene, wanted, options);
   const parts = releases.honest.map(releaseOf);
   const { elements } = combineReleases(backend, parts, compartment.name);
-  const records = await mapConcurrently(anchored, async ({ hit, header }, i) => {
+  const records = await mapConcurrently(anchored, async ({ hit, header, isByStaff }, i) => {
     const Y = elements[i];
     const key: OpeningKey | undefined = Y && { kind: 'converted', compartment, Y };
     if (!key || !canOpen(backend, header, key))
       throw new ClientError('record-invalid', { what: 'does not open' });
-    return await openUnlessErased(connection, { hit, header }, key, options);
+    return await openUnlessErased(connection, { hit, header, isByStaff }, key, options);
   });
   return { records: records.filter((one) => one !== undefined), receipt, releases };
 }

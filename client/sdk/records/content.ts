@@ -17,7 +17,7 @@ import { appendOrigin, splitOrigin } from './stored-origin.ts';
 export interface RecordContent {
   /** Media type of `resource`. */
   readonly mediaType: string;
-  /** Exactly the bytes that the writer was given. */
+  /** Exactly the bytes that the writer was given, except that a prescription by staff is marked as such when it is opened. */
   readonly resource: Uint8Array;
   /** Keywords and their place in the writer's lane: a gap in a lane can be noticed by who reads (SCHEME 6). */
   readonly keywords: readonly { readonly keyword: string; readonly n: number }[];

@@ -13,6 +13,7 @@ import {
   type RecordHeader,
 } from '#crypto';
 import { readPerson, readRecord, readSignKeysAt, stateKeys, type Get } from '#consensus/ledger';
+import { markStaffEntry } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
@@ -36,6 +37,8 @@ export interface AnchoredHeader {
   readonly header: RecordHeader;
   /** When a key was given that opens it. */
   readonly opened: OpenedSlot | undefined;
+  /** The writer's role on the ledger is `staff`. */
+  readonly isByStaff: boolean;
 }
 
 /** A decrypted record, with the search hit that led to it. */
@@ -84,13 +87,13 @@ export async function fetchVerifiedHeaders(
 /** Opens a record by its verified header; undefined when it was erased meanwhile. @throws ClientError */
 export async function openUnlessErased(
   connection: Connection,
-  { hit, header }: Pick<AnchoredHeader, 'hit' | 'header'>,
+  { hit, header, isByStaff }: Omit<AnchoredHeader, 'opened'>,
   key: OpeningKey | OpenedSlot,
   options: OpenOptions,
 ): Promise<OpenedRecord | undefined> {
   const open = (): Promise<RecordContent> => openContent(connection, header, key, options);
   const content = await unlessErased(connection, hit, options, open);
-  return content && { ...content, hit };
+  return content && { ...content, hit, ...(isByStaff && { resource: markStaffEntry(content.resource) }) };
 }
 
 /**
@@ -131,8 +134,8 @@ async function fetchVerifiedHeader(
 ): Promise<AnchoredHeader> {
   throwIfAborted(options);
   const record = readRecord(get, hit.recordId);
-  const isKnown = record && readPerson(get, hit.writer);
-  if (!isKnown) throw new ClientError('not-found', { what: 'record', id: toHex(hit.recordId) });
+  const writer = readPerson(get, hit.writer);
+  if (!record || !writer) throw new ClientError('not-found', { what: 'record', id: toHex(hit.recordId) });
   const isAnchored =
     record.header.equals(hit.header) &&
     equalBytes(record.writer, hit.writer) &&
@@ -159,7 +162,7 @@ async function fetchVerifiedHeader(
   if (!isItsOwn || !signKeys.some((signKey) => verifyRecordHeader(backend, header, signKey, opened))) {
     throw new ClientError('record-invalid', { what: 'header' });
   }
-  return { hit, header, opened };
+  return { hit, header, opened, isByStaff: writer.role === 'staff' };
 }
 
 /** Opens a verified header with a key, fetching body blocks by their links. @throws ClientError */

@@ -36,7 +36,7 @@ import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
-import { laneStateKeys, listWriters } from '../search/record-log.ts';
+import { laneStateKeys, listWriters, patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
 
@@ -235,6 +235,23 @@ export class Records {
     forgetSearches(this.#connection, patient);
   }
 
+  /**
+   * Prefetches the keys and the whole logs of patients who are about to be searched, side by side. It leaves failures to the
+   * searches. For a team's patients, getting the keys writes an audit line.
+   */
+  async prepareSearches(
+    patients: readonly Uint8Array[],
+    options: CallOptions & Required<Pick<CallOptions, 'known'>>,
+  ): Promise<void> {
+    const logs = patientLogCacheFor(this.#connection);
+    await Promise.allSettled(
+      patients.flatMap((patient) => [
+        this.#keyrings.load(patient, options),
+        logs.read(patient, options, () => undefined),
+      ]),
+    );
+  }
+
   /** See `findNamedRecord`: one record by its name, also of a life whose log would take long. */
   async named(name: RecordName, options: CallOptions = {}): Promise<NamedRecord> {
     const { patient, category } = name;
@@ -374,11 +391,11 @@ export class Records {
   async #anchored(hits: readonly Hit[], options: CallOptions) {
     const keys = new Map(hits.map((hit) => [hit, this.#keyOf(hit)]));
     const anchored = await fetchVerifiedHeaders(this.#connection, hits, options, (hit) => keys.get(hit));
-    const open = async ({ hit, header, opened }: AnchoredHeader): Promise<OpenedRecord | undefined> => {
+    const open = async ({ opened, ...found }: AnchoredHeader): Promise<OpenedRecord | undefined> => {
       throwIfAborted(options);
-      const key = opened ?? keys.get(hit);
+      const key = opened ?? keys.get(found.hit);
       if (!key) throw new ClientError('no-access', { what: 'no seed' });
-      return await openUnlessErased(this.#connection, { hit, header }, key, options);
+      return await openUnlessErased(this.#connection, found, key, options);
     };
     return { anchored, open };
   }

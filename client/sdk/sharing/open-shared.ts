@@ -70,6 +70,7 @@ interface SharedInit {
 interface ConversionItem {
   readonly hit: Hit;
   readonly header: RecordHeader;
+  readonly isByStaff: boolean;
   readonly slot: number;
   readonly rekey: number;
   readonly compartment: GrantTerms['compartments'][number]['compartment'];
@@ -148,13 +149,13 @@ async function* convertedBatches(
 
 async function openConverted(
   connection: Connection,
-  { header, hit }: ConversionItem,
+  { header, hit, isByStaff }: ConversionItem,
   key: OpeningKey | undefined,
   options: CallOptions,
 ): Promise<OpenedRecord | undefined> {
   throwIfAborted(options);
   if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
-  return await openUnlessErased(connection, { hit, header }, key, options);
+  return await openUnlessErased(connection, { hit, header, isByStaff }, key, options);
 }
 
 interface ConversionResult extends Pick<ProxyAnswers, 'honest' | 'refusals'> {
@@ -279,12 +280,12 @@ async function prepareConversionItems(
   // An access that was asked for before names all of them.
   if (isAskedFor && anchored.length < hits.length)
     throw new ClientError('not-found', { what: 'erased record' });
-  return anchored.map(({ hit, header }) => {
+  return anchored.map(({ hit, header, isByStaff }) => {
     const found = granted.get(hit);
     const slot = found ? slotFor(header, found.compartment) : -1;
     if (!found || slot < 0)
       throw new ClientError('no-access', { what: 'the record has no slot of this compartment' });
-    return { hit, header, slot, rekey: found.rekey, compartment: found.compartment };
+    return { hit, header, isByStaff, slot, rekey: found.rekey, compartment: found.compartment };
   });
 }
 

@@ -1,4 +1,5 @@
 import { at, isObject, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { isStaffEntry } from '../../staff-entry.ts';
 import { absenceStatement } from '../summary/absence.ts';
 import {
   bodySitePhrase,
@@ -210,7 +211,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const over = last !== undefined && isOver(last, context.nowMs) && draft.standing === 'current';
   const standing =
     intent !== undefined && draft.standing === 'current' ? 'proposed' : over ? 'ended' : draft.standing;
-  const isOrder = standing === 'current' && !isReported;
+  const isOrder = standing === 'current' && !isReported && !isStaffEntry(request);
   const valid = nonEmptyText(at(request, 'dispenseRequest', 'validityPeriod', 'end'));
   return {
     ...draft,
@@ -227,7 +228,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
     ],
     qualifiers: [
       ...(draft.qualifiers ?? []),
-      isReported ? keyedPhrase('reported') : '',
+      isReported && !isStaffEntry(request) ? keyedPhrase('reported') : '',
       at(request, 'substitution', 'allowedBoolean') === false ? keyedPhrase('no-substitution') : '',
       valid === undefined ? '' : keyedPhrase('valid-until', { end: { date: valid } }),
       ...reasonPhrases(request, context.language),

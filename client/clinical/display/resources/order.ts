@@ -1,4 +1,5 @@
 import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { isStaffEntry } from '../../staff-entry.ts';
 import {
   bodySitePhrase,
   conceptName,
@@ -193,7 +194,7 @@ export const lensRule: DisplayRule = (prescription, context) => {
   return {
     kind: 'order',
     ...status,
-    labels: [...status.labels, keyedPhrase('prescribed')],
+    labels: [...status.labels, isStaffEntry(prescription) ? '' : keyedPhrase('prescribed')],
     statement: joinPhrases(uniquePhrases(phrasesAt(prescription, 'lensSpecification.product', context))),
     parts: lenses.map((lens) => ({
       name: eyeOf(lens),

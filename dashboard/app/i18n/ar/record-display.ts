@@ -117,6 +117,7 @@ export const recordDisplayAr: DisplayMessages = {
   'both-sides': 'الجانبان',
   subpotent: 'جرعة ناقصة لا تُحسب',
   implausible: 'غير معقول، لا يُعتد به',
+  'staff-entry': 'أدخله أحد الموظفين وليس طبيبًا',
   reported: 'أُبلغ عنه ولم يوصف هنا',
   'no-substitution': 'لا يجوز الاستبدال',
   'valid-until': 'الوصفة صالحة حتى {end}',

@@ -1,0 +1,58 @@
+/** Nodes cannot read records, so they cannot stop staff from writing a prescription. Readers mark it instead. */
+import { concatBytes, utf8 } from '#crypto';
+import { findJsonMember, jsonValueSpan, tryParseJson, withoutBom } from './json-bytes.ts';
+import { RecordsError } from './records-error.ts';
+import { isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from './resource.ts';
+
+const STAFF_TAG = {
+  system: 'urn:phr-mesh:writer',
+  code: 'staff',
+  display: 'Entered by staff, not by a doctor',
+};
+const PRESCRIPTION_TYPES = new Set([
+  'MedicationRequest',
+  'MedicationOrder',
+  'MedicationPrescription',
+  'VisionPrescription',
+]);
+/** A reported plan would read as a medicine that the patient takes. */
+const NOT_ORDERS = new Set<string | undefined>(['proposal', 'plan', 'option']);
+
+const metaOf = ({ meta }: JsonObject): JsonObject => (isObject(meta) ? meta : {});
+
+export const isStaffEntry = (resource: JsonObject): boolean =>
+  objectsOf(metaOf(resource)['tag']).some(
+    ({ system, code }) => system === STAFF_TAG.system && code === STAFF_TAG.code,
+  );
+
+/**
+ * A record that staff wrote, as readers get it. A prescription gains a tag, and an order for a medicine becomes `reported`,
+ * FHIR's term for a secondary record. All other bytes stay as they are.
+ */
+export function markStaffEntry(stored: Uint8Array): Uint8Array {
+  let bytes = withoutBom(stored);
+  const resource = tryParseJson(bytes);
+  if (!isObject(resource) || !PRESCRIPTION_TYPES.has(resourceTypeOf(resource))) return stored;
+  const meta = metaOf(resource);
+  if (!isStaffEntry(resource))
+    bytes = withMember(bytes, 'meta', { ...meta, tag: [...objectsOf(meta['tag']), STAFF_TAG] });
+  const isOrder =
+    resourceTypeOf(resource) === 'MedicationRequest' && !NOT_ORDERS.has(textOf(resource['intent']));
+  return isOrder && !isObject(resource['reportedReference'])
+    ? withMember(bytes, 'reportedBoolean', true)
+    : bytes;
+}
+
+function withMember(bytes: Uint8Array, name: string, value: unknown): Uint8Array {
+  const splice = (start: number, end: number, text: string): Uint8Array =>
+    concatBytes(bytes.subarray(0, start), utf8(text), bytes.subarray(end));
+  try {
+    const member = findJsonMember(bytes, jsonValueSpan(bytes, 0), name);
+    if (member !== undefined) return splice(member.start, member.end, JSON.stringify(value));
+  } catch (error) {
+    // The name occurs twice, or the nesting is too deep. Parsers take the last occurrence, which is added below.
+    if (!(error instanceof RecordsError)) throw error;
+  }
+  const end = bytes.lastIndexOf('}'.charCodeAt(0));
+  return splice(end, end, `,"${name}":${JSON.stringify(value)}`);
+}

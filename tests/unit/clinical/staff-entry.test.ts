@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { utf8 } from '#crypto';
+import { markStaffEntry } from '#client/clinical';
+
+const marked = (members: string): string =>
+  new TextDecoder().decode(
+    markStaffEntry(utf8(`\uFEFF {"resourceType":"MedicationRequest","dose":2.50,${members}}\n`)),
+  );
+
+it.each([
+  '"meta":null,"reportedBoolean":false',
+  '"meta":{"tag":"x"},"meta":{},"reportedBoolean":true,"reportedBoolean":false',
+  String.raw`"m\u0065ta":[]`,
+  `"meta":{},"deep":${'['.repeat(200)}${']'.repeat(200)}`,
+])('a writer cannot dodge the staff mark, which keeps decimals as written (%#)', (members) => {
+  expect(JSON.parse(marked(members))).toMatchObject({
+    meta: { tag: [{ code: 'staff' }] },
+    reportedBoolean: true,
+  });
+  expect(marked(members)).toContain('2.50');
+});
+
+it('the staff mark is added once, and leaves a proposal a proposal', () => {
+  const once = marked('"intent":"proposal"');
+  expect(once).not.toContain('reported');
+  expect(markStaffEntry(utf8(once))).toEqual(utf8(once));
+});
