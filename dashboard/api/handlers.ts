@@ -1,13 +1,27 @@
-import { DOMAIN, encode, fromHex, linkOf, parseLink, toBase64Url, toHex, verifyTagged } from '#crypto';
+import { setMaxListeners } from 'node:events';
+import {
+  DOMAIN,
+  encode,
+  equalBytes,
+  fromHex,
+  linkOf,
+  parseLink,
+  toBase64Url,
+  toHex,
+  verifyTagged,
+} from '#crypto';
 import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
 import {
   CHAIN_BLOCKS_MAX,
   CHAIN_BYTES_MAX,
+  LOG_BYTES_MAX,
+  REPORTS_MAX,
   rulesOfClient,
   sessionStatement,
   STORE_READ_BYTES_MAX,
+  type LogQuery,
 } from '#node/api';
 import {
   ServiceError,
@@ -167,6 +181,18 @@ function ledgerHandlers({ services }: HandlerDeps) {
       });
       return replyJson({ hash: toHex(hash), height });
     },
+    'POST /reports': async ({ actor, body, signal }) => {
+      const wires = body.transactions.map((text) => decodeBase64Field(text, 'transactions'));
+      for (const { sender, kind } of wires.map((wire) => services.describe(wire))) {
+        if (!equalBytes(sender, accountOf(actor).id))
+          throw new ServiceError('forbidden', { sender: 'another account' });
+        // Other kinds cost more, so each must count against the rate limit by itself.
+        if (kind !== 'access.report') throw new ServiceError('malformed', { field: 'transactions' });
+      }
+      setMaxListeners(2 * REPORTS_MAX, signal);
+      const committed = await Promise.all(wires.map((wire) => services.submit(wire, { signal })));
+      return replyJson({ heights: committed.map(({ height }) => height) });
+    },
     'POST /state': ({ body }) => {
       const proven = services.read(body.keys.map((key) => fromHex(key)));
       return replyJson({ ...headOf(proven), proof: toBase64Url(proven.proof) });
@@ -179,10 +205,8 @@ function ledgerHandlers({ services }: HandlerDeps) {
         lists: lists.map(({ before, lines }) => ({ before: toHex(before), lines: lines.map(toBase64Url) })),
       });
     },
-    'POST /log': ({ body }) => {
-      const lanes = body.lanes.map((lane) => ({ ...lane, writer: fromHex(lane.writer) }));
-      return { kind: 'bytes', bytes: encode(services.log(fromHex(body.patient), lanes)) };
-    },
+    'POST /log': ({ body }) => ({ kind: 'bytes', bytes: encode(readLog(services, body)) }),
+    'POST /log/batch': ({ body }) => ({ kind: 'bytes', bytes: encode(readLogs(services, body.queries)) }),
     'POST /log/tags': async ({ body, signal }) => {
       const found = await services.tags(fromHex(body.patient), decodeBase64Field(body.tags, 'tags'), {
         signal,
@@ -205,6 +229,28 @@ function ledgerHandlers({ services }: HandlerDeps) {
       return replyJson({ blocks });
     },
   } satisfies Partial<RouteHandlers>;
+}
+
+const readLog = (services: NodeServices, { patient, lanes }: LogQuery) =>
+  services.log(
+    fromHex(patient),
+    lanes.map((lane) => ({ ...lane, writer: fromHex(lane.writer) })),
+  );
+
+/** Null for a log that is not available, and for those that no longer fit into one answer. */
+function readLogs(services: NodeServices, queries: readonly LogQuery[]) {
+  let bytes = 0;
+  return queries.map((query) => {
+    if (bytes > LOG_BYTES_MAX) return null;
+    try {
+      const anchors = readLog(services, query);
+      for (const { length } of anchors) bytes += length;
+      return bytes > LOG_BYTES_MAX ? null : anchors;
+    } catch (error) {
+      if (error instanceof ServiceError) return null;
+      throw error;
+    }
+  });
 }
 
 const endsOf = ({ root, proof, signatures, ...head }: NonNullable<DirectoryResult['ends']>) => ({

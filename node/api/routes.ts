@@ -109,6 +109,14 @@ export const ROUTES = [
     request: 'submitRequestSchema',
     response: 'submittedSchema',
   },
+  /** Fails as soon as one report is refused. The others may still be committed, and can safely be sent again. */
+  {
+    method: 'POST',
+    path: '/reports',
+    access: 'active',
+    request: 'reportsRequestSchema',
+    response: 'reportedSchema',
+  },
   {
     method: 'POST',
     path: '/state',
@@ -126,6 +134,13 @@ export const ROUTES = [
   },
   /** The anchors of a patient's records, to search them where the keys are. */
   { method: 'POST', path: '/log', access: 'session', request: 'logRequestSchema', response: 'octet-stream' },
+  {
+    method: 'POST',
+    path: '/log/batch',
+    access: 'session',
+    request: 'logBatchRequestSchema',
+    response: 'octet-stream',
+  },
   /** Which tags are in that log, for who can not hold it. */
   {
     method: 'POST',

@@ -12,6 +12,7 @@ export { ENGLISH_DISPLAY_MESSAGES, type DisplayMessages } from './english.ts';
 export { upcomingAppointments, type UpcomingAppointment } from './summary/upcoming-appointments.ts';
 export { buildKeyInformation, sectionLines, type KeyInformationLine } from './summary/key-information.ts';
 export {
+  ALLERGY_KEYWORDS,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
   type KeyInformationSectionId,

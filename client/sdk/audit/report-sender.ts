@@ -1,5 +1,5 @@
 import type { ReportAction } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, REPORTS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { isTransientError } from '../transport/retry.ts';
@@ -12,9 +12,6 @@ export interface AccessReport {
   /** Makes it a late report, which the ledger also takes after the sender's right has ended. */
   readonly accessedAtMs?: number;
 }
-
-/** Default size of a batch. A browser has six connections to its node, and the page needs some of them. */
-const DEFAULT_BATCH_SIZE = 4;
 
 interface PendingReport {
   readonly report: AccessReport;
@@ -77,7 +74,7 @@ export class ReportSender {
     const all = [...this.#waiting];
     const urgent = all.filter(({ options }) => (options.reports ?? 'now') === 'now');
     const next = urgent.length > 0 ? urgent : all;
-    const batch = next.slice(0, Math.max(1, next[0]?.options.together ?? DEFAULT_BATCH_SIZE));
+    const batch = next.slice(0, Math.max(1, Math.min(next[0]?.options.together ?? REPORTS_MAX, REPORTS_MAX)));
     for (const one of batch) this.#waiting.delete(one);
     return batch;
   }

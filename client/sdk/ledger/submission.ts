@@ -10,15 +10,22 @@ import {
   type Transaction,
   type TransactionKind,
 } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal, submittedSchema } from '#node/api';
+import {
+  assertProof,
+  ClientError,
+  isLedgerRefusal,
+  reportedSchema,
+  REPORTS_MAX,
+  submittedSchema,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { QueuedRecord } from '../records/seal-and-upload.ts';
 import { journalBody, journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
 import { isTransientError, withRetry } from '../transport/retry.ts';
-import { submitBatch } from './submit-batch.ts';
+import { submitBatch, type BatchSender } from './submit-batch.ts';
 import { fetchInclusionProof } from './inclusion-proof.ts';
-import { SerialQueue } from '../transport/concurrency.ts';
+import { mapConcurrently, SerialQueue } from '../transport/concurrency.ts';
 
 /** A transaction that was not taken within this many blocks is void: it cannot surprise its sender later. */
 const EXPIRY_HEIGHTS = 1_000;
@@ -88,18 +95,43 @@ export class TransactionSubmitter {
   }
 
   /**
-   * The same for several that need no order among each other: they wait for one block, not for one each.
+   * The same for up to `REPORTS_MAX` access reports: they wait for one block, not for one each.
    * @returns what became of each, in their order
    */
-  submitAll<K extends TransactionKind>(
-    kind: K,
-    bodies: readonly Bodies[K][],
+  submitAll(
+    kind: 'access.report',
+    bodies: readonly Bodies['access.report'][],
     options: CallOptions = {},
   ): Promise<PromiseSettledResult<Submitted>[]> {
-    const send = (body: Bodies[K], nonce: number, height: number): Promise<Submitted> =>
-      this.#sendUnder(nonce, this.#sign(kind, body, nonce, height), options);
-    const submit = (body: Bodies[K]): Promise<Submitted> => this.#submitNow(kind, body, options);
-    return this.#queue.run(() => submitBatch(this.#connection, bodies, { send, submit }, options));
+    const sender: BatchSender<Bodies['access.report']> = {
+      sendAll: (first, height) =>
+        this.#sendReports(
+          first,
+          bodies.map((body, i) => this.#sign(kind, body, first + i, height)),
+          options,
+        ),
+      send: (body, nonce, height) => this.#sendUnder(nonce, this.#sign(kind, body, nonce, height), options),
+      submit: (body) => this.#submitNow(kind, body, options),
+    };
+    return this.#queue.run(() => submitBatch(this.#connection, bodies, sender, options));
+  }
+
+  async #sendReports(
+    firstNonce: number,
+    wires: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<Submitted[]> {
+    const contested = wires.map((wire, i) => this.#noteSigned(firstNonce + i, wire));
+    this.#sentCount += wires.length;
+    const json = { transactions: wires.map(toBase64Url) };
+    const { heights } = await this.#connection.api.post('/reports', json, reportedSchema, options);
+    return await mapConcurrently(wires, async (wire, i) => {
+      const height = heights[i];
+      assertProof(height !== undefined, 'the transaction is not in the state');
+      const submitted = { hash: hashTransaction(wire), height };
+      if (contested[i] === true) await this.#proveIncluded(submitted, options);
+      return submitted;
+    });
   }
 
   async #submitNow<K extends TransactionKind>(
@@ -141,16 +173,24 @@ export class TransactionSubmitter {
     options: CallOptions,
     isProven = false,
   ): Promise<Submitted> {
+    const isContested = this.#noteSigned(nonce, wire);
+    const submitted = await this.send(wire, options);
+    if (isProven || isContested) await this.#proveIncluded(submitted, options);
+    return submitted;
+  }
+
+  /** Returns whether another transaction was signed under this nonce before. */
+  #noteSigned(nonce: number, wire: Uint8Array): boolean {
     const name = toHex(hashTransaction(wire));
-    for (const known of this.#signed.keys()) if (known < nonce) this.#signed.delete(known);
+    // The earlier nonces of a batch may still be unused.
+    for (const known of this.#signed.keys()) if (known <= nonce - REPORTS_MAX) this.#signed.delete(known);
     const first = this.#signed.get(nonce) ?? name;
     this.#signed.set(nonce, first);
-    const submitted = await this.send(wire, options);
-    if (isProven || first !== name) {
-      const { hash, height } = submitted;
-      await fetchInclusionProof(this.#connection, height, (one) => equalBytes(one.hash, hash), options);
-    }
-    return submitted;
+    return first !== name;
+  }
+
+  async #proveIncluded({ hash, height }: Submitted, options: CallOptions): Promise<void> {
+    await fetchInclusionProof(this.#connection, height, (one) => equalBytes(one.hash, hash), options);
   }
 
   /** What ends the sender's own account: with it ends the session that could prove it, so the node's word has to do. */

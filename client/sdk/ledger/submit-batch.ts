@@ -2,10 +2,17 @@ import { readNonce, stateKeys } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal, ledgerRefusalOf } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import { isTransientError } from '../transport/retry.ts';
 import type { Submitted } from './submission.ts';
 
+/** Single requests in flight. A browser has six connections, and the page and a gap's filler need some. */
+const SINGLES_CONCURRENT = 4;
+
 /** How `Submission` sends what it signs. */
-interface BatchSender<Body> {
+export interface BatchSender<Body> {
+  /** The whole batch in one request, from this nonce on. */
+  readonly sendAll: (firstNonce: number, height: number) => Promise<Submitted[]>;
   /** Under this nonce, of those that count from `height` on. */
   readonly send: (body: Body, nonce: number, height: number) => Promise<Submitted>;
   /** One alone, under the next nonce that there is. */
@@ -19,23 +26,17 @@ interface BatchSender<Body> {
 export async function submitBatch<Body>(
   { keys, state }: Pick<Connection, 'keys' | 'state'>,
   bodies: readonly Body[],
-  { send, submit }: BatchSender<Body>,
+  { sendAll, send, submit }: BatchSender<Body>,
   options: CallOptions,
 ): Promise<PromiseSettledResult<Submitted>[]> {
   const nonceKey = stateKeys.nonce(keys.id);
   const { get, height } = await state.read([nonceKey], options);
   const first = readNonce(get, keys.id);
-  const sent = await Promise.allSettled(
-    bodies.map(async (body, i) => {
-      try {
-        return await send(body, first + i, height);
-      } catch (error) {
-        if (isRefused(error))
-          await fillNonceGap(bodies.slice(i + 1), (other) => send(other, first + i, height));
-        throw error;
-      }
-    }),
-  );
+  const together =
+    bodies.length > SINGLES_CONCURRENT ? await sendAll(first, height).catch(unlessRefused) : undefined;
+  const sent =
+    together?.map((value) => ({ status: 'fulfilled', value }) as const) ??
+    (await sendSingly(bodies, (body, i) => send(body, first + i, height)));
   const after = await state.read([nonceKey], options);
   const next = readNonce(after.get, keys.id);
   return await Promise.allSettled(
@@ -50,6 +51,30 @@ export async function submitBatch<Body>(
       return one.value;
     }),
   );
+}
+
+/** A batch is refused by a node of an earlier release, and when the ledger refuses one of its transactions. */
+function unlessRefused(error: unknown): undefined {
+  if (error instanceof ClientError && error.code === 'refused' && !isTransientError(error)) return undefined;
+  throw error;
+}
+
+/** Signatures are deterministic, so a transaction that a refused batch has committed is not committed twice. */
+async function sendSingly<Body>(
+  bodies: readonly Body[],
+  send: (body: Body, position: number) => Promise<Submitted>,
+): Promise<PromiseSettledResult<Submitted>[]> {
+  let outage: PromiseRejectedResult | undefined;
+  const sendOne = async (body: Body, i: number): Promise<PromiseSettledResult<Submitted>> => {
+    try {
+      return outage ?? { status: 'fulfilled', value: await send(body, i) };
+    } catch (reason) {
+      if (isRefused(reason)) await fillNonceGap(bodies.slice(i + 1), (other) => send(other, i));
+      if (isTransientError(reason)) outage = { status: 'rejected', reason };
+      return { status: 'rejected', reason };
+    }
+  };
+  return await mapConcurrently(bodies, sendOne, SINGLES_CONCURRENT);
 }
 
 /** Another process of the same person was faster, or the node takes one after the other. */

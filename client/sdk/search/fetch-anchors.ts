@@ -13,19 +13,26 @@ import {
 } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { LogBatcher } from './log-batcher.ts';
 
 /** Anchors of the log of a patient's records, as the node gives them: `certified` tells whether they are true. */
 export async function fetchAnchors(
   { api, state }: Connection,
+  batcher: LogBatcher,
   patient: Uint8Array,
   ranges: readonly LaneRange[],
   options: CallOptions,
 ): Promise<CommittedTransaction[]> {
   const lanes = ranges.map(({ writer, from, to }) => ({ writer: toHex(writer), from, to }));
-  const request = { method: 'POST', path: '/log', json: { patient: toHex(patient), lanes } } as const;
-  const answer = await api.bytes(request, LOG_ANSWER_BYTES_MAX, options);
+  const json = { patient: toHex(patient), lanes };
+  const askAlone = async (): Promise<unknown> => {
+    const bytes = await api.bytes({ method: 'POST', path: '/log', json }, LOG_ANSWER_BYTES_MAX, options);
+    return withProofErrors(() => decode(bytes, LOG_ANSWER_BYTES_MAX));
+  };
+  // Only a work over many patients waits for other queries.
+  const answer = (options.known && (await batcher.ask(json, options))) ?? (await askAlone());
   const anchors = withProofErrors(() =>
-    expectList(decode(answer, LOG_ANSWER_BYTES_MAX), 0, LOG_ANCHORS_MAX, 'anchors').map((anchor) =>
+    expectList(answer, 0, LOG_ANCHORS_MAX, 'anchors').map((anchor) =>
       parseCommittedTransaction(decode(expectProofBytes(anchor), LOG_ANSWER_BYTES_MAX)),
     ),
   );

@@ -24,6 +24,7 @@ import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { TAG_PADDING } from '../records/tag-padding.ts';
 import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
 import { LaneLog, WHOLE_LOG, type LogRecord, type LogWindow } from './lane-log.ts';
+import { LogBatcher } from './log-batcher.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 
 /** A device that streams has hundreds of records a day: above this many its lane is asked about, not taken. */
@@ -82,9 +83,11 @@ export const listWriters = (get: Get, patient: Uint8Array): Uint8Array[] =>
 export class PatientLogCache {
   readonly #connection: Connection;
   readonly #readings = new Map<string, LogCacheEntry>();
+  readonly #batcher: LogBatcher;
 
   constructor(connection: Connection) {
     this.#connection = connection;
+    this.#batcher = new LogBatcher(connection.api);
   }
 
   /**
@@ -207,7 +210,7 @@ export class PatientLogCache {
       .toSorted((a, b) => lengthOf(a) - lengthOf(b));
     const erasures = log.erasures.missing();
     const ranges = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
-    const anchors = await fetchAnchors(this.#connection, log.patient, ranges, options).catch(
+    const anchors = await fetchAnchors(this.#connection, this.#batcher, log.patient, ranges, options).catch(
       (error: unknown) => {
         // Nothing was erased, or the node does not say.
         if (missing.length === 0 && isLogUnavailable(error)) return [];

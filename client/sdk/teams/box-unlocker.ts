@@ -19,6 +19,7 @@ import type { Connection } from '../connection.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
 import { unlock } from '../threshold/unlock.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
 import { TeamKeys } from './team-keys.ts';
 
 interface Opening extends PromiseWithResolvers<Uint8Array | undefined> {
@@ -111,14 +112,17 @@ export class BoxUnlocker {
       serial,
       position,
     }));
-    const [{ hash }, ...boxes] = await Promise.all([
+    this.#connection.blocks.expect(asked.map(({ entry }) => entry.box));
+    const openInner = async (one: Opening) => {
+      const box = await fetchIfStored(this.#connection, one.entry.box, options);
+      if (!(box instanceof Uint8Array)) return undefined;
+      const key = keys.get(keyName(one));
+      return { ...one, box, innerKey: key && (await openInnerLock(key, one.entry.label, box)) };
+    };
+    // A few boxes at a time, so that their arithmetic does not keep the request from going out.
+    const [{ hash }, boxes] = await Promise.all([
       this.#connection.submission.submit('key.request', { networkKey, items }, options),
-      ...asked.map(async (one) => {
-        const box = await fetchIfStored(this.#connection, one.entry.box, options);
-        if (!(box instanceof Uint8Array)) return undefined;
-        const key = keys.get(keyName(one));
-        return { ...one, box, innerKey: key && (await openInnerLock(key, one.entry.label, box)) };
-      }),
+      mapConcurrently(asked, openInner),
     ]);
     const openItem = (
       item: number,

@@ -31,7 +31,7 @@ export interface CallOptions {
   readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
   /** Nobody is looking at the result, so a search does not ask the patient's devices for their newest readings. */
   readonly isBackground?: boolean;
-  /** Number of audit lines that are sent side by side. The default of 4 suits a browser. */
+  /** Number of audit lines that are sent in one batch. The default is also the most, 32. */
   readonly together?: number;
   /**
    * Whether an upload or an erasure updates the patient's emergency summary before it returns. `later` is for a long run of

@@ -16,6 +16,14 @@ export const submitRequestSchema = z.strictObject({
 });
 export const submittedSchema = z.object({ hash: hex32, height: integer });
 
+/** Half of what a mempool takes of one sender. */
+export const REPORTS_MAX = 32;
+/** Signed `access.report` transactions with consecutive nonces. */
+export const reportsRequestSchema = z.strictObject({
+  transactions: z.array(base64Url).check(z.minLength(1), z.maxLength(REPORTS_MAX)),
+});
+export const reportedSchema = z.object({ heights: z.array(integer).check(z.maxLength(REPORTS_MAX)) });
+
 export const certifiedHeadSchema = z.object({ header: base64Url, certificate: base64Url });
 /** Changes of the validators since the genesis, oldest first: each with the last header that the old ones certified. */
 export const setChangesSchema = z.object({

@@ -18,6 +18,13 @@ export const logRequestSchema = z.strictObject({
     .array(z.strictObject({ writer: hex32, from: integer.check(z.gte(0)), to: integer.check(z.gte(1)) }))
     .check(z.minLength(1), z.maxLength(LOG_STRETCHES_MAX)),
 });
+export type LogQuery = z.infer<typeof logRequestSchema>;
+
+export const LOG_BATCH_MAX = 32;
+/** The answer lists the anchors for each query, or null for a query that must be sent to `/log` by itself. */
+export const logBatchRequestSchema = z.strictObject({
+  queries: z.array(logRequestSchema).check(z.minLength(1), z.maxLength(LOG_BATCH_MAX)),
+});
 
 /** A query is padded to one of these numbers of tags, so that the node learns only its rough size. */
 export const TAG_QUERY_SIZES = [512, 1024, 2048, 4096] as const;

@@ -18,6 +18,10 @@ const BODIES: Record<string, unknown> = {
   '/state': { keys: [hexOf('key')] },
   '/directory': { lists: [{ list: hexOf('list') }], lines: 50 },
   '/log': { patient: hexOf('maria'), lanes: [{ writer: hexOf('alice'), from: 0, to: 7 }] },
+  '/log/batch': {
+    queries: [{ patient: hexOf('maria'), lanes: [{ writer: hexOf('alice'), from: 0, to: 7 }] }],
+  },
+  '/reports': { transactions: [transactionOf('access.report', 'maria').transaction] },
   '/log/tags': { patient: hexOf('maria'), tags: 'A'.repeat(10_923) },
   '/store/read': { cids: [SAMPLE_CID] },
   '/backups/blocks': { request: 'AAAA' },

@@ -39,20 +39,25 @@ const BLOOD_GROUPS = ['882-1', '883-9', '10331-7', '34530-6', '77397-8', '365636
 
 const typesOf = (types: string): string[] => types.split(' ').map((type) => `type:${type}`);
 
+/** The keywords of the key information that find the patient's identity and everything in its allergy section. */
+export const ALLERGY_KEYWORDS: readonly string[] = [
+  ...typesOf('Patient AllergyIntolerance Condition Flag AdverseEvent Medication'),
+  ...typesOf('List Composition DocumentReference'),
+  ...'allergy allergies allergie allergien alergia alergias'.split(' '),
+];
+
 /**
  * Keywords that find the records with key information: types, and codes or words where a type would match half of the
  * record. Extra matches do no harm: `buildKeyInformation` decides.
  */
 export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
-  ...typesOf('Patient AllergyIntolerance Condition List Composition DocumentReference'),
+  ...ALLERGY_KEYWORDS,
   ...typesOf('RelatedPerson'),
-  ...typesOf(
-    'MedicationStatement MedicationRequest MedicationOrder Medication MedicationDispense AdverseEvent',
-  ),
+  ...typesOf('MedicationStatement MedicationRequest MedicationOrder MedicationDispense'),
   // What other versions of FHIR call a ServiceRequest and a DeviceUseStatement.
   ...typesOf('ProcedureRequest DeviceUsage'),
   ...typesOf(
-    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory Flag DetectedIssue ServiceRequest Consent',
+    'Device DeviceUseStatement Procedure Immunization FamilyMemberHistory DetectedIssue ServiceRequest Consent',
   ),
   ...[...PREGNANCY, ...BLOOD_GROUPS, ...RED_CELL_ANTIBODIES, ...DIRECTIVE_CODES].map(
     (code) => `${code.includes('-') ? 'loinc' : 'snomed'}:${code}`,
@@ -65,7 +70,7 @@ export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...'antibody antibodies anti antiglobulin coombs antikörper antikörpersuchtest anticorps agglutinines rai'.split(
     ' ',
   ),
-  ...'ab rh rhesus rhesusfaktor allergy allergies allergie allergien alergia alergias'.split(' '),
+  ...'ab rh rhesus rhesusfaktor'.split(' '),
   ...'pregnancy pregnant schwangerschaft schwanger grossesse enceinte embarazo embarazada zwanger'.split(' '),
 ];
 

@@ -1,3 +1,4 @@
+import { useEffect } from 'preact/hooks';
 import {
   EmptyState,
   Icon,
@@ -36,6 +37,8 @@ export function Page() {
 }
 
 function StaffWorklist() {
+  // A shift begins with the ward list, so its code is fetched while the worklist loads.
+  useEffect(() => void import('../team/ward-list.tsx').catch(() => undefined), []);
   return (
     <PageLayout
       title={t('doctor.home.hello')}

@@ -14,7 +14,7 @@ import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import { urgentAlerts } from '../../state/worklist.ts';
-import type { BannerView } from '../../worker/record/key-information.ts';
+import type { WardBanner } from '../../worker/team/ward-banners.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PersonName } from '../common/person-name.tsx';
 import { CareEnd } from './care-teams.tsx';
@@ -94,7 +94,7 @@ function Patients({ team }: { team: string }) {
 }
 
 /** As in the chart's banner, a record that was not read in full never says "none". */
-function Allergies({ allergies, noAllergies, omittedAllergies, gap }: BannerView) {
+function Allergies({ allergies, noAllergies, omittedAllergies, gap }: WardBanner) {
   const absence = gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`);
   return (
     <div>

@@ -64,14 +64,21 @@ export async function keyInformationRecords(chart: ChartAccess) {
     anyOf: KEY_INFORMATION_KEYWORDS,
     isByPeople: true,
   });
-  const originals = await findDocumentOriginals(
-    found.records,
-    async (query) => (await findHits(chart, { ...query, isByPeople: true })).hits,
-  );
-  if (originals.length === 0) return found;
-  const records = [...found.records, ...(await openHits(chart, originals))];
+  const records = await withDocumentOriginals(chart, found.records);
   const proof = withUnavailable(found.proof, chart);
   return { records, proof, isComplete: proof.gap === undefined };
+}
+
+/** Adds the XML originals of the documents among `records`, from which summaries quote. */
+export async function withDocumentOriginals(
+  chart: ChartAccess,
+  records: OpenedRecord[],
+): Promise<OpenedRecord[]> {
+  const originals = await findDocumentOriginals(
+    records,
+    async (query) => (await findHits(chart, { ...query, isByPeople: true })).hits,
+  );
+  return originals.length === 0 ? records : [...records, ...(await openHits(chart, originals))];
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */

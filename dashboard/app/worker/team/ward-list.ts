@@ -1,10 +1,9 @@
 /** A team's patients with names and allergies. Every patient is told who got her keys, so only one page is unlocked. */
 import { toHex } from '#crypto';
 import { parseHexId } from '../directory.ts';
-import { listChartAccess } from '../record/chart-access.ts';
-import { loadKeyInformation } from '../record/key-information.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { isEndingSoon } from './care.ts';
+import { withWardBanners } from './ward-banners.ts';
 
 const PATIENTS_PER_PAGE = 30;
 
@@ -16,13 +15,13 @@ export async function getWardList(context: WorkerContext, input: { team: string;
   );
   const pages = Math.max(1, Math.ceil(periods.length / PATIENTS_PER_PAGE));
   const page = Math.min(input.page, pages);
-  // Loaded together, so that the patients share their state reads and their key request.
-  const rows = await Promise.all(
-    periods.slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE).map(async (period) => {
-      const id = toHex(period.patient);
-      const { banner } = await loadKeyInformation(listChartAccess(context, id));
-      return { id, banner, untilMs: period.untilMs, isEnding: isEndingSoon(period) };
-    }),
-  );
+  const shown = periods
+    .slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE)
+    .map((period) => ({
+      id: toHex(period.patient),
+      untilMs: period.untilMs,
+      isEnding: isEndingSoon(period),
+    }));
+  const rows = await withWardBanners(context, shown);
   return { rows, page, pages, ending: periods.filter(isEndingSoon).length };
 }

@@ -140,6 +140,12 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'POST /state': nobodys('POST /state'),
   'POST /directory': nobodys('POST /directory'),
   'POST /log': nobodys('POST /log'),
+  'POST /log/batch': nobodys('POST /log/batch'),
+  'POST /reports': {
+    ask: ({ name }) =>
+      to('POST', '/reports', { transactions: [transactionOf('access.report', name).transaction] }),
+    status: forOwn(200, 403),
+  },
   'POST /log/tags': nobodys('POST /log/tags'),
   'GET /watched': { ...nobodys('GET /watched'), isByAsker: true },
   'GET /ledger/:height': nobodys('GET /ledger/:height'),

@@ -26,6 +26,8 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'POST /state': 'pseudonyms',
   'POST /directory': 'pseudonyms',
   'POST /log': 'pseudonyms',
+  'POST /log/batch': 'pseudonyms',
+  'POST /reports': 'nothing',
   'POST /log/tags': 'nothing',
   'GET /watched': 'nothing',
   'GET /ledger/:height': 'pseudonyms',

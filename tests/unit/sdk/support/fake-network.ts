@@ -63,7 +63,7 @@ import { TagIndex } from '../../../../node/indexes/tag-index.ts';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
 import { FakeProxies } from './fake-proxies.ts';
-import { blocksAnswer, createRecordLog, logAnswer, tagsAnswer } from './fake-record-log.ts';
+import { blocksAnswer, createRecordLog, logAnswer, logBatchAnswer, tagsAnswer } from './fake-record-log.ts';
 import {
   changesAnswer,
   fakeStatus,
@@ -114,6 +114,8 @@ export class FakeNetwork {
   readonly #proxies: FakeProxies;
   readonly #sessions = new Map<string, Uint8Array>();
   readonly #challenges = new Map<string, Uint8Array>();
+  /** The heights of the reports of a refused batch: a node answers a committed transaction with its block. */
+  #reported = new Map<string, number>();
   #blockMs = NETWORK_START_MS;
   #parent: { hash: Uint8Array; certificate: CommitCertificate | null };
 
@@ -373,6 +375,7 @@ export class FakeNetwork {
     if (path === '/state') return this.#state(json.keys ?? []);
     if (path === '/directory') return await this.directory.answer(node, json);
     if (path === '/log') return logAnswer(this, json);
+    if (path === '/log/batch') return await logBatchAnswer(this, json);
     if (path === '/log/tags') return await tagsAnswer(this, json);
     if (path.startsWith('/chain/'))
       return jsonResponse({
@@ -381,6 +384,7 @@ export class FakeNetwork {
     if (path.startsWith('/ledger/')) return jsonResponse(this.#blocksFrom(Number(path.slice(8)), 1)[0] ?? {});
     const account = readPerson((key) => this.state.get(key), person);
     if (account?.status !== 'active') return refusalResponse(403, 'forbidden');
+    if (path === '/reports') return await this.#reports(json.transactions ?? [], person);
     if (path === '/store') return this.#store(bytes ?? new Uint8Array());
     if (path === '/store/read') return blocksAnswer(this, json);
     if (path.startsWith('/store/')) return this.#block(path.slice('/store/'.length));
@@ -428,11 +432,27 @@ export class FakeNetwork {
       return refusalResponse(401, 'unauthorized');
     }
     if (this.tampering.isStopped) return refusalResponse(503, 'no-quorum');
+    const reportedAt = this.#reported.get(text);
+    if (reportedAt !== undefined) return jsonResponse({ hash: toHex(hash), height: reportedAt });
     const refused = this.tampering.swallows ? undefined : this.commit([wire]);
     if (refused) this.refusals.push(refused.code);
     if (refused) return refusalResponse(422, 'refused-by-ledger', { refusal: refused.code });
     const done = { hash: toHex(hash), height: this.height };
     return jsonResponse(this.tampering.submitted?.(done) ?? done);
+  }
+
+  async #reports(texts: readonly string[], person: Uint8Array): Promise<Response> {
+    if (this.tampering.isWithoutBatches) return refusalResponse(404, 'not-found');
+    const heights = new Map<string, number>();
+    for (const text of texts) {
+      const answer = this.#submit(text, person);
+      if (!answer.ok) {
+        this.#reported = heights;
+        return answer;
+      }
+      heights.set(text, ((await answer.json()) as { height: number }).height);
+    }
+    return jsonResponse({ heights: [...heights.values()] });
   }
 
   #head(): Response {

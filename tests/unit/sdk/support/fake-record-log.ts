@@ -1,4 +1,4 @@
-import { encode, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
+import { decode, encode, fromBase64Url, fromHex, toBase64Url, toHex } from '#crypto';
 import { decodeTransaction } from '#consensus/ledger';
 import { LOG_BYTES_MAX } from '#node/api';
 import { RecordLog } from '../../../../node/indexes/record-log.ts';
@@ -34,6 +34,17 @@ export function logAnswer(
   while (anchors === undefined) anchors = read();
   if (anchors.length === 0) return refusalResponse(404, 'not-found');
   return new Response(encode(tampering.log?.(anchors) ?? anchors) as BodyInit);
+}
+
+export async function logBatchAnswer(
+  network: Pick<FakeNetwork, 'recordLog' | 'tampering'>,
+  { queries = [] }: AnyRequestBody,
+): Promise<Response> {
+  if (network.tampering.isWithoutBatches) return refusalResponse(404, 'not-found');
+  const answers = queries
+    .map((query) => logAnswer(network, query))
+    .map(async (answer) => (answer.ok ? decode(await answer.bytes(), 2 * LOG_BYTES_MAX) : null));
+  return new Response(encode(await Promise.all(answers)) as BodyInit);
 }
 
 export function blocksAnswer(

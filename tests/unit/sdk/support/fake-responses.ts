@@ -152,6 +152,8 @@ export interface Tampering {
 export interface AnyRequestBody {
   keys?: string[];
   transaction?: string;
+  transactions?: string[];
+  queries?: AnyRequestBody[];
   profile?: string;
   access?: string;
   request?: string;

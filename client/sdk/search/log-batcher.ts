@@ -1,0 +1,45 @@
+import { decode, expectList } from '#crypto';
+import { LOG_ANSWER_BYTES_MAX, LOG_BATCH_MAX, type LogQuery } from '#node/api';
+import { chunks } from '../collections.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { NodeHttpClient } from '../transport/http-client.ts';
+import { ReadBatcher } from '../transport/read-batcher.ts';
+
+/** Fewer queries than this are sent one by one. */
+const BATCH_MIN = 4;
+
+/** Sends the log queries that are made in the same moment in one request. It verifies nothing. */
+export class LogBatcher {
+  readonly #api: NodeHttpClient;
+  readonly #batches = new ReadBatcher(async (queries, options) => {
+    const parts = chunks([...queries], LOG_BATCH_MAX).map((part) => this.#send(part, options));
+    return new Map((await Promise.all(parts)).flat());
+  });
+
+  constructor(api: NodeHttpClient) {
+    this.#api = api;
+  }
+
+  /** The node's decoded answer; null if the query must be sent by itself. */
+  async ask(query: LogQuery, options: CallOptions): Promise<unknown> {
+    const text = JSON.stringify(query);
+    return (await this.#batches.read([text], options)).get(text) ?? null;
+  }
+
+  async #send(texts: readonly string[], options: CallOptions): Promise<[string, unknown][]> {
+    if (texts.length < BATCH_MIN) return [];
+    const json = { queries: texts.map((text): unknown => JSON.parse(text)) };
+    try {
+      const bytes = await this.#api.bytes(
+        { method: 'POST', path: '/log/batch', json },
+        LOG_ANSWER_BYTES_MAX,
+        options,
+      );
+      const answers = expectList(decode(bytes, LOG_ANSWER_BYTES_MAX), texts.length, texts.length, 'logs');
+      return texts.map((text, i) => [text, answers[i]]);
+    } catch {
+      // Earlier releases lack the route. Any other failure shows when the query is sent by itself.
+      return [];
+    }
+  }
+}

@@ -1,0 +1,126 @@
+import { afterEach, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { ENGLISH_DISPLAY_MESSAGES, displayResource, renderDisplayLine } from '#client/clinical';
+import { patientChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
+import { loadKeyInformation } from '../../../../dashboard/app/worker/record/key-information.ts';
+import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
+import { watchedTeamPatients } from '../../../../dashboard/app/worker/team/watched-patients.ts';
+import { committedTransactions } from '../../sdk/support/generations.ts';
+import { ERNA, openRegion } from '../../sdk/support/region.ts';
+import { allergyFixture, fakeWorkerContext } from './helpers.ts';
+
+const { network, consultant, nightNurse, ward, patient: stranger } = await openRegion();
+const ALLERGIES = [
+  allergyFixture('Latex'),
+  { resourceType: 'Condition', code: { text: 'Anaphylaxis to latex' } },
+  { resourceType: 'Flag', status: 'active', code: { text: 'Latex hypersensitivity' } },
+  { resourceType: 'AdverseEvent', event: { text: 'Anaphylaxis to latex' } },
+  { resourceType: 'Observation', status: 'final', code: { text: 'Allergies' }, valueString: 'Latex' },
+];
+const written = [];
+for (const [i, resource] of ALLERGIES.entries()) {
+  const { patient } = await consultant.cards.enrol({
+    profile: { ...ERNA, given: `Erna ${i}` },
+    team: ward,
+    emergency: false,
+  });
+  written.push({ patient, ...(await consultant.createResource(resource, { patient })) });
+}
+afterEach(() => {
+  network.tampering = {};
+});
+
+const onNewDevice = () => fakeWorkerContext(network.client(nightNurse.keys), 'staff');
+const rowsOf = async (context = onNewDevice()) =>
+  (await getWardList(context, { team: toHex(ward), page: 1 })).rows;
+const reportsSince = (count) =>
+  committedTransactions(network)
+    .slice(count)
+    .filter(({ kind }) => kind === 'access.report');
+
+it('a ward list has the allergies of each chart’s banner, with one request each for keys, logs and audit lines', async () => {
+  const [context, before] = [onNewDevice(), committedTransactions(network).length];
+  network.requests.length = 0;
+  const rows = await rowsOf(context);
+  const paths = network.requests
+    .map(({ path }) => path)
+    .filter((path) => /log|key|transactions|reports/.test(path));
+  expect(paths.toSorted()).toEqual(['/key-answers', '/log/batch', '/reports', '/transactions']);
+  expect(reportsSince(before).map(({ body }) => body.records.length)).toEqual([2, 2, 2, 2, 2]);
+  for (const { id, banner } of rows) {
+    expect(JSON.stringify([banner.name, banner.allergies, banner.gap])).toMatch(/BERG.*latex.*null\]$/i);
+    expect((await loadKeyInformation(patientChartAccess(context, id))).banner).toMatchObject(banner);
+  }
+  network.tampering = { isWithoutBatches: true };
+  expect(await rowsOf()).toEqual(rows);
+});
+
+it('a ward list marks the one record that is damaged', async () => {
+  const [{ header, patient }] = written;
+  network.tampering = { block: (bytes, cid) => (cid === String(header) ? bytes.toReversed() : bytes) };
+  const gaps = (await rowsOf()).filter(({ banner }) => banner.gap !== null);
+  expect(gaps).toMatchObject([{ id: toHex(patient), banner: { gap: 'unread' } }]);
+});
+
+it('a ward list shows nothing whose audit line a node only claims to have committed', async () => {
+  const context = onNewDevice();
+  await Promise.all(written.map(({ patient }) => context.signedIn().client.care.fetchKeys(patient)));
+  network.tampering = { swallows: true };
+  expect(await rowsOf(context)).toMatchObject(
+    written.map(() => ({ banner: { name: '', allergies: [], gap: 'unread' } })),
+  );
+});
+
+it('one refused audit line in a batch holds up no other', async () => {
+  const before = committedTransactions(network).length;
+  const patients = written.map(({ patient }) => patient);
+  const outcomes = await Promise.allSettled(
+    patients.toSpliced(2, 0, stranger).map((patient) => nightNurse.records.report(patient, [], 'print')),
+  );
+  expect(outcomes.flatMap(({ status }, i) => (status === 'rejected' ? i : []))).toEqual([2]);
+  expect(new Set(reportsSince(before).map(({ body }) => toHex(body.patient)))).toEqual(
+    new Set(patients.map(toHex)),
+  );
+});
+
+it('the worklist checks every admission without alert consent, and counts the home patients that it does not', async () => {
+  const periods = Array.from({ length: 201 }, (_, i) => ({
+    patient: new Uint8Array(32).fill(i),
+    scope: 'full',
+    consentedAtMs: i,
+    untilMs: i === 0 ? null : network.timeMs,
+  }));
+  const context = onNewDevice();
+  context.signedIn().client.carePeriods.patients = async () => periods;
+  const { watched, unwatched } = await watchedTeamPatients(context);
+  expect([watched.length, unwatched.length]).toEqual([200, 1]);
+});
+
+it.each(['MedicationRequest', 'MedicationOrder', 'VisionPrescription'])(
+  'a %s that a nurse writes is never read as a doctor’s prescription',
+  async (resourceType) => {
+    const [{ patient }] = written;
+    const order = {
+      resourceType,
+      status: 'active',
+      intent: 'order',
+      requester: { display: 'Dr Lind' },
+      medicationCodeableConcept: { text: 'Morphine' },
+    };
+    const readBack = async (writer) => {
+      const { header } = await writer.createResource(order, { patient });
+      const { resources, hits } = await consultant.searchResources({ patient });
+      const resource = resources[hits.findIndex((hit) => hit.header.equals(header))];
+      return { resource, line: renderDisplayLine(displayResource(resource), ENGLISH_DISPLAY_MESSAGES) };
+    };
+    expect(await readBack(consultant)).toEqual({
+      resource: order,
+      line: expect.stringContaining('Prescribed'),
+    });
+    const { resource, line } = await readBack(nightNurse);
+    expect(line).toContain('entered by staff, not by a doctor');
+    expect(line).not.toContain('Prescribed');
+    expect(resource).toMatchObject({ ...order, meta: { tag: [{ code: 'staff' }] } });
+    expect(resource.reportedBoolean).toBe(resourceType === 'MedicationRequest' ? true : undefined);
+  },
+);
