@@ -98,7 +98,8 @@ describe('transactions that need no order', () => {
   const run = async (...bodies: string[]) => {
     const pool = new Pool();
     const submit = () => Promise.reject(new Error('nothing was out of turn'));
-    const done = await submitBatch(pool.connection, bodies, { send: pool.send, submit }, {});
+    const sendAll = () => Promise.reject(new ClientError('refused'));
+    const done = await submitBatch(pool.connection, bodies, { sendAll, send: pool.send, submit }, {});
     return { blocks: pool.blocks, done: done.map(({ status }) => status === 'fulfilled') };
   };
 
