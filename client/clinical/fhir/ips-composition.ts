@@ -5,7 +5,7 @@ import {
   patientSummarySections,
   type SummarySection,
 } from '../display/index.ts';
-import { SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
+import { CODED_ENTRIES, SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
 import type { FindingCounts } from '../display/summary/patient-summary.ts';
 import { objectsOf, type Resource } from '../resource.ts';
 import { escapeMarkup } from '../escape-markup.ts';
@@ -69,8 +69,8 @@ function othersOf(entries: readonly SummaryEntry[]) {
   if (entries.length === 0) return [];
   return [
     {
-      title: 'Coded entries',
-      code: { text: 'Coded entries' },
+      title: CODED_ENTRIES,
+      code: { text: CODED_ENTRIES },
       text: listNarrative(['the coded form of other entries that are listed above']),
       entry: entries.map(({ fullUrl }) => ({ reference: fullUrl })),
     },

@@ -51,6 +51,8 @@ const SECTION_DEPTH_MAX = 6;
 
 /** Classes of the paragraphs in which our own patient summaries keep what their entries do not say. */
 export const SUMMARY_NOTE_CLASSES = { text: 'summary-quote', count: 'summary-omitted' } as const;
+/** The section in which our own patient summaries keep entries that the IPS guide does not allow in theirs, such as a Device. */
+export const CODED_ENTRIES = 'Coded entries';
 const SUMMARY_NOTE = /<p class="summary-(quote|omitted)">([^<]*)<\/p>/g;
 /** How our own patient summaries write a dated "none". */
 const DATED_NONE = /^none known \((?:as of (\S+)|no date)\)$/;
@@ -224,8 +226,11 @@ function saysMore(section: JsonObject, composition: Resource, context: RecordCon
   const status = textOf(at(section, 'text', 'status'));
   const entries = objectsOf(section['entry']);
   if (status === 'additional' || isNilKnown(section)) return true;
-  if (entries.length === 0) return section['emptyReason'] === undefined || status !== 'generated';
-  return hasMissingEntry(section, composition, context);
+  if (entries.length > 0) return hasMissingEntry(section, composition, context);
+  if (status !== 'generated') return true;
+  if (section['emptyReason'] !== undefined) return false;
+  const coded = objectsOf(composition['section']).find(({ code }) => at(code, 'text') === CODED_ENTRIES);
+  return coded === undefined || hasMissingEntry(coded, composition, context);
 }
 
 const hasMissingEntry = (section: JsonObject, composition: Resource, context: RecordContext): boolean =>

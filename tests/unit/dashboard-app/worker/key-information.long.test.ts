@@ -430,7 +430,7 @@ describe('a month with hundreds of results', () => {
       status: 'final',
       category: [{ coding: [{ system: CATEGORY_SYSTEM, code: 'laboratory' }] }],
       code: { text: 'Glucose' },
-      effectiveDateTime: `2026-11-${10 + Math.floor(i / 23)}T08:00:00Z`,
+      effectiveDateTime: `2026-11-${10 + Math.floor(i / 23)}T08:${10 + (i % 23)}:00Z`,
       valueQuantity: { value: i, unit: 'mg/dL' },
     }));
     await nina.records.upload({ patient: nina.keys.id, records: results.map(uploadRecordFixture) });
