@@ -1,7 +1,7 @@
 /**
  * How long a nurse on a new device waits for names and allergies: `node tests/bench/dashboard/ward-list.ts [--rounds 3]`.
  * The time runs from opening the ward list, after sign-in, to the last of 30 rows. The patients have agreed to alerts, so the
- * worklist has unlocked none of them beforehand.
+ * worklist has unlocked none of them beforehand. Watching requests slows the browser, so an extra last round counts them.
  */
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
@@ -56,15 +56,16 @@ async function fillWard(doctor: PhrClient, nurse: PhrClient): Promise<void> {
   );
 }
 
-async function measure(): Promise<void> {
+async function measure(isCounting: boolean): Promise<void> {
   const { page, context } = await fixture.window();
   await signInToHome(page, 'nurse', 'doctor');
   await page.getByText(uiText('urgent.none')).waitFor();
   const requests: Record<string, number> = {};
-  context.on('request', (request) => {
-    const route = /\/api\/v1\/([a-z-]+)/.exec(request.url())?.[1];
-    if (route !== undefined) requests[route] = (requests[route] ?? 0) + 1;
-  });
+  if (isCounting)
+    context.on('request', (request) => {
+      const route = /\/api\/v1\/([a-z-]+)/.exec(request.url())?.[1];
+      if (route !== undefined) requests[route] = (requests[route] ?? 0) + 1;
+    });
   const startMs = performance.now();
   await navigateInApp(page, '/doctor/ward');
   await page.waitForFunction(
@@ -72,8 +73,16 @@ async function measure(): Promise<void> {
       [...document.querySelectorAll('tbody tr')].filter((row) => /VOGEL.*Penicillin/.test(row.textContent))
         .length === count,
     PATIENTS,
+    // The default renders a frame for each look.
+    { polling: 20 },
   );
-  console.log(JSON.stringify({ ms: Math.round(performance.now() - startMs), load: loadavg()[0], requests }));
+  console.log(
+    JSON.stringify({
+      ms: Math.round(performance.now() - startMs),
+      load: loadavg()[0],
+      ...(isCounting && { requests }),
+    }),
+  );
   await context.close();
 }
 
@@ -81,7 +90,8 @@ try {
   const [doctor, nurse] = await Promise.all([hire('doctor', 'doctor'), hire('nurse', 'staff')]);
   await nurse.account.addPassphrase({ name: 'nurse', passphrase: JOURNEY_PASSPHRASE });
   await fillWard(doctor, nurse);
-  for (let round = 0; round < Number(values.rounds); round += 1) await measure();
+  for (let round = 0; round < Number(values.rounds); round += 1) await measure(false);
+  await measure(true);
 } finally {
   await fixture.close();
 }

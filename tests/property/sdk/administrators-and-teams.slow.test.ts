@@ -1,14 +1,21 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { equalBytes } from '#crypto';
+import { decodeTransaction, EMERGENCY_READER, readGenerations, readTeam } from '#consensus/ledger';
 import { ClientError } from '#client/sdk';
+import { CARE_KINDS } from '../../../consensus/ledger/schema/care.ts';
+import { GENERATION_KINDS } from '../../../consensus/ledger/schema/generation.ts';
+import { TEAM_KINDS } from '../../../consensus/ledger/schema/team.ts';
 import { fc } from '../../seeded.ts';
 import { byTier, WAIT_MS } from '../../tier.ts';
+import { sealing } from '../../unit/ledger/care-teams.ts';
 import { textsOpenedBy } from '../../unit/sdk/support/coalition.ts';
-import { startByHand } from '../../unit/sdk/support/generations.ts';
+import { newestSerial, startByHand } from '../../unit/sdk/support/generations.ts';
 import {
   administratorsAt,
   approvePending,
   createTeam,
   DAY_MS,
+  ERNA,
   openRegion,
   recover,
   wait,
@@ -50,6 +57,7 @@ async function openOffice() {
     front,
     controlled,
     cards: [],
+    commits: vi.spyOn(network, 'commit'),
     fromAll,
   };
 }
@@ -115,6 +123,43 @@ const ACTS = {
       (by) => startByHand(network, patient, by, { to: [by] }),
       (by) => by.care.giveKeys(patient, by.keys.id),
     ),
+  /** A second record of Erna in their own team's care, which they name as the survivor of hers. */
+  duplicate: async ({ fromAll, puppets, cards, patient, front }) => {
+    const twin = await puppets[1].cards.enrol({
+      profile: { ...ERNA, given: `Erna ${cards.length}` },
+      team: front,
+      emergency: true,
+    });
+    cards.push(twin.card);
+    await fromAll((by) =>
+      by.submit('person.close', { patient, closure: { reason: 'duplicate', survivor: twin.patient } }),
+    );
+  },
+  /** Well-formed transactions that the SDK would not send for somebody without the keys. */
+  forge: async ({ network, fromAll, patient, front, practice }) => {
+    const chain = { chainId: network.chainId, get: (key) => network.state.get(key) };
+    const [toTeam, toEmergency] = [
+      sealing(chain, front, 'full', patient),
+      sealing(chain, EMERGENCY_READER, 'summary', patient),
+    ];
+    const { box } = toTeam.locked[0];
+    const supplement = { block: box, after: readGenerations(chain.get, patient).supplementCount };
+    const { revision, keyNumber } = readTeam(chain.get, practice);
+    const joining = ({ id, sign, seal }) => ({
+      team: practice,
+      revision,
+      keyNumber: keyNumber + 1,
+      key: { seal: seal.publicKey, backLink: id },
+      members: [{ person: id, signKey: sign.publicKey, isLead: true, box }],
+    });
+    await fromAll(
+      (by) => by.submit('team.change', joining(by.keys)),
+      (by) => by.submit('keyring.seal', toTeam),
+      (by) => by.submit('emergency.allow', toEmergency),
+      (by) =>
+        by.submit('keyring.supplement', { patient, kitSerial: newestSerial(network, patient), supplement }),
+    );
+  },
   close: ({ fromAll, patient }) =>
     fromAll((by) => by.cards.close(patient, { reason: 'death', survivor: null })),
   /** What honest people do in passing. None of it chooses a new reader. */
@@ -132,6 +177,16 @@ async function play(steps) {
   return office;
 }
 
+/** The kinds of teams, cards and generations that none of their accounts has put to the ledger. Only nodes send those of the network key. */
+function untriedKinds({ commits, controlled, friend }) {
+  const tried = commits.mock.calls
+    .flatMap(([wires]) => wires.map((wire) => decodeTransaction(wire).transaction))
+    .filter(({ sender }) => [...controlled, friend].some(({ keys }) => equalBytes(keys.id, sender)));
+  return Object.keys({ ...TEAM_KINDS, ...CARE_KINDS, ...GENERATION_KINDS }).filter(
+    (name) => !tried.some(({ kind }) => kind === name),
+  );
+}
+
 async function exposed(office) {
   await office.fromAll((by) => by.care.fetchKeys(office.patient));
   return await textsOpenedBy(office, { people: office.controlled, cards: office.cards, nodes: 2 });
@@ -140,9 +195,10 @@ async function exposed(office) {
 test(
   'administrators without her card open nothing of a patient who never signs in, whatever they do with teams',
   async () => {
-    const route = 'lead recoverDoctor join guardian card care claim card keys care close'
-      .split(' ')
-      .map((name) => [name, 1]);
+    const route =
+      'lead remove recoverDoctor join guardian duplicate card care claim card keys forge care close'
+        .split(' ')
+        .map((name) => [name, 1]);
     const steps = fc.array(fc.tuple(fc.constantFrom(...Object.keys(ACTS)), fc.nat(1)), {
       minLength: 5,
       maxLength: 12,
@@ -152,7 +208,8 @@ test(
       const office = await play(some);
       expect(await exposed(office)).toEqual([]);
       // The route takes over a doctor and the patient, and honest people go on writing.
-      if (some === route) expect([office.controlled.length, office.written.size]).toEqual([7, 3]);
+      if (some === route)
+        expect([office.controlled.length, office.written.size, untriedKinds(office)]).toEqual([7, 3, []]);
     });
     await fc.assert(property, { examples: [[route]], numRuns: 1 + byTier(1, 25) });
   },

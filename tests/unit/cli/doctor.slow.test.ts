@@ -167,7 +167,10 @@ describe('phr doctor', () => {
 
   it('finds a node that runs among its members well, and says so in a line for each point', async () => {
     await answering(soundStatus());
-    expect((await doctor()).of('backup').map(({ state }) => state)).toEqual(['warning', 'warning']);
+    expect((await doctor()).of('backup')).toMatchObject([
+      { state: 'warning' },
+      { state: 'warning', text: expect.stringContaining('is the node key backed up?') },
+    ]);
     await phr(['backup', 'key', '--confirm', '--config', config]);
     noteBackup(Date.now());
     const { code, points, of } = await doctor();

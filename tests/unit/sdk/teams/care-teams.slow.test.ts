@@ -157,6 +157,26 @@ it('a summary team and an emergency read allergies as they are now, and nothing 
   for (const reader of [doctor, nurse]) expect(await failureCode(read(reader))).toBe('no-access');
 });
 
+it('one dead member of four stops neither an admission nor an emergency', async () => {
+  const { network, join, gp, dayNurse, nightNurse, ward, patient, card, write, read } = await openRegion();
+  await write(gp, 'penicillin', 'AllergyIntolerance');
+  const doctor = await join('er doctor', 'doctor', 2);
+  // The other three sign this network's blocks and receipts.
+  network.tampering.isLate = (node) => node === network.nodes[3];
+  await dayNurse.carePeriods.admit({ card, team: ward });
+  expect(await read(nightNurse)).toEqual(['Berg', 'penicillin']);
+  const { emergency } = await doctor.emergencies.request({
+    patient,
+    reason: 'ETREAT',
+    text: 'unconscious',
+    lifetimeMs: DAY_MS,
+  });
+  await administratorsAt(network, 2)[0].emergencies.countersign(emergency);
+  expect(resourceTexts((await doctor.emergencies.open(emergency)).records).join()).toContain('penicillin');
+  network.tampering.isLate = (node) => network.nodes.indexOf(node) >= 2;
+  expect(await failureCode(read(nightNurse))).toBe('not-enough-conversions');
+});
+
 it('a patient with an account opens care, and her bar holds against her card', async () => {
   const { join, dayNurse, ward, write, read } = await openRegion();
   const maria = await join('maria', 'patient', 0);
