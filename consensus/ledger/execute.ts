@@ -20,6 +20,7 @@ import { GUARDIANSHIP_RULES, requireGuardianIsReader } from './rules/guardianshi
 import { IDENTITY_RULES } from './rules/identity.ts';
 import { KEY_CHANGE_RULES } from './rules/key-change.ts';
 import { KEYRING_RULES } from './rules/keyring.ts';
+import { LOGIN_RULES } from './rules/login.ts';
 import { LOCKED_BOX_RULES } from './rules/locked-box.ts';
 import { MEMBER_UPDATE_RULES } from './rules/member-update.ts';
 import { MEMBERSHIP_RULES } from './rules/membership.ts';
@@ -65,6 +66,7 @@ export interface LedgerEvent {
 const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...ACCESS_RULES,
   ...ALERT_RULES,
+  ...LOGIN_RULES,
   ...ASSIGNMENT_RULES,
   ...CARD_RULES,
   ...CARE_RULES,

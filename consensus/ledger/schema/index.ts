@@ -19,6 +19,7 @@ export * from './key-request.ts';
 export * from './keyring.ts';
 export * from './kinds.ts';
 export * from './list.ts';
+export * from './login.ts';
 export * from './member-update.ts';
 export * from './membership.ts';
 export * from './network-key.ts';

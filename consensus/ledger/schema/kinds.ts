@@ -10,6 +10,7 @@ import { GENERATION_KINDS } from './generation.ts';
 import { GRANT_KINDS } from './grant.ts';
 import { INSTITUTION_KINDS } from './institution.ts';
 import { KEYRING_KINDS } from './keyring.ts';
+import { LOGIN_KINDS } from './login.ts';
 import { MEMBER_UPDATE_KINDS } from './member-update.ts';
 import { MEMBERSHIP_KINDS } from './membership.ts';
 import { NETWORK_KEY_KINDS } from './network-key.ts';
@@ -38,6 +39,7 @@ const DECLARED = {
   ...DEPOSIT_KINDS,
   ...EMERGENCY_KINDS,
   ...ALERT_KINDS,
+  ...LOGIN_KINDS,
   ...EVIDENCE_KINDS,
   ...MEMBERSHIP_KINDS,
   ...MEMBER_UPDATE_KINDS,

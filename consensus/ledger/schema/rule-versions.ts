@@ -47,6 +47,8 @@ export const RULES = {
   corrections: 4,
   /** Doctors and administrators publish a work phone number by `person.phone`. */
   phones: 4,
+  /** Staff link their accounts to their institution's OpenID provider, by `login.link`. */
+  logins: 4,
   /** Notices of urgent records, limits for devices, and acknowledgements. */
   alerts: 4,
 } as const;

@@ -12,6 +12,7 @@ import { GRANT_STATE } from './grant.ts';
 import { INSTITUTION_STATE } from './institution.ts';
 import { KEY_REQUEST_STATE } from './key-request.ts';
 import { KEYRING_STATE } from './keyring.ts';
+import { LOGIN_STATE } from './login.ts';
 import { MEMBER_UPDATE_STATE } from './member-update.ts';
 import { MEMBERSHIP_STATE } from './membership.ts';
 import { NETWORK_KEY_STATE } from './network-key.ts';
@@ -40,6 +41,7 @@ export const STATE = {
   ...DEPOSIT_STATE,
   ...EMERGENCY_STATE,
   ...ALERT_STATE,
+  ...LOGIN_STATE,
   ...EVIDENCE_STATE,
   ...MEMBERSHIP_STATE,
   ...MEMBER_UPDATE_STATE,

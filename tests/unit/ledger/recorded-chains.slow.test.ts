@@ -66,8 +66,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-4.chain': {
-    root: '28a4b1f5d3ca9dfafea6286435be49eb497601cac7e9b0162b412afcc8b4eb69',
-    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 89 } },
+    root: 'f4f1f80cc199e7e107d00eea63de7cf68e9d2f3c13373901df0e6842fe0adf78',
+    versions: { 3: { from: 1, kinds: 24 }, 4: { from: 139, kinds: 91 } },
     refusals: 102,
   },
   'rules-4-genesis.chain': {

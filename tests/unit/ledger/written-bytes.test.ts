@@ -134,6 +134,9 @@ test('the kinds that version 4 added write the same bytes as then', () => {
     chain.must('day nurse', 'evidence.unlock', unlockEvidence(chain, request, 'east')),
   );
   rows.push(rowOf('care teams', chain));
+  chain.must('alice', 'login.link', { login: patient });
+  chain.must('north-admin-1', 'login.unlink', { person: person('alice').id });
+  rows.push(rowOf('login.unlink', chain));
   // The scene itself has the network key's kinds.
   const together = [...Object.keys(careBodies(chain, patient)), 'evidence.unlock', 'key.deal', 'key.confirm'];
   expect(
@@ -159,6 +162,7 @@ test('the kinds that version 4 added write the same bytes as then', () => {
     alert.consent 2e42d25ef8213637
     alert.limits f32a06b28d65d1c3
     alert.acknowledge 0c68feb25d2c919e
+    login.link 5b27c565faac8971
     membership.update 41ac04a0793c9b6b
     membership.object f3bffd69028dcb62
     membership.finish 4cdf63371449a8e5
@@ -166,6 +170,7 @@ test('the kinds that version 4 added write the same bytes as then', () => {
     recovery.prove f6d9ac7f3ed050a3
     alert.mailed 9754f9d26dbd0ff7
     care teams 2db448882184d4e4
+    login.unlink d22d93e23167c698
     "
   `);
 });

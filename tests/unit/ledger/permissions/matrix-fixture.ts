@@ -229,6 +229,8 @@ export function bodyOf(
     'person.move': () => ({ patient: id, home: node('west').id, profile: null }),
     'person.correct': () => ({ person: id, profile: link('profile'), identifiers: [id32('corrected')] }),
     'person.phone': () => ({ phone: link('phone') }),
+    'login.link': () => ({ login: id32('login') }),
+    'login.unlink': () => ({ person: person('alice').id }),
     'person.receive': () => ({ person: id, identifiers: [] }),
     'recovery.share': () => chain.recoveryDeposit(patient, 3),
     'recovery.unshare': () => ({}),

@@ -143,6 +143,8 @@ test('who may do what under version 1: towards the own patient / towards another
     alert.limits          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     alert.mailed          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     alert.acknowledge     unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    login.link            unknown       inactive      role          role          role          later         later         later         later         later         later         role          inactive
+    login.unlink          unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     evidence.equivocation unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.proxy        unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.unlock       unknown       inactive      later         later         role          later         later         later         later         later         later         later         inactive
@@ -240,6 +242,8 @@ test('who may do what under the newest rules: towards the own patient / towards 
     alert.limits          unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
     alert.mailed          unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     alert.acknowledge     unknown       inactive      role          role          role          + / no        +             no            +             role          role          role          inactive
+    login.link            unknown       inactive      role          role          role          +             +             +             +             +             +             role          inactive
+    login.unlink          unknown       inactive      role          role          role          role          role          role          role          role          role          wrong-status  inactive
     evidence.equivocation unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.proxy        unknown       inactive      role          role          role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive
     evidence.unlock       unknown       inactive      invalid       invalid       role          invalid       invalid       invalid       invalid       invalid       invalid       invalid       inactive

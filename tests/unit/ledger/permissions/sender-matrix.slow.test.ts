@@ -91,6 +91,8 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'person.move': () => ({ patient: nobody, home: node(HOME).id, profile: null }),
     'person.correct': () => ({ person: nobody, profile: link('profile'), identifiers: null }),
     'person.phone': () => ({ phone: link('phone') }),
+    'login.link': () => ({ login: id32('login') }),
+    'login.unlink': () => ({ person: nobody }),
     'person.receive': () => ({ person: nobody, identifiers: [] }),
     'record.erase': () => ({ patient: nobody, records: [id32('none')] }),
     'grant.request': () => ({ patient: nobody, to: doctor, message: null }),
@@ -308,6 +310,8 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     alert.limits          rules-not-in-force
     alert.mailed
     alert.acknowledge     rules-not-in-force
+    login.link            rules-not-in-force
+    login.unlink          rules-not-in-force
     evidence.equivocation evidence-invalid
     evidence.proxy        evidence-invalid
     evidence.unlock       rules-not-in-force
@@ -365,6 +369,8 @@ test('the answers towards nobody that differ under the newest rules', () => {
     alert.consent         person-unknown
     alert.limits          person-unknown
     alert.acknowledge     not-permitted
+    login.link            ok
+    login.unlink          person-unknown
     evidence.unlock       evidence-invalid
     membership.update     institution-not-member
     membership.object     proposal-unknown

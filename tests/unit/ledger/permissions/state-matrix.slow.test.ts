@@ -170,6 +170,8 @@ test('who may do what towards a patient under version 1, in every state of hers'
     alert.limits |  |  |  |  |
     alert.mailed |  |  |  |  |
     alert.acknowledge |  |  |  |  |
+    login.link |  |  |  | - | -
+    login.unlink |  |  |  | - | -
     evidence.equivocation |  |  |  | - | -
     evidence.proxy |  |  |  | - | -
     evidence.unlock |  |  |  | - | -
@@ -267,6 +269,8 @@ test('who may do what towards a patient under the newest rules, in every state o
     alert.limits | patient custodian |  |  |  |
     alert.mailed |  |  |  |  |
     alert.acknowledge | custodian cover delegate | custodian cover delegate | custodian cover delegate |  |
+    login.link | custodian cover doctor delegate researcher auditor | custodian cover doctor delegate researcher auditor | custodian cover doctor delegate researcher auditor | - | -
+    login.unlink |  |  |  | - | -
     evidence.equivocation |  |  |  | - | -
     evidence.proxy |  |  |  | - | -
     evidence.unlock |  |  |  | - | -

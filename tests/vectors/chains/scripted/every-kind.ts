@@ -48,6 +48,8 @@ const VERSION_4_STEPS: typeof STEPS = [
   ['north-admin-1', 'network.restart'],
   ['north-admin-1', 'person.correct'],
   ['north-admin-1', 'person.phone'],
+  ['alice', 'login.link'],
+  ['north-admin-1', 'login.unlink'],
   ['north-admin-1', 'membership.object'],
   ['north-admin-1', 'membership.finish', 'tom'],
 ];
