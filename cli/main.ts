@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import process from 'node:process';
 import { createProcessIo, runCli, type StartNode } from './index.ts';
+import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
 
 /** The composition root: the one place that knows every package. Loaded by `phr start` alone. */
@@ -16,6 +17,10 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     ]);
   // Whatever the node writes is for its own user: wrapped keys of people, pseudonyms, the ledger.
   process.umask(0o077);
+  const openid = config.openid && {
+    ...config.openid,
+    clientSecret: readClientSecret(config.openid.clientSecretFile),
+  };
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const backend = await native.createNativeBackend();
   const node = await createNode({
@@ -52,6 +57,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     ...(config.api.publicOrigin === undefined ? {} : { publicOrigin: config.api.publicOrigin }),
     accountsFile: dataLayout(config.dataDir).accounts,
     ...(config.mail && { mail: config.mail }),
+    ...(openid && { openid }),
     ...(monitor && { answered: monitor.answered }),
     clock: systemClock,
     logger,

@@ -1,4 +1,5 @@
 import type { Backend } from '#crypto';
+import type { RelyingPartyInit } from '#node/api/openid.ts';
 import type { CertificateFiles, NodeServices, Clock, Logger } from '#node/services';
 import type { MailOptions } from './mail/smtp-client.ts';
 
@@ -50,6 +51,13 @@ export interface TlsOptions extends CertificateFiles {
   readonly port: number;
 }
 
+/** The `openid` section of the node's configuration, with the secret in place of its file. */
+export interface OpenIdOptions extends RelyingPartyInit {
+  readonly name: string;
+  readonly required: boolean;
+  readonly outageHours: number;
+}
+
 export interface DashboardOptions {
   services: NodeServices;
   backend: Backend;
@@ -76,6 +84,7 @@ export interface DashboardOptions {
   accountsFile?: string;
   /** Tells people by e-mail that something is new; nothing is mailed without it. */
   mail?: MailOptions;
+  openid?: OpenIdOptions;
   /** File URL of the built app, with a slash at the end; what `npm run build` makes unless said. */
   assets?: URL;
   /** Told of every answer. */

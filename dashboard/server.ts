@@ -25,6 +25,9 @@ import {
 import { SseHub } from './server-sent-events.ts';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import { MailNotifier, type MailMetrics } from './mail/mail-notifier.ts';
+import { isStillAdmitted } from './openid/admission.ts';
+import { OPENID_COOKIE } from './openid/cookie.ts';
+import { OpenIdProvider } from './openid/provider.ts';
 import {
   checkOptions,
   DashboardError,
@@ -47,7 +50,7 @@ import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
 import { addressKey, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
-import { plainCookie, readSessionToken, Sessions } from './security/sessions.ts';
+import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } from './security/sessions.ts';
 import { openTlsListener } from './tls-listener.ts';
 
 /** Of a refused body: one of 100 MB arrives in that time on a hospital's own lines. */
@@ -136,6 +139,7 @@ class RequestRouter {
   readonly #views: EncryptedViewCache;
   readonly #budget: PassphraseBudget;
   readonly #legacyWraps: LegacyWrapMigration;
+  readonly #provider: OpenIdProvider | undefined;
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
   readonly #accounts: RateLimiter;
@@ -167,6 +171,7 @@ class RequestRouter {
     this.#budget = new PassphraseBudget(options.trustedNetworks ?? [], clock);
     this.#legacyWraps = new LegacyWrapMigration({ ...options, wraps: this.#wraps, budget: this.#budget });
     this.#views = new EncryptedViewCache(options.accountsFile);
+    this.#provider = options.openid && new OpenIdProvider(options.openid, options, this.#sessions);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
     this.#addresses = new RateLimiter(limits.addressRate, clock);
   }
@@ -176,6 +181,7 @@ class RequestRouter {
     this.#hosts = new AllowedHosts({ name, host, port, publicOrigin });
     this.#hub.start();
     this.#legacyWraps.start();
+    this.#provider?.monitor.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
     this.notifier = MailNotifier.open({ ...this.#options, options: mail, file: accountsFile, url });
     this.#kept = services.startPeerBackup(this.#wraps.pages);
@@ -194,7 +200,7 @@ class RequestRouter {
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
-    await this.notifier?.stop();
+    await Promise.all([this.notifier?.stop(), this.#provider?.monitor.stop()]);
   }
 
   listener(): RequestListener {
@@ -249,6 +255,7 @@ class RequestRouter {
       budget: this.#budget,
       browsers,
       views: this.#views,
+      provider: this.#provider,
       clock,
       certificateExpiresAtMs: () => this.certificateExpiresAtMs(),
       notifier: () => this.notifier,
@@ -264,6 +271,8 @@ class RequestRouter {
       registrations: new RateLimiter(limits.registrationRate, clock),
       log: this.#log,
       browserTagOf: (ctx: Context) => browsers.tagIn(ctx.headers.cookie, { isPlain: this.#isPlain(ctx) }),
+      openIdCookieOf: (ctx: Context) =>
+        readCookie(ctx.headers.cookie, OPENID_COOKIE, { isPlain: this.#isPlain(ctx) }),
     };
     const router = new Router({ prefix: API_PREFIX, sensitive: true, strict: true });
     /** Most routes have no parameter, and are found without trying the pattern of each. */
@@ -380,12 +389,22 @@ class RequestRouter {
     const live = this.#sessions.use(presented.token);
     if (live === undefined) return stranger;
     const account = this.#options.services.account(fromHex(live.account));
-    if (account === undefined || !isCurrentSessionKey(account, live.binding)) {
-      this.#sessions.endUnless((id, binding) => id !== live.account || this.#mayHold(id, binding));
+    if (
+      account === undefined ||
+      !isCurrentSessionKey(account, live.binding) ||
+      !isStillAdmitted(account, live.admission)
+    ) {
+      this.#sessions.endUnless((id, ...rest) => id !== live.account || this.#mayHold(id, ...rest));
       return stranger;
     }
     const { token } = presented;
-    return { ...stranger, actor: { kind: 'account', account }, token, session: { id: live.id } };
+    const state = live.admission.toObject ? 'suspended' : account.state;
+    return {
+      ...stranger,
+      actor: { kind: 'account', account: { ...account, state } },
+      token,
+      session: { id: live.id },
+    };
   }
 
   /** Behind a proxy the last entry is the one that the proxy wrote; all before it is the client's word. */
@@ -396,12 +415,14 @@ class RequestRouter {
   }
 
   #endSessions(): void {
-    this.#sessions.endUnless((id, binding) => this.#mayHold(id, binding));
+    this.#sessions.endUnless((...held) => this.#mayHold(...held));
   }
 
-  #mayHold(id: string, binding: string): boolean {
+  #mayHold(id: string, binding: string, admission: Admission): boolean {
     const account = this.#options.services.account(fromHex(id));
-    return account !== undefined && isCurrentSessionKey(account, binding);
+    return (
+      account !== undefined && isCurrentSessionKey(account, binding) && isStillAdmitted(account, admission)
+    );
   }
 
   #servePage(ctx: Context): void {

@@ -102,6 +102,42 @@ const mailSchema = z.strictObject({
   from: z.email().max(254).describe('Address from which the mails come'),
 });
 
+const openIdSchema = z.strictObject({
+  issuer: z
+    .string()
+    .max(1024)
+    .refine(
+      (text) =>
+        URL.canParse(text) &&
+        !text.includes('/.well-known/') &&
+        /^(https:\/\/[^/?#@\s]+|http:\/\/(127\.0\.0\.1|\[::1\]|localhost)(:\d+)?)(\/[^?#\s]*)?$/.test(text),
+      'expected an issuer such as https://login.hospital.example, without /.well-known or a query; http is allowed only on loopback',
+    )
+    .describe('Issuer of the OpenID Connect provider that [signs staff in](SIGN-IN.md)'),
+  clientId: z.string().min(1).max(256).describe('Client id of this node at the provider'),
+  clientSecretFile: path.describe('File with the client secret, readable by the node only'),
+  name: z
+    .string()
+    .min(1)
+    .max(60)
+    .describe('Name by which staff know the provider, shown on the sign-in button'),
+  scope: z
+    .string()
+    .max(1024)
+    .regex(/(^| )openid( |$)/, 'expected scopes that include openid')
+    .default('openid profile offline_access')
+    .describe('Scopes to request; they must yield a refresh token'),
+  required: z
+    .boolean()
+    .default(false)
+    .describe('Staff who have not linked their accounts yet also need the provider on the pages'),
+  outageHours: count(0, 720)
+    .default(72)
+    .describe(
+      'While the provider is down, staff who signed in there within this many hours can do without it',
+    ),
+});
+
 /** A member as "phr member list --peers" prints it. */
 const peerSchema = z.strictObject({
   /** Node id. */
@@ -139,6 +175,7 @@ export const configSchema = z
       .optional()
       .describe('Health and figures, on a port of their own; not served unless it is there'),
     mail: mailSchema.optional(),
+    openid: openIdSchema.optional(),
     peers: z
       .array(peerSchema)
       .max(PEERS_MAX)
@@ -257,11 +294,14 @@ export function parseConfig(
       certificate: resolve(baseDir, config.api.tls.certificate),
       key: resolve(baseDir, config.api.tls.key),
     });
-  const { mail } = config;
+  const { mail, openid } = config;
   const passwordFile = mail?.passwordFile && resolve(baseDir, mail.passwordFile);
   return Object.freeze({
     ...config,
     ...(mail && { mail: Object.freeze({ ...mail, ...(passwordFile && { passwordFile }) }) }),
+    ...(openid && {
+      openid: Object.freeze({ ...openid, clientSecretFile: resolve(baseDir, openid.clientSecretFile) }),
+    }),
     dataDir: resolve(baseDir, config.dataDir),
     genesisFile: resolve(baseDir, config.genesisFile),
     nodeKeyFile: resolve(baseDir, config.nodeKeyFile),

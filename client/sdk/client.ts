@@ -30,6 +30,7 @@ import { Guardians } from './care/guardians.ts';
 import { Identities } from './people/identity-matching.ts';
 import { EmailSubscriptions } from './account/email-notifications.ts';
 import { Outbox } from './offline/outbox.ts';
+import { Logins } from './people/logins.ts';
 import { People } from './people/people.ts';
 import { Records } from './records/records.ts';
 import { IdempotentUploader } from './records/idempotent-uploader.ts';
@@ -123,6 +124,8 @@ export interface PhrClient {
   readonly account: Account;
   /** The profiles that people registered with. */
   readonly profiles: Profiles;
+  /** Links between staff accounts and the institution's OpenID provider. */
+  readonly logins: Logins;
   /** Messages between the issuer of a grant and its delegate. */
   readonly advice: Methods<Consults>;
   /** Urgent values: limits, notices by email, the list of alerts and their acknowledgement. */
@@ -239,6 +242,7 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     searchResources: (query, options) => searchResources(client, query, options),
     account: new Account(connection),
     profiles: new Profiles(connection),
+    logins: new Logins(connection),
     advice: bindMethods(new Consults(connection)),
     alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
     audit: bindMethods(new Audit(connection)),

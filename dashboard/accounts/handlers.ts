@@ -10,6 +10,7 @@ import {
   type RouteHandlers,
 } from '../api/handler-types.ts';
 import { HttpError } from '../api/errors.ts';
+import { admit, type AdmissionDeps } from '../openid/admission.ts';
 import type { KnownBrowsers } from '../security/known-browsers.ts';
 import type { PassphraseBudget } from '../security/passphrase-budget.ts';
 import { SIGN_OUT_HEADERS } from '../security/sessions.ts';
@@ -18,7 +19,7 @@ import type { LegacyWrapMigration } from './legacy-wrap-migration.ts';
 import type { EncryptedViewCache } from './view-cache.ts';
 import type { WrapStore } from './wrap-store.ts';
 
-export interface AccountHandlerDeps extends CredentialProofDeps {
+export interface AccountHandlerDeps extends CredentialProofDeps, AdmissionDeps {
   services: Pick<
     NodeServices,
     'account' | 'hardenings' | 'recoveredAccount' | 'signHost' | 'chainId' | 'nodeId'
@@ -72,8 +73,9 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       const isRemoved = wraps.remove(accountOf(call.actor).id, fromHex(call.body.lookup));
       return isRemoved ? replyEmpty('way-in-removed') : { kind: 'none' };
     },
-    'POST /unlock': ({ body }) => {
-      const lookup = fromHex(body.lookup);
+    'POST /unlock': async (call) => {
+      const lookup = fromHex(call.body.lookup);
+      await admitOwner(deps, lookup, call);
       const { box, isKnown } = wraps.find(lookup);
       // Only hardened wraps get `isFormer`: clients of release 0.1.0 never ask for one, and would reject the field.
       const found = {
@@ -89,6 +91,19 @@ function wrapHandlers(deps: AccountHandlerDeps) {
       return replyJson({ person: person === undefined ? null : toHex(person) });
     },
   } satisfies Partial<RouteHandlers>;
+}
+
+/** Withholds a wrapped root until the provider has admitted its owner. Her own session shows that it has. */
+async function admitOwner(
+  deps: AccountHandlerDeps,
+  lookup: Uint8Array,
+  call: HandlerRequest<unknown>,
+): Promise<void> {
+  const id = deps.wraps.ownerOf(lookup);
+  const owner = id && deps.services.account(id);
+  const { actor } = call;
+  if (owner === undefined || (actor.kind === 'account' && equalBytes(actor.account.id, owner.id))) return;
+  await admit(deps, owner, call);
 }
 
 async function evaluatePassphrase(

@@ -213,6 +213,11 @@ export class WrapStore {
     return { box: encode({ version: 1, nonce, commitment, box: sealed }), isKnown: false };
   }
 
+  ownerOf(lookup: Uint8Array): Uint8Array | undefined {
+    const row = this.#get('SELECT person FROM wraps WHERE lookup = ?', this.#wrapOf(lookup));
+    return row && blob(row['person']);
+  }
+
   /** Whether this id belongs to a hardened copy of a wrap that was made with a passphrase alone. */
   isHardenedLegacyWrap(lookup: Uint8Array): boolean {
     const sql = `SELECT 1 FROM wraps WHERE lookup = (SELECT wrap FROM doors WHERE lookup = ?) AND ${IS_LEGACY}`;

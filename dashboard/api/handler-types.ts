@@ -23,6 +23,7 @@ export interface HandlerRequest<Body> {
   host: string;
   /** The account tag in the cookie of a browser that has signed in before (see `KnownBrowsers`). */
   browserTag: () => string | undefined;
+  openIdCookie: () => string | undefined;
   signal: AbortSignal;
 }
 

@@ -32,8 +32,10 @@ import {
 } from '#node/services';
 import { mailHandlers } from '../mail/handlers.ts';
 import type { MailNotifier } from '../mail/mail-notifier.ts';
+import { admit } from '../openid/admission.ts';
+import { openIdHandlers } from '../openid/handlers.ts';
 import { bindingOf, mayHoldSession } from '../security/authorize.ts';
-import { sessionCookie, SIGN_OUT_HEADERS } from '../security/sessions.ts';
+import { sessionCookie, SIGN_OUT_HEADERS, type Admission } from '../security/sessions.ts';
 import { HttpError } from './errors.ts';
 import {
   accountOf,
@@ -67,6 +69,7 @@ export function createHandlers(deps: HandlerDeps): RouteHandlers {
     ...accountHandlers(deps),
     ...consultHandlers(deps.services),
     ...mailHandlers(deps.notifier),
+    ...openIdHandlers(deps),
   };
 }
 
@@ -108,13 +111,13 @@ function networkHandlers({ services, certificateExpiresAtMs, openApi }: HandlerD
   } satisfies Partial<RouteHandlers>;
 }
 
-function sessionHandlers({ services, backend, browsers, challenges, sessions }: HandlerDeps) {
+function sessionHandlers({ services, backend, browsers, challenges, sessions, provider }: HandlerDeps) {
   return {
     'POST /session/challenge': ({ body }) => {
       const { challenge, expiresAtMs } = challenges.issue(fromHex(body.person));
       return replyJson({ challenge: toBase64Url(challenge), expiresAtMs });
     },
-    'POST /session': ({ body, client, agent, accept, token: presented }) => {
+    'POST /session': async ({ body, client, agent, accept, token: presented, openIdCookie }) => {
       const person = fromHex(body.person);
       const challenge = decodeBase64Field(body.challenge, 'challenge');
       const signature = decodeBase64Field(body.signature, 'signature', SIGNATURE_BYTES);
@@ -132,6 +135,11 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions }: 
       const isShutOut = account.state === 'suspended' && body.toObject !== true;
       if (isShutOut || !mayHoldSession(account))
         throw new ServiceError('forbidden', { state: account.state });
+      // Like a suspension, the provider must not be able to silence an objection.
+      const admission: Admission =
+        body.toObject === true && typeof account.login === 'string'
+          ? { toObject: true }
+          : await admit({ services, provider }, account, { client, openIdCookie });
       const tentative = account.state === 'pending';
       const opened = sessions.open(
         person,
@@ -139,6 +147,7 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions }: 
         tentative,
         summarizeUserAgent(agent),
         client === 'program',
+        admission,
       );
       if (opened === undefined) throw new HttpError('sessions-full', {}, { 'Retry-After': '60' });
       // The session that it came with is over: nobody goes on with a token from before the sign-in.

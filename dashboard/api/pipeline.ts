@@ -39,10 +39,13 @@ export interface PipelineDeps {
   registrations: RateLimiter;
   log: SecurityLog;
   browserTagOf(ctx: Context): string | undefined;
+  openIdCookieOf(ctx: Context): string | undefined;
 }
 
 /** Where somebody without a session tries secrets. */
 const SIGN_IN_ROUTES: ReadonlySet<string> = new Set([
+  '/openid/authorization',
+  '/openid/callback',
   '/session/challenge',
   '/unlock',
   '/unlock/evaluations',
@@ -84,6 +87,7 @@ export async function handleApiRequest(
         ip: caller.ip,
         host: ctx.get('Host').toLowerCase(),
         browserTag: () => deps.browserTagOf(ctx),
+        openIdCookie: () => deps.openIdCookieOf(ctx),
         signal,
       };
       return (handler as (call: HandlerRequest<unknown>) => HandlerResponse | Promise<HandlerResponse>)(call);

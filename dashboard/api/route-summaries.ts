@@ -20,6 +20,11 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'DELETE /sessions/:session': 'End one session of the account.',
   'DELETE /people/:person/sessions':
     'End all sessions of a person: one’s own, or as an administrator of their institution.',
+  'GET /openid': 'The institution’s OpenID provider, if any, and this browser’s sign-in there.',
+  'DELETE /openid': 'Make this browser forget its sign-in at the provider.',
+  'GET /openid/authorization': 'Begin a sign-in at the provider.',
+  'POST /openid/callback': 'Finish a sign-in at the provider. This opens no session.',
+  'GET /openid/refusals': 'Logins that the provider refuses; for the institution’s administrators.',
   'GET /wraps': 'The ways to sign in that the account has.',
   'POST /wraps': 'Add or replace a way to sign in; needs a signature.',
   'POST /wraps/removal': 'Remove a way to sign in; needs a signature.',

@@ -11,6 +11,7 @@ export type SecurityEventName =
   | 'signed-in'
   | 'sign-in-refused'
   | 'signed-out'
+  | 'openid-signed-in'
   | 'sessions-ended'
   | 'unlock-missed'
   | 'way-in-added'

@@ -11,6 +11,14 @@ export const SESSION_IDLE_MS = 15 * 60_000;
 export const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
 const FRESH_MS = 60_000;
 
+/** How a session passed the OpenID provider; empty if it did not have to. */
+export interface Admission {
+  /** The session ends when the provider refuses this login. */
+  readonly login?: string;
+  /** The session bypassed the provider, and has only the rights of a suspended account. */
+  readonly toObject?: true;
+}
+
 interface Session {
   /** Names the session to its owner; has nothing to do with the token. */
   id: string;
@@ -24,6 +32,7 @@ interface Session {
   tentative: boolean;
   /** Opened outside a browser. */
   isProgram: boolean;
+  admission: Admission;
   wrappingKey: WrappingKey;
 }
 
@@ -63,6 +72,7 @@ export class Sessions {
     tentative: boolean,
     agent: UserAgentSummary = UNKNOWN_AGENT,
     isProgram = false,
+    admission: Admission = {},
   ): { id: string; token: string; expiresAtMs: number } | undefined {
     const key = toHex(account);
     const own = this.#byAccount.get(key);
@@ -81,6 +91,7 @@ export class Sessions {
       usedAtMs: nowMs,
       tentative,
       isProgram,
+      admission,
       wrappingKey: new WrappingKey(this.#backend, this.#clock),
     });
     const sessions = this.#byAccount.get(key) ?? new Set<string>();
@@ -89,7 +100,7 @@ export class Sessions {
   }
 
   /** The account, the key that opened it (both lowercase hex) and the id of a live session, whose idle time starts anew. */
-  use(token: string): Pick<Session, 'account' | 'binding' | 'id'> | undefined {
+  use(token: string): Pick<Session, 'account' | 'admission' | 'binding' | 'id'> | undefined {
     const hash = hashOf(token);
     const session = hash === undefined ? undefined : this.#byHash.get(hash);
     if (hash === undefined || session === undefined) return undefined;
@@ -171,10 +182,17 @@ export class Sessions {
   }
 
   /** Ends the sessions of accounts (lowercase hex) that may hold none any more, under the key that opened them. */
-  endUnless(mayHoldSession: (account: string, binding: string) => boolean): void {
+  endUnless(mayHoldSession: (account: string, binding: string, admission: Admission) => boolean): void {
     for (const [hash, session] of this.#byHash) {
-      if (!mayHoldSession(session.account, session.binding)) this.#remove(hash, session, true);
+      if (!mayHoldSession(session.account, session.binding, session.admission))
+        this.#remove(hash, session, true);
     }
+  }
+
+  /** The OpenID logins that have a live session. */
+  logins(): Set<string> {
+    const live = [...this.#byHash.values()].filter((session) => !this.#hasEnded(session));
+    return new Set(live.flatMap(({ admission }) => admission.login ?? []));
   }
 
   endAll(): void {

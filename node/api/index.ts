@@ -21,6 +21,7 @@ export * from './schemas/fields.ts';
 export * from './schemas/ledger.ts';
 export * from './schemas/mail.ts';
 export * from './schemas/older-clients.ts';
+export * from './schemas/openid.ts';
 export * from './schemas/record-log.ts';
 export * from './schemas/records.ts';
 export * from './schemas/sessions.ts';

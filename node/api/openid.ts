@@ -8,6 +8,9 @@ const PROVIDER_TIMEOUT_SECONDS = 10;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
 
+/** The path of a node's redirect URI. */
+export const PAGES_CALLBACK_PATH = '/sign-in/callback';
+
 export interface RelyingPartyInit {
   readonly issuer: string;
   readonly clientId: string;
@@ -90,6 +93,11 @@ export class RelyingParty {
     const subject = tokens.claims()?.sub ?? '';
     const claims = await readClaims(configuration, tokens, subject);
     return this.resume({ subject, claims, refreshToken: tokens.refresh_token });
+  }
+
+  /** Checks that the provider answers now, bypassing the cached discovery document. */
+  async probe(): Promise<void> {
+    await new RelyingParty(this.#init).#discover();
   }
 
   /** Continues a session that the caller stored. */

@@ -40,6 +40,17 @@ export const ROUTES = [
   { method: 'DELETE', path: '/sessions/:session', access: 'session', response: 'none' },
   /** Ends all sessions of a person at this node: one's own, or as an administrator of her institution. */
   { method: 'DELETE', path: '/people/:person/sessions', access: 'active', response: 'none' },
+  { method: 'GET', path: '/openid', access: 'public', response: 'openIdStatusSchema' },
+  { method: 'DELETE', path: '/openid', access: 'public', response: 'none' },
+  { method: 'GET', path: '/openid/authorization', access: 'public', response: 'openIdRedirectSchema' },
+  {
+    method: 'POST',
+    path: '/openid/callback',
+    access: 'public',
+    request: 'openIdCallbackRequestSchema',
+    response: 'none',
+  },
+  { method: 'GET', path: '/openid/refusals', access: 'active', response: 'openIdRefusalsSchema' },
   { method: 'GET', path: '/wraps', access: 'session', response: 'wrapsSchema' },
   { method: 'POST', path: '/wraps', access: 'session', request: 'wrapRequestSchema', response: 'none' },
   /** The id fetches the sealed root, so it stands in the body: what is in a path lies in the logs of proxies. */

@@ -3,12 +3,16 @@ import { equalBytes, linkOfDigest, toHex, type CID } from '#crypto';
 import {
   attachmentsOf,
   CONSORTIUM,
+  LINKABLE_ROLES,
   readCount,
   readItem,
+  readLogin,
   readNonce,
   readPerson,
   readProposal,
   readsOf,
+  RULES,
+  rulesAt,
   type DecodedTransaction,
   type Refusal,
 } from '#consensus/ledger';
@@ -137,7 +141,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
         signal,
       );
     },
-    account: (id) => accountOf(get, id),
+    account: (id) => accountOf(get, id, application.head().height),
     recoveredAccount: (keys) => recovered.find(keys),
     ...storeCalls(init),
     refusals: (reader) => init.proxy.refusals(reader),
@@ -351,9 +355,13 @@ function refused({ backfill }: NodeServicesInit, refusal: Refusal): ServiceError
 function accountOf(
   get: (key: Uint8Array) => Uint8Array | undefined,
   id: Uint8Array,
+  height: number,
 ): LedgerAccount | undefined {
   const person = readPerson(get, id);
   if (person === undefined) return undefined;
+  const isLinkable =
+    LINKABLE_ROLES.some((role) => role === person.role) && rulesAt(get, height + 1) >= RULES.logins;
+  const login = isLinkable ? readLogin(get, id) : undefined;
   return {
     id: person.id,
     kind: person.role === 'device' ? 'device' : 'person',
@@ -361,5 +369,6 @@ function accountOf(
     state: person.status,
     home: person.home,
     signPublicKey: person.keys.sign,
+    ...(isLinkable && { login: login === undefined ? null : toHex(login) }),
   };
 }

@@ -8,6 +8,11 @@ export const HTTP_ERROR_CODES = [
   'method-refused',
   'sessions-full',
   'streams-full',
+  'provider-required',
+  'provider-refused',
+  'provider-elsewhere',
+  'provider-unavailable',
+  'provider-sign-in-failed',
   'wrap-refused',
 ] as const;
 export type HttpErrorCode = (typeof HTTP_ERROR_CODES)[number];
@@ -180,6 +185,40 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
     message: 'Too many live views are open on this node.',
     safe: 'Views that are open go on, and every other address answers as before.',
     action: 'Close a live view, or ask /api/v1/status now and then.',
+  },
+  'provider-required': {
+    status: 403,
+    message: 'This account needs your institution’s staff sign-in first.',
+    safe: 'Your account and its records are unchanged.',
+    action:
+      'Use the staff sign-in on the start page with your own user name, then unlock the account. A program needs an account of its own.',
+  },
+  'provider-refused': {
+    status: 403,
+    message: 'Your staff sign-in has expired or been disabled.',
+    safe: 'Your account and its records are unchanged.',
+    action: 'Use the staff sign-in again. If it refuses you, contact your IT service desk.',
+  },
+  'provider-elsewhere': {
+    status: 403,
+    message: 'This account is linked to a staff sign-in that this site does not offer.',
+    safe: 'Your account and its records are unchanged.',
+    action:
+      'Sign in at your own institution’s address. If you cannot, ask its administrator to unlink your account.',
+  },
+  'provider-unavailable': {
+    status: 403,
+    message: 'The staff sign-in is not working at the moment.',
+    safe: 'Your account and its records are unchanged.',
+    action:
+      'If you used it recently, your passkey or passphrase is enough for now. If that fails and you cannot wait, ask an administrator to unlink your account.',
+  },
+  'provider-sign-in-failed': {
+    status: 403,
+    message: 'The staff sign-in was not completed.',
+    safe: 'Your account and its records are unchanged.',
+    action:
+      'Start again, and finish in the same browser within 10 minutes. If it fails again, contact your IT service desk.',
   },
   'wrap-refused': {
     status: 409,

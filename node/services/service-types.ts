@@ -173,6 +173,8 @@ export interface LedgerAccount {
   state: 'pending' | 'active' | 'refused' | 'suspended' | 'revoked';
   home: Uint8Array;
   signPublicKey: Uint8Array;
+  /** The linked OpenID login in hex; null if there is none yet, and absent if the account cannot be linked. */
+  login?: string | null;
 }
 
 export interface CollectedConversions {

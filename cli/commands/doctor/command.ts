@@ -3,6 +3,7 @@ import { CONFIG_OPTION, EXIT, JSON_OPTION, jsonLine, type Command, type ExitCode
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnoseMembership } from './membership.ts';
+import { diagnoseOpenId } from './openid.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
 import { diagnoseStorage } from './storage.ts';
@@ -19,7 +20,7 @@ export const doctorCommand: Command = {
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
 Checks files, permissions, disk space, damage found, backups,
-ports, dashboard addresses, the other members, the clock, the release and the ledger
+ports, dashboard addresses, the OpenID provider, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
 
@@ -44,6 +45,7 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
     status === undefined ? [] : diagnoseDashboard(config, status.node),
     status && genesis && self !== undefined ? diagnoseMembership(config, genesis, backend) : [],
     diagnosePeers(config, genesis, self, status),
+    diagnoseOpenId(config, status?.rules?.inForce),
   ]);
   return [
     ...diagnostics,

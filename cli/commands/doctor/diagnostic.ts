@@ -16,6 +16,7 @@ export interface Diagnostic {
     | 'shares'
     | 'pages'
     | 'tls'
+    | 'openid'
     | 'member'
     | 'admins'
     | 'clock'

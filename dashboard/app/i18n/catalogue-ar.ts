@@ -11,6 +11,7 @@ import errors from './ar/errors.json' with { type: 'json' };
 import messaging from './ar/messaging.json' with { type: 'json' };
 import movesAndGuardians from './ar/moves-and-guardians.json' with { type: 'json' };
 import network from './ar/network.json' with { type: 'json' };
+import openid from './ar/openid.json' with { type: 'json' };
 import patientAdd from './ar/patient-add.json' with { type: 'json' };
 import patientHome from './ar/patient-home.json' with { type: 'json' };
 import patientImport from './ar/patient-import.json' with { type: 'json' };
@@ -43,6 +44,7 @@ export const arabicCatalogue: Catalogue = {
   ...messaging,
   ...movesAndGuardians,
   ...network,
+  ...openid,
   ...patientAdd,
   ...patientHome,
   ...patientImport,

@@ -12,6 +12,7 @@ import errors from './en/errors.json' with { type: 'json' };
 import messaging from './en/messaging.json' with { type: 'json' };
 import movesAndGuardians from './en/moves-and-guardians.json' with { type: 'json' };
 import network from './en/network.json' with { type: 'json' };
+import openid from './en/openid.json' with { type: 'json' };
 import patientAdd from './en/patient-add.json' with { type: 'json' };
 import patientHome from './en/patient-home.json' with { type: 'json' };
 import patientImport from './en/patient-import.json' with { type: 'json' };
@@ -45,6 +46,7 @@ export const englishCatalogue = {
   ...messaging,
   ...movesAndGuardians,
   ...network,
+  ...openid,
   ...patientAdd,
   ...patientHome,
   ...patientImport,

@@ -112,6 +112,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
         page('/administrator/moves', 'administrator.moves.menu'),
         page('/administrator/guardians', 'administrator.guardians.menu'),
         page('/administrator/recovery', 'administrator.recovery.menu'),
+        page('/administrator/sign-in', 'openid.title'),
       ],
     },
     single('/administrator/emergencies', 'administrator.emergencies.menu', 'emergency'),

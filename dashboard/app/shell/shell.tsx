@@ -1,4 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks';
+import { LinkDialog } from '../pages/openid/link-dialog.tsx';
 import { RouterView } from '../router/router-view.tsx';
 import { networkStatus, reconnectNetworkEvents, watchNetwork } from '../state/network.ts';
 import { session } from '../state/session.ts';
@@ -107,6 +108,7 @@ export function Shell() {
       </div>
       {isLocked ? <LockScreen reason={now.reason} /> : null}
       <KeepDraftsDialog />
+      {isActive && role !== 'patient' ? <LinkDialog key={person} account={now.person.name} /> : null}
     </>
   );
 }

@@ -3,6 +3,7 @@ import { navigate } from '../router/location.ts';
 import { call } from '../worker/rpc/call.ts';
 import type { UnsentDrafts } from '../worker/browser-store/drafts.ts';
 import { lastEventAtMs } from './network.ts';
+import { forgetProviderSignIn } from './openid.ts';
 import { session } from './session.ts';
 
 /** The account as the worker wrapped it for the next page: it opens only with a key that the node forgets. */
@@ -52,6 +53,7 @@ export function watchSessionEnd(): void {
 
 async function endInThisTab(kind: SessionEnd['kind']): Promise<UnsentDrafts | undefined> {
   const now = session.value;
+  if (kind !== 'lock') forgetProviderSignIn();
   if (now.kind === 'signed-out') return undefined;
   if (kind === 'switch') {
     if (now.kind !== 'returning') session.value = { kind: 'locked', name: '', reason: 'switch' };

@@ -7,6 +7,7 @@ import type { WorkerContext } from './rpc/context.ts';
 import { doctorCalls } from './doctor/calls.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
+import { loginCalls } from './logins.ts';
 import { patientCalls } from './patient/calls.ts';
 import { phoneCalls } from './phones.ts';
 import { recordCalls } from './record/calls.ts';
@@ -19,6 +20,7 @@ const calls = {
   ...alertCalls,
   ...draftCalls,
   ...entryCalls,
+  ...loginCalls,
   ...messagingCalls,
   ...recordCalls,
   ...patientCalls,

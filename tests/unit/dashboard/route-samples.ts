@@ -37,6 +37,7 @@ const BODIES: Record<string, unknown> = {
   '/advice/read': { grant: hexOf('grant') },
   '/mail': { address: 'maria@mail.example', topics: ['emergency'], language: 'en' },
   '/mail/confirmation': { code: '123456' },
+  '/openid/callback': { query: '?code=a&state=b' },
   '/unlock': { lookup: hexOf('lookup') },
   '/unlock/recovered': { keys: hexOf('keys') },
   '/unlock/evaluations': { blinded: hexOf('blinded'), isNew: false },
@@ -66,9 +67,10 @@ export function holdSampleBlock(services: FakeServices): void {
 /** Routes that answer at once; a live view has no end and is tested by itself. */
 export const FINITE_ROUTES = ROUTES.filter(({ path }) => path !== '/events');
 
-/** Answers 404 here: mail-notifier.slow.test.ts has a mail server. */
-export const wantsMailServer = ({ method, path }: Route): boolean =>
-  method === 'POST' && path.startsWith('/mail');
+/** Answers 404 without a mail server or an OpenID provider. Their own tests start one. */
+export const needsOtherServer = ({ method, path }: Route): boolean =>
+  (method === 'POST' && path.startsWith('/mail')) ||
+  ['/openid/authorization', '/openid/callback'].includes(path);
 
 export function titleOf(route: Route): string {
   return `${route.method} ${route.path}`;

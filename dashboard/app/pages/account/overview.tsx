@@ -2,6 +2,7 @@ import { CopyCode, Link, Literal, PageLayout, Panel, SummaryList, Tag } from '..
 import { session } from '../../state/session.ts';
 import { LanguageSwitcher } from '../../shell/language-switcher.tsx';
 import { t } from '../../i18n/translate.ts';
+import { LinkedNotice } from '../openid/linked-notice.tsx';
 import { LinkCards } from '../common/link-cards.tsx';
 import { useCredentials } from './use-credentials.ts';
 import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
@@ -29,6 +30,7 @@ export function Page() {
   const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind).length;
   return (
     <PageLayout title={t('account.title')} lead={t('account.lead')} isWide>
+      <LinkedNotice />
       <div class="grid is-halves">
         <div class="stack">
           <Panel title={t('administrator.person.details')} icon="account">

@@ -20,6 +20,7 @@ import { useAction } from '../../state/use-action.ts';
 import { call } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { LinkedNotice } from '../openid/linked-notice.tsx';
 import { useCredentials } from './use-credentials.ts';
 import { Reauthenticate } from './reauthenticate.tsx';
 import { createPasskey, supportsPasskeys } from './webauthn.ts';
@@ -35,6 +36,7 @@ export function Page() {
   const [adding, setAdding] = useState<'no' | 'asked' | 'confirmed'>('no');
   return (
     <PageLayout title={t('account.passkeys.title')} lead={t('account.passkeys.lead')}>
+      <LinkedNotice />
       <CallResult state={wraps}>
         {(all) => (
           <PasskeyTable

@@ -4,6 +4,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { RefusedLoginsNotice } from '../openid/refused-notice.tsx';
 import type { ComponentChildren } from 'preact';
 import { numberText } from '../../i18n/format.ts';
 
@@ -36,7 +37,10 @@ export function Page() {
             0;
           return (
             <>
-              {isQuiet ? <Notice tone="good" {...titleAndText('administrator.home.quiet')} /> : null}
+              <RefusedLoginsNotice count={now.refusedLogins} />
+              {isQuiet && now.refusedLogins === 0 ? (
+                <Notice tone="good" {...titleAndText('administrator.home.quiet')} />
+              ) : null}
               <StatTiles
                 tiles={[
                   {

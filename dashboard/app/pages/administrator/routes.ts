@@ -19,6 +19,7 @@ export const administratorRoutes: PageRoute[] = [
   page('/teams/new', 'team.create', () => import('../team/settings.tsx')),
   page('/teams/:team', 'team.name', () => import('../team/settings.tsx')),
   page('/recovery', 'administrator.recovery.title', () => import('./recovery.tsx')),
+  page('/sign-in', 'openid.title', () => import('../openid/staff-logins.tsx')),
   page('/emergencies', 'administrator.emergencies.title', () => import('./emergencies.tsx')),
   page('/proposals', 'proposals.title', () => import('./proposals.tsx')),
   page('/backups', 'administrator.backups.title', () => import('./backups.tsx')),

@@ -15,6 +15,7 @@ import { call, startWorker } from '../../worker/rpc/call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { supportsPasskeys, usePasskey } from '../account/webauthn.ts';
+import { ProviderSignIn } from '../openid/provider-sign-in.tsx';
 import { PasskeyTrouble } from './passkey-trouble.tsx';
 
 export type UnlockFormResult = OutputOf<'account.unlock'>;
@@ -59,6 +60,10 @@ export function UnlockForm(props: UnlockFormProps) {
   useEffect(() => void call('outbox.count', undefined).then(setWaiting, () => undefined), []);
   return (
     <Form onSubmit={submit} problems={problems}>
+      <ProviderSignIn
+        unlockError={unlock.error}
+        onPasskey={supportsPasskeys() ? () => void byPasskey() : undefined}
+      />
       {props.account === undefined ? (
         <TextField
           name="account-name"

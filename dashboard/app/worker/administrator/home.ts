@@ -3,6 +3,7 @@ import { PERSON_ROLES } from '#consensus/ledger';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
 import { countPendingActs } from '../team/pending-acts.ts';
+import { countRefusedLogins } from '../logins.ts';
 import { ownInstitution } from './people.ts';
 import { peopleAt } from './person-rows.ts';
 import { hasVoted } from './proposals.ts';
@@ -23,6 +24,7 @@ export interface AdministratorHome {
   /** Active people by role. */
   active: Readonly<Record<string, number>>;
   suspended: number;
+  refusedLogins: number;
 }
 
 export async function getAdministratorHome(context: WorkerContext): Promise<AdministratorHome> {
@@ -54,5 +56,6 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
     olderEmergencies: emergencies.older,
     active: Object.fromEntries(active),
     suspended: ours.filter(({ status }) => status === 'suspended').length,
+    refusedLogins: await countRefusedLogins(context, ours),
   };
 }

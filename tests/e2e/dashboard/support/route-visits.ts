@@ -66,6 +66,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
   return new Map<string, RouteVisit>([
     ...by(null, '/', '/register/patient', '/register/professional', '/application', '/recover'),
     ...by(null, '/recover/code', '/replace-keys', '/recover/clinic', '/verify', '/about', '/network'),
+    ...by(null, '/sign-in/callback'),
     ...by(
       PATIENT,
       '/account',
@@ -132,6 +133,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(TEAM_ADMINISTRATOR, '/administrator/teams', '/administrator/teams/new'),
     ['/administrator/teams/:team', { who: TEAM_ADMINISTRATOR, path: found.team }],
     ...by(ADMINISTRATOR, '/administrator/backups', '/administrator/moves', '/administrator/guardians'),
+    ...by(ADMINISTRATOR, '/administrator/sign-in'),
     ['/administrator/moves/:id', { who: ADMINISTRATOR, path: `/administrator/moves/${id(GUARDIAN)}` }],
     [
       '/administrator/approvals/:id',

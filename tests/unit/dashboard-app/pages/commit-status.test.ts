@@ -65,6 +65,8 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'entry.strike': ['pages/record/record-actions.tsx', 'agreed'],
   'doctor.add-note': ['pages/doctor/add-note.tsx', 'stored'],
   'phone.set': ['pages/account/work-phone.tsx', 'agreed'],
+  'login.link': ['pages/openid/linked-notice.tsx', 'node:openid.linked'],
+  'login.unlink': ['pages/openid/staff-logins.tsx', 'agreed'],
   'alerts.set-limits': ['pages/alerts/limits.tsx', 'agreed'],
   'alerts.set-emails': ['pages/alerts/alert-emails.tsx', 'list'],
   'alerts.acknowledge': ['pages/alerts/acknowledge-button.tsx', 'list'],

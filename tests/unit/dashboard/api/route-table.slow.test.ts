@@ -3,7 +3,7 @@ import { errorSchema, ROUTES } from '#client/sdk';
 import { ERROR_TEXTS } from '#node/services';
 import { hexOf, personOf } from '../fake-services.ts';
 import { startTestDashboard, transactionOf, type TestDashboard, type TestResponse } from '../harness.ts';
-import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, wantsMailServer } from '../route-samples.ts';
+import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, needsOtherServer } from '../route-samples.ts';
 
 const maria = personOf('maria');
 let served: TestDashboard;
@@ -150,21 +150,25 @@ describe.each(MATRIX_ROUTES.map((route) => ({ route, title: titleOf(route), acce
   ({ route, access }) => {
     beforeEach(openSession);
 
+    function expectAnswer(reply: TestResponse, expected: 'in' | number): void {
+      if (expected === 'in' && needsOtherServer(route)) expect(codeOf(reply)).toBe('not-found');
+      else expectAccess(reply, expected);
+    }
+
     it('lets a stranger in or keeps him out', async () => {
-      expectAccess(await served.ask(sampleOf(route)), MATRIX[access].stranger);
+      expectAnswer(await served.ask(sampleOf(route)), MATRIX[access].stranger);
     });
 
     it.each(STATES)('lets an account that is %s in or keeps it out', async (state) => {
       served.services.addAccount(maria, state);
       const reply = await served.ask({ ...sampleOf(route), token });
-      if (MATRIX[access][state] === 'in' && wantsMailServer(route)) expect(codeOf(reply)).toBe('not-found');
-      else expectAccess(reply, MATRIX[access][state]);
+      expectAnswer(reply, MATRIX[access][state]);
     });
 
     it('takes a token of somebody else’s making for none', async () => {
       const other = `${token.startsWith('A') ? 'B' : 'A'}${token.slice(1)}`;
       const reply = await served.ask({ ...sampleOf(route), token: other });
-      expectAccess(reply, MATRIX[access].stranger);
+      expectAnswer(reply, MATRIX[access].stranger);
     });
   },
 );

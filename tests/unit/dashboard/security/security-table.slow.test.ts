@@ -6,7 +6,7 @@ import { ensureBuilt } from '../../../../dashboard/build.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../../../dashboard/security/sessions.ts';
 import { personOf } from '../fake-services.ts';
 import { startTestDashboard, type TestDashboard, type TestRequest, type TestResponse } from '../harness.ts';
-import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, wantsMailServer } from '../route-samples.ts';
+import { FINITE_ROUTES, holdSampleBlock, sampleOf, titleOf, needsOtherServer } from '../route-samples.ts';
 
 const maria = personOf('maria');
 const bob = personOf('bob');
@@ -173,7 +173,7 @@ describe('the framing and cache columns, over every route and every page', () =>
   });
 
   it('allow it for no good answer of the API', async () => {
-    const answered = ASKED.filter((route) => !wantsMailServer(route));
+    const answered = ASKED.filter((route) => !needsOtherServer(route));
     for (const route of answered.toSorted((a) => (a.method === 'DELETE' ? 1 : -1))) {
       const token = await served.signIn(maria);
       const reply = await served.ask({ ...sampleOf(route), token });

@@ -90,6 +90,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['administrator 0 0', 'administrator.people', { role: '', ...PAGE }, 20, 100],
   ['administrator 0 0', 'administrator.person', { id: '$olga' }, 30, 120],
   ['administrator 0 0', 'administrator.doctors', NONE, 20, 80],
+  ['administrator 0 0', 'login.list', NONE, 20, 100],
   ['administrator 0 0', 'administrator.recoveries', NONE, 20, 70],
   ['administrator 0 0', 'administrator.guardianships', NONE, 20, 80],
   ['administrator 0 0', 'administrator.proposals', NONE, 20, 80],
@@ -192,7 +193,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
-    outbox phone.set entry.add entry.cancel-appointment contact.mark-read
+    outbox phone.set login.link login.unlink entry.add entry.cancel-appointment contact.mark-read
     contact.send-advice patient.add-document patient.pause-upload patient.discard-upload patient.undo-import patient.import
     patient.refuse patient.accept-doctor patient.decline-guardian patient.seal-guardians patient.end-ward patient.move
     patient.stay patient.unseal-code patient.unseal-deposit patient.start-anew patient.emergency-in patient.emergency-review

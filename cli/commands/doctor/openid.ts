@@ -1,0 +1,66 @@
+import { statSync } from 'node:fs';
+import { RULES } from '#consensus/ledger';
+import { OpenIdError, PAGES_CALLBACK_PATH, RelyingParty } from '#node/api/openid.ts';
+import { readClientSecret } from '#node/client-secret.ts';
+import type { Config } from '#node/config';
+import { diagnosticFromError, okDiagnostic, type Diagnostic } from './diagnostic.ts';
+
+/** @param rules the version of the ledger rules in force, if the node is running */
+export async function diagnoseOpenId({ openid, api, name }: Config, rules?: number): Promise<Diagnostic[]> {
+  if (openid === undefined) return [];
+  const { issuer, clientSecretFile } = openid;
+  let party: RelyingParty;
+  try {
+    party = new RelyingParty({ ...openid, clientSecret: readClientSecret(clientSecretFile) });
+  } catch (error) {
+    return [diagnosticFromError('config', error)];
+  }
+  const origin = api.publicOrigin ?? `http://${name}.localhost:${api.port}`;
+  const diagnostics = [await diagnoseProvider(party, issuer, `${origin}${PAGES_CALLBACK_PATH}`)];
+  if (process.platform !== 'win32' && (statSync(clientSecretFile).mode & 0o006) !== 0)
+    diagnostics.push({
+      part: 'openid',
+      state: 'warning',
+      text: 'other users of this machine have access to the client secret',
+      mend: `Run "chmod 600 ${clientSecretFile}".`,
+    });
+  if (rules !== undefined && rules < RULES.logins)
+    diagnostics.push({
+      part: 'openid',
+      state: 'failed',
+      text: `the provider locks nobody out before version ${RULES.logins} of the ledger rules`,
+      mend: 'Propose the rules with "phr member adopt".',
+    });
+  return diagnostics;
+}
+
+/** Tests the credentials with a made-up refresh token: only an authenticated client is told `invalid_grant`. */
+async function diagnoseProvider(
+  party: RelyingParty,
+  issuer: string,
+  redirectUri: string,
+): Promise<Diagnostic> {
+  let problem = {
+    text: `${issuer} gives no valid discovery document`,
+    mend: 'Check openid.issuer, the connection and the provider’s certificate.',
+  };
+  try {
+    await party.probe();
+    problem = {
+      text: `${issuer} does not accept this client`,
+      mend: 'Check openid.clientId and the secret, and allow the client to use refresh tokens.',
+    };
+    await party.resume({ subject: '', refreshToken: 'phr-doctor' }).recheck();
+  } catch (error) {
+    if (!(error instanceof OpenIdError)) throw error;
+    if (error.code === 'unreachable')
+      return {
+        part: 'openid',
+        state: 'failed',
+        text: `${problem.text} (${error.reason})`,
+        safe: 'The node treats this as an outage: open sessions continue.',
+        mend: problem.mend,
+      };
+  }
+  return okDiagnostic('openid', `${issuer} accepts this client; its redirect URI must be ${redirectUri}`);
+}

@@ -1,0 +1,10 @@
+import { Notice } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { openIdStatus } from '../../state/openid.ts';
+
+/** Tells the owner of a linked account that her credentials work only after the provider's sign-in. */
+export function LinkedNotice() {
+  const { provider, isLinked } = openIdStatus.value;
+  if (provider === null || isLinked !== true) return null;
+  return <Notice tone="good" text={t('openid.linked', { name: provider.name })} />;
+}

@@ -1,0 +1,58 @@
+import {
+  CryptoError,
+  fromBase64Url,
+  openAccountBox,
+  sealAccountBox,
+  toBase64Url,
+  utf8,
+  type AccountSecrets,
+  type Backend,
+} from '#crypto';
+import type { PendingSignIn } from '#node/api/openid.ts';
+import type { Clock } from '#node/services';
+import { SESSION_ABSOLUTE_MS } from '../security/sessions.ts';
+
+export const OPENID_COOKIE = '__Host-phr-openid';
+const ATTRIBUTES = 'Path=/; Secure; HttpOnly; SameSite=Strict';
+export const CLEARED_OPENID_COOKIE = `${OPENID_COOKIE}=; Max-Age=0; ${ATTRIBUTES}`;
+
+const LIFETIME_MS = { pending: 10 * 60_000, 'signed-in': SESSION_ABSOLUTE_MS };
+const CONTENT_BYTES_MAX = 2048;
+
+type Content =
+  | { kind: 'pending'; pending: PendingSignIn }
+  | { kind: 'signed-in'; login: string; name: string };
+
+/**
+ * A browser's sign-in at the provider, first pending and then complete, in an encrypted cookie. Strangers can start
+ * sign-ins, so the node keeps no table of them. Like sessions, the cookies end when the node restarts.
+ */
+export class OpenIdCookies {
+  readonly #secrets: AccountSecrets;
+  readonly #clock: Pick<Clock, 'now'>;
+
+  constructor(backend: Backend, clock: Pick<Clock, 'now'>) {
+    this.#secrets = { lookup: backend.random(32), key: backend.random(32) };
+    this.#clock = clock;
+  }
+
+  /** Returns a `Set-Cookie` header. */
+  issue(content: Content): string {
+    const bytes = utf8(JSON.stringify({ ...content, atMs: this.#clock.now() }));
+    const value = toBase64Url(sealAccountBox(this.#secrets, bytes, CONTENT_BYTES_MAX));
+    return `${OPENID_COOKIE}=${value}; ${ATTRIBUTES}`;
+  }
+
+  /** Undefined for a cookie that is missing, altered or expired. */
+  read(value: string | undefined): (Content & { atMs: number }) | undefined {
+    if (value === undefined) return undefined;
+    try {
+      const bytes = openAccountBox(this.#secrets, fromBase64Url(value), CONTENT_BYTES_MAX);
+      const content = JSON.parse(new TextDecoder().decode(bytes)) as Content & { atMs: number };
+      return this.#clock.now() - content.atMs < LIFETIME_MS[content.kind] ? content : undefined;
+    } catch (error) {
+      if (error instanceof CryptoError) return undefined;
+      throw error;
+    }
+  }
+}

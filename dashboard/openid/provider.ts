@@ -1,0 +1,102 @@
+import { dirname, join } from 'node:path';
+import { sha256, toHex, utf8 } from '#crypto';
+import { OpenIdError, PAGES_CALLBACK_PATH, RelyingParty, type ProviderSession } from '#node/api/openid.ts';
+import { HttpError } from '../api/errors.ts';
+import type { DashboardOptions, OpenIdOptions } from '../options.ts';
+import { SESSION_ABSOLUTE_MS, type Sessions } from '../security/sessions.ts';
+import { OpenIdCookies } from './cookie.ts';
+import { LoginMonitor } from './login-monitor.ts';
+import { LoginStore } from './login-store.ts';
+
+const HOUR_MS = 3_600_000;
+const NAME_LENGTH_MAX = 120;
+
+/** The institution's OpenID provider, at which browsers sign in. Its tokens never leave the node. */
+export class OpenIdProvider {
+  readonly options: OpenIdOptions;
+  readonly monitor: LoginMonitor;
+  readonly #node: DashboardOptions;
+  readonly #party: RelyingParty;
+  readonly #cookies: OpenIdCookies;
+
+  constructor(options: OpenIdOptions, node: DashboardOptions, sessions: Sessions) {
+    const { accountsFile, services, backend, clock, logger } = node;
+    // A file of its own keeps the tokens out of backups.
+    const file = accountsFile === undefined ? ':memory:' : join(dirname(accountsFile), 'openid.sqlite');
+    this.options = options;
+    this.#node = node;
+    this.#party = new RelyingParty(options);
+    this.#cookies = new OpenIdCookies(backend, clock);
+    this.monitor = new LoginMonitor({
+      party: this.#party,
+      store: new LoginStore(file, services.selfSealer),
+      retentionMs: Math.max(SESSION_ABSOLUTE_MS, options.outageHours * HOUR_MS),
+      sessions,
+      clock,
+      logger,
+    });
+  }
+
+  /** @param host one of the names under which this node answers */
+  async begin(host: string): Promise<{ url: string; cookie: string }> {
+    if (!(await this.monitor.isReachable())) throw new HttpError('provider-unavailable');
+    const scheme = this.#node.publicOrigin === `https://${host}` ? 'https' : 'http';
+    // On a shared computer, the provider's own session may be the previous user's.
+    const { url, pending } = await this.#party
+      .begin(`${scheme}://${host}${PAGES_CALLBACK_PATH}`, { prompt: 'login' })
+      .catch((error: unknown) => this.#fail(error));
+    return { url, cookie: this.#cookies.issue({ kind: 'pending', pending }) };
+  }
+
+  /** Completes the sign-in that this browser began, and returns its new cookie. */
+  async finish(cookie: string | undefined, query: URLSearchParams): Promise<string> {
+    const begun = this.#cookies.read(cookie);
+    if (begun?.kind !== 'pending' || begun.pending.state !== query.get('state'))
+      throw new HttpError('provider-sign-in-failed', { reason: 'not_started_here' });
+    const session = await this.#party
+      .finish(begun.pending, query)
+      .catch((error: unknown) => this.#fail(error));
+    // Without a refresh token, the node would never learn that the user was disabled.
+    if (session.refreshToken === undefined) this.#fail(new OpenIdError('refused', 'no_refresh_token'));
+    const login = this.#loginOf(session.subject);
+    this.monitor.signedIn(login, session);
+    return this.#cookies.issue({ kind: 'signed-in', login, name: displayName(session) });
+  }
+
+  /** The user who signed in with this cookie, unless the provider has refused her since. */
+  userOf(cookie: string | undefined): { login: string; name: string } | undefined {
+    const user = this.#cookies.read(cookie);
+    if (user?.kind !== 'signed-in') return undefined;
+    return user.atMs > (this.monitor.find(user.login)?.refusedAtMs ?? Infinity) ? user : undefined;
+  }
+
+  /** Whether the login's latest sign-in is recent enough to count during an outage. */
+  isRecent(login: string): boolean {
+    const { signedInAtMs = -Infinity } = this.monitor.find(login) ?? {};
+    return this.#node.clock.now() - signedInAtMs < this.options.outageHours * HOUR_MS;
+  }
+
+  /** Links on the ledger hold this hash, so its input must never change. */
+  #loginOf(subject: string): string {
+    const parts = [
+      'openid-login',
+      toHex(this.#node.services.chainId),
+      new URL(this.options.issuer).href,
+      subject,
+    ];
+    return toHex(sha256(utf8(JSON.stringify(parts))));
+  }
+
+  #fail(error: unknown): never {
+    if (!(error instanceof OpenIdError)) throw error;
+    const { code, reason } = error;
+    throw new HttpError(code === 'refused' ? 'provider-sign-in-failed' : 'provider-unavailable', { reason });
+  }
+}
+
+function displayName({ claims, subject }: ProviderSession): string {
+  const [name = subject, username] = [claims['name'], claims['preferred_username']].filter(
+    (claim): claim is string => typeof claim === 'string' && claim !== '',
+  );
+  return (username === undefined ? name : `${name} (${username})`).slice(0, NAME_LENGTH_MAX);
+}

@@ -1,0 +1,28 @@
+import * as z from 'zod/mini';
+import { hex32, integer } from './fields.ts';
+
+const CALLBACK_QUERY_LENGTH_MAX = 8192;
+
+export const openIdStatusSchema = z.object({
+  /** Null at a node without a provider. */
+  provider: z.nullable(z.object({ name: z.string(), isDown: z.boolean(), outageHours: integer })),
+  /** The user who has signed in at the provider in this browser. */
+  user: z.optional(z.string()),
+  /** That user's login, if the session's account can be linked to it. */
+  loginToLink: z.optional(hex32),
+  /** Whether the session's account is linked. */
+  isLinked: z.optional(z.boolean()),
+});
+export type OpenIdStatus = z.infer<typeof openIdStatusSchema>;
+
+export const openIdRedirectSchema = z.object({ url: z.string() });
+
+/** `query`: the query string with which the provider sent the browser back. */
+export const openIdCallbackRequestSchema = z.strictObject({
+  query: z.string().check(z.maxLength(CALLBACK_QUERY_LENGTH_MAX)),
+});
+
+/** Logins that the provider has refused, and that have not signed in since. */
+export const openIdRefusalsSchema = z.object({
+  refusals: z.array(z.object({ login: hex32, atMs: integer })),
+});

@@ -1,0 +1,20 @@
+import { readFileSync, statSync } from 'node:fs';
+import { ConfigError } from './config.ts';
+
+const SECRET_BYTES_MAX = 4096;
+
+/** Reads `openid.clientSecretFile`. @throws ConfigError `config-invalid` */
+export function readClientSecret(file: string): string {
+  const invalid = (problem: string, cause?: unknown): ConfigError =>
+    new ConfigError('config-invalid', [`openid.clientSecretFile: ${file} ${problem}`], { cause });
+  let secret = '';
+  try {
+    const stats = statSync(file);
+    if (stats.isFile() && stats.size <= SECRET_BYTES_MAX) secret = readFileSync(file, 'utf8').trim();
+  } catch (cause) {
+    throw invalid('cannot be read', cause);
+  }
+  // RFC 6749, appendix A.2.
+  if (!/^[ -~]+$/.test(secret)) throw invalid('must hold the secret as one line of ASCII text');
+  return secret;
+}

@@ -1,0 +1,314 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { WRAP_KINDS, type OpenIdStatus } from '#node/api';
+import { parseConfig } from '#node/config';
+import { diagnoseOpenId } from '../../../../cli/commands/doctor/openid.ts';
+import { ANSWER_REUSE_MS, IDLE_RECHECK_MS, RECHECK_MS } from '../../../../dashboard/openid/login-monitor.ts';
+import type { OpenIdOptions } from '../../../../dashboard/options.ts';
+import { LocalOpenIdProvider } from '../../../../scripts/devnet/openid-provider.ts';
+import { signInAtProvider } from '../../../support/openid.ts';
+import { FakeServices, hexOf, idOf, personOf } from '../fake-services.ts';
+import {
+  eventually,
+  startTestDashboard,
+  transactionOf,
+  trySignIn,
+  type TestDashboard,
+  type TestResponse,
+} from '../harness.ts';
+
+const HOUR_MS = 3_600_000;
+const CLIENT = { clientId: 'pages', clientSecret: 'test secret' };
+const [alice, maria, admin] = [personOf('alice'), personOf('maria'), personOf('admin')];
+
+let provider: LocalOpenIdProvider;
+let node: TestDashboard;
+let services: FakeServices;
+let folder: string;
+
+const outcomeOf = (reply: TestResponse): string =>
+  reply.status < 300 ? 'ok' : reply.json<{ error: { code: string } }>().error.code;
+
+class Browser {
+  readonly cookies = new Map<string, string>();
+
+  readonly ask: TestDashboard['ask'] = async (request) => {
+    const cookie = [...this.cookies.values()].join('; ');
+    const reply = await node.ask({ ...request, headers: { origin: node.origin, cookie } });
+    for (const set of reply.headers['set-cookie'] ?? [])
+      this.cookies.set(set.split('=')[0]!, set.split(';')[0]!);
+    return reply;
+  };
+  readonly get = (path: string) => this.ask({ path: `/api/v1${path}` });
+  readonly post = async (path: string, json: object) =>
+    outcomeOf(await this.ask({ method: 'POST', path: `/api/v1${path}`, json }));
+  readonly signIn = async (person = alice, more = {}) =>
+    outcomeOf(await trySignIn(this.ask, services, person, {}, more));
+  readonly session = async () => outcomeOf(await this.get('/session/wrapping-key'));
+  readonly status = async () => (await this.get('/openid')).json<OpenIdStatus>();
+
+  async visitProvider(username: string): Promise<{ query: string }> {
+    const { url } = (await this.get('/openid/authorization')).json<{ url: string }>();
+    expect(new URL(url).searchParams.get('prompt')).toBe('login');
+    return { query: (await signInAtProvider(url, username, 'password')).search };
+  }
+}
+
+async function admitted(username = 'alice'): Promise<Browser> {
+  const browser = new Browser();
+  expect(await browser.post('/openid/callback', await browser.visitProvider(username))).toBe('ok');
+  return browser;
+}
+
+const setLogin = (login: string | null, home = services.nodeId) =>
+  services.addAccount(alice, 'active', { role: 'doctor', home, login });
+
+async function linked(): Promise<Browser> {
+  const browser = await admitted();
+  await browser.signIn();
+  setLogin((await browser.status()).loginToLink!);
+  return browser;
+}
+
+async function start(more: Partial<OpenIdOptions> | 'no provider' = {}): Promise<void> {
+  await node?.dashboard.stop();
+  const openid = { ...CLIENT, issuer: provider.issuer, name: 'North ID', required: false, outageHours: 72 };
+  const accountsFile = join(folder, 'accounts.sqlite');
+  node = await startTestDashboard({
+    services,
+    options: { accountsFile, ...(more !== 'no provider' && { openid: { ...openid, ...more } }) },
+  });
+  provider.addClient({ ...CLIENT, redirectUris: [`${node.origin}/sign-in/callback`] });
+}
+
+function cutProvider(answer = () => Promise.reject<Response>(new TypeError('fetch failed'))): void {
+  vi.spyOn(globalThis, 'fetch').mockImplementation(answer);
+  node.clock.advance(ANSWER_REUSE_MS);
+}
+
+const logged = (event: string) =>
+  eventually(() => node.logger.lines.map((line) => line.event)).toContain(event);
+
+beforeAll(async () => {
+  const users = ['alice', 'bob'].map((username) => ({ username, password: 'password', name: 'Dr Berg' }));
+  provider = await LocalOpenIdProvider.start({ users });
+});
+afterAll(() => provider.stop());
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'phr-openid-'));
+  services = new FakeServices();
+  services.addAccount(maria, 'active', { home: services.nodeId });
+  services.addAccount(admin, 'active', { role: 'administrator', home: services.nodeId });
+  setLogin(null);
+  provider.enable('alice');
+  await start();
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await node.dashboard.stop();
+  rmSync(folder, { recursive: true });
+});
+
+describe('a linked account', () => {
+  it('gets no session from the provider alone', async () => {
+    await linked();
+    const browser = await admitted();
+    expect(await browser.session()).toBe('unauthorized');
+    expect(await browser.signIn({ ...alice, secretKey: maria.secretKey })).toBe('unauthorized');
+    expect(await browser.signIn()).toBe('ok');
+  });
+
+  it('gets neither a wrapped root nor a session without its own login', async () => {
+    const token = await node.signIn(alice);
+    for (const kind of WRAP_KINDS) {
+      const doors = kind === 'passphrase' ? [{ lookup: hexOf('hardened'), box: 'AAAA' }] : [];
+      const json = { lookup: hexOf(kind), kind, box: 'AAAA', label: 'AAAA', doors };
+      await node.ask({ method: 'POST', path: '/api/v1/wraps', token, json });
+    }
+    await linked();
+    for (const [browser, outcome] of [
+      [new Browser(), 'provider-required'],
+      [await admitted('bob'), 'provider-required'],
+      [await admitted(), 'ok'],
+    ] as const) {
+      for (const name of [...WRAP_KINDS, 'hardened'])
+        expect(await browser.post('/unlock', { lookup: hexOf(name) })).toBe(outcome);
+      expect(await browser.signIn()).toBe(outcome);
+    }
+    expect(outcomeOf(await trySignIn(node.ask, services, alice))).toBe('provider-required');
+  });
+
+  it('keeps only the session that linked it', async () => {
+    const earlier = new Browser();
+    await earlier.signIn();
+    expect(await earlier.session()).toBe('ok');
+    expect(await (await linked()).session()).toBe('ok');
+    expect(await earlier.session()).toBe('unauthorized');
+  });
+
+  it('is refused at another member’s node, and at a node without a provider', async () => {
+    const browser = await linked();
+    const login = services.account(alice.id)!.login!;
+    setLogin(login, idOf('east'));
+    expect(await browser.signIn()).toBe('provider-elsewhere');
+    setLogin(login);
+    await start('no provider');
+    expect(await browser.signIn()).toBe('provider-elsewhere');
+    setLogin(null);
+    expect(await browser.signIn()).toBe('ok');
+  });
+
+  it('needs the provider again after a sign-out, and after 12 hours', async () => {
+    const [left, stayed] = [await linked(), await admitted()];
+    await left.ask({ method: 'DELETE', path: '/api/v1/openid' });
+    expect([await left.signIn(), await stayed.signIn()]).toEqual(['provider-required', 'ok']);
+    node.clock.advance(12 * HOUR_MS);
+    expect(await stayed.signIn()).toBe('provider-required');
+  });
+});
+
+describe('a disabled user', () => {
+  it('loses her open session at the next check, and must sign in again once enabled', async () => {
+    const browser = await linked();
+    provider.disable('alice');
+    node.clock.advance(RECHECK_MS);
+    await eventually(browser.session).toBe('unauthorized');
+    expect(await browser.signIn()).toBe('provider-refused');
+    provider.enable('alice');
+    node.clock.advance(1);
+    expect(await (await admitted()).signIn()).toBe('ok');
+    expect(await browser.signIn()).toBe('provider-required');
+    expect(JSON.stringify(node.logger.lines)).not.toMatch(/alice|Berg|test secret/);
+  });
+
+  it('is noticed without a session, and stays out through a restart and an outage', async () => {
+    await (await linked()).ask({ method: 'DELETE', path: '/api/v1/session' });
+    provider.disable('alice');
+    node.clock.advance(IDLE_RECHECK_MS);
+    await logged('openid-login-refused');
+    cutProvider();
+    await start();
+    expect(await new Browser().signIn()).toBe('provider-refused');
+    const refusals = async (person: typeof admin) =>
+      await node.ask({ path: '/api/v1/openid/refusals', token: await node.signIn(person) });
+    expect((await refusals(admin)).json()).toMatchObject({
+      refusals: [{ login: services.account(alice.id)!.login }],
+    });
+    expect(outcomeOf(await refusals(maria))).toBe('forbidden');
+    services.addAccount(admin, 'active', { role: 'administrator', home: idOf('east') });
+    expect(outcomeOf(await refusals(admin))).toBe('forbidden');
+  });
+
+  it('can still object, and do nothing else', async () => {
+    const browser = await linked();
+    provider.disable('alice');
+    node.clock.advance(ANSWER_REUSE_MS);
+    expect(await browser.signIn()).toBe('provider-refused');
+    expect(await browser.signIn(alice, { toObject: true })).toBe('ok');
+    expect(await browser.post('/transactions', transactionOf('recovery.veto', 'alice'))).toBe('ok');
+    expect(await browser.post('/transactions', transactionOf('access.request', 'alice'))).toBe('forbidden');
+    expect(await browser.post('/key-answers', { request: hexOf('request') })).toBe('forbidden');
+  });
+});
+
+describe('an outage', () => {
+  it.each([
+    ['no answer', undefined],
+    ['an error page', async () => new Response('Bad gateway', { status: 502 })],
+    ['an expired client secret', async () => Response.json({ error: 'invalid_client' }, { status: 401 })],
+  ])('with %s keeps sessions, and lets recent users in', async (_, answer) => {
+    const browser = await linked();
+    cutProvider(answer);
+    node.clock.advance(RECHECK_MS);
+    await logged('openid-provider-down');
+    expect(await new Browser().signIn()).toBe('ok');
+    expect(await browser.session()).toBe('ok');
+    expect((await browser.status()).provider?.isDown).toBe(true);
+  });
+
+  it('lets nobody in beyond outageHours, also across a restart', async () => {
+    await linked();
+    cutProvider();
+    await start();
+    node.clock.advance(71 * HOUR_MS);
+    expect(await new Browser().signIn()).toBe('ok');
+    node.clock.advance(HOUR_MS);
+    expect(await new Browser().signIn()).toBe('provider-unavailable');
+  });
+
+  it('ends with a check of the sessions that it let in', async () => {
+    await linked();
+    cutProvider();
+    const browser = new Browser();
+    expect(await browser.signIn()).toBe('ok');
+    provider.disable('alice');
+    vi.restoreAllMocks();
+    node.clock.advance(RECHECK_MS);
+    await eventually(browser.session).toBe('unauthorized');
+  });
+});
+
+it('takes a callback only once, in time, and in the browser that began it', async () => {
+  const [browser, other] = [new Browser(), new Browser()];
+  const [callback, late] = [await browser.visitProvider('alice'), await other.visitProvider('bob')];
+  const garbled = new Browser();
+  garbled.cookies.set('phr-openid', 'phr-openid=%%%');
+  for (const each of [other, garbled, new Browser()])
+    expect(await each.post('/openid/callback', callback)).toBe('provider-sign-in-failed');
+  expect(await browser.post('/openid/callback', callback)).toBe('ok');
+  expect(await browser.post('/openid/callback', callback)).toBe('provider-sign-in-failed');
+  node.clock.advance(10 * 60_000);
+  expect(await other.post('/openid/callback', late)).toBe('provider-sign-in-failed');
+});
+
+it('applies `required` to unlinked staff on the pages, and not to patients, administrators or programs', async () => {
+  expect(await new Browser().signIn()).toBe('ok');
+  await start({ required: true });
+  expect(await new Browser().signIn()).toBe('provider-required');
+  expect(await (await admitted()).signIn()).toBe('ok');
+  for (const person of [maria, admin]) expect(await new Browser().signIn(person)).toBe('ok');
+  expect(outcomeOf(await trySignIn(node.ask, services, alice))).toBe('ok');
+  cutProvider();
+  expect(await new Browser().signIn()).toBe('ok');
+});
+
+describe('the configuration', () => {
+  const configWith = (issuer: string) =>
+    parseConfig(
+      {
+        name: 'north',
+        listen: ['/ip4/127.0.0.1/tcp/7400'],
+        api: { port: 7401 },
+        openid: { issuer, clientId: CLIENT.clientId, clientSecretFile: 'secret', name: 'North ID' },
+      },
+      folder,
+    );
+
+  it.each([
+    'login.example',
+    'http://login.example',
+    'http://localhost.example',
+    'https://login.example/?a',
+    'https://login.example/.well-known/openid-configuration',
+  ])('refuses the issuer %s', (issuer) => {
+    expect(() => configWith(issuer)).toThrow('openid.issuer');
+  });
+
+  it('is checked by phr doctor', async () => {
+    const diagnose = async (secret?: string, rules?: number): Promise<string> => {
+      if (secret !== undefined) writeFileSync(join(folder, 'secret'), secret, { mode: 0o600 });
+      const found = await diagnoseOpenId(configWith(provider.issuer), rules);
+      return found.map(({ state, text }) => `${state}: ${text}`).join('\n');
+    };
+    expect(await diagnose()).toMatch(/^failed: .* cannot be read$/);
+    for (const secret of ['', 'two\nlines', 'a\0b\0'])
+      expect(await diagnose(secret)).toMatch(/^failed: .* one line/);
+    expect(await diagnose('wrong')).toMatch(/^failed: .* does not accept this client/);
+    expect(await diagnose(`\uFEFF${CLIENT.clientSecret}\r\n`)).toMatch(/^ok: .*\/sign-in\/callback$/);
+    expect(await diagnose(undefined, 3)).toMatch(/failed: .* before version 4/);
+    cutProvider();
+    expect(await diagnose()).toMatch(/^failed: .* discovery/);
+  });
+});
