@@ -116,7 +116,8 @@ export const COMMAND_BUDGETS: readonly Command[] = [
   ['administrator 1 0', 'emergency list --limit 50', 30, 210, 32],
   ['administrator 1 0', 'member list', 20, 90, 32],
   ['administrator 1 0', 'move list', 20, 70, 32],
-  ['node', 'backup create --backup backup', 0, 0, 32],
+  // It asks the running node for the records that other members hold.
+  ['node', 'backup create --backup backup', 3, 1, 32],
   ['node', 'backup restore --backup backup --yes', 0, 0, STATE_MEGABYTES],
   ['node', 'compact', 0, 0],
   ['node', 'check', 0, 0, STATE_MEGABYTES],
@@ -188,7 +189,8 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
 /** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
-    administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import`,
+    administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import
+    restart.* lost`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
