@@ -60,7 +60,7 @@ describe('the pages after the network was restored', () => {
     await switchLanguage(page, 'ar');
     expect(await findOverflow(page, 360)).toEqual([]);
     await switchLanguage(page, 'en');
-    await notice.getByRole('button', { name: uiText('restart.dismiss') }).click();
+    await notice.getByRole('button', { name: uiText('restart.dismiss') }).press('Enter');
     await notice.waitFor({ state: 'detached' });
 
     const newDevice = await fixture.window('north');
