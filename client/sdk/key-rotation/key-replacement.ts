@@ -15,6 +15,7 @@ import {
 } from '#crypto';
 import {
   KEY_CHANGES_MAX,
+  readCare,
   readerKeys,
   readFormerKeys,
   readKeyringEntries,
@@ -50,7 +51,7 @@ export interface ReplacedKeys extends Resealing {
 
 /**
  * Why keys cannot be replaced now. `record-sealed`: after a recovery by administrators the patient must get her record
- * back first, because another change of keys would make her deposit and her earlier recovery code useless.
+ * back first, because another change of keys would make her deposit, her earlier recovery code or her card's consent useless.
  */
 export type ReplacementObstacle = 'not-active' | 'record-sealed' | 'too-many-changes';
 
@@ -71,10 +72,15 @@ export async function findReplacementObstacle(
   options: CallOptions,
 ): Promise<ReplacementObstacle | undefined> {
   const { id } = client.keys;
-  const { get } = await client.read([stateKeys.person(id), ...readerKeys(id, id)], options);
+  const { get } = await client.read(
+    [stateKeys.person(id), stateKeys.care(id), ...readerKeys(id, id)],
+    options,
+  );
   if (readPerson(get, id)?.status !== 'active') return 'not-active';
   if (readFormerKeys(get, id).length >= KEY_CHANGES_MAX) return 'too-many-changes';
-  const isSealed = readKeyringEntries(get, id, id).length > 0 && !wasGivenKeys(get, id, id, 0);
+  // A patient who was enrolled at a desk has a record before she has any box.
+  const hasRecord = readKeyringEntries(get, id, id).length > 0 || readCare(get, id).periods.length > 0;
+  const isSealed = hasRecord && !wasGivenKeys(get, id, id, 0);
   return isSealed && client.keys.former === undefined ? 'record-sealed' : undefined;
 }
 

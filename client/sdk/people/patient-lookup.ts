@@ -17,7 +17,13 @@ export async function accountPatient(
   options: CallOptions = {},
 ): Promise<Resource | undefined> {
   const person = await client.people.find(patient, options);
-  const profile = person && (await client.profiles.of(person, options));
+  const profile =
+    person &&
+    (await client.profiles.of(person, options).catch((error: unknown) => {
+      // After a recovery or a claim, her own profile is sealed to keys that she does not have.
+      if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
+      throw error;
+    }));
   if (profile === undefined) return undefined;
   const { family, given, birthDate, sex } = profile;
   const gender = sex === '' ? {} : { gender: sex };
