@@ -204,6 +204,7 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
   const keyrings = new Keyrings(connection);
   const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, () => client);
   const sharing = new Sharing(connection, keyrings, records);
+  const files = new Files({ connection, keyrings, records, sharing });
   const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
   const client: PhrClient = {
     backend: connection.backend,
@@ -247,7 +248,7 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
     audit: bindMethods(new Audit(connection)),
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
-    cards: bindMethods(new Cards(connection, keyrings, records)),
+    cards: bindMethods(new Cards(connection, keyrings, records, files)),
     carePeriods: bindMethods(new CarePeriods(connection, keyrings)),
     teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
     chain: bindMethods(new Chain(connection)),
@@ -256,7 +257,7 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     erasure: bindMethods(
       new Erasure(connection, (patient, options) => upkeep.afterErasure(patient, options)),
     ),
-    files: bindMethods(new Files({ connection, keyrings, records, sharing })),
+    files: bindMethods(files),
     guardians: bindMethods(new Guardians(connection, keyrings)),
     identities: bindMethods(new Identities(connection)),
     mail: bindMethods(new EmailSubscriptions(connection)),

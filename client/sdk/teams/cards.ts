@@ -1,14 +1,17 @@
-import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes } from '#crypto';
-import { isSameId, STATE, type Bodies } from '#consensus/ledger';
+import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes, recordIdOf } from '#crypto';
+import { isEnrolling, isFullCarer, isSameId, readWriters, STATE, type Bodies } from '#consensus/ledger';
 import { resourceRecord } from '../records/resource-record.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { OWNER_RECORD, ownerResource } from '../people/owner-resource.ts';
-import { completeProfile, profileBlock, type ProfileInit } from '../people/profile.ts';
+import { completeProfile, profileBlock, type Profile, type ProfileInit } from '../people/profile.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { Files } from '../files/files.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { copyDuplicate, type CopiedRecords } from './copy-duplicate.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
 import { readRoster } from '../consortium/roster.ts';
 
@@ -29,11 +32,13 @@ export class Cards {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #records: Records;
+  readonly #files: Files;
 
-  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+  constructor(connection: Connection, keyrings: Keyrings, records: Records, files: Files) {
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#records = records;
+    this.#files = files;
   }
 
   /**
@@ -41,6 +46,7 @@ export class Cards {
    *
    * @example
    * const { patient, card } = await receptionist.cards.enrol({ profile, team: practice, emergency: true });
+   * @throws ClientError `no-access` if an interrupted enrolment can now be finished only by a member of her team
    */
   async enrol(init: EnrolInit, options: CallOptions = {}): Promise<{ patient: Uint8Array; card: string }> {
     const { backend, blocks, chainId, state, submission } = this.#connection;
@@ -74,14 +80,33 @@ export class Cards {
         options,
       );
     }
-    await this.#keyrings.loadToSeal(patient, options);
+    await this.#writeName(patient, profile, options);
+    return { patient, card: encodeCard(chainId, patient, cardRoot) };
+  }
+
+  /** Starts her first generation and writes her name under it, unless an earlier attempt did. */
+  async #writeName(patient: Uint8Array, profile: Profile, options: CallOptions): Promise<void> {
+    const { keys, state } = this.#connection;
+    const { hasWritten, isCarer, isDesk } = await followState(
+      state,
+      (get, { timeMs }) => ({
+        hasWritten: readWriters(get, patient).some((id) => equalBytes(id, keys.id)),
+        isCarer: isFullCarer(get, patient, keys.id, timeMs),
+        isDesk: isEnrolling(get, patient, keys.id, timeMs),
+      }),
+      options,
+    );
+    // A desk outside the team cannot look for the name, but writes nothing else.
+    if (hasWritten && !isCarer) return;
+    if (!(isCarer || isDesk) || (await this.#keyrings.loadToSeal(patient, options)).seeds.length === 0)
+      throw new ClientError('no-access', { what: 'enrolment unfinished' });
     const { hit, nonce } = await this.#records.named({ patient, ...OWNER_RECORD }, options);
-    if (hit === undefined)
+    const [own] = await this.#records.anchored([recordIdOf(patient, keys.id, nonce)], options);
+    if (hit === undefined && own === undefined)
       await this.#records.upload(
         { patient, records: [{ ...resourceRecord(ownerResource(patient, profile)), nonce }] },
         options,
       );
-    return { patient, card: encodeCard(chainId, patient, cardRoot) };
   }
 
   /** Whose card this is. It gives no access. @throws ClientError as `carePeriods.admit` */
@@ -161,5 +186,21 @@ export class Cards {
     options: CallOptions = {},
   ): Promise<Submitted> {
     return await this.#connection.submission.submit('person.close', { patient, closure }, options);
+  }
+
+  /**
+   * Copies the newest version of each record of a closed duplicate, with its attached file, to the surviving record. The caller
+   * needs full access to both and signs the copies. Any such person can call it again, to resume it or to bring over late
+   * results and corrections. The survivor keeps its own personal details and alert limits, and study labels are not copied.
+   * @throws ClientError `input-invalid` unless the record is closed as a duplicate; `no-access`
+   */
+  async copyDuplicate(duplicate: Uint8Array, options: CallOptions = {}): Promise<CopiedRecords> {
+    const client = {
+      connection: this.#connection,
+      keyrings: this.#keyrings,
+      records: this.#records,
+      files: this.#files,
+    };
+    return await copyDuplicate(client, duplicate, options);
   }
 }
