@@ -32,6 +32,8 @@ const ACCOUNT: MenuSection = {
 const TEAM_PAGES = [
   page('/doctor/ward', 'team.list.title'),
   page('/doctor/admit', 'team.admit.title'),
+  page('/doctor/enrol', 'desk.enrol.title'),
+  page('/doctor/lost-card', 'desk.lost.title'),
   page('/doctor/team', 'team.members.title'),
 ] as const;
 

@@ -4,6 +4,7 @@ import { alertCalls } from './alerts/calls.ts';
 import { auditorCalls } from './auditor/calls.ts';
 import { messagingCalls } from './messaging/calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
+import { deskCalls } from './desk/calls.ts';
 import { doctorCalls } from './doctor/calls.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
@@ -18,6 +19,7 @@ import { teamCalls } from './team/calls.ts';
 const calls = {
   ...accountCalls,
   ...alertCalls,
+  ...deskCalls,
   ...draftCalls,
   ...entryCalls,
   ...loginCalls,

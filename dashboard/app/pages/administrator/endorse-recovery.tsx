@@ -1,14 +1,15 @@
 import { useState } from 'preact/hooks';
 import { CommitNotice, Panel, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import { useConfirmation } from '../../state/use-confirmation.ts';
+import { useConfirmation, type OnCommitted } from '../../state/use-confirmation.ts';
 import { t } from '../../i18n/translate.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { DeskAction } from '../desk/desk-action.tsx';
 import { actorLabel } from './actor-name.tsx';
 
-/** Decides a disputed recovery for somebody of another institution. */
+/** Decides a disputed recovery, or a claim without a card, for somebody of another institution. */
 export function EndorseRecovery() {
   const [text, setText] = useState('');
   const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => setText(''));
@@ -23,20 +24,38 @@ export function EndorseRecovery() {
         onInput={setText}
         lengthMax={SCANNED_LENGTH_MAX}
       />
-      {person === '' ? null : <Found person={person} onAsk={ask} />}
+      {person === '' ? null : <Found person={person} onAsk={ask} onDone={onDone} />}
       <CommitNotice height={height} />
       {asked === undefined ? null : <DecisionQuestion proposal={asked} onClose={onClose} onDone={onDone} />}
     </Panel>
   );
 }
 
-function Found({ person, onAsk }: { person: string; onAsk: (proposal: Proposal) => void }) {
+function Found({
+  person,
+  onAsk,
+  onDone,
+}: {
+  person: string;
+  onDone: OnCommitted;
+  onAsk: (proposal: Proposal) => void;
+}) {
   const state = useCall('administrator.disputed-recovery', { person });
   return (
     <CallResult state={state}>
       {(found) =>
         found === null ? (
           <p class="soft">{t('administrator.recovery.endorse.none')}</p>
+        ) : found.needsConsent ? (
+          <DeskAction
+            action="endorse"
+            name={actorLabel(found.person)}
+            call="desk.consent"
+            input={{ patient: person, key: found.key }}
+            onDone={onDone}
+          >
+            <p>{t('card.letters', { letters: found.fingerprint })}</p>
+          </DeskAction>
         ) : (
           <DecisionButton
             decision={{ act: 'endorse-recovery', person, key: found.key }}

@@ -2,6 +2,7 @@ import { Button, CommitNotice, ErrorMessage, Literal, Table, Time } from '../../
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
+import { ClaimConsent } from '../desk/claim-consent.tsx';
 import { ActorName } from './actor-name.tsx';
 import { useCommit } from '../../state/use-confirmation.ts';
 
@@ -42,14 +43,23 @@ export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone:
           },
           {
             label: t('administrator.recovery.from'),
-            cell: ({ finishFromMs, isDisputed }) =>
-              isDisputed ? t('administrator.recovery.disputed') : <Time atMs={finishFromMs} />,
+            cell: ({ finishFromMs, isDisputed, needsConsent }) =>
+              needsConsent ? (
+                t('desk.consent.needed')
+              ) : isDisputed ? (
+                t('administrator.recovery.disputed')
+              ) : (
+                <Time atMs={finishFromMs} />
+              ),
           },
           {
             label: t('administrator.column.action'),
-            cell: ({ person, finishFromMs, isStartedByMe, isDisputed }) => (
+            cell: ({ person, finishFromMs, isStartedByMe, isDisputed, needsConsent, key, fingerprint }) => (
               <>
-                {!isStartedByMe && !isDisputed && Date.now() >= finishFromMs ? (
+                {needsConsent ? (
+                  <ClaimConsent claim={{ person, key, fingerprint }} onDone={onCommitted} />
+                ) : null}
+                {!isStartedByMe && !isDisputed && !needsConsent && Date.now() >= finishFromMs ? (
                   <Button kind="secondary" isBusy={act.isRunning} onClick={() => run('finish', person.id)}>
                     {t('administrator.recovery.finish')}
                   </Button>

@@ -19,6 +19,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { Registration } from '../desk/registration.tsx';
 import { AssignmentsTable } from './assignments-table.tsx';
 import { CorrectDetails } from './correct-details.tsx';
 import { personPageName, profileRows } from './profile-rows.tsx';
@@ -65,6 +66,9 @@ export function Page({ parameters }: PageProps) {
                 </Panel>
               </div>
             </div>
+            {detail.isOurs && detail.role === 'patient' && detail.state !== 'pending' ? (
+              <Registration patient={id} name={detail.name} />
+            ) : null}
           </>
         )}
       </CallResult>

@@ -12,11 +12,13 @@ export function PrintableCard(props: {
   home: string;
   /** Adds how to claim the account. */
   isUnclaimed?: boolean;
+  /** The check letters of a card that a doctor has yet to approve. */
+  letters?: string;
 }) {
-  const { card, name, home, isUnclaimed } = props;
+  const { card, name, home, isUnclaimed, letters } = props;
   return (
     <>
-      <section class="card-sheet" aria-label={t('card.title')}>
+      <div class="card-sheet">
         <div class="card-faces">
           <div class="card-face is-front">
             <div>
@@ -28,6 +30,7 @@ export function PrintableCard(props: {
                 <Literal>{home}</Literal>
               </p>
               <p>{t('card.printed', { date: dateText(Date.now()) })}</p>
+              {letters === undefined ? null : <p>{t('card.letters', { letters })}</p>}
             </div>
             <QrCode text={card} />
           </div>
@@ -45,7 +48,7 @@ export function PrintableCard(props: {
           <li>{t('card.lost', { home })}</li>
           {isUnclaimed ? <li>{t('card.claim', { address: `${location.origin}/claim` })}</li> : null}
         </ul>
-      </section>
+      </div>
       <div class="actions">
         <Button icon="print" onClick={() => window.print()}>
           {t('card.print')}

@@ -1,14 +1,16 @@
 import '../record/record.css';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { Button, Literal, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
+import { CallResult } from '../common/call-result.tsx';
 import { PatientSearch } from '../common/patient-search.tsx';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 
 const SHOWN_MAX = 6;
+const WHOLE_CARD = /^PHR1\w{112}$/i;
 
 /**
  * Whom it is about: somebody of whom something was shared with this doctor, by any part of the name, whoever has a card, or a document.
@@ -28,7 +30,13 @@ export function PatientPicker(props: {
   const chosen =
     known.find(({ id }) => id === patient)?.person ?? (searched?.id === patient ? searched : undefined);
   const found = known.filter(({ person }) => matchesName(person.name, text)).slice(0, SHOWN_MAX);
-  const isStranger = state.kind === 'ready' && patient === '' && text.trim() !== '' && found.length === 0;
+  const isCard = WHOLE_CARD.test(text.replaceAll(/[\s-]/g, ''));
+  const choose = (id: string): void => {
+    setText(id);
+    onChange(id);
+  };
+  const isStranger =
+    !isCard && state.kind === 'ready' && patient === '' && text.trim() !== '' && found.length === 0;
   return (
     <div class="stack">
       <TextField
@@ -42,6 +50,7 @@ export function PatientPicker(props: {
         }}
         lengthMax={SCANNED_LENGTH_MAX}
       />
+      {isCard ? <CardHolder key={text} card={text} onFound={choose} /> : null}
       {patient !== '' && chosen === undefined && state.kind !== 'loading' ? (
         <TextField
           name="name"
@@ -57,13 +66,7 @@ export function PatientPicker(props: {
           <ul class="picks" aria-label={t('doctor.request.known')}>
             {found.map(({ id, person }) => (
               <li key={id}>
-                <Button
-                  kind="secondary"
-                  onClick={() => {
-                    setText(id);
-                    onChange(id);
-                  }}
-                >
+                <Button kind="secondary" onClick={() => choose(id)}>
                   <Literal>{person.name}</Literal>
                   {person.born === '' ? null : (
                     <span class="soft"> {formatPhrase({ date: person.born })}</span>
@@ -79,11 +82,19 @@ export function PatientPicker(props: {
         <PatientSearch
           onFound={(found) => {
             setSearched(found);
-            setText(found.id);
-            onChange(found.id);
+            choose(found.id);
           }}
         />
       )}
     </div>
   );
+}
+
+/** Looks up whose card was scanned. This gives no access. */
+function CardHolder({ card, onFound }: { card: string; onFound: (patient: string) => void }) {
+  const state = useCall('desk.card-holder', { card });
+  useEffect(() => {
+    if (state.kind === 'ready') onFound(state.value);
+  }, [state.kind]);
+  return <CallResult state={state}>{() => null}</CallResult>;
 }

@@ -2,6 +2,7 @@ import { Link, MenuButton, Notice } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { Registration } from '../desk/registration.tsx';
 import { AddMenu } from '../entry/add-menu.tsx';
 import { PatientChart } from '../record/patient-chart.tsx';
 import { chartLocation } from '../record/chart-location.ts';
@@ -22,6 +23,10 @@ export function Page({ parameters }: PageProps) {
   const limits = { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` } as const;
   const isCarer = banner.kind === 'ready' && banner.value.isCarer;
   const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
+  const reload = (): void => {
+    banner.reload();
+    care.reload();
+  };
   const actions = (
     <>
       <Link to={`${chart.base}/search`} kind="secondary" icon="search">
@@ -74,6 +79,17 @@ export function Page({ parameters }: PageProps) {
             content: () => (
               <CallResult state={care}>
                 {(value) => <CareTeams care={value} reload={care.reload} />}
+              </CallResult>
+            ),
+          },
+          {
+            id: 'registration',
+            label: t('desk.registration'),
+            content: () => (
+              <CallResult state={banner}>
+                {({ name }) => (
+                  <Registration patient={patient} name={name} canClose={isFullDoctor} onChange={reload} />
+                )}
               </CallResult>
             ),
           },

@@ -20,6 +20,8 @@ const clinicianRoutes = [
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
   page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
   page('/ward', 'team.list.title', () => import('../team/ward-list.tsx')),
+  page('/enrol', 'desk.enrol.title', () => import('../desk/enrol.tsx')),
+  page('/lost-card', 'desk.lost.title', () => import('../desk/lost-card.tsx')),
   page('/admit', 'team.admit.title', () => import('../team/admit.tsx')),
   page('/team', 'team.members.title', () => import('../team/members.tsx')),
 ];

@@ -18,10 +18,13 @@ import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
 import { PatientAlerts } from '../alerts/patient-alerts.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { ClaimNotice } from '../desk/claim-notice.tsx';
 import { WardNews } from './ward-news.tsx';
 
 export function Page() {
   const home = useCall('patient.home', undefined);
+  const claim = useCall('desk.claim-step', undefined);
+  const step = claim.kind === 'ready' ? claim.value : null;
   const actions = (
     <>
       <Link to="/patient/add" kind="secondary" icon="add">
@@ -33,10 +36,17 @@ export function Page() {
     </>
   );
   const title = t('patient.home.hello', { name: lastPerson.value?.name ?? '' });
+  if (step === 'show-card' || step === 'ask-doctor')
+    return (
+      <PageLayout title={title}>
+        <ClaimNotice step={step} />
+      </PageLayout>
+    );
   return (
     <PageLayout title={title} lead={t('patient.home.lead')} isWide actions={actions}>
       <PatientAlerts />
       <WardNews />
+      <ClaimNotice step={step} />
       <CallResult state={home}>
         {(view) => (
           <>

@@ -21,6 +21,8 @@ import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { ActionStatus } from '../common/action-status.tsx';
+import { CardForm } from '../desk/card-form.tsx';
+import { ClaimNotice } from '../desk/claim-notice.tsx';
 
 type Done = (height: number | null) => void;
 
@@ -55,6 +57,7 @@ export function Page() {
           )
         }
       </CallResult>
+      {state.kind === 'ready' && state.value.claim === 'new-card' ? <ClaimNotice step="new-card" /> : null}
     </PageLayout>
   );
 }
@@ -62,6 +65,22 @@ export function Page() {
 function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
   const { view, onDone, onRefresh } = props;
   const { recoveredMs, shares } = view;
+  if (view.claim !== null)
+    return (
+      <>
+        {view.claim === 'show-card' ? (
+          <Panel title={t('desk.unlock')}>
+            <CardForm
+              action={t('sealed.code.action')}
+              call="desk.claim-keys"
+              input={(card) => ({ card })}
+              onDone={({ height }) => onDone(height)}
+            />
+          </Panel>
+        ) : null}
+        <Helpers view={view} onRefresh={onRefresh} />
+      </>
+    );
   return (
     <>
       <Notice tone="halt" title={t('sealed.what')}>

@@ -39,7 +39,7 @@ export function Page() {
         <NumberForm linked={linked} onMade={setMade} />
       ) : (
         <FocusOnMount>
-          <RecoveryRequestReady made={made} />
+          <RecoveryRequestReady made={made} next={t('public.recover.clinic.two')} />
         </FocusOnMount>
       )}
     </PageLayout>
@@ -89,7 +89,8 @@ function NumberForm({ linked, onMade }: { linked: string; onMade: (made?: NewKey
   );
 }
 
-function RecoveryRequestReady({ made }: { made: NewKeys }) {
+/** The file and the recovery code to save. `next` says what to take to the institution. */
+export function RecoveryRequestReady({ made, next }: { made: NewKeys; next: string }) {
   const [isSaved, setSaved] = useState(false);
   const [isDone, setDone] = useState(false);
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
@@ -111,7 +112,7 @@ function RecoveryRequestReady({ made }: { made: NewKeys }) {
     return (
       <FocusOnMount>
         <Notice tone="good" title={t('public.recover.clinic.next')}>
-          <p>{t('public.recover.clinic.two')}</p>
+          <p>{next}</p>
           <p>
             {t('public.recover.clinic.fingerprint')}: <Literal isCode>{made.fingerprint}</Literal>
           </p>

@@ -12,6 +12,7 @@ export const publicRoutes: PageRoute[] = [
   ),
   page('/application', 'public.application.title', () => import('./application-status.tsx')),
   page('/sign-in/callback', 'openid.title', () => import('../openid/callback.tsx')),
+  page('/claim', 'desk.claim.title', () => import('../desk/claim.tsx')),
   page('/recover', 'public.recover.title', () => import('./recover.tsx')),
   page('/recover/code', 'public.recover.code', () => import('./recover-with-code.tsx')),
   page('/recover/clinic', 'public.recover.clinic', () => import('./recover-via-institution.tsx')),

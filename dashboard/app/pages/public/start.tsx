@@ -14,6 +14,7 @@ const BENEFITS = [
 
 const LINKS = [
   ['/register/patient', 'patient', 'account'],
+  ['/claim', 'claim', 'demographics'],
   ['/register/professional', 'professional', 'condition'],
   ['/application', 'application', 'survey'],
 ] as const;

@@ -122,7 +122,12 @@ export async function listPeople(
   return { institution: home.name, people: rows, older };
 }
 
-const TAGGING_KINDS = new Set<TransactionKind>(['person.approve', 'person.correct', 'person.receive']);
+const TAGGING_KINDS = new Set<TransactionKind>([
+  'person.approve',
+  'person.enrol',
+  'person.correct',
+  'person.receive',
+]);
 
 /** The height at which an institution last replaced a lost node key; 0 if it never did. */
 async function keyLossHeight(

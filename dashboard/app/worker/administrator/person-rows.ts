@@ -59,7 +59,7 @@ export async function peopleAt(
   const registered = await mapConcurrently(
     entries.filter(({ person }) => isHere(person)),
     async ({ person, act }) => {
-      const isFrom = act.kind === 'person.register';
+      const isFrom = act.kind === 'person.register' || act.kind === 'person.enrol';
       return { ...person, timeMs: isFrom ? act.timeMs : await appliedAtMs(client, person, options) };
     },
   );

@@ -5,11 +5,18 @@ import {
   readRecoveryDispute,
   stateKeys,
 } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
+import { ClientError, type Submitted } from '#client/sdk';
 import * as z from 'zod/mini';
-import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
-import { lookUpPeople, lookUpPerson, parseHexId, type DirectoryPerson } from '../directory.ts';
+import { callerOf, transaction, type Caller, type WorkerContext } from '../rpc/context.ts';
+import {
+  lookUpPeople,
+  lookUpPerson,
+  parseHexId,
+  readableProfile,
+  type DirectoryPerson,
+} from '../directory.ts';
 import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
+import { needsConsent } from '../desk/claim.ts';
 import { peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
 
@@ -73,6 +80,10 @@ export interface RecoveryRow extends RecoveryFile {
   isStartedByMe: boolean;
   /** It cannot be finished until a doctor in charge or another institution endorses it. */
   isDisputed: boolean;
+  /** It is a claim to which neither the patient's card nor another institution has consented. */
+  needsConsent: boolean;
+  /** The new signing key, hex. */
+  key: string;
 }
 
 export async function listRecoveries(context: WorkerContext): Promise<RecoveryRow[]> {
@@ -80,7 +91,7 @@ export async function listRecoveries(context: WorkerContext): Promise<RecoveryRo
   const { id: home } = await ownInstitution(client, options);
   const ours = await peopleWithEvent(client, home, 'recovery', options);
   const proven = await client.read(
-    ours.flatMap(({ id }) => [stateKeys.recovery(id), stateKeys.recoveryDispute(id)]),
+    ours.flatMap(({ id }) => [stateKeys.recovery(id), stateKeys.recoveryDispute(id), stateKeys.care(id)]),
     options,
   );
   const open = ours.flatMap(({ id }) => {
@@ -95,35 +106,55 @@ export async function listRecoveries(context: WorkerContext): Promise<RecoveryRo
     finishFromMs,
     isStartedByMe: equalBytes(startedBy, client.keys.id),
     isDisputed: readRecoveryDispute(proven.get, person)?.endorsedBy === null,
+    needsConsent: needsConsent(proven.get, { person, keys }),
+    key: toHex(keys.sign),
   }));
 }
 
-/** The disputed recovery of somebody from another institution, which the reader can endorse; null if there is none. */
+/** The disputed recovery or cardless claim of somebody from another institution, which the reader can endorse; null if there is none. */
 export async function disputedRecovery(
   { signedIn, signal }: WorkerContext,
   input: { person: string },
-): Promise<(RecoveryFile & { key: string }) | null> {
+): Promise<(RecoveryFile & Pick<RecoveryRow, 'key' | 'needsConsent'>) | null> {
   const { client } = signedIn();
   const [id, me] = [parseHexId(input.person), client.keys.id];
   const { get } = await client.read(
-    [stateKeys.person(id), stateKeys.person(me), stateKeys.recovery(id), stateKeys.recoveryDispute(id)],
+    [
+      stateKeys.person(id),
+      stateKeys.person(me),
+      stateKeys.recovery(id),
+      stateKeys.recoveryDispute(id),
+      stateKeys.care(id),
+    ],
     { signal },
   );
   const [person, reader, recovery] = [readPerson(get, id), readPerson(get, me), readRecoveryEntry(get, id)];
   const isOutsider = person !== undefined && reader !== undefined && !equalBytes(person.home, reader.home);
-  if (!isOutsider || recovery?.status !== 'open' || readRecoveryDispute(get, id)?.endorsedBy !== null)
-    return null;
+  if (!isOutsider || recovery?.status !== 'open') return null;
+  if (!needsConsent(get, recovery) && readRecoveryDispute(get, id)?.endorsedBy !== null) return null;
   return {
     person: await lookUpPerson(client, id, { signal }),
     fingerprint: recoveryKeyFingerprint(personIdOf(recovery.keys)),
     key: toHex(recovery.keys.sign),
+    needsConsent: needsConsent(get, recovery),
   };
 }
 
 export type RecoveryStepInput = { act: 'start'; text: string } | { act: 'finish' | 'veto'; person: string };
 
-export const actOnRecovery = transaction(({ client, options }, input: RecoveryStepInput) =>
-  input.act === 'start'
-    ? client.recoveries.start(readFile(input.text), options)
-    : client.recoveries[input.act](parseHexId(input.person), options),
-);
+export const actOnRecovery = transaction(({ client, options }, input: RecoveryStepInput) => {
+  if (input.act === 'start') return client.recoveries.start(readFile(input.text), options);
+  const person = parseHexId(input.person);
+  return input.act === 'veto' ? client.recoveries.veto(person, options) : finish({ client, options }, person);
+});
+
+/** After a claim, this also seals the patient's details to her first keys, so that her pages know her name. */
+async function finish({ client, options }: Caller, id: Uint8Array): Promise<Submitted> {
+  const { enrolment } = await client.carePeriods.of(id, options);
+  const claimant = enrolment && (await client.people.find(id, options));
+  const profile = claimant && (await readableProfile(client, claimant, options));
+  const finished = await client.recoveries.finish(id, options);
+  // The claim has succeeded either way, and saving under "Edit details" does the same later.
+  if (profile) await client.people.correct(id, profile, options).catch(() => undefined);
+  return finished;
+}

@@ -1,7 +1,9 @@
 /** Restores a patient's access to records that are still sealed to the keys she had before a recovery. */
 
-import { rootFromRecoveryCode } from '#crypto';
-import type { Resealed } from '#client/sdk';
+import { rootFromRecoveryCode, toHex } from '#crypto';
+import { homeTeamDoctors } from '#consensus/ledger';
+import { followState, type Resealed } from '#client/sdk';
+import { getClaimStep, type ClaimStep } from '../desk/claim.ts';
 import { lookUpPeople } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
@@ -10,9 +12,10 @@ import { shareState } from '../sharing/given-shares.ts';
 /** Whether a patient can open her own record, and who or what helps when she can not. Ids are hex. */
 export interface SealedView {
   isSealed: boolean;
+  claim: ClaimStep;
   /** When the recovery could be finished that gave the account its keys; null when there was none. */
   recoveredMs: number | null;
-  /** Doctors in charge, guardians and cover who have her keys. */
+  /** Doctors in charge or of her home team, guardians and cover who have her keys. */
   helpers: { id: string; name: string; home: string }[];
   /** Parts of the former root lie with the institutions. */
   hasDeposit: boolean;
@@ -22,17 +25,21 @@ export interface SealedView {
 
 export async function getSealedStatus(context: WorkerContext): Promise<SealedView> {
   const { client, patient, options } = ownChartAccess(context);
-  const [[isSealed], recovery, helpers, hasDeposit, grants, head] = await Promise.all([
+  const [[isSealed], recovery, named, hasDeposit, grants, head, claim, homeDoctors] = await Promise.all([
     client.recoveries.outdated([{ patient, holder: patient }], options),
     client.recoveries.find(patient, options),
     client.recoveries.helpers(patient, options),
     client.recoveries.isDeposited(patient, options),
     client.sharing.grantsOf(patient, options),
     client.head(options),
+    getClaimStep(context),
+    followState(client, (get) => homeTeamDoctors(get, patient), options),
   ]);
+  const helpers = [...new Set([...named, ...homeDoctors].map(toHex))];
   const who = await lookUpPeople(client, helpers, options);
   return {
-    isSealed: isSealed === true,
+    isSealed: isSealed === true || claim === 'show-card' || claim === 'ask-doctor',
+    claim,
     recoveredMs: recovery?.status === 'finished' ? recovery.finishFromMs : null,
     helpers: helpers.map(who).flatMap(({ role, ...helper }) => (role === '' ? [] : [helper])),
     hasDeposit,

@@ -103,6 +103,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/patient/series/:code', { who: PATIENT, path: '/patient/series/8867-4' }],
     ['/patient/accesses/:position', { who: PATIENT, path: found.access }],
     ...by(PATIENT, '/patient/teams', '/patient/number'),
+    ...by(null, '/claim'),
+    ...by(DOCTOR, '/doctor/enrol', '/doctor/lost-card'),
     ...by(ASKED, '/patient/requests', '/account/alerts'),
     ['/patient/requests/:id', { who: ASKED, path: found.request }],
     ...by(DOCTOR, '/doctor', '/doctor/patients', '/doctor/requests', '/doctor/requests/new'),

@@ -64,6 +64,17 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'entry.cancel-appointment': ['pages/record/record-actions.tsx', 'agreed'],
   'entry.strike': ['pages/record/record-actions.tsx', 'agreed'],
   'doctor.add-note': ['pages/doctor/add-note.tsx', 'stored'],
+  'desk.enrol': ['pages/desk/enrol.tsx', 'node:desk.enrol.done'],
+  'desk.forget': ['pages/desk/enrol.tsx', 'list'],
+  'desk.issue-card': ['pages/desk/registration.tsx', 'node:desk.issued.text'],
+  'desk.block-card': ['pages/desk/registration.tsx', 'agreed'],
+  'desk.set-name': ['pages/desk/registration.tsx', 'agreed'],
+  'desk.bar': ['pages/desk/registration.tsx', 'agreed'],
+  'desk.set-emergency': ['pages/desk/registration.tsx', 'agreed'],
+  'desk.close': ['pages/desk/registration.tsx', 'agreed'],
+  'desk.copy': ['pages/desk/close-record.tsx', 'node:desk.copy.done'],
+  'desk.consent': ['pages/administrator/open-recoveries.tsx', 'agreed'],
+  'desk.claim-keys': ['pages/patient/unseal-record.tsx', 'agreed'],
   'phone.set': ['pages/account/work-phone.tsx', 'agreed'],
   'login.link': ['pages/openid/linked-notice.tsx', 'node:openid.linked'],
   'login.unlink': ['pages/openid/staff-logins.tsx', 'agreed'],
@@ -157,7 +168,7 @@ const setOff = new Set(
 );
 /** What only asks, opens, or wipes keys, though a button sets it off. */
 const READING =
-  /^(?:account\.(?:alert-kinds|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|alerts\.worklist|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
+  /^(?:account\.(?:alert-kinds|begin-replacement|enter-by-code|place|agreed|passkey-salt|unlock|keep|come-back|refresh|lock|ended|sign-out|confirm|practise|request-recovery|verify-proof)|alerts\.worklist|desk\.(?:duplicates|compare|request-claim)|draft\.load|record\.save-file|patient\.(?:download|audit-file|invite|look-at-file)|doctor\.(?:find-patient|who-to-ask|emergency-place)|researcher\.export|administrator\.(?:read-recovery|look-for)|auditor\.(?:verify|export))$/;
 
 /** Words that speak of an agreement of the network. */
 const CLAIM = /agreed|block|\{height\}|كتلة|اتفقت/i;

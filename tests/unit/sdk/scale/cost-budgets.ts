@@ -203,7 +203,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
     administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
-  'needs a care team, which the aged network does not have': 'team.*',
+  'needs a care team, which the aged network does not have': 'desk.* team.*',
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
   'runs until it is stopped': 'start gateway fhir devnet',
 };

@@ -1,0 +1,42 @@
+import { useState } from 'preact/hooks';
+import { fieldErrorIf, Form, SubmitRow, TextField, type FieldError } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
+import { SCANNED_LENGTH_MAX } from '../common/account-number.ts';
+import { ActionStatus } from '../common/action-status.tsx';
+
+/** Makes a call with a scanned or typed card. The card's text is a key, so the form keeps no draft. */
+export function CardForm<N extends CallName>(props: {
+  label?: string;
+  hint?: string;
+  action: string;
+  call: N;
+  input: (text: string) => InputOf<N>;
+  onDone: (output: OutputOf<N>) => void;
+}) {
+  const { label = t('desk.code'), hint = t('desk.code.hint') } = props;
+  const action = useAction(props.call);
+  const [text, setText] = useState('');
+  const [problems, setProblems] = useState<FieldError[]>([]);
+  const submit = async (): Promise<void> => {
+    const found = fieldErrorIf(text.trim() === '', 'card', t('desk.code.missing'));
+    setProblems(found);
+    const output = found.length === 0 ? await action.run(props.input(text)) : undefined;
+    if (output !== undefined) props.onDone(output);
+  };
+  return (
+    <Form onSubmit={submit} problems={problems}>
+      <TextField
+        name="card"
+        label={label}
+        hint={hint}
+        lengthMax={SCANNED_LENGTH_MAX}
+        value={text}
+        onInput={setText}
+      />
+      <ActionStatus of={action} working={t('desk.code.working')} />
+      <SubmitRow label={props.action} isBusy={action.isRunning} />
+    </Form>
+  );
+}

@@ -1,0 +1,18 @@
+import { Link, Notice } from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import type { ClaimStep } from '../../worker/desk/claim.ts';
+
+/** Leads a patient who has claimed her account to her next step. */
+export function ClaimNotice({ step }: { step: ClaimStep }) {
+  if (step === null) return null;
+  const isOpen = step === 'new-card';
+  return (
+    <Notice {...titleAndText(isOpen ? 'desk.offer' : 'desk.locked')}>
+      <p>
+        <Link to={isOpen ? '/patient/card' : '/patient/sealed'} kind={isOpen ? 'secondary' : 'primary'}>
+          {t(isOpen ? 'desk.offer.action' : 'sealed.title')}
+        </Link>
+      </p>
+    </Notice>
+  );
+}

@@ -1,0 +1,113 @@
+import { useState } from 'preact/hooks';
+import { Button, FocusOnMount, Literal, Notice, Panel, SummaryList } from '../../design/index.ts';
+import { formatPhrase } from '../../i18n/format-phrase.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import type { OnCommitted } from '../../state/use-confirmation.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { parseAccountNumber } from '../common/account-number.ts';
+import { shortId } from '../common/person-name.tsx';
+import { CardForm } from './card-form.tsx';
+import { DeskAction } from './desk-action.tsx';
+
+export interface RegistrationProps {
+  view: OutputOf<'desk.registration'>;
+  name: string;
+  onDone: OnCommitted;
+}
+
+/** A doctor asks to close a record after a death or as a duplicate, or to reopen it. An administrator must approve. */
+export function CloseRecord({ view, ...action }: RegistrationProps) {
+  const { patient, closure, home } = view;
+  const [isComparing, setComparing] = useState(false);
+  const onRequested: OnCommitted = (done) => {
+    setComparing(false);
+    action.onDone(done);
+  };
+  return (
+    <Panel title={t('desk.close')}>
+      <div class="stack">
+        {view.isClosurePending ? (
+          <Notice tone="wait" title={t('desk.close.pending')} text={t('desk.close.pending.text', { home })} />
+        ) : null}
+        {closure === 'duplicate' ? <CopyEntries view={view} {...action} /> : null}
+        <div class="actions">
+          {closure === null ? (
+            <>
+              <DeskAction action="death" call="desk.close" input={{ patient, reason: 'death' }} {...action} />
+              <Button kind="secondary" onClick={() => setComparing(!isComparing)}>
+                {t('desk.compare')}
+              </Button>
+            </>
+          ) : (
+            <DeskAction action="reopen" call="desk.close" input={{ patient, reason: null }} {...action} />
+          )}
+        </div>
+        {isComparing ? (
+          <FocusOnMount>
+            <ChooseSurvivor view={view} name={action.name} onDone={onRequested} />
+          </FocusOnMount>
+        ) : null}
+      </div>
+    </Panel>
+  );
+}
+
+function ChooseSurvivor({ view: { patient }, ...action }: RegistrationProps) {
+  const [pair, setPair] = useState<OutputOf<'desk.compare'>>();
+  if (pair === undefined)
+    return (
+      <CardForm
+        label={t('desk.compare.survivor')}
+        hint={t('desk.compare.hint')}
+        action={t('desk.compare.action')}
+        call="desk.compare"
+        input={(text) => ({ patient, survivor: parseAccountNumber(text) || text })}
+        onDone={setPair}
+      />
+    );
+  const { duplicate, survivor } = pair;
+  const isAlike = duplicate.name === survivor.name && duplicate.born === survivor.born;
+  const rows = (['duplicate', 'survivor'] as const).map((side) => {
+    const { id, name, born } = pair[side];
+    return {
+      label: t(`desk.compare.${side}`),
+      value: <Literal>{[name, born && formatPhrase({ date: born }), shortId(id)].join(' · ')}</Literal>,
+    };
+  });
+  return (
+    <div class="stack">
+      <SummaryList rows={rows} />
+      {isAlike ? null : <Notice tone="halt" {...titleAndText('desk.compare.differs')} />}
+      <div class="actions">
+        <DeskAction
+          action="duplicate"
+          call="desk.close"
+          input={{ patient, reason: 'duplicate', survivor: survivor.id }}
+          {...action}
+        />
+      </div>
+    </div>
+  );
+}
+
+function CopyEntries({ view: { patient }, name }: RegistrationProps) {
+  const [result, setResult] = useState<OutputOf<'desk.copy'>>();
+  return (
+    <>
+      <div role="status">
+        {result === undefined ? (
+          <p>{t('desk.copy.hint')}</p>
+        ) : (
+          <Notice
+            tone={result.complete ? 'good' : 'halt'}
+            title={result.complete ? t('desk.copy.done') : t('desk.copy.incomplete')}
+            text={t('desk.copy.counts', { copied: result.copied, present: result.present })}
+          />
+        )}
+      </div>
+      <div class="actions">
+        <DeskAction action="copy" name={name} call="desk.copy" input={{ patient }} onDone={setResult} />
+      </div>
+    </>
+  );
+}

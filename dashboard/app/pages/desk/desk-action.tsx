@@ -1,0 +1,58 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { Button } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import type { CallName, InputOf, OutputOf } from '../../worker/calls.ts';
+import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+
+const BUTTON_KINDS = {
+  forget: 'danger',
+  cancel: 'danger',
+  issue: 'primary',
+  bar: 'danger',
+  'emergency-on': 'primary',
+  'emergency-off': 'danger',
+  give: 'primary',
+  endorse: 'primary',
+  death: 'danger',
+  duplicate: 'danger',
+  reopen: 'primary',
+  copy: 'primary',
+} as const;
+
+interface Props<N extends CallName> {
+  action: keyof typeof BUTTON_KINDS;
+  /** The patient or team concerned. */
+  name: string;
+  call: N;
+  input: InputOf<N>;
+  onDone: (output: OutputOf<N>) => void;
+  children?: ComponentChildren;
+}
+
+/** A button whose confirmation names the patient and explains the consequences. */
+export function DeskAction<N extends CallName>({ action, name, children, ...call }: Props<N>) {
+  const [isOpen, setOpen] = useState(false);
+  const label = t(`desk.${action}`);
+  const title = name === '' ? label : `${label}: ${name}`;
+  return (
+    <>
+      <Button kind="secondary" label={title} onClick={() => setOpen(true)}>
+        {label}
+      </Button>
+      {isOpen ? (
+        <ConfirmDialog
+          {...call}
+          title={title}
+          action={label}
+          kind={BUTTON_KINDS[action]}
+          closeLabel={t('desk.back')}
+          onClose={() => setOpen(false)}
+        >
+          <p>{t(`desk.${action}.text`)}</p>
+          {children}
+        </ConfirmDialog>
+      ) : null}
+    </>
+  );
+}

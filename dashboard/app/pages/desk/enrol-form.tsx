@@ -1,0 +1,139 @@
+import { useRef, useState } from 'preact/hooks';
+import {
+  bindFields,
+  Button,
+  fieldErrorIf,
+  FocusOnMount,
+  Form,
+  Notice,
+  RadiosField,
+  SelectField,
+  SubmitRow,
+  TextField,
+  type FieldError,
+} from '../../design/index.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t } from '../../i18n/translate.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { DuplicateFindings, Enrolment } from '../../worker/desk/enrolment.ts';
+import type { TeamRow } from '../../worker/team/teams.ts';
+import { ActionStatus } from '../common/action-status.tsx';
+import { IdentityFields } from '../common/identity-fields.tsx';
+import { identityErrors } from './identity-errors.ts';
+
+type Details = Enrolment['profile'];
+
+const SEXES = ['unknown', 'female', 'male', 'other'] as const;
+const EMPTY: Details = { family: '', given: '', birthDate: '', sex: 'unknown', number: '', contact: '' };
+
+const randomRoot = (): string =>
+  Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => byte.toString(16).padStart(2, '0')).join(
+    '',
+  );
+
+/** The enrolment form. It looks for a duplicate first, and goes straight on only if every institution has none. */
+export function EnrolForm({
+  teams,
+  initial,
+  onSubmit,
+}: {
+  teams: readonly TeamRow[];
+  initial: Enrolment | undefined;
+  onSubmit: (enrolment: Enrolment) => void;
+}) {
+  const likely = teams.length === 1 ? teams : teams.filter(({ isMine }) => isMine);
+  const [profile, setProfile] = useState(initial?.profile ?? EMPTY);
+  const [teamId, setTeamId] = useState(
+    (initial?.team ?? (likely.length === 1 ? likely[0] : undefined))?.id ?? '',
+  );
+  const [emergency, setEmergency] = useState(initial?.emergency ?? true);
+  const [problems, setProblems] = useState<FieldError[]>([]);
+  const [warning, setWarning] = useState<DuplicateFindings>();
+  const check = useAction('desk.duplicates');
+  const values = JSON.stringify([profile, teamId, emergency]);
+  const latest = useRef(values);
+  latest.current = values;
+  const change = (part: Partial<Details>): void => setProfile((before) => ({ ...before, ...part }));
+  const bind = bindFields(profile, change);
+  const submit = async (accepted?: DuplicateFindings): Promise<void> => {
+    const team = teams.find(({ id }) => id === teamId);
+    const errors = [...identityErrors(profile), ...fieldErrorIf(!team, 'team', t('team.refer.missing'))];
+    setProblems(errors);
+    if (!team || errors.length > 0) return;
+    const found = accepted ?? (await check.run(profile));
+    // An answer that was changed during the check must not be lost.
+    if (found === undefined || latest.current !== values) return;
+    const { matches, unchecked, failure, identifiers } = found;
+    if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);
+    else onSubmit({ cardRoot: randomRoot(), profile, team, emergency, identifiers, startedAtMs: Date.now() });
+  };
+  return (
+    <Form onSubmit={() => submit()} problems={problems}>
+      <IdentityFields
+        values={profile}
+        labelOf={(field) => t(`doctor.find.${field}`)}
+        problems={problems}
+        onChange={(identity) => {
+          change(identity);
+          setWarning(undefined);
+        }}
+      />
+      <SelectField
+        name="sex"
+        label={t('administrator.profile.sex')}
+        value={profile.sex}
+        onChange={(sex) => change({ sex })}
+        options={SEXES.map((value) => ({ value, label: t(`administrator.sex.${value}`) }))}
+      />
+      <TextField {...bind('number')} label={t('administrator.profile.number')} isOptional lengthMax={60} />
+      <TextField {...bind('contact')} label={t('administrator.profile.contact')} isOptional lengthMax={120} />
+      <SelectField
+        name="team"
+        label={t('team.home')}
+        hint={t('desk.enrol.team')}
+        value={teamId}
+        onChange={setTeamId}
+        options={[
+          { value: '', label: t('team.choose') },
+          ...teams.map(({ id, name }) => ({ value: id, label: name, isLiteral: true })),
+        ]}
+      />
+      <RadiosField
+        name="emergency"
+        label={t('desk.emergency')}
+        hint={t('desk.emergency.hint')}
+        value={emergency ? 'yes' : 'no'}
+        onChange={(answer) => setEmergency(answer === 'yes')}
+        choices={[
+          { value: 'yes', label: t('desk.emergency.yes'), hint: t('desk.emergency-on.text') },
+          { value: 'no', label: t('desk.emergency.no'), hint: t('desk.emergency-off.text') },
+        ]}
+      />
+      {warning && <DuplicateWarning found={warning} onAccept={() => void submit(warning)} />}
+      <ActionStatus of={check} working={t('doctor.find.looking')} />
+      <SubmitRow label={t(warning ? 'desk.enrol.again' : 'desk.enrol.action')} isBusy={check.isRunning} />
+    </Form>
+  );
+}
+
+function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAccept: () => void }) {
+  const { matches, unchecked, failure, identifiers } = found;
+  const isMatch = matches.length > 0;
+  return (
+    <FocusOnMount>
+      <Notice tone={isMatch ? 'halt' : 'wait'} title={t(isMatch ? 'desk.match' : 'desk.unchecked')}>
+        {isMatch ? <p>{t('desk.match.text', { names: listText(matches) })}</p> : null}
+        {unchecked.length > 0 ? <p>{t('doctor.find.unchecked', { names: listText(unchecked) })}</p> : null}
+        {failure === null ? null : <p>{t(`desk.unchecked.${failure}`)}</p>}
+        {identifiers.length === 0 ? (
+          <p>{t(isMatch ? 'desk.match.namesake' : 'desk.unchecked.text')}</p>
+        ) : null}
+        <div class="actions">
+          <Button kind="secondary" onClick={onAccept}>
+            {t(isMatch ? 'desk.match.anyway' : 'desk.unchecked.anyway')}
+          </Button>
+        </div>
+      </Notice>
+    </FocusOnMount>
+  );
+}

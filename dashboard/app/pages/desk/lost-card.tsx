@@ -1,0 +1,36 @@
+import { useState } from 'preact/hooks';
+import { Button, FocusOnMount, Literal, PageLayout } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { PatientSearch } from '../common/patient-search.tsx';
+import { Registration } from './registration.tsx';
+
+/** The desk finds a patient and cancels her card, without opening her record. */
+export function Page() {
+  const [found, setFound] = useState<{ id: string; name: string }>();
+  return (
+    <PageLayout title={t('desk.lost.title')} lead={t('desk.lost.lead')}>
+      {found === undefined ? (
+        <>
+          <div>
+            <PatientSearch onFound={setFound} />
+          </div>
+          <p class="soft">{t('desk.lost.hint')}</p>
+        </>
+      ) : (
+        <>
+          <FocusOnMount>
+            <h2>
+              <Literal>{found.name}</Literal>
+            </h2>
+          </FocusOnMount>
+          <Registration patient={found.id} name={found.name} />
+          <div class="actions">
+            <Button kind="quiet" onClick={() => setFound(undefined)}>
+              {t('desk.lost.another')}
+            </Button>
+          </div>
+        </>
+      )}
+    </PageLayout>
+  );
+}

@@ -1,0 +1,65 @@
+import { toHex } from '#crypto';
+import { parseHexId } from '../directory.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
+import { getClaimStep, requestClaim } from './claim.ts';
+import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
+import { compareRecords, getRegistration, issueCard, setChartName } from './registration.ts';
+
+interface PatientInput {
+  patient: string;
+}
+
+/** Enrolment, cards, claims and closed records. */
+export const deskCalls = {
+  'desk.teams': listHomeTeams,
+  'desk.duplicates': findDuplicates,
+  'desk.enrol': enrol,
+  'desk.kept': listKeptEnrolments,
+  'desk.forget': forgetEnrolment,
+  'desk.card-holder': async ({ signedIn, signal }: WorkerContext, { card }: { card: string }) =>
+    toHex(await signedIn().client.cards.patientOf(card, { signal })),
+  'desk.registration': getRegistration,
+  'desk.issue-card': issueCard,
+  'desk.block-card': transaction(({ client, options }, { patient }: PatientInput) =>
+    client.cards.block(parseHexId(patient), options),
+  ),
+  'desk.bar': transaction(({ client, options }, { patient, team }: PatientInput & { team: string }) =>
+    client.carePeriods.bar(parseHexId(patient), parseHexId(team), options),
+  ),
+  'desk.set-emergency': transaction(
+    ({ client, options }, { patient, isOn }: PatientInput & { isOn: boolean }) =>
+      client.emergencies[isOn ? 'allow' : 'unshare'](parseHexId(patient), options),
+  ),
+  'desk.set-name': setChartName,
+  'desk.compare': compareRecords,
+  /** A null reason reopens the record. */
+  'desk.close': transaction(
+    (
+      { client, options },
+      {
+        patient,
+        reason,
+        survivor,
+      }: PatientInput & { reason: 'death' | 'duplicate' | null; survivor?: string },
+    ) =>
+      client.cards.close(
+        parseHexId(patient),
+        reason && { reason, survivor: survivor ? parseHexId(survivor) : null },
+        options,
+      ),
+  ),
+  'desk.copy': (context: WorkerContext, { patient }: PatientInput) => {
+    const { client, options } = callerOf(context);
+    return client.cards.copyDuplicate(parseHexId(patient), options);
+  },
+  'desk.request-claim': requestClaim,
+  /** `key` is the signing key of the recovery that the administrator was shown. */
+  'desk.consent': transaction(
+    ({ client, options }, { patient, key, ...card }: PatientInput & { key: string; card?: string }) =>
+      client.cards.consent({ patient: parseHexId(patient), subject: parseHexId(key), ...card }, options),
+  ),
+  'desk.claim-step': getClaimStep,
+  'desk.claim-keys': transaction(({ client, options }, { card }: { card: string }) =>
+    client.cards.claimKeys(card, options),
+  ),
+};

@@ -1,0 +1,56 @@
+/** A patient who was enrolled at a desk claims her account: a recovery to which her card or another institution consents. */
+import { decodeCard, equalBytes, toHex } from '#crypto';
+import {
+  isClaimedByCard,
+  isSameId,
+  readCare,
+  readerKeys,
+  readKeyringEntries,
+  stateKeys,
+  wasGivenKeys,
+  type Get,
+  type Recovery,
+} from '#consensus/ledger';
+import { ClientError } from '#client/sdk';
+import { requestRecovery, type PreparedRecovery } from '../account/recovery-request.ts';
+import { getServingNode } from '../account/serving-node.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
+
+/** Makes new keys for an account number, or for a card's holder. The card does not leave this browser. */
+export async function requestClaim(
+  context: WorkerContext,
+  input: { person: string } | { card: string },
+): Promise<PreparedRecovery> {
+  if ('person' in input) return await requestRecovery(context, input);
+  const card = decodeCard((await getServingNode(context.signal)).chainId, input.card);
+  if (typeof card === 'string')
+    throw new ClientError('input-invalid', {
+      what: card === 'unreadable' ? 'card' : 'card of another network',
+    });
+  return await requestRecovery(context, { person: toHex(card.patient) });
+}
+
+/** Whether an open recovery is a claim that still lacks its consent. It reads the patient's `care` entry. */
+export function needsConsent(get: Get, { person, keys }: Pick<Recovery, 'person' | 'keys'>): boolean {
+  const { enrolment, consent } = readCare(get, person);
+  return enrolment !== null && !isSameId(consent?.subject, keys.sign);
+}
+
+/** The signed-in patient's next step: to get her keys with her card or from a doctor, then to make a card of her own. */
+export type ClaimStep = 'show-card' | 'ask-doctor' | 'new-card' | null;
+
+export async function getClaimStep(context: WorkerContext): Promise<ClaimStep> {
+  const { client, options } = callerOf(context);
+  const { id } = client.keys;
+  const { get } = await client.read(
+    [stateKeys.person(id), stateKeys.care(id), ...readerKeys(id, id)],
+    options,
+  );
+  const { periods, consent, card } = readCare(get, id);
+  if (wasGivenKeys(get, id, id, 0))
+    return consent !== null && (consent.isByCard || card === null || equalBytes(card, id))
+      ? 'new-card'
+      : null;
+  if (periods.length === 0 || readKeyringEntries(get, id, id).length > 0) return null;
+  return isClaimedByCard(get, id) ? 'show-card' : 'ask-doctor';
+}

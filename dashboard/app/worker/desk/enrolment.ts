@@ -1,0 +1,134 @@
+/** Enrolment at the desk. Each one is kept as a sealed draft in this browser until the patient has her card. */
+import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
+import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
+import { ClientError, type Profile } from '#client/sdk';
+import { draftCalls } from '../browser-store/drafts.ts';
+import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
+import { callerOf, type WorkerContext } from '../rpc/context.ts';
+import { teamRow } from '../team/teams.ts';
+
+const DRAFT = 'desk/enrolments';
+/** A kept enrolment is a copy of the card, so it expires. */
+const KEPT_MS = 7 * 86_400_000;
+
+/** Everything needed to finish an enrolment and print its card again. Ids and the root are hex. */
+export interface Enrolment {
+  cardRoot: string;
+  profile: Pick<Profile, 'family' | 'given' | 'birthDate' | 'sex' | 'number' | 'contact'>;
+  team: { id: string; name: string };
+  emergency: boolean;
+  identifiers: string[];
+  startedAtMs: number;
+}
+
+/** The teams of the user's institution that can be a home team. */
+export async function listHomeTeams(context: WorkerContext) {
+  const { client, options } = callerOf(context);
+  const { home } = await ownPerson(client, options);
+  return (await client.teams.at(home, options))
+    .filter(
+      ({ scope, keyNumber, members }) =>
+        scope === 'full' && keyNumber > 0 && members.length >= TEAM_MEMBERS_MIN,
+    )
+    .map((team) => teamRow(client, team))
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+export interface DuplicateFindings {
+  /** Institutions that have a patient with this name and date of birth. */
+  matches: string[];
+  unchecked: string[];
+  /** Why no institution could be checked. */
+  failure: 'limit' | 'unavailable' | null;
+  /** Empty if a search by name will not find the new record. */
+  identifiers: string[];
+}
+
+export async function findDuplicates(
+  context: WorkerContext,
+  profile: Enrolment['profile'],
+): Promise<DuplicateFindings> {
+  const { client, options } = callerOf(context);
+  const { id, home } = await ownPerson(client, options);
+  const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
+  const names = (found: readonly { institution: Uint8Array }[]): string[] =>
+    institutionNames(
+      client,
+      found.map(({ institution }) => institution),
+    );
+  try {
+    const { matches, unchecked, identifiers } = await client.identities.check(id, identity, options);
+    // An institution has one patient for each name and birth date, so a namesake gets no identifiers.
+    const isTaken = matches.some(({ institution }) => equalBytes(institution, home));
+    return {
+      matches: names(matches),
+      unchecked: names(unchecked),
+      failure: null,
+      identifiers: isTaken ? [] : identifiers.map(toHex),
+    };
+  } catch (error) {
+    if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
+    const failure = error.facts['code'] === 'limit-reached' ? 'limit' : 'unavailable';
+    return { matches: [], unchecked: [], failure, identifiers: [] };
+  }
+}
+
+/** Enrols the patient, or finishes an earlier attempt. `isKept` is false where this browser stores nothing. */
+export async function enrol(
+  context: WorkerContext,
+  enrolment: Enrolment,
+): Promise<{ card: string; isKept: boolean; isNamed: boolean }> {
+  const { client, options } = callerOf(context);
+  const { cardRoot, profile, team, emergency, identifiers } = enrolment;
+  const { isKept } = await updateKept(context, (kept) => [
+    ...kept.filter((one) => one.cardRoot !== cardRoot),
+    enrolment,
+  ]);
+  const root = parseHexId(cardRoot);
+  const init = {
+    profile,
+    emergency,
+    team: parseHexId(team.id),
+    identifiers: identifiers.map(parseHexId),
+    cardRoot: root,
+  };
+  let isNamed = true;
+  try {
+    await client.cards.enrol(init, options);
+  } catch (error) {
+    // She is enrolled and needs her card, even though her team must now write her name.
+    if (!(error instanceof ClientError) || error.facts['what'] !== 'enrolment unfinished') throw error;
+    isNamed = false;
+  }
+  const card = encodeCard(client.chainId, deriveCardKeys(client.backend, root).id, root);
+  // This throws if the card was blocked or replaced since the first attempt.
+  await client.cards.patientOf(card, options);
+  return { card, isKept, isNamed };
+}
+
+export const listKeptEnrolments = async (context: WorkerContext): Promise<Enrolment[]> =>
+  (await updateKept(context, (kept) => kept)).enrolments;
+
+export async function forgetEnrolment(
+  context: WorkerContext,
+  { cardRoot }: { cardRoot: string },
+): Promise<true> {
+  await updateKept(context, (kept) => kept.filter((one) => one.cardRoot !== cardRoot));
+  return true;
+}
+
+/** Changes the kept enrolments and drops expired ones. The lock stops two tabs from overwriting each other's. */
+function updateKept(context: WorkerContext, change: (kept: Enrolment[]) => Enrolment[]) {
+  const update = async () => {
+    const draft = await draftCalls['draft.load'](context, { form: DRAFT });
+    const kept = JSON.parse(draft?.values['enrolments'] ?? '[]') as Enrolment[];
+    const enrolments = change(kept.filter(({ startedAtMs }) => Date.now() < startedAtMs + KEPT_MS));
+    if (enrolments.length === 0) {
+      await draftCalls['draft.drop'](context, { form: DRAFT });
+      return { enrolments, isKept: false };
+    }
+    const values = { enrolments: JSON.stringify(enrolments) };
+    return { enrolments, isKept: await draftCalls['draft.save'](context, { form: DRAFT, values }) };
+  };
+  return 'locks' in navigator ? navigator.locks.request(DRAFT, update) : update();
+}
