@@ -49,6 +49,7 @@ export const DOMAIN = {
   generationScope: tag('generation-scope'),
   generationSeed: tag('generation-seed'),
   generationBack: tag('generation-back'),
+  disclosureRecipient: tag('disclosure-recipient'),
   generationSupplement: tag('generation-supplement'),
   lockLabel: tag('lock-label'),
   lockCoins: tag('lock-coins'),

@@ -246,7 +246,7 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     logins: new Logins(connection),
     advice: bindMethods(new Consults(connection)),
     alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
-    audit: bindMethods(new Audit(connection)),
+    audit: bindMethods(new Audit(connection, keyrings)),
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
     cards: bindMethods(new Cards(connection, keyrings, records, files)),
     carePeriods: bindMethods(new CarePeriods(connection, keyrings)),

@@ -50,6 +50,7 @@ export {
   type HeightRange,
 } from './audit/audit-table.ts';
 export { recordedBy, type NumberedAuditLine } from './audit/audit.ts';
+export type { DisclosureRecipient } from './audit/recipients.ts';
 export type { AuditByteSource } from './audit/cbor-stream.ts';
 export { prepareResource } from './records/resources.ts';
 export type { OfflineStore } from './offline/offline-store.ts';

@@ -16,6 +16,8 @@ export interface AuditEventInput {
   readonly action: string | null;
   /** Whose word the line is: of the ledger, or of somebody's client. */
   readonly recordedBy?: 'ledger' | 'client';
+  /** From `client.audit.recipients`. Empty fields are unknown. */
+  readonly recipient?: Readonly<Record<'user' | 'userId' | 'client' | 'purpose', string>> | undefined;
 }
 
 const DCM = 'http://dicom.nema.org/resources/ontology/DCM';
@@ -72,14 +74,14 @@ const detailOf = (line: AuditEventInput) => [
  * Client and server by the way that the data go. People and networks are reached here by keys, so these are their network
  * addresses; those of TCP are on no ledger.
  */
-function agentsOf(actor: string, chainId: string, isRead: boolean) {
+function agentsOf(actor: string, chainId: string, isRead: boolean, requestor: boolean) {
   const [source, destination] = [sourceRole(), destinationRole()];
   const uri = (address: string) => ({ address, type: '5' as const });
   return [
     {
       type: isRead ? destination : source,
       who: personReference(actor),
-      requestor: true,
+      requestor,
       network: uri(`${PERSON_SYSTEM}:${actor}`),
     },
     {
@@ -89,6 +91,24 @@ function agentsOf(actor: string, chainId: string, isRead: boolean) {
       network: uri(`${CHAIN_SYSTEM}:${chainId}`),
     },
   ];
+}
+
+/** The person and the program that a server passed the records on to. */
+function recipientAgents({ recipient }: AuditEventInput) {
+  const { user = '', userId = '', client = '' } = recipient ?? {};
+  const person = {
+    type: {
+      coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-ParticipationType', code: 'IRCP' }],
+    },
+    who: { display: user || userId, ...(userId !== '' && { identifier: { value: userId } }) },
+    requestor: true,
+  };
+  const program = {
+    type: { coding: [{ system: DCM, code: '110150', display: 'Application' }] },
+    who: { identifier: { value: client } },
+    requestor: false,
+  };
+  return [...(person.who.display === '' ? [] : [person]), ...(client === '' ? [] : [program])];
 }
 
 /** The one object that an event is about: what was asked, a record, else the grant or the transaction itself. */
@@ -128,7 +148,9 @@ function eventOf(
   const { action, interaction, profile } = patternOf(line);
   const isQuery = profile === 'PatientQuery';
   const hash = toHex(line.transaction);
-  const { purpose, chainId } = context;
+  const { chainId } = context;
+  const purpose = line.recipient?.purpose || context.purpose;
+  const recipients = recipientAgents(line);
   const isEmergency = purpose !== undefined && EMERGENCY.has(purpose);
   const other = entityType('4', 'Other');
   return {
@@ -148,7 +170,15 @@ function eventOf(
     recorded: new Date(line.timeMs).toISOString(),
     outcome: '0',
     ...(purpose === undefined ? {} : { purposeOfEvent: [purposeConcept(purpose)] }),
-    agent: agentsOf(toHex(line.actor), chainId, profile === 'PatientRead'),
+    agent: [
+      ...agentsOf(
+        toHex(line.actor),
+        chainId,
+        profile === 'PatientRead',
+        !recipients.some(({ requestor }) => requestor),
+      ),
+      ...recipients,
+    ],
     source: { observer: chainReference(chainId) },
     entity: [
       patientEntity(context.patient),

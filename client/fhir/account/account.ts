@@ -133,12 +133,14 @@ export abstract class ClientAccount implements FhirAccount {
     const ids = views
       .flatMap(({ kept }) => kept.versions.flatMap(({ recordId }) => recordId ?? []))
       .map(fromHex);
-    const { kind, id } = caller.access.principal;
-    const batched = { ...caller, together: LINES_TOGETHER };
+    const { kind, id, client = kind === 'system' ? id : '', user, purpose = '' } = caller.access.principal;
+    const recipient = { user: user?.name ?? '', userId: user?.subject ?? '', client, purpose };
+    this.charts.holdKeys(name);
     try {
-      if (action === 'open')
-        await records.disclosed({ patient, records: ids, recipient: `${kind} ${id}` }, batched);
-      else if (ids.length > 0) await records.report(patient, ids, action, batched);
+      await records.disclosed(
+        { patient, records: ids, recipient, session: `${kind} ${id}`, isExport: action === 'export' },
+        { ...caller, together: LINES_TOGETHER },
+      );
     } catch (error) {
       const refusal = ledgerRefusalOf(error);
       if (refusal === undefined) throw error;

@@ -5,9 +5,14 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { isTransientError } from '../transport/retry.ts';
 import { SEARCH_WINDOW_MS, type Hit } from '../search/search.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { encryptRecipient, type DisclosureRecipient } from './recipients.ts';
 import { ReportQueue } from './report-queue.ts';
 import { ReportSender, type AccessReport } from './report-sender.ts';
 import { chunks, uniqueIds } from '../collections.ts';
+
+/** Recent lines that are remembered. One that is forgotten early is merely written again. */
+const REMEMBERED_MAX = 200_000;
 
 /** As much of a hit as an audit line names. */
 export type ReportedRecord = Pick<Hit, 'patient' | 'recordId'>;
@@ -17,8 +22,11 @@ export interface Disclosure {
   readonly patient: Uint8Array;
   /** Empty if the answer only counts records or says that there are none. */
   readonly records: readonly Uint8Array[];
-  /** Tells the server's clients apart. It stays in this process. */
-  readonly recipient: string;
+  readonly recipient: DisclosureRecipient;
+  /** Tells apart callers that have the same `recipient`. It stays in this process. */
+  readonly session?: string;
+  /** An export always gets its lines, and they are never queued. */
+  readonly isExport?: boolean;
 }
 
 /**
@@ -28,13 +36,15 @@ export interface Disclosure {
 export class AccessReports {
   readonly queue: ReportQueue;
   readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
   readonly #sender: ReportSender;
   /** When a search (by patient) or an opening (by record) was last reported; hex ids, oldest first. */
   readonly #reportedMs = new Map<string, number>();
   /** Search lines that are under way, by patient. */
   readonly #searching = new Map<string, Promise<void>>();
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#keyrings = keyrings;
     this.#connection = connection;
     this.#sender = new ReportSender(connection);
     this.queue = new ReportQueue(connection, this.#sender);
@@ -59,16 +69,22 @@ export class AccessReports {
   }
 
   /** See `Records.disclosed`. @throws ClientError */
-  async disclosed({ patient, records, recipient }: Disclosure, options: CallOptions): Promise<void> {
-    const isSearch = records.length === 0;
-    const nameOf = (id: Uint8Array): string => `${toHex(id)} ${recipient}`;
-    const due = (isSearch ? [patient] : records).filter((id) => !this.#isRecent(nameOf(id)));
+  async disclosed(disclosure: Disclosure, options: CallOptions): Promise<void> {
+    const { patient, records, session, isExport = false } = disclosure;
+    const isSearch = records.length === 0 && !isExport;
+    const caller = JSON.stringify([session, disclosure.recipient]);
+    const nameOf = (id: Uint8Array): string => `${toHex(id)} ${caller}`;
+    const due = (isSearch ? [patient] : records).filter((id) => isExport || !this.#isRecent(nameOf(id)));
     if (this.#isOwn(patient) || due.length === 0) return;
     const nowMs = this.#connection.clock.now();
-    await this.#secure(
-      buildAccessReports(patient, isSearch ? [] : due, isSearch ? 'search' : 'open'),
-      options,
-    );
+    const recipient = await encryptRecipient(this.#connection, this.#keyrings, disclosure, options);
+    const action = isExport ? 'export' : isSearch ? 'search' : 'open';
+    const reports = buildAccessReports(patient, isSearch ? [] : due, action).map((report) => ({
+      ...report,
+      ...(recipient && { recipient }),
+    }));
+    if (isExport) return await this.commit(reports, options);
+    await this.#secure(reports, options);
     this.#remember(due.map(nameOf), nowMs);
   }
 
@@ -139,7 +155,7 @@ export class AccessReports {
 
   #remember(names: readonly string[], atMs: number): void {
     for (const name of this.#reportedMs.keys()) {
-      if (this.#isRecent(name)) break;
+      if (this.#isRecent(name) && this.#reportedMs.size <= REMEMBERED_MAX) break;
       this.#reportedMs.delete(name);
     }
     for (const name of names) {

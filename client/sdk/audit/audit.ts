@@ -19,6 +19,8 @@ import {
   type AuditSegment,
   type PartialAudit,
 } from './audit-file.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { readRecipients, type DisclosureRecipient } from './recipients.ts';
 import { collectGrants } from './audit-grants.ts';
 
 /** A line of a patient's audit log, with its position. */
@@ -44,8 +46,10 @@ export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
 /** What the page "Who has seen my data" shows. */
 export class Audit {
   readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#keyrings = keyrings;
     this.#connection = connection;
   }
 
@@ -63,6 +67,18 @@ export class Audit {
       ({ height } = page);
     }
     return { patient, height, lines };
+  }
+
+  /**
+   * For each line, the user, client and purpose that a FHIR server named. It is undefined for other lines, and for a caller
+   * without the patient's keys.
+   */
+  async recipients(
+    patient: Uint8Array,
+    lines: readonly AuditLine[],
+    options: CallOptions = {},
+  ): Promise<(DisclosureRecipient | undefined)[]> {
+    return await readRecipients(this.#connection, this.#keyrings, { patient, lines }, options);
   }
 
   /** Like `whoHasSeen`, but yields one line at a time, for a log that does not fit in memory. */

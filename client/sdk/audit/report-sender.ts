@@ -1,5 +1,5 @@
-import type { ReportAction } from '#consensus/ledger';
 import { ClientError, REPORTS_MAX } from '#node/api';
+import type { Bodies, ReportAction } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { isTransientError } from '../transport/retry.ts';
@@ -11,6 +11,13 @@ export interface AccessReport {
   readonly action: ReportAction;
   /** Makes it a late report, which the ledger also takes after the sender's right has ended. */
   readonly accessedAtMs?: number;
+  /** From `encryptRecipient`. */
+  readonly recipient?: Uint8Array;
+}
+
+function bodyOf({ recipient, ...report }: AccessReport): Bodies['access.report'] {
+  const { accessedAtMs = null, ...plain } = report;
+  return recipient === undefined ? report : { ...plain, disclosure: { recipient, accessedAtMs } };
 }
 
 interface PendingReport {
@@ -80,7 +87,7 @@ export class ReportSender {
   }
 
   async #send(batch: readonly PendingReport[]): Promise<void> {
-    const bodies = batch.map(({ report }) => ({ ...report, records: [...report.records] }));
+    const bodies = batch.map(({ report }) => bodyOf(report));
     const abandoned = new AbortController();
     const onAbort = (): void => {
       if (batch.every(({ options }) => options.signal?.aborted)) abandoned.abort();

@@ -62,7 +62,7 @@ export class Records {
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#uploader = uploader;
-    this.#reports = new AccessReports(connection);
+    this.#reports = new AccessReports(connection, keyrings);
   }
 
   /**

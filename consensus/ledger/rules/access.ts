@@ -83,7 +83,11 @@ function livingGrantOf({ state, sender, context }: Run, id: Uint8Array): Grant {
 /** A patient's or custodian's own word of what was opened, searched, exported or printed: they need no proxy. */
 const reportAccess: Rule<'access.report'> = (run, { body }) => {
   const { state, rules } = run;
-  const isLate = body.accessedAtMs !== undefined;
+  const { disclosure } = body;
+  require(disclosure === undefined || rules >= RULES.disclosures, 'rules-not-in-force', {
+    since: RULES.disclosures,
+  });
+  const isLate = (disclosure?.accessedAtMs ?? body.accessedAtMs) !== undefined;
   require(!isLate || rules >= RULES.lateReports, 'rules-not-in-force', { since: RULES.lateReports });
   const patient = readPerson(state.get, body.patient);
   // A suspended patient's care goes on, and so does her audit list.
@@ -100,6 +104,7 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
       run.rules >= RULES.provisionalRecords && readRecord(run.state.get, record) === undefined;
     if (!isReplaced) recordOf(run, body.patient, record);
   }
+  if (disclosure !== undefined) STATE.disclosure.write(state, run.hash, { recipient: disclosure.recipient });
   return { patient: body.patient, audit: { records: body.records, action: body.action } };
 };
 

@@ -1,5 +1,5 @@
 /** Delegations: the request for one, the grant, and each access under it. */
-import { GRANT_NONCE_BYTES, GRANT_REKEYS_MAX, RECORD_SLOTS_MAX } from '#crypto';
+import { GRANT_NONCE_BYTES, GRANT_REKEYS_MAX, RECIPIENT_BOX_BYTES, RECORD_SLOTS_MAX } from '#crypto';
 import {
   ACCESS_ITEMS_MAX,
   GRANT_EXTENSIONS_MAX,
@@ -9,7 +9,16 @@ import {
   STATE_VALUE_BYTES_MAX,
   TIME_MS_MAX,
 } from '../bounds.ts';
-import { bytesShape, idShape, integerShape, linkShape, listShape, objectShape, oneOf } from '../shape.ts';
+import {
+  bytesShape,
+  idShape,
+  integerShape,
+  linkShape,
+  listShape,
+  objectShape,
+  oneOf,
+  orNull,
+} from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import {
   boxesShape,
@@ -105,6 +114,11 @@ export const GRANT_KINDS = {
     orWith: {
       /** Makes it a late report: when the access happened, by the sender's clock. */
       accessedAtMs: integerShape(1, TIME_MS_MAX),
+      /** Whom a server answered, encrypted under the patient's keys. With a time it is a late report too. */
+      disclosure: objectShape({
+        recipient: bytesShape(RECIPIENT_BOX_BYTES),
+        accessedAtMs: orNull(integerShape(1, TIME_MS_MAX)),
+      }),
     },
   }),
 };
@@ -113,6 +127,10 @@ export type AccessRequestBody = BodyOf<(typeof GRANT_KINDS)['access.request']>;
 export type AccessItem = AccessRequestBody['items'][number];
 
 export const GRANT_STATE = {
+  /** The encrypted recipient of an `access.report`. */
+  disclosure: at<[transaction: Id]>('disclosure', 1).holds(SMALL, {
+    recipient: bytesShape(RECIPIENT_BOX_BYTES),
+  }),
   request: at<[transaction: Id]>('request', 1).holds(SMALL, {
     id: idShape,
     patient: idShape,

@@ -35,6 +35,8 @@ export const RULES = {
   runningGrants: 4,
   /** `access.report` is taken for a suspended patient, and as a late report from whoever once held her keys. */
   lateReports: 4,
+  /** A server's `access.report` can name its recipient, encrypted. */
+  disclosures: 4,
   /** Only readers deposit for emergencies, doctors renew a deposit, and `emergency.confirm` says what the summary covers. */
   currentSummary: 4,
   /** Administrators can agree to restart a network that has lost its quorum, by `network.restart`. */

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { readAuditCount } from '#consensus/ledger';
+import { auditEventsOf } from '#client/clinical';
 import { createTeam, DAY_MS, wait } from '../sdk/support/region.ts';
 import { DESK_SYSTEM, openHospital, type Hospital } from './hospital.ts';
 import { responseResources } from './router-fixture.ts';
@@ -99,6 +100,40 @@ describe("an institution's FHIR server", () => {
     expect((await server.put({ ...doctor, name: [{ family: 'Adeyemi' }] })).status).toBe(200);
     expect(await server.total('Observation?performer:Practitioner.name=adeyemi')).toBe(2);
     expect(lineCount(ben)).toBeGreaterThan(before);
+  });
+
+  it("names user, client and purpose in the audit line, for holders of the patient's keys only", async () => {
+    const { gp, desk, network } = hospital;
+    const [first, ofBen] = [lineCount(ann), lineCount(ben)];
+    const read = (name: string, purpose: string) => {
+      const user = { id: 'u', issuer: 'https://idp.test', subject: 'u-17', name };
+      return server.call('GET', byNumber('Annabel'), { principal: { client: 'ward-app', user, purpose } });
+    };
+    await read('Nadia Haddad', 'TREAT');
+    await read('Nadia Haddad', 'TREAT');
+    await read('Nadia Haddad', 'HRESCH');
+    await read('ن'.repeat(200), 'TREAT');
+    const lines = (await gp.audit.whoHasSeen(ann.id)).lines.slice(first);
+    const nadia = { user: 'Nadia Haddad', userId: 'u-17', client: 'ward-app', purpose: 'TREAT' };
+    expect(await gp.audit.recipients(ann.id, lines)).toEqual([
+      nadia,
+      { ...nadia, purpose: 'HRESCH' },
+      { ...nadia, user: `${'ن'.repeat(54)}…` },
+    ]);
+    expect(await desk.audit.recipients(ann.id, lines)).toEqual([undefined, undefined, undefined]);
+    const [event] = auditEventsOf({ ...lines[0]!, recipient: nadia }, { patient: 'p', chainId: 'c' });
+    expect(event).toMatchObject({
+      purposeOfEvent: [{ coding: [{ code: 'TREAT' }] }],
+      agent: [
+        { requestor: false },
+        {},
+        { who: { display: nadia.user } },
+        { who: { identifier: { value: 'ward-app' } } },
+      ],
+    });
+    expect(lineCount(ben)).toBe(ofBen);
+    const ledger = Buffer.concat(network.chain.map(({ block }) => block));
+    for (const text of ['Haddad', 'ward-app', 'HRESCH']) expect(ledger.includes(text)).toBe(false);
   });
 
   it('keeps names, numbers and ids off its disk, and a second server out', async () => {

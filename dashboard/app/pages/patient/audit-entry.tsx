@@ -7,7 +7,7 @@ import { listText } from '../../i18n/locale.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { AuditConcern } from './audit-concern.tsx';
-import { actorText, auditEntryText } from './audit-text.ts';
+import { actorText, auditEntryText, recipientFacts } from './audit-text.ts';
 import { ResourceRow } from '../record/resource-row.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -45,6 +45,7 @@ function AuditEntryDetails({ row, signers, blockHash }: AuditEntryProof) {
         <SummaryList
           rows={[
             { label: t('patient.line.who'), value: <Literal>{actorText(row)}</Literal> },
+            ...recipientFacts(row).map(({ label, text }) => ({ label, value: <Literal>{text}</Literal> })),
             row.team !== null && { label: t('team.name'), value: <Literal>{teamText(row.team)}</Literal> },
             row.team === null &&
               row.subject !== '' && {

@@ -20,7 +20,7 @@ import type { RefusalRow } from '../../worker/patient/audit-log.ts';
 import { minuteText } from '../../i18n/format.ts';
 import { distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import { auditEntryText, isViewingEntry } from './audit-text.ts';
+import { auditEntryText, isViewingEntry, recipientFacts } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -160,6 +160,11 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
             <Literal>{newest.actorHome}</Literal>
           </span>
         )}
+        {recipientFacts(newest).map(({ label, text }) => (
+          <span key={label}>
+            {t('patient.recipient.label', { label })} <Literal>{text}</Literal>
+          </span>
+        ))}
         <Tag tone={newest.assurance === 'word' ? 'busy' : 'plain'}>
           {t(`patient.accesses.certainty.${newest.assurance}`)}
         </Tag>

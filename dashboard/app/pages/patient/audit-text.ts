@@ -35,3 +35,16 @@ export function auditEntryText(row: AuditEntryView): string {
   const facts = { name, subject, kind: row.kind, count: row.records.length };
   return textFor(row.ward, hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
 }
+
+const PURPOSES = ['TREAT', 'ETREAT', 'HPAYMT', 'HOPERAT', 'HRESCH', 'PUBHLTH', 'PATRQT'] as const;
+
+/** The user, program and purpose that a hospital's server named. An unfamiliar purpose is shown by its code. */
+export function recipientFacts({ recipient }: AuditEntryView): { label: string; text: string }[] {
+  if (!recipient) return [];
+  const known = PURPOSES.find((code) => code === recipient.purpose);
+  const texts = { ...recipient, ...(known && { purpose: t(`patient.recipient.purpose.${known}`) }) };
+  return (['user', 'client', 'purpose'] as const).map((field) => ({
+    label: t(`patient.recipient.${field}`),
+    text: texts[field] || t('patient.recipient.unstated'),
+  }));
+}

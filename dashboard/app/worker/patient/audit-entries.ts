@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { recordedBy, type NumberedAuditLine } from '#client/sdk';
+import { recordedBy, type DisclosureRecipient, type NumberedAuditLine } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { lookUpTeams, type TeamName } from '../team/teams.ts';
@@ -30,6 +30,8 @@ export interface AuditEntryView {
   subjectName: string;
   /** The subject, if it is a care team. */
   team: TeamName | null;
+  /** Whom a FHIR server says that it answered. */
+  recipient: DisclosureRecipient | null;
   records: string[];
   height: number;
   timeMs: number;
@@ -76,7 +78,8 @@ export async function describeAuditEntries(
 ): Promise<AuditEntryView[]> {
   const { client, patient, options } = chart;
   const ids = rows.flatMap(({ actor, subject }) => [actor, subject]);
-  const [who, teamOf] = await Promise.all([
+  const [recipients, who, teamOf] = await Promise.all([
+    client.audit.recipients(patient, rows, options),
     lookUpPeople(client, ids, options),
     lookUpTeams(
       client,
@@ -92,7 +95,7 @@ export async function describeAuditEntries(
   // Each side of a guardianship is told the other's name, so what a guardian reads there is her ward's.
   const names = own === reader ? guardians : new Map([[own, guardians?.get(reader) ?? '']]);
   const nameOf = (id: string): string => names?.get(id) ?? who(id).name;
-  return rows.map((row): AuditEntryView => {
+  return rows.map((row, i): AuditEntryView => {
     const [actor, subject] = [toHex(row.actor), row.subject === null ? '' : toHex(row.subject)];
     const team = teamIn(row);
     return {
@@ -108,6 +111,7 @@ export async function describeAuditEntries(
       subject,
       subjectName: nameOf(subject),
       team: team && teamOf(team),
+      recipient: recipients[i] ?? null,
       records: row.records.map(toHex),
       height: row.height,
       timeMs: row.timeMs,

@@ -96,8 +96,9 @@ export async function exportAuditLog(
     return { name: 'who-has-seen-my-data.csv', mediaType: 'text/csv', bytes: new TextEncoder().encode(text) };
   }
   const network = { patient: toHex(patient), chainId: toHex(client.chainId) };
-  const events = list.lines.flatMap((line) =>
-    auditEventsOf(line, network).map((event) => JSON.stringify(event)),
+  const recipients = await client.audit.recipients(patient, list.lines, options);
+  const events = list.lines.flatMap((line, i) =>
+    auditEventsOf({ ...line, recipient: recipients[i] }, network).map((event) => JSON.stringify(event)),
   );
   return {
     name: 'who-has-seen-my-data.ndjson',

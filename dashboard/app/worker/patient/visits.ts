@@ -10,7 +10,7 @@ export function groupIntoVisits(rows: readonly AuditEntryView[]): AuditEntryView
   const latest = new Map<string, AuditEntryView[]>();
   for (const row of rows) {
     const act = `${row.kind}${row.action}`;
-    const key = `${row.actor}/${act}/${row.grant}`;
+    const key = `${row.actor}/${act}/${row.grant}/${JSON.stringify(row.recipient)}`;
     const visit = latest.get(key);
     const sinceMs = (visit?.at(-1)?.timeMs ?? Number.POSITIVE_INFINITY) - row.timeMs;
     if (visit !== undefined && IN_STEPS.test(act) && sinceMs < VISIT_MS) visit.push(row);

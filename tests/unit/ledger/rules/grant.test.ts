@@ -265,6 +265,8 @@ describe('access reports', () => {
     expect(chain.send('alice', 'access.report', report('r1', 't1'))).toBe('other-patient');
     expect(chain.send('alice', 'access.report', report('r1', 'r1'))).toBe('duplicate');
     expect(chain.send('alice', 'access.report', report('none'))).toBe('record-unknown');
+    const disclosure = { recipient: new Uint8Array(400), accessedAtMs: null };
+    expect(chain.send('alice', 'access.report', { ...report('r1'), disclosure })).toBe('rules-not-in-force');
     expect(chain.send('alice', 'access.report', report('r1', 'r2'))).toBe('ok');
     const last = readAuditCount(chain.get, maria) - 1;
     expect(readAudit(chain.get, maria, last)).toMatchObject({ kind: 'access.report', action: 'open' });
@@ -285,6 +287,13 @@ describe('access reports', () => {
     expect(chain.send('alice', 'access.report', { ...late, records: [recordId('t1')] })).toBe(
       'other-patient',
     );
+    const named = (accessedAtMs: number | null) => ({
+      ...plain,
+      disclosure: { recipient: new Uint8Array(400), accessedAtMs },
+    });
+    expect(chain.send('alice', 'access.report', named(null))).toBe('not-permitted');
+    expect(chain.send('bob', 'access.report', named(chain.timeMs))).toBe('not-permitted');
+    expect(chain.send('alice', 'access.report', named(chain.timeMs))).toBe('ok');
     expect(chain.send('alice', 'access.report', late)).toBe('ok');
     expect(readAudit(chain.get, maria, readAuditCount(chain.get, maria) - 1)).toMatchObject({
       actor: alice,
