@@ -1,23 +1,19 @@
 /** Where `phr` keeps the sealed journal of what the network has acknowledged to it. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClientError, type PhrClient, type OfflineStore } from '#client/sdk';
 import type { CliIo } from './command.ts';
-import { openOfflineDirectory } from './files/offline-directory.ts';
+import { lazyOfflineDirectory } from './files/offline-directory.ts';
 
-/** The directory is created with the first write, so that commands which only read leave nothing behind. */
 export function journalStoreOf(io: CliIo): OfflineStore | undefined {
   if (io.stateDir === undefined) return undefined;
   const directory = join(io.stateDir, 'journal');
-  let store: OfflineStore | undefined;
-  const open = (): OfflineStore => (store ??= openOfflineDirectory(directory));
+  const store = lazyOfflineDirectory(directory);
   let hasWarned = false;
   return {
-    list: async (prefix) => (existsSync(directory) ? await open().list(prefix) : new Map()),
-    delete: (name) => open().delete(name),
+    ...store,
     put: async (name, box) => {
       try {
-        await open().put(name, box);
+        await store.put(name, box);
       } catch (error) {
         if (!hasWarned)
           io.err(

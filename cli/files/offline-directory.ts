@@ -1,11 +1,22 @@
 import { randomUUID } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '#storage';
 import type { OfflineStore } from '#client/sdk';
 
 const PARTIAL = '.new';
+
+/** Creates the directory with the first write, so that a command which only reads leaves nothing behind. */
+export function lazyOfflineDirectory(directory: string): OfflineStore {
+  let store: OfflineStore | undefined;
+  const open = (): OfflineStore => (store ??= openOfflineDirectory(directory));
+  return {
+    list: async (prefix) => (existsSync(directory) ? await open().list(prefix) : new Map()),
+    put: async (name, box) => await open().put(name, box),
+    delete: async (name) => await open().delete(name),
+  };
+}
 
 /** Keeps each entry in a file of its own. Several accounts and processes may share the directory. */
 export function openOfflineDirectory(directory: string): OfflineStore {

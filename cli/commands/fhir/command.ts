@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CryptoError } from '#crypto';
+import { CryptoError, toHex } from '#crypto';
 import type { SharedStore } from '#client/fhir';
 import type { PhrClient } from '#client/sdk';
 import { nodeVersion } from '#node/version.ts';
@@ -10,7 +10,7 @@ import { obtainPassphrase } from '../../passphrase.ts';
 import { readAuthorization } from './authorization.ts';
 import { createPatientRegistration } from './patient-registration.ts';
 import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
-import { openOfflineDirectory } from '../../files/offline-directory.ts';
+import { lazyOfflineDirectory, openOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { journalStoreOf } from '../../write-journal.ts';
@@ -49,7 +49,7 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
       repeatable: true,
     },
     '--shared <directory>':
-      "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default with --index: its subdirectory shared)",
+      "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default: inside --index, or else PHR_STATE_DIR)",
     '--registrar <account>':
       "an administrator's account, with which programs can register patients for the doctor; prefer --index and enrolment at a desk",
     '--registrar-passphrase-file <file>':
@@ -120,19 +120,24 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
 }
 
 async function openSharedStore(
-  { keys }: PhrClient,
-  { options }: CommandArgs,
+  { keys, chainId }: PhrClient,
+  { options, io }: CommandArgs,
 ): Promise<SharedStore | undefined> {
   const index = options.path('index');
-  const directory = options.path('shared') ?? (index && join(index, 'shared'));
+  const named = options.path('shared') ?? (index && join(index, 'shared'));
+  const directory =
+    named ?? (io.stateDir && join(io.stateDir, 'fhir', toHex(chainId).slice(0, 16), toHex(keys.id)));
   if (directory === undefined) return undefined;
   const fhir = await import('#client/fhir');
   try {
-    return await fhir.SharedStore.open(openOfflineDirectory(directory), keys);
+    return await fhir.SharedStore.open(
+      (named === undefined ? lazyOfflineDirectory : openOfflineDirectory)(directory),
+      keys,
+    );
   } catch (error) {
     if (!(error instanceof CryptoError)) throw error;
     throw new UsageError(
-      '--shared holds a file that this account cannot decrypt: give each server a directory of its own',
+      `${directory} holds a file that this account cannot decrypt: give each server its own --shared directory`,
     );
   }
 }

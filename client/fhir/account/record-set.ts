@@ -144,7 +144,20 @@ export class RecordSet {
       scope,
     );
     const isSeen = (type: string): boolean => this.caller.access.allows(type, 's');
-    return new Map([...charts].map(([patient, chart]) => [patient, filterChartView(chart, isSeen)]));
+    return new Map(
+      [...charts].map(([patient, chart]) => [
+        patient,
+        filterChartView(
+          chart,
+          (type) => isSeen(type) && (patient !== NO_PATIENT || this.#listsFromStore(type)),
+        ),
+      ]),
+    );
+  }
+
+  /** A file that waits for its document may be about any team's patient. */
+  #listsFromStore(type: string): boolean {
+    return isSharedType(type) || (type === 'Binary' && this.caller.access.principal.teams === undefined);
   }
 
   /** Call after writing to a record. */
@@ -240,7 +253,7 @@ export class RecordSet {
     const { type, filters, includes, reverse, patients: named } = query;
     const isLinked =
       includes.length + reverse.length > 0 || filters.some(({ chained }) => chained !== undefined);
-    const hasStore = (isSharedType(type) || type === 'Binary') && this.isVisible(NO_PATIENT);
+    const hasStore = this.#listsFromStore(type) && this.isVisible(NO_PATIENT);
     const scope = type === 'Patient' && !isLinked ? 'person' : 'all';
     const patients = named ?? [...(await this.#searched(query, scope)), ...(hasStore ? [NO_PATIENT] : [])];
     const charts = await this.charts(patients, scope);

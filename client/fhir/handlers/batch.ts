@@ -17,6 +17,7 @@ import {
   type BundleContext,
   type BundleEntry,
 } from './bundle-entries.ts';
+import { transact } from './transaction.ts';
 import { draftOf, type WriteRequest } from './write-handlers.ts';
 
 interface PendingEntry {
@@ -44,19 +45,63 @@ class Batch {
     this.#context = context;
     this.#entries = entries;
     this.#writer = new ResourceWriter(context.records, context.request);
-    for (const entry of entries) {
-      for (const url of entry.fullUrls) if (url.startsWith('urn:')) this.#unusable.add(url);
-      if (entry.call.method === 'POST') this.#unusable.add(sentKey(entry));
-    }
+    for (const name of entries.flatMap(localNames)) this.#unusable.add(name);
   }
 
   async run(): Promise<object[]> {
-    for (const entry of this.#entries.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-      this.#context.request.signal.throwIfAborted();
-      await this.#take(entry).catch((error: unknown) => this.#refuse(entry, error));
+    // A group follows the single entries of its rank, so that it knows of a refused Patient.
+    const firstRank = (group: readonly BundleEntry[]): number =>
+      Math.min(...group.map(rankOf)) + (group.length > 1 ? 0.5 : 0);
+    try {
+      for (const group of this.#linkedGroups().toSorted((a, b) => firstRank(a) - firstRank(b))) {
+        if (group.length > 1 && (await this.#takeTogether(group))) continue;
+        for (const entry of group.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+          this.#context.request.signal.throwIfAborted();
+          await this.#take(entry).catch((error: unknown) => this.#refuse(entry, error));
+        }
+      }
+      await this.#flush();
+    } catch (error) {
+      throw this.#writer.failure(error);
     }
-    await this.#flush();
     return this.#entries.flatMap((entry) => this.#answers.get(entry) ?? []);
+  }
+
+  #referencesOf({ value }: Pick<BundleEntry, 'value'>): string[] {
+    return [...listReferences(value)].map((one) => splitVersion(this.#context.records.relative(one))[0]);
+  }
+
+  /** The entries, with those in one group that refer to each other by a name that only this Bundle knows. */
+  #linkedGroups(): BundleEntry[][] {
+    const groups = new Map(this.#entries.map((entry) => [entry, [entry]]));
+    const named = this.#entries.flatMap((entry) => localNames(entry).map((name) => ({ name, entry })));
+    const byName = Map.groupBy(named, ({ name }) => name);
+    for (const entry of this.#entries)
+      for (const target of this.#referencesOf(entry).flatMap((name) => byName.get(name) ?? [])) {
+        const [own = [], other = []] = [groups.get(entry), groups.get(target.entry)];
+        if (own === other || isReadEntry(target.entry)) continue;
+        other.push(...own);
+        for (const member of own) groups.set(member, other);
+      }
+    return [...Map.groupBy(this.#entries, (entry) => groups.get(entry)).values()];
+  }
+
+  /** R4 forbids links within a batch, but senders use them. False if the group is refused as a transaction. */
+  async #takeTogether(group: readonly BundleEntry[]): Promise<boolean> {
+    this.#context.request.signal.throwIfAborted();
+    const own = new Set(group.filter((entry) => !isReadEntry(entry)).flatMap(localNames));
+    const references = group.flatMap((entry) => this.#referencesOf(entry));
+    if (references.some((name) => this.#unusable.has(name) && !own.has(name))) return false;
+    await this.#flush();
+    const { storedCount } = this.#writer;
+    try {
+      const answers = await transact(this.#context, group, this.#writer);
+      for (const [i, entry] of group.entries()) this.#answers.set(entry, answers[i] ?? {});
+      return true;
+    } catch (error) {
+      if (toFhirError(error).status >= 500 || this.#writer.storedCount > storedCount) throw error;
+      return false;
+    }
   }
 
   async #take(entry: BundleEntry): Promise<void> {
@@ -66,11 +111,11 @@ class Batch {
       return void this.#answers.set(entry, answeredEntry(await route(entry.call)));
     }
     const asked = parseWriteEntry(entry);
-    const references = [...listReferences(asked.value)].map((one) => splitVersion(records.relative(one))[0]);
+    const references = this.#referencesOf(asked);
     const unusable = references.find((one) => this.#unusable.has(one));
     if (unusable !== undefined) {
       const reason =
-        'an entry that was refused or is not stored under that name; use a transaction for entries that depend on each other';
+        'but the entries that depend on each other were refused together; send them as a transaction to see why';
       throw fhirError(
         422,
         'processing',
@@ -127,7 +172,8 @@ class Batch {
     } catch (error) {
       for (const one of group) {
         // One of them is at fault, and each alone shows which.
-        if (group.length > 1 && toFhirError(error).status < 500) await this.#commit([one]);
+        if (group.length > 1 && (toFhirError(error).status < 500 || this.#writer.isStored(one.prepared)))
+          await this.#commit([one]);
         else this.#refuse(one.entry, error);
       }
     }
@@ -141,6 +187,12 @@ class Batch {
     if (entryType(entry) === 'Patient' && entry.call.method === 'PUT') this.#unusable.add(sentKey(entry));
   }
 }
+
+/** The names of an entry that do not lead to it once it is stored. */
+const localNames = (entry: BundleEntry): string[] =>
+  entry.call.method === 'POST'
+    ? [...entry.fullUrls, sentKey(entry)]
+    : entry.fullUrls.filter((url) => url.startsWith('urn:'));
 
 const sentKey = (entry: BundleEntry): string => `${entryType(entry)}/${textOf(at(entry.value, 'id')) ?? ''}`;
 

@@ -64,15 +64,17 @@ export async function everythingOperation(
   id?: string,
 ): Promise<FhirResponse> {
   const { query: asked, access } = request;
-  access.require('Patient', id === undefined ? 's' : 'r');
+  // One named record is read; only a list of all records is a search.
+  const interaction = id === undefined ? 's' : 'r';
+  access.require('Patient', interaction);
   const types = parseTypes(asked);
-  for (const type of types ?? []) if (type !== 'Patient') access.require(type, 's');
+  for (const type of types ?? []) if (type !== 'Patient') access.require(type, interaction);
   const paging = parsePagingQuery(asked, ['_type', '_since', 'start', 'end', '_elements', '_summary']);
   const query = asked.has('_count') ? paging : { ...paging, count: Number.MAX_SAFE_INTEGER };
   const sinceMs = parseSince(asked);
   const isCared = caredBetween(singleValue(asked, 'start'), singleValue(asked, 'end'));
   const isAsked = (view: ResourceView): boolean =>
-    (isRecordOwner(view) || access.allows(view.resource.resourceType, 's')) &&
+    (isRecordOwner(view) || access.allows(view.resource.resourceType, interaction)) &&
     (types?.includes(view.resource.resourceType) ?? true) &&
     view.updatedMs >= sinceMs &&
     isCared(view);
@@ -96,7 +98,7 @@ export async function summaryOperation(
   id: string,
 ): Promise<FhirResponse> {
   // A summary of a part would say of the rest that nothing is known.
-  access.require('*', 'r', 's');
+  access.require('*', 'r');
   const patient = await records.requirePatient(id);
   const chart = await records.chart(patient);
   if (chart === undefined) throw notFound(`Patient/${id}`);

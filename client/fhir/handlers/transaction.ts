@@ -20,6 +20,20 @@ export async function runTransaction(
   context: BundleContext,
   entries: readonly BundleEntry[],
 ): Promise<object[]> {
+  const writer = new ResourceWriter(context.records, context.request);
+  try {
+    return await transact(context, entries, writer);
+  } catch (error) {
+    throw writer.failure(error);
+  }
+}
+
+/** Like `runTransaction`, for a caller that reports a failure through its own writer. */
+export async function transact(
+  context: BundleContext,
+  entries: readonly BundleEntry[],
+  writer: ResourceWriter,
+): Promise<object[]> {
   const { records, request, route } = context;
   const isDelete = ({ call }: BundleEntry): boolean => call.method === 'DELETE';
   const writes = entries.filter((entry) => !isReadEntry(entry));
@@ -40,7 +54,6 @@ export async function runTransaction(
   if (drafts.length > 0)
     for (const entry of entries.filter(isReadEntry)) await tryRead(context, entry, drafts, deleted);
 
-  const writer = new ResourceWriter(records, request);
   const prepared = await writer.prepare(drafts);
   await writer.commit([prepared]);
 

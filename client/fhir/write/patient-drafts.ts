@@ -1,5 +1,5 @@
 /** Decides whom each Patient in a request describes: somebody known, or somebody to register. */
-import { isObject, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
+import { isObject, objectsOf, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
 import {
   areNamesakes,
   DECLARE_SYSTEM,
@@ -28,18 +28,12 @@ export class PatientDrafts {
 
   /** The accounts, visible or not, that have a number in this Patient or Reference. */
   async byNumbers(holder: JsonObject): Promise<string[]> {
-    const terms = this.numbers
-      .of(holder)
-      .map(({ system, value }) =>
-        system === PERSON_SYSTEM
-          ? TERMS.key(`Patient/${textOf(value)}`)
-          : TERMS.identifier('Patient', textOf(system) ?? '', textOf(value) ?? ''),
-      );
+    const terms = this.numbers.of(holder).map(identifierTerm);
     return terms.length === 0 ? [] : (await this.#matcher(terms)).byNumbers(holder);
   }
 
   /** Sets `existing` or `replaces` if the Patient is known. @throws FhirError unless that is certain */
-  async identify(draft: ResourceDraft): Promise<ResourceDraft> {
+  async identify(draft: ResourceDraft, isNamesakeConfirmed = false): Promise<ResourceDraft> {
     const { resource, place, method, condition, id } = draft;
     const named = draft.existing ?? draft.replaces;
     if (named !== undefined && !isRecordOwner(named))
@@ -53,7 +47,8 @@ export class PatientDrafts {
       named &&
       condition &&
       !this.numbers.areSelectedBy(condition, named.resource) &&
-      !this.numbers.share(resource, named.resource)
+      !this.numbers.share(resource, named.resource) &&
+      !isRepeatOf(draft, named)
     )
       throw fhirError(
         412,
@@ -80,7 +75,10 @@ export class PatientDrafts {
         `${place}.identifier`,
       );
     const patient =
-      named?.patient ?? singlePatient(holders, `${place}.identifier`) ?? (await this.#ownAccount(draft));
+      named?.patient ??
+      singlePatient(holders, `${place}.identifier`) ??
+      (await this.#ownAccount(draft)) ??
+      (isNamesakeConfirmed ? undefined : await this.#repeated(draft));
     const stored = patient === undefined ? undefined : await this.#records.find('Patient', patient);
     if (stored === undefined) return draft;
 
@@ -171,6 +169,17 @@ export class PatientDrafts {
       : undefined;
   }
 
+  /** The patient whose stored Patient this create repeats. */
+  async #repeated(draft: ResourceDraft): Promise<string | undefined> {
+    if (draft.method !== 'POST' || draft.condition !== undefined) return undefined;
+    const terms = objectsOf(draft.resource['identifier']).map(identifierTerm);
+    const people = await this.#records.people(await this.#records.visibleHolders(terms));
+    return singlePatient(
+      people.flatMap((view) => (isRepeatOf(draft, view) ? view.patient : [])),
+      draft.place,
+    );
+  }
+
   /** A matcher that knows at least the patients with these terms. */
   async #matcher(terms: readonly string[]): Promise<PatientMatcher> {
     const records = this.#records;
@@ -191,6 +200,20 @@ const describedTwice = (place: string): FhirError =>
 
 const addsNothing = ({ resource }: ResourceDraft, stored: ResourceView): boolean =>
   isPartOf(withoutServerMetadata(resource), stored.resource);
+
+/** Creates are idempotent without a declared number too, if all identifiers, names and the date of birth are the same. */
+const isRepeatOf = (draft: ResourceDraft, stored: ResourceView): boolean =>
+  draft.method === 'POST' &&
+  addsNothing(draft, stored) &&
+  ['identifier', 'name', 'birthDate'].every(
+    (name) =>
+      name in draft.resource && canonicalJson(draft.resource[name]) === canonicalJson(stored.resource[name]),
+  );
+
+const identifierTerm = ({ system, value }: JsonObject): string =>
+  system === PERSON_SYSTEM
+    ? TERMS.key(`Patient/${textOf(value)}`)
+    : TERMS.identifier('Patient', textOf(system) ?? '', textOf(value) ?? '');
 
 function isPartOf(part: unknown, whole: unknown): boolean {
   if (Array.isArray(part))

@@ -1,10 +1,17 @@
 import { fromHex, scopeOfCategory, toHex } from '#crypto';
-import { ClientError, isLedgerRefusal, resourceRecord, type UploadRecord } from '#client/sdk';
+import {
+  ClientError,
+  isLedgerRefusal,
+  ledgerRefusalOf,
+  resourceRecord,
+  type UploadedRecord,
+  type UploadRecord,
+} from '#client/sdk';
 import { disclose } from '../account/disclosure.ts';
 import type { Applicant } from '../account/patient-registration.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, newestVersion, NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
-import { fhirError, type FhirError } from '../fhir-error.ts';
+import { FhirError, fhirError, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
 import { PatientDrafts } from './patient-drafts.ts';
@@ -32,6 +39,10 @@ export class ResourceWriter {
   readonly #request: FhirRequest;
   /** Writes that the ledger turned out to have already. */
   readonly #repeated = new Set<PlannedWrite>();
+  /** Every write that `commit` was given, and how far it got. A sent one may be stored although no answer came. */
+  readonly #progress = new Map<PlannedWrite, 'unsent' | 'sent' | 'stored'>();
+  /** The write behind the bytes of each upload. */
+  readonly #writeOf = new Map<Uint8Array, PlannedWrite>();
 
   constructor(records: RecordSet, request: FhirRequest) {
     this.#records = records;
@@ -48,18 +59,17 @@ export class ResourceWriter {
     const people = new PatientDrafts(records);
     const isPatient = ({ resource, method }: ResourceDraft): boolean =>
       resource.resourceType === 'Patient' && method !== 'DELETE';
+    const isNamesakeConfirmed = this.#request.header('x-confirm-namesake') === 'true';
     const identified = new Map<ResourceDraft, ResourceDraft>();
-    for (const draft of sent) identified.set(draft, isPatient(draft) ? await people.identify(draft) : draft);
+    for (const draft of sent)
+      identified.set(draft, isPatient(draft) ? await people.identify(draft, isNamesakeConfirmed) : draft);
     const drafts = [...identified.values()];
     requireDistinct(drafts);
     people.requireDistinctNumbers(drafts.filter(isPatient));
     const strangers = drafts.filter(
       (draft) => isPatient(draft) && (draft.existing ?? draft.replaces) === undefined,
     );
-    const applicants = await people.applicants(
-      strangers,
-      this.#request.header('x-confirm-namesake') === 'true',
-    );
+    const applicants = await people.applicants(strangers, isNamesakeConfirmed);
 
     const planFor = async (accounts: readonly string[]) => {
       const newPatients = new Map(strangers.map((draft, i) => [draft, accounts[i] ?? `applicant-${i}`]));
@@ -105,7 +115,8 @@ export class ResourceWriter {
     // Entries of a batch can each need a copy of the same shared resource.
     const writes = [
       ...new Map(prepared.flatMap((one) => one.writes).map((write) => [nameOf(write), write])).values(),
-    ];
+    ].filter((write) => this.#progress.get(write) !== 'stored');
+    for (const write of writes) this.#progress.set(write, 'unsent');
     const erasures = prepared.flatMap((one) => one.erasures);
     const byPatient = Map.groupBy(writes, ({ patient }) => patient);
     const unfiled = byPatient.get(NO_PATIENT) ?? [];
@@ -116,11 +127,13 @@ export class ResourceWriter {
       for (const [patient, group] of byPatient) uploads.set(patient, await this.#uploadsOf(patient, group));
       if (uploads.size > 1) for (const [patient, group] of uploads) await this.#requireKeys(patient, group);
       for (const [patient, group] of uploads) await this.#upload(patient, group);
-      for (const { resource, patient } of writes) {
+      for (const write of writes) {
+        const { resource, patient } = write;
         // A file leaves the store when it is deleted or has reached a record.
         if (resource.resourceType === 'Binary' && (patient !== NO_PATIENT || isMarkedDeleted(resource)))
           await shared?.delete(storedKey(resource));
         else if (patient === NO_PATIENT) await shared?.put(resource);
+        this.#progress.set(write, 'stored');
       }
       for (const { patient, kept } of erasures)
         await account.clientFor(patient).erasure.erase(
@@ -131,6 +144,37 @@ export class ResourceWriter {
     } finally {
       for (const { patient } of [...writes, ...erasures]) this.#records.reload(patient);
     }
+  }
+
+  get storedCount(): number {
+    return [...this.#progress.values()].filter((state) => state === 'stored').length;
+  }
+
+  /** Whether every write of this transaction is known to be stored. */
+  isStored({ writes }: PreparedWrite): boolean {
+    return writes.length > 0 && writes.every((write) => this.#progress.get(write) === 'stored');
+  }
+
+  /** The error for a Bundle that failed. If a part of it is stored, it lists that part and is no 4xx, which would deny it. */
+  failure(error: unknown): unknown {
+    if (this.storedCount === 0) return error;
+    const entries = [...Map.groupBy(this.#progress, ([{ place }]) => place)].flatMap(
+      ([place, writes]): OutcomeIssue[] => {
+        const states = new Set(writes.map(([, state]) => state));
+        if (states.size === 1 && states.has('unsent')) return [];
+        return states.size === 1 && states.has('stored')
+          ? [{ severity: 'information', code: 'informational', diagnostics: 'stored', expression: place }]
+          : [{ severity: 'warning', code: 'incomplete', diagnostics: 'possibly stored', expression: place }];
+      },
+    );
+    const { status, issues, headers } = toFhirError(error);
+    const diagnostics =
+      'only the entries listed here were written: send the same Bundle again to complete it';
+    return new FhirError(
+      Math.max(status, 500),
+      [...issues, { code: 'incomplete', diagnostics }, ...entries],
+      headers,
+    );
   }
 
   /** What became of a draft after `commit`. */
@@ -176,6 +220,7 @@ export class ResourceWriter {
     const freshBytes = new Set(fresh.map(({ resource }) => resource));
     if (fresh.length < uploads.size) this.#records.reload(patient);
     for (const [write, { resource }] of uploads) {
+      this.#writeOf.set(resource, write);
       if (freshBytes.has(resource)) continue;
       const there = locate(write, await this.#records.chart(patient));
       if (there === undefined || isPlaceholder(there)) throw erased(write.place);
@@ -204,17 +249,27 @@ export class ResourceWriter {
   async #upload(patient: string, uploads: readonly UploadRecord[], attempt = 1): Promise<void> {
     if (uploads.length === 0) return;
     const { account } = this.#records.repository;
+    const note = (some: readonly UploadRecord[], state: 'unsent' | 'sent' | 'stored'): void => {
+      for (const write of some.flatMap(({ resource }) => this.#writeOf.get(resource) ?? []))
+        this.#progress.set(write, state);
+    };
+    // Records are committed in their order.
+    const left = [...uploads];
+    const onUploaded = ({ recordId }: UploadedRecord): void => {
+      account.remember(patient, recordId, left[0]?.resource);
+      note(left.splice(0, 1), 'stored');
+    };
     try {
-      const uploaded = await account
+      note(uploads, 'sent');
+      await account
         .clientFor(patient)
-        .records.upload({ patient: fromHex(patient), records: uploads });
-      for (const [i, { recordId }] of uploaded.entries())
-        account.remember(patient, recordId, uploads[i]?.resource);
+        .records.upload({ patient: fromHex(patient), records: uploads, onUploaded });
     } catch (error) {
+      if (ledgerRefusalOf(error) !== undefined) note(left, 'unsent');
       if (isLedgerRefusal(error, 'previous-amended'))
         throw fhirError(409, 'conflict', 'somebody else has just changed it: read it again');
       if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
-      await this.#upload(patient, await this.#unanchored(patient, uploads), attempt + 1);
+      await this.#upload(patient, await this.#unanchored(patient, left), attempt + 1);
     }
   }
 }

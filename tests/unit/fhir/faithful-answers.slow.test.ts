@@ -171,7 +171,7 @@ describe('scopes', () => {
     return await token({ ...app, grant_type: 'authorization_code', code, code_verifier: TOKEN });
   }
 
-  it('lists nothing for a token that may only read', async () => {
+  it('gives a token that may only read the record that it names, and no list', async () => {
     const init = {
       scopes: 'system/*.r system/Observation.d system/Flag.s',
       headers: { prefer: 'respond-async' },
@@ -181,11 +181,13 @@ describe('scopes', () => {
       '_history',
       '$export?_type=Observation',
       'Patient/$everything',
-      `${ward.a}/$summary`,
       'Flag?patient.name=Ann',
     ];
     for (const list of lists) expect((await ward.call('GET', list, init)).status, list).toBe(403);
-    expect((await ward.call('GET', `${ward.a}/$everything`, init)).body.total).toBe(1);
+    expect((await ward.call('GET', `${ward.a}/$everything`, init)).body.total).toBe(
+      await ward.total(`${ward.a}/$everything`),
+    );
+    expect((await ward.call('GET', `${ward.a}/$summary`, init)).status).toBe(200);
     expect((await ward.call('GET', 'Observation/r0/_history', init)).status).toBe(200);
   });
 

@@ -3,7 +3,7 @@ import { fromHex, toHex } from '#crypto';
 import { ClientError, updateOwner, writeOwnerOnce } from '#client/sdk';
 import { IDENTITY_EVALUATIONS_PER_HOUR } from '#node/services/identity-oracle.ts';
 import { CHECKS_PER_HOUR_MAX } from '../../../client/fhir/account/patient-registration.ts';
-import { fhirUploadRecord, responseResources } from './router-fixture.ts';
+import { catchFhirError, createRouterCaller, fhirUploadRecord, responseResources } from './router-fixture.ts';
 import {
   createFhirClient,
   entryStatuses,
@@ -293,4 +293,65 @@ describe('registering a patient', () => {
     vi.spyOn(Date, 'now').mockReturnValue(Date.now() + Number(headers['retry-after']) * 1000);
     expect((await ward.post(person('Zoe'))).status).toBe(201);
   });
+});
+
+describe('a Bundle', () => {
+  it('may link the entries of a batch, and a refused link holds up only what depends on it', async () => {
+    const visit = (patient: string) => ({
+      resourceType: 'Encounter',
+      status: 'planned',
+      class: { code: 'AMB' },
+      subject: to(patient),
+    });
+    const entries = [
+      postEntry(result(NEW, 'linked', { encounter: to('urn:uuid:visit') })),
+      postEntry(visit(NEW), 'urn:uuid:visit'),
+      postEntry(person('Ann'), NEW),
+      postEntry(visit('Patient/nobody'), 'urn:uuid:refused'),
+      postEntry(result(ward.b, 'linked', { encounter: to('urn:uuid:refused') })),
+      postEntry(result('', 'linked', { subject: undefined })),
+    ];
+    expect(entryStatuses(await ward.batch(...entries))).toEqual([201, 201, 200, 422, 422, 422]);
+    expect(entryStatuses(await ward.batch(...entries))).toEqual([200, 200, 200, 422, 422, 422]);
+    expect(await ward.total(`Observation?patient=${ward.a}&encounter.status=planned`)).toBe(1);
+  });
+
+  it('may repeat a Patient who has no declared number, but not stand for her twin', async () => {
+    const pia = person('Pia', { identifier: [{ system: 'urn:policy', value: 'F-2' }] });
+    await ward.put({ ...pia, id: toHex(ward.maria.keys.id) });
+    const condition = 'identifier=urn:policy|F-2';
+    for (const ifNoneExist of [undefined, condition])
+      expect(
+        entryStatuses(
+          await ward.transaction(
+            postEntry(pia, NEW, ifNoneExist),
+            postEntry(result(NEW, `K ${ifNoneExist}`)),
+          ),
+        ),
+      ).toEqual([200, 201]);
+    for (const name of [[{ family: 'Lind' }], [{ family: 'Lind', given: ['Per'] }]])
+      expect((await ward.post({ ...pia, name }, { 'if-none-exist': condition })).status).toBe(412);
+  });
+
+  it.each(['transaction', 'batch'])(
+    'says which part of a %s is stored when the network stops',
+    async (type) => {
+      const entry = [ward.a, ward.b, `Patient/${toHex(ward.maria.keys.id)}`].map((patient) =>
+        postEntry(result(patient, type)),
+      );
+      const send = () =>
+        createRouterCaller(ward.router)('POST', '', { body: { resourceType: 'Bundle', type, entry } });
+      const { upload } = ward.alice.records;
+      vi.spyOn(ward.alice.records, 'upload')
+        .mockImplementationOnce(upload)
+        .mockRejectedValueOnce(new ClientError('timed-out'));
+      const { status, issues } = await catchFhirError(send());
+      expect(status).toBe(503);
+      expect(issues.slice(2)).toMatchObject([
+        { diagnostics: 'stored', expression: 'Bundle.entry[0].resource' },
+        { diagnostics: 'possibly stored', expression: 'Bundle.entry[1].resource' },
+      ]);
+      expect(entryStatuses(await send())).toEqual([200, 201, 201]);
+    },
+  );
 });
