@@ -1,5 +1,13 @@
 import { fromHex, toHex } from '#crypto';
-import { CATEGORIES, exportEntriesOf, isObject, textOf, withOrigin, type Resource } from '#client/clinical';
+import {
+  CATEGORIES,
+  exportEntriesOf,
+  isObject,
+  markStaffEntry,
+  textOf,
+  withOrigin,
+  type Resource,
+} from '#client/clinical';
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import type { AccessScopes } from '../auth/access.ts';
 import { parseExactJson } from '../format/exact-json.ts';
@@ -119,7 +127,8 @@ export class ChartCache {
 
   /** What this process wrote itself. */
   remember(recordId: Uint8Array, bytes: Uint8Array): void {
-    const resource = tryParseStoredResource(bytes);
+    // A prescription is opened like anybody else's, because readers get it marked if its writer is staff.
+    const resource = markStaffEntry(bytes) === bytes ? tryParseStoredResource(bytes) : undefined;
     if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
     this.#known.clear();
     this.#writes += 1;

@@ -32,7 +32,7 @@ export class ChartPool {
     this.#charts.delete(patient);
     this.#charts.set(patient, chart);
     this.holdKeys(patient);
-    let opened = this.#charts.values().reduce((sum, { size }) => sum + size, 0);
+    let opened = [...this.#charts.values()].reduce((sum, { size }) => sum + size, 0);
     for (const [name, { size }] of this.#charts) {
       if (opened <= recordsMax || name === patient) break;
       this.#charts.delete(name);

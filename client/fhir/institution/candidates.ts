@@ -16,7 +16,8 @@ export async function findCandidates(
     const some = ofSubject
       ? await findCandidates(records, 'Patient', [ofSubject])
       : terms && (await records.holders(terms));
-    if (some !== undefined) found = found?.intersection(new Set(some)) ?? new Set(some);
+    const earlier: ReadonlySet<string> | undefined = found;
+    if (some !== undefined) found = new Set(some.filter((patient) => earlier?.has(patient) ?? true));
   }
   const patients = [...(found ?? (await records.holders([TERMS.type(type)])))].filter((one) =>
     records.isVisible(one),

@@ -1,6 +1,7 @@
 /** Turns a resolved transaction into the versions to store in each record. Nothing is written yet. */
-import { isObject, textOf, type Resource } from '#client/clinical';
-import type { ChartView } from '../account/chart-cache.ts';
+import { equalBytes, utf8 } from '#crypto';
+import { isObject, markStaffEntry, textOf, type Resource } from '#client/clinical';
+import { tryParseStoredResource, type ChartView } from '../account/chart-cache.ts';
 import type { RecordSet } from '../account/record-set.ts';
 import {
   isPlaceholder,
@@ -226,7 +227,7 @@ export class WritePlanner {
       return { ...planned, resource: withTime(resource), isNeeded: current === undefined };
     if (current === undefined || isPlaceholder(current)) return { ...planned, isNeeded: true };
     // The ledger takes a record once, so what was deleted comes back as its next version.
-    const isNeeded = stored === undefined ? current.isDeleted : differs(resource, current);
+    const isNeeded = stored === undefined ? current.isDeleted : this.#changes(resource, current);
     if (isNeeded && patient !== NO_PATIENT && newestVersion(current.kept).hit === undefined)
       throw fhirError(
         409,
@@ -240,6 +241,15 @@ export class WritePlanner {
       isNeeded,
       resource: resource.resourceType === 'Patient' ? withTime(resource) : resource,
     };
+  }
+
+  /** The mark that a prescription got because this server's account is staff does not make a repeat an update. */
+  #changes(planned: Resource, current: ResourceView): boolean {
+    if (!differs(planned, current)) return false;
+    const writer = newestVersion(current.kept).hit?.writer;
+    if (!writer || !equalBytes(writer, this.#records.repository.account.clientFor(current.patient).keys.id))
+      return true;
+    return differs(tryParseStoredResource(markStaffEntry(utf8(JSON.stringify(planned)))) ?? planned, current);
   }
 
   #contentFor(node: WriteNode, patient: string, chart: ChartView | undefined): Resource {

@@ -174,6 +174,22 @@ describe("an institution's FHIR server", () => {
     expect(responders).toContainEqual(hospital.consultant.keys.id);
   });
 
+  it('shows a prescription as its readers get it, and takes a repeat for one', async () => {
+    const order = {
+      resourceType: 'MedicationRequest',
+      id: 'rx',
+      status: 'active',
+      intent: 'order',
+      medicationCodeableConcept: { text: 'Warfarin' },
+      subject: to(ben.reference),
+    };
+    for (const status of [201, 200])
+      expect(await server.put(order)).toMatchObject({
+        status,
+        body: { reportedBoolean: true, meta: { versionId: '1' } },
+      });
+  });
+
   it('follows demographics that were changed while it was stopped', async () => {
     await restart(async () => {
       const other = await hospital.start();
