@@ -24,13 +24,15 @@ import {
   type ResourceView,
 } from './resource-view.ts';
 import type { SharedStore } from './shared-store.ts';
-import { isSharedType } from './subjects.ts';
+import { isNeverPersonal, isSharedType } from './subjects.ts';
 
 /** The form of the ids of accounts and records. */
 export const LEDGER_ID = /^[0-9a-f]{64}$/;
 
 /** Stands in a selection for the records that the index has ruled out. */
 const RULED_OUT = 'ruled out';
+/** Records that an institution opens to search the staff, places and drugs which are not in its store. */
+const SHARED_SEARCH_RECORDS_MAX = 64;
 
 /** Everything that the server reads and writes. */
 export interface FhirRepository {
@@ -96,7 +98,7 @@ export class RecordSet {
     return this.isInstitution ? undefined : (await this.patients()).find((one) => this.isOwnAccount(one));
   }
 
-  /** An institution keeps the original of every shared resource in its store, and looks for none in unrelated records. */
+  /** An institution keeps the originals of shared resources in its store, so that a write opens no unrelated record. */
   get isInstitution(): boolean {
     return this.repository.account.directory !== undefined;
   }
@@ -276,16 +278,19 @@ export class RecordSet {
   async #searched({ type, filters }: FhirSearchQuery, scope: ChartScope): Promise<readonly string[]> {
     const directory = await this.#directory();
     if (directory === undefined || this.caller.access.patient !== undefined) return await this.patients();
-    // Of the shared types, only a Device can belong to a patient.
-    if (isSharedType(type) && type !== 'Device') return [];
     // Blocks that arrive during the look-up may not be indexed by its end.
     const { height } = directory.coverage(scope);
     // Demographics are in memory, and a later page needs those who matched at the time of the first.
     const narrowing =
       scope === 'person' ? filters.filter((filter) => filterTerms(type, filter) !== undefined) : filters;
     const patients = await findCandidates(this, type, narrowing);
-    this.#loaded[scope].set(RULED_OUT, { ...directory.coverage(scope), height });
-    return [...patients, RULED_OUT];
+    const coverage = directory.coverage(scope);
+    const isSkipped = isNeverPersonal(type) && patients.length > SHARED_SEARCH_RECORDS_MAX;
+    // A search of several types has one mark for all.
+    const isComplete =
+      coverage.isComplete && !isSkipped && this.#loaded[scope].get(RULED_OUT)?.isComplete !== false;
+    this.#loaded[scope].set(RULED_OUT, { ...coverage, height, isComplete });
+    return [...(isSkipped ? [] : patients), RULED_OUT];
   }
 
   /** Replaces aliases and this server's address in a search, and notes which patients it names. */

@@ -50,6 +50,9 @@ export function mapSubjects(resource: Resource, map: (subject: JsonObject) => Js
 
 export const isSharedType = (type: string): boolean => SHARED_TYPES.has(type);
 
+/** A Device is the only shared type that can belong to a patient. */
+export const isNeverPersonal = (type: string): boolean => isSharedType(type) && type !== 'Device';
+
 /** A shared resource is about no patient. Every record that refers to it holds a copy under the same id. */
 export const isShared = (resource: Resource): boolean =>
   isSharedType(resource.resourceType) && resource['patient'] === undefined;

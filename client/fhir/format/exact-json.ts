@@ -28,9 +28,11 @@ export function exactJsonNumber(value: unknown): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
 
-/** Attachments name what they hold by `url`. */
+/** Attachments name what they hold by `url`, and an extension can link to another entry by a URI. */
 const isReference = (name: string, text: string): boolean =>
-  name === 'reference' || (name === 'url' && /^urn:uuid:|(?:^|\/)Binary\//.test(text));
+  name === 'reference' ||
+  ((name === 'valueUri' || name === 'valueUrl') && text.startsWith('urn:uuid:')) ||
+  (name === 'url' && /^urn:uuid:|(?:^|\/)Binary\//.test(text));
 
 /** A copy in which every text that leads to a resource is what `refer` makes of it. */
 export function mapReferences(value: unknown, refer: (reference: string) => string): unknown {

@@ -38,7 +38,6 @@ class Batch {
   readonly #answers = new Map<BundleEntry, object>();
   /** Names that mean an entry to the sender, but nothing or something else on this server. */
   readonly #unusable = new Set<string>();
-  readonly #created: string[] = [];
   #pending: PendingEntry[] = [];
 
   constructor(context: BundleContext, entries: readonly BundleEntry[]) {
@@ -128,9 +127,7 @@ class Batch {
     if (isAlone || this.#dependsOnPending(asked, references)) await this.#flush();
     const draft = await draftOf(records, asked);
     if (draft === undefined) return void this.#answers.set(entry, answeredEntry({ status: 204 }));
-    const prepared = await this.#writer.prepare([draft], this.#created);
-    const result = prepared.results.get(draft);
-    if (result !== undefined && draft.method === 'POST') this.#created.push(storedKey(result.resource));
+    const prepared = await this.#writer.prepare([draft]);
     this.#pending.push({ entry, draft, prepared });
     if (isAlone || draft.method === 'DELETE') await this.#flush();
   }

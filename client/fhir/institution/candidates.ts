@@ -2,7 +2,7 @@
 import type { RecordSet } from '../account/record-set.ts';
 import type { FhirSearchFilter } from '../search/query-parser.ts';
 import { filterPredicate } from '../search/search.ts';
-import { filterTerms, subjectFilter, TERMS } from './terms.ts';
+import { chainInRecord, filterTerms, TERMS } from './terms.ts';
 
 /** The visible patients whose records may have a resource of this type that passes all the filters. */
 export async function findCandidates(
@@ -12,10 +12,7 @@ export async function findCandidates(
 ): Promise<readonly string[]> {
   let found: Set<string> | undefined;
   for (const filter of filters) {
-    const [terms, ofSubject] = [filterTerms(type, filter), subjectFilter(filter)];
-    const some = ofSubject
-      ? await findCandidates(records, 'Patient', [ofSubject])
-      : terms && (await records.holders(terms));
+    const some = await passing(records, type, filter);
     const earlier: ReadonlySet<string> | undefined = found;
     if (some !== undefined) found = new Set(some.filter((patient) => earlier?.has(patient) ?? true));
   }
@@ -30,4 +27,19 @@ export async function findCandidates(
   return patients.filter((patient) =>
     charts.get(patient)?.all.some((view) => tests.every((test) => test(view))),
   );
+}
+
+/** Undefined if the filter rules out nobody. */
+async function passing(
+  records: RecordSet,
+  type: string,
+  filter: FhirSearchFilter,
+): Promise<readonly string[] | undefined> {
+  const [terms, chain] = [filterTerms(type, filter), chainInRecord(filter)];
+  // Each further link could lead to every type again.
+  if (chain === undefined || [...chain.values()].some(({ chained }) => chained !== undefined))
+    return terms && (await records.holders(terms));
+  return (
+    await Promise.all([...chain].map(([target, rest]) => findCandidates(records, target, [rest])))
+  ).flat();
 }

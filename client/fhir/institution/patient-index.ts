@@ -43,6 +43,7 @@ export const hasFullScope = (periods: readonly TeamPeriod[]): boolean =>
 
 export class PatientIndex {
   readonly #file: IndexFile<Rows>;
+  readonly #account: Uint8Array;
   readonly #patients = new Map<string, IndexedPatient>();
   readonly #people = new Map<string, ReturnType<typeof indexResources>>();
   /** Patients whose demographics, or whose whole records, may have terms that the index lacks. */
@@ -50,6 +51,7 @@ export class PatientIndex {
   #cursor: IndexCursor | undefined;
 
   constructor(file: string, client: Pick<PhrClient, 'keys' | 'chainId'>) {
+    this.#account = client.keys.id;
     this.#file = new IndexFile(file, client);
     this.#cursor = this.#file.get('cursor', '');
     for (const [patient, entry] of this.#file.list('patient')) this.#note(patient, entry);
@@ -116,7 +118,7 @@ export class PatientIndex {
       this.#file.put('patient', patient, entry);
       this.#file.put('people', patient, people);
       this.#file.put('erasures', patient, erasures);
-      this.#file.setTerms(patient, chartTerms(chart));
+      this.#file.setTerms(patient, chartTerms(chart, this.#account));
     });
     if (erasures.erased.length > 0) this.#file.scrub();
     this.#people.delete(patient);

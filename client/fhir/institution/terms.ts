@@ -1,5 +1,6 @@
 /** The terms under which the index lists a record. They select records to open; the search itself decides what matches. */
-import { parseReference } from '#client/clinical';
+import { equalBytes } from '#crypto';
+import { objectsOf, parseReference, textOf, type JsonObject } from '#client/clinical';
 import type { ChartView } from '../account/chart-cache.ts';
 import { isRecordOwner, patientAliases, type ResourceView } from '../account/resource-view.ts';
 import { isShared } from '../account/subjects.ts';
@@ -8,6 +9,7 @@ import { tokenValues } from '../search/element-values.ts';
 import { parameterValues, parseToken, unescaped } from '../search/matchers.ts';
 import { searchParametersFor } from '../search/parameters.ts';
 import type { FhirSearchFilter } from '../search/query-parser.ts';
+import { clientAssignedId } from '../write/meta-tags.ts';
 
 export const TERMS = {
   type: (type: string): string => `type ${type}`,
@@ -20,12 +22,27 @@ export const TERMS = {
     `identifier ${JSON.stringify([type, system, value])}`,
 };
 
-export const chartTerms = ({ byKey }: ChartView): Set<string> =>
-  new Set([...byKey.values()].flatMap(resourceTerms));
+/** @param account the id of the server's account */
+export const chartTerms = ({ byKey }: ChartView, account: Uint8Array): Set<string> =>
+  new Set([...byKey.values()].flatMap((view) => resourceTerms(view, account)));
 
-function resourceTerms(view: ResourceView): string[] {
+/** The original of such a copy is searched in the shared store. */
+const isCopyFromStore = (
+  {
+    resource,
+    kept: {
+      versions: [first],
+    },
+  }: ResourceView,
+  account: Uint8Array,
+): boolean =>
+  isShared(resource) &&
+  first?.hit !== undefined &&
+  equalBytes(first.hit.writer, account) &&
+  clientAssignedId(first.resource) !== undefined;
+
+function resourceTerms(view: ResourceView, account: Uint8Array): string[] {
   const { key, resource, kept, link } = view;
-  const type = resource.resourceType;
   const aliases = isRecordOwner(view) ? patientAliases(view).map((id) => `Patient/${id}`) : [];
   // Later pages of a search are cut from earlier versions.
   const versions = [resource, ...kept.versions.slice(0, -1).map((version) => link(version.resource))];
@@ -34,16 +51,23 @@ function resourceTerms(view: ResourceView): string[] {
     parseReference(one).key.replace(/^\w+\//, ''),
   ]);
   const links = [...[key, ...aliases].map(TERMS.key), ...targets.map(TERMS.reference)];
-  // Staff, places and drugs are searched in the shared store.
-  if (isShared(resource)) return links;
+  if (isCopyFromStore(view, account)) return links;
+  // A chain can lead to a contained resource.
+  return [
+    ...links,
+    ...versions.flatMap((one) => [one, ...objectsOf(one['contained'])]).flatMap(contentTerms),
+  ];
+}
+
+function contentTerms(resource: JsonObject): string[] {
+  const type = textOf(resource['resourceType']) ?? '';
   const parameter = searchParametersFor(type).get('identifier');
-  const identifiers = versions
-    .flatMap((version) => (parameter === undefined ? [] : parameterValues(version, parameter)))
+  const identifiers = (parameter === undefined ? [] : parameterValues(resource, parameter))
     .flatMap(tokenValues)
     .flatMap(({ system = '', code }) =>
       code === undefined ? [] : [system, undefined].map((one) => TERMS.identifier(type, one, code)),
     );
-  return [TERMS.type(type), ...links, ...identifiers];
+  return [TERMS.type(type), ...identifiers];
 }
 
 /** Parameters whose values are References. Other reference parameters can hold canonical URLs, which have no terms. */
@@ -72,13 +96,11 @@ const LINK_PARAMETERS: ReadonlySet<string> = new Set([
 ]);
 
 /** Parameters whose target lies in the same record as the resource. */
-const SAME_RECORD_PARAMETERS: ReadonlySet<string> = new Set(['patient', 'subject']);
+const SAME_RECORD_PARAMETERS: ReadonlySet<string> = new Set(['encounter', 'patient', 'subject']);
 
-/** The Patient filter in a chain such as `patient.name`, if every match lies in the record of a Patient who passes it. */
-export const subjectFilter = ({ parameter, chained, from }: FhirSearchFilter): FhirSearchFilter | undefined =>
-  from === undefined && SAME_RECORD_PARAMETERS.has(parameter.name) && chained?.size === 1
-    ? chained.get('Patient')
-    : undefined;
+/** The rest of a chain such as `patient.name`, for each type, if a match lies in the same record as its target. */
+export const chainInRecord = ({ parameter, chained, from }: FhirSearchFilter): FhirSearchFilter['chained'] =>
+  from === undefined && SAME_RECORD_PARAMETERS.has(parameter.name) ? chained : undefined;
 
 /** Terms of which a record with a match has at least one; undefined if the index cannot tell. */
 export function filterTerms(type: string, filter: FhirSearchFilter): string[] | undefined {

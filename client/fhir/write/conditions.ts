@@ -2,7 +2,7 @@
 import type { Resource } from '#client/clinical';
 import type { RecordSet } from '../account/record-set.ts';
 import { NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
-import { isShared } from '../account/subjects.ts';
+import { isNeverPersonal, isShared } from '../account/subjects.ts';
 import { AccessScopes } from '../auth/access.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { FhirSearchQuery } from '../search/query-parser.ts';
@@ -21,7 +21,8 @@ export async function conditionMatches(
   const { access } = records.caller;
   // A client that only writes may still name a patient or a visit by its number.
   if (!isByIdentifier(condition)) access.require(condition.type, 's');
-  const { query, charts } = await records.select(condition);
+  const isInStore = records.isInstitution && isNeverPersonal(condition.type) && records.isVisible(NO_PATIENT);
+  const { query, charts } = await records.select(condition, isInStore ? NO_PATIENT : undefined);
   return findMatches({ charts, access }, query).filter(({ key }) => deleted?.has(key) !== true);
 }
 

@@ -37,6 +37,8 @@ export type WriteResult =
 export class ResourceWriter {
   readonly #records: RecordSet;
   readonly #request: FhirRequest;
+  /** Stored keys of the creates so far, so that equal entries of a batch stay separate resources. */
+  readonly #created: string[] = [];
   /** Writes that the ledger turned out to have already. */
   readonly #repeated = new Set<PlannedWrite>();
   /** Every write that `commit` was given, and how far it got. A sent one may be stored although no answer came. */
@@ -51,10 +53,9 @@ export class ResourceWriter {
 
   /**
    * Checks and plans one transaction. New patients are registered last, when nothing else can refuse it.
-   * @param taken see `WritePlanner`
    * @throws FhirError, ClientError
    */
-  async prepare(sent: readonly ResourceDraft[], taken: readonly string[] = []): Promise<PreparedWrite> {
+  async prepare(sent: readonly ResourceDraft[]): Promise<PreparedWrite> {
     const records = this.#records;
     const people = new PatientDrafts(records);
     const isPatient = ({ resource, method }: ResourceDraft): boolean =>
@@ -75,7 +76,7 @@ export class ResourceWriter {
       const newPatients = new Map(strangers.map((draft, i) => [draft, accounts[i] ?? `applicant-${i}`]));
       const graph = new WriteGraph(records, people, drafts, newPatients);
       await graph.resolve();
-      return await new WritePlanner(records, graph, taken).plan();
+      return await new WritePlanner(records, graph, this.#created).plan();
     };
     const trial = await planFor([]);
     await this.#discloseStored(trial.results);
@@ -84,6 +85,8 @@ export class ResourceWriter {
         ? undefined
         : await records.repository.account.registration?.register(applicants, {});
     const { writes, results } = accounts === undefined ? trial : await planFor(accounts);
+    for (const [{ method }, { resource }] of results)
+      if (method === 'POST') this.#created.push(storedKey(resource));
 
     // A transaction that deletes a resource and creates the same again leaves it in place.
     const recreated = new Set(

@@ -134,7 +134,9 @@ export class WritePlanner {
     // The store keeps the original, which outlives any patient's stay.
     const isStored =
       isShared(resource) && records.repository.shared !== undefined && this.#graph.only === undefined;
-    if (draft?.id === undefined) return isStored && records.isInstitution ? [NO_PATIENT] : [];
+    // Equal content alone does not make one resource: correcting one patient's drug must not change another's.
+    const isIdentified = (draft?.condition ?? resource['identifier']) !== undefined;
+    if (draft?.id === undefined) return isStored && records.isInstitution && isIdentified ? [NO_PATIENT] : [];
     const key = `${resource.resourceType}/${draft.id}`;
     const charts = await records.charts(await records.visibleHolders([TERMS.reference(key)]));
     const waiting = [...charts].flatMap(([home, chart]) => (indexOf(chart).references.has(key) ? home : []));

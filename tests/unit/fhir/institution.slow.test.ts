@@ -87,6 +87,8 @@ describe("an institution's FHIR server", () => {
       'Observation?encounter=Annabel',
       'Observation?patient.identifier=Annabel',
       'Observation?patient.given=annabel',
+      'Observation?subject.identifier=Annabel',
+      'Observation?encounter._id=Annabel',
       'Encounter?_id=Annabel',
       'Practitioner?name=okafor',
     ])
@@ -188,6 +190,24 @@ describe("an institution's FHIR server", () => {
         status,
         body: { reportedBoolean: true, meta: { versionId: '1' } },
       });
+  });
+
+  it('keeps the equal drugs of two patients apart unless the sender identifies them', async () => {
+    const drug = postEntry(
+      { resourceType: 'Medication', code: { coding: [{ code: 'w' }] } },
+      'urn:uuid:drug',
+    );
+    const taken = {
+      resourceType: 'MedicationStatement',
+      status: 'active',
+      medicationReference: to('urn:uuid:drug'),
+    };
+    for (const { reference } of [ann, ben])
+      await server.transaction(drug, postEntry({ ...taken, subject: to(reference) }));
+    const found = responseResources(await server.get('Medication?code=w'));
+    expect(found).toHaveLength(2);
+    await server.call('DELETE', `Medication/${found[0]?.id}`);
+    expect(await server.total('MedicationStatement?medication.code=w')).toBe(1);
   });
 
   it('follows demographics that were changed while it was stopped', async () => {

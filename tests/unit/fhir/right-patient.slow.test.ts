@@ -316,6 +316,18 @@ describe('a Bundle', () => {
     expect(await ward.total(`Observation?patient=${ward.a}&encounter.status=planned`)).toBe(1);
   });
 
+  it('keeps equal groups of a batch apart, and resolves a link in a URI', async () => {
+    const entries = ['urn:uuid:first', 'urn:uuid:second'].flatMap((valueUri) => [
+      postEntry({ resourceType: 'Specimen', subject: to(ward.a) }, valueUri),
+      postEntry(result(ward.a, 'equal', { extension: [{ url: 'urn:sample', valueUri }] })),
+    ]);
+    expect(entryStatuses(await ward.batch(...entries))).toEqual([201, 201, 201, 201]);
+    const again = await ward.batch(...entries);
+    expect(entryStatuses(again)).toEqual([200, 200, 200, 200]);
+    const [specimen, linked] = responseResources(again);
+    expect(linked).toMatchObject({ extension: [{ valueUri: `Specimen/${specimen?.id}` }] });
+  });
+
   it('may repeat a Patient who has no declared number, but not stand for her twin', async () => {
     const pia = person('Pia', { identifier: [{ system: 'urn:policy', value: 'F-2' }] });
     await ward.put({ ...pia, id: toHex(ward.maria.keys.id) });

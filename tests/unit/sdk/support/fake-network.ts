@@ -245,6 +245,15 @@ export class FakeNetwork {
   /** Continues a new network from what `save` returned. */
   load({ rows, chain, heads, blocks, timeMs, parent }: ReturnType<FakeNetwork['save']>): void {
     Object.assign(this, { state: restoreState(rows), chain, heads, timeMs, height: chain.length });
+    // The administrators' proofs of possession are random, so the saved network had another genesis.
+    const institutions = this.nodes.map(({ id }, i) => ({
+      ...this.genesis.institutions.find((one) => toHex(one.id) === toHex(id))!,
+      administrators: this.administrators[i]!.map((keys) => readPerson(this.#get, keys.id)!.keys),
+    }));
+    const genesisBytes = encodeGenesis({ ...this.genesis, institutions });
+    const genesis = decodeGenesis(genesisBytes);
+    Object.assign(this, { genesis, genesisBytes, chainId: chainIdOf(genesis) });
+    for (const keys of this.nodes) this.#proxies.add(keys);
     for (const [cid, bytes] of blocks) this.blocks.set(cid, bytes);
     [this.#parent, this.#blockMs] = [parent, timeMs];
     this.recordLog = createRecordLog(this);
