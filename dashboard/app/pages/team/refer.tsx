@@ -23,19 +23,28 @@ import { backToChart, chartLocation } from '../record/chart-location.ts';
 import { RecordBanner } from '../record/record-banner.tsx';
 import { CardField, TeamField } from './team-fields.tsx';
 
+interface Referred {
+  height: number;
+  isHandover: boolean;
+}
+
 /** Refers a patient to a team, or hands her over to a new home team. */
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const { patient } = chart.chartRef;
   const [care, teams] = [useCall('team.care', { patient }), useCall('team.all', undefined)];
-  const [height, setHeight] = useState<number>();
+  const [done, setDone] = useState<Referred>();
   return (
-    <PageLayout title={t('team.refer.title')} back={backToChart(chart)}>
-      <RecordBanner patient={patient} />
-      {height !== undefined ? (
+    <PageLayout
+      title={t('team.refer.title')}
+      back={done?.isHandover ? { to: '/doctor/ward', label: t('team.list.title') } : backToChart(chart)}
+    >
+      {/* A handover ends this doctor's access to the chart. */}
+      {done?.isHandover ? null : <RecordBanner patient={patient} />}
+      {done !== undefined ? (
         <FocusOnMount>
           <Notice tone="good" title={t('team.refer.done')}>
-            <CommitStatus height={height} />
+            <CommitStatus height={done.height} />
           </Notice>
         </FocusOnMount>
       ) : (
@@ -49,7 +58,7 @@ export function Page({ parameters }: PageProps) {
                     (team) => !periods.some(({ id, untilMs }) => id === team.id && untilMs === null),
                   )}
                   isHomeDoctor={isHomeDoctor}
-                  onDone={setHeight}
+                  onDone={setDone}
                 />
               )}
             </CallResult>
@@ -64,7 +73,7 @@ function ReferralForm(props: {
   patient: string;
   teams: TeamRow[];
   isHomeDoctor: boolean;
-  onDone: (height: number) => void;
+  onDone: (done: Referred) => void;
 }) {
   const { patient, teams } = props;
   const [note, refer] = [useAction('doctor.add-note'), useAction('team.refer')];
@@ -86,7 +95,7 @@ function ReferralForm(props: {
       setSavedText(text);
     }
     const done = await refer.run({ patient, team, kind, card });
-    if (done !== undefined) props.onDone(done.height);
+    if (done !== undefined) props.onDone({ ...done, isHandover: kind === 'home' });
   };
   return (
     <Form onSubmit={submit} problems={problems}>
