@@ -49,6 +49,7 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     devices: '/patient/devices',
     download: '/patient/download',
     card: '/patient/card',
+    teams: '/patient/teams',
   }),
   ...screenshotsAs('ove-lindqvist', 'account', { settings: '/account' }),
   ...screenshotsAs('amal-haddad', 'patient', { requests: '/patient/requests' }),
@@ -86,6 +87,12 @@ export const SCREENSHOTS: readonly Screenshot[] = [
     recovery: '/administrator/recovery',
     node: '/administrator/node',
   }),
+  ...screenshotsAs('south-admin-1', 'administrator', {
+    teams: '/administrator/teams',
+    'new-team': '/administrator/teams/new',
+  }),
+  ...screenshotsAs('nils-ekberg', 'staff', { ward: '/doctor/ward', admit: '/doctor/admit' }),
+  ...screenshotsAs('rosa-marin', 'staff', { enrol: '/doctor/enrol', 'lost-card': '/doctor/lost-card' }),
   ...screenshotsAs('ada-nilsen', 'auditor', {
     events: '/auditor',
     activity: '/auditor/activity',
