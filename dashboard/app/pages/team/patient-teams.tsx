@@ -114,7 +114,7 @@ function BarredTeams({ patient, barred, onDone }: Props) {
               <ConfirmButton
                 action="unbar"
                 subject={team}
-                call="team.unbar"
+                call="team.refer"
                 input={{ patient, team: team.id }}
                 onDone={onDone}
               />

@@ -40,9 +40,6 @@ export const teamCalls = {
   'team.approve': approveAct,
   'team.of-patient': getPatientTeams,
   'team.bar': barTeam,
-  'team.unbar': transaction(({ client, options }, { patient, team }: PeriodInput) =>
-    client.carePeriods.open({ patient: parseHexId(patient), team: parseHexId(team) }, options),
-  ),
   'team.block-card': blockCard,
   'team.new-card': issueOwnCard,
   'team.key-history': getKeyHistory,

@@ -1,7 +1,7 @@
 /** One patient's care periods: who cares for her, admission and referral. */
 import { equalBytes, toHex, type Scope } from '#crypto';
 import { openEmergencyOf, type CarePeriod } from '#consensus/ledger';
-import { followState } from '#client/sdk';
+import { followState, writeOwnerOnce } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
@@ -58,12 +58,18 @@ export async function admit(context: WorkerContext, input: { team: string; card:
 
 export type ReferralKind = Scope | 'home';
 
+/** Opens care as a referring doctor, the patient or her guardian. Without `kind`, the team gets the widest scope it may have. */
 export const refer = transaction(
-  ({ client, options }, input: { patient: string; team: string; kind: ReferralKind; card?: string }) => {
+  async (
+    { client, options },
+    input: { patient: string; team: string; kind?: ReferralKind; card?: string },
+  ) => {
     const ids = { patient: parseHexId(input.patient), team: parseHexId(input.team) };
     const card = input.card?.trim();
+    // A team cannot read her profile, so her name must be in the record.
+    if (equalBytes(ids.patient, client.keys.id)) await writeOwnerOnce(client, ids.patient, options);
     return input.kind === 'home'
       ? client.carePeriods.setHomeTeam({ ...ids, ...(card ? { card } : {}) }, options)
-      : client.carePeriods.open({ ...ids, scope: input.kind }, options);
+      : client.carePeriods.open({ ...ids, ...(input.kind && { scope: input.kind }) }, options);
   },
 );

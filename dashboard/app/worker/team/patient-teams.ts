@@ -1,5 +1,6 @@
 /** A patient's teams and card, as she or her guardian manages them. */
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
+import { writeOwnerOnce } from '#client/sdk';
 import { lookUpPerson, parseHexId } from '../directory.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -44,6 +45,7 @@ export async function blockCard(context: WorkerContext, input: WriteTarget) {
 export async function issueOwnCard(context: WorkerContext, input: WriteTarget) {
   const chart = await requireWriteAccess(context, input.patient);
   const { client, patient, options } = chart;
+  if (equalBytes(patient, client.keys.id)) await writeOwnerOnce(client, patient, options);
   // Read first: a failure afterwards would lose the only copy of the card.
   const [identity, person] = await Promise.all([
     tryLoadPatientIdentity(chart),

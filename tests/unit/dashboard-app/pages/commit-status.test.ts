@@ -98,7 +98,6 @@ const FORMS: Record<Written, [file: string, says: Says]> &
   'team.discharge': ['pages/team/care-teams.tsx', 'list'],
   'team.propose': ['pages/team/settings.tsx', 'agreed'],
   'team.approve': ['pages/team/pending-acts.tsx', 'agreed'],
-  'team.unbar': ['pages/team/patient-teams.tsx', 'agreed'],
   'team.new-card': ['pages/team/patient-card.tsx', 'list'],
   'team.bar': ['pages/account/access-review.tsx', 'list'],
   'team.block-card': ['pages/account/access-review.tsx', 'list'],

@@ -100,3 +100,19 @@ it('reports each use of a card until it is acknowledged, even after the care has
   await call(maria, 'acknowledge-card', { height: history.card[1].height });
   expect(await call(maria, 'card-audit')).toEqual({ rows: [history.card[0]], hasMore: false });
 });
+
+it.each(['choice', 'card'])(
+  'names a patient with an empty record to the team that gets access by her %s',
+  async (way) => {
+    const { network, ward } = region;
+    const [office] = administratorsAt(network, 0);
+    const client = network.client(network.person(way));
+    await client.people.register({ role: 'patient', home: office.nodeId, profile: { ...ERNA, given: way } });
+    await office.people.approve(client.keys.id);
+    const [context, patient, team] = [fakeWorkerContext(client), toHex(client.keys.id), toHex(ward)];
+    if (way === 'choice') await call(context, 'refer', { patient, team });
+    else await call(consultant, 'admit', { team, card: (await call(context, 'new-card')).card });
+    const { rows } = await call(consultant, 'patients', { team, page: 1 });
+    expect(rows.find(({ id }) => id === patient).banner.name).toBe(`BERG, ${way}`);
+  },
+);
