@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { AccessScopes, parseOpenIdSettings, parseRegisteredClients } from '#client/fhir';
 import { rightsUnder } from '../../../../client/fhir/auth/access-rules.ts';
 import { grantedScopes } from '../../../../client/fhir/auth/scopes.ts';
+import { fc } from '../../../seeded.ts';
 
 const scope = fc
   .tuple(
