@@ -10,7 +10,6 @@ const chosen = signal('');
 /** Shows a page for one of the clinician's teams, and keeps her choice between pages. A lead's visit renews keys that are due. */
 export function OwnTeam({ children }: { children: (team: string, reload: () => void) => ComponentChildren }) {
   const state = useCall('team.mine', undefined);
-  const renewal = useCall('team.renew-keys', undefined);
   return (
     <CallResult state={state}>
       {(teams) => {
@@ -18,9 +17,7 @@ export function OwnTeam({ children }: { children: (team: string, reload: () => v
         if (team === undefined) return <EmptyState {...titleAndText('team.none')} />;
         return (
           <>
-            {renewal.kind === 'failed' ? (
-              <ErrorMessage error={renewal.error} onRetry={renewal.reload} />
-            ) : null}
+            {teams.some(({ isLead }) => isLead) ? <KeyRenewal /> : null}
             {teams.length === 1 ? (
               <h2>
                 <Literal>{team.name}</Literal>
@@ -42,4 +39,9 @@ export function OwnTeam({ children }: { children: (team: string, reload: () => v
       }}
     </CallResult>
   );
+}
+
+function KeyRenewal() {
+  const renewal = useCall('team.renew-keys', undefined);
+  return renewal.kind === 'failed' ? <ErrorMessage error={renewal.error} onRetry={renewal.reload} /> : null;
 }

@@ -50,9 +50,11 @@ const isLeadOf = (client: PhrClient, team: Team): boolean =>
 
 export const byName = (a: { name: string }, b: { name: string }): number => a.name.localeCompare(b.name);
 
-export async function listOwnTeams(context: WorkerContext): Promise<TeamRow[]> {
+export async function listOwnTeams(context: WorkerContext): Promise<(TeamRow & { isLead: boolean })[]> {
   const { client, options } = callerOf(context);
-  return (await client.teams.mine(options)).map((team) => teamRow(client, team)).toSorted(byName);
+  return (await client.teams.mine(options))
+    .map((team) => ({ ...teamRow(client, team), isLead: isLeadOf(client, team) }))
+    .toSorted(byName);
 }
 
 /** Every team in the network that can take patients. */
