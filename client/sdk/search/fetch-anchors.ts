@@ -18,10 +18,10 @@ import type { LogBatcher } from './log-batcher.ts';
 /** Anchors of the log of a patient's records, as the node gives them: `certified` tells whether they are true. */
 export async function fetchAnchors(
   { api, state }: Connection,
-  batcher: LogBatcher,
   patient: Uint8Array,
   ranges: readonly LaneRange[],
   options: CallOptions,
+  batcher?: LogBatcher,
 ): Promise<CommittedTransaction[]> {
   const lanes = ranges.map(({ writer, from, to }) => ({ writer: toHex(writer), from, to }));
   const json = { patient: toHex(patient), lanes };
@@ -30,7 +30,7 @@ export async function fetchAnchors(
     return withProofErrors(() => decode(bytes, LOG_ANSWER_BYTES_MAX));
   };
   // Only a work over many patients waits for other queries.
-  const answer = (options.known && (await batcher.ask(json, options))) ?? (await askAlone());
+  const answer = (options.known && (await batcher?.ask(json, options))) ?? (await askAlone());
   const anchors = withProofErrors(() =>
     expectList(answer, 0, LOG_ANCHORS_MAX, 'anchors').map((anchor) =>
       parseCommittedTransaction(decode(expectProofBytes(anchor), LOG_ANSWER_BYTES_MAX)),

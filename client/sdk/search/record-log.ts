@@ -210,7 +210,7 @@ export class PatientLogCache {
       .toSorted((a, b) => lengthOf(a) - lengthOf(b));
     const erasures = log.erasures.missing();
     const ranges = [...erasures, ...missing].slice(0, LOG_STRETCHES_MAX);
-    const anchors = await fetchAnchors(this.#connection, this.#batcher, log.patient, ranges, options).catch(
+    const anchors = await fetchAnchors(this.#connection, log.patient, ranges, options, this.#batcher).catch(
       (error: unknown) => {
         // Nothing was erased, or the node does not say.
         if (missing.length === 0 && isLogUnavailable(error)) return [];

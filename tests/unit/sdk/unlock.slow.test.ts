@@ -63,7 +63,7 @@ async function createScene(size = 4) {
     const label = id32(`label ${i}`);
     const r = hashToScalar(DOMAIN.devnet, label);
     const { cipherText, sharedSecret } = xWing.encapsulate(seal, concatBytes(label, r));
-    const bytes = concatBytes(new Uint8Array(16), cipherText, label);
+    const bytes = concatBytes(new Uint8Array(40 + 16), cipherText, label);
     const box = linkOf('raw', bytes);
     network.blocks.set(box.toString(), bytes);
     const w = i === 0 ? [] : [kdf(DOMAIN.lockInner, sharedSecret, [label, cipherText], 32)];

@@ -15,13 +15,11 @@ export async function getWardList(context: WorkerContext, input: { team: string;
   );
   const pages = Math.max(1, Math.ceil(periods.length / PATIENTS_PER_PAGE));
   const page = Math.min(input.page, pages);
-  const shown = periods
-    .slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE)
-    .map((period) => ({
-      id: toHex(period.patient),
-      untilMs: period.untilMs,
-      isEnding: isEndingSoon(period),
-    }));
+  const shown = periods.slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE).map((period) => ({
+    id: toHex(period.patient),
+    untilMs: period.untilMs,
+    isEnding: isEndingSoon(period),
+  }));
   const rows = await withWardBanners(context, shown);
   return { rows, page, pages, ending: periods.filter(isEndingSoon).length };
 }
