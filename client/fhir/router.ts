@@ -76,8 +76,9 @@ export class FhirRouter {
     await this.#repository.account.close();
   }
 
-  /** By name, for the person who chooses one. */
-  async patients(request: FhirRequest): Promise<{ id: string; name: string }[]> {
+  /** The patients by name, for the person who chooses one. An institution's are searched for instead. */
+  async patients(request: FhirRequest): Promise<{ id: string; name: string }[] | undefined> {
+    if (this.#repository.account.directory !== undefined) return undefined;
     const records = new RecordSet(this.#repository, { ...request, access: AccessScopes.whole });
     const { sent } = await discloseAmong(
       records,

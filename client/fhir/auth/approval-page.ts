@@ -41,7 +41,7 @@ export function approvalPage(init: ApprovalPageInit, status = 200): FhirResponse
     problem === undefined ? '' : alertBox(problem),
     patients?.length === 0
       ? `<p>${cancel}</p>`
-      : `<form method="post">${fields}${patientField(patients ?? [])}<p><button>Let it in</button>${cancel}</p></form>`,
+      : `<form method="post">${fields}${patientField(patients ?? [], search !== undefined)}<p><button>Let it in</button>${cancel}</p></form>`,
   ];
   return htmlPage(status, `Let ${appName ?? 'this app'} in?`, parts.join('\n'), header);
 }
@@ -71,7 +71,7 @@ const searchForm = (fields: string, search: string): string => `<form method="po
 <p><label>Patient’s number or name<br><input name="search" value="${escapeMarkup(search)}" maxlength="128" autocomplete="off" required></label>
 <button>Search</button></p></form>`;
 
-function patientField(patients: readonly PatientChoice[]): string {
+function patientField(patients: readonly PatientChoice[], isSearch: boolean): string {
   const [first, second] = patients;
   if (first === undefined) return '';
   if (second === undefined)
@@ -79,5 +79,7 @@ function patientField(patients: readonly PatientChoice[]): string {
   const options = patients.map(
     ({ id, name }) => `<option value="${escapeMarkup(id)}">${escapeMarkup(name)}</option>`,
   );
+  // The matches of a search are often namesakes, so none is preselected.
+  if (isSearch) options.unshift(`<option value="">Choose one of ${patients.length} matches</option>`);
   return `<p><label>Patient<br><select name="patient" required>${options.join('')}</select></label></p>`;
 }

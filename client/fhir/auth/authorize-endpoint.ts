@@ -128,30 +128,36 @@ export class AuthorizeEndpoint {
     }
     const launched = await launchedPatient(proposal);
     if (launched !== undefined || !needsPatient(proposal)) return await this.#approve(proposal, launched);
+    const fields = hiddenField('approval', this.#choosing.issue(request.query.toString()));
     const patients = await records.patients(request);
+    if (patients === undefined) return await this.#findPatient(proposal, { ...proposal, fields });
     if (patients.length === 0) throw new OAuthError('access_denied', 'this account has no patient');
     const chosen = patients.length > 1 ? patients.find(({ id }) => id === form.get('patient')) : patients[0];
     if (chosen !== undefined) return await this.#approve(proposal, chosen);
-    const fields = hiddenField('approval', this.#choosing.issue(request.query.toString()));
     return approvalPage({ ...proposal, patients, fields });
   }
 
-  /** Staff search for their patient: a list of everybody would be a disclosure about each of them. */
   async #askStaff(proposal: Proposal, session: StaffSession): Promise<FhirResponse> {
-    const { request, lookup } = proposal;
+    const { request } = proposal;
     const page = { ...proposal, fields: csrfField(session), header: sessionHeader(request, session) };
     const launched = await launchedPatient(proposal);
     if (launched !== undefined || !needsPatient(proposal))
       return request.method === 'POST'
         ? await this.#approve(proposal, launched)
         : approvalPage({ ...page, patients: launched && [launched] });
+    return await this.#findPatient(proposal, page);
+  }
+
+  /** Staff search for their patient: a list of everybody would be a disclosure about each of them. */
+  async #findPatient(proposal: Proposal, page: ApprovalPageInit): Promise<FhirResponse> {
+    const { request, lookup } = proposal;
     const form = postedForm(request);
     const chosen = await lookup.byId(form.get('patient') ?? '');
     if (chosen !== undefined) return await this.#approve(proposal, chosen);
     const search = form.get('search') ?? '';
     try {
       const patients = await lookup.byNumberOrName(search);
-      const isMiss = request.method === 'POST' && patients.length === 0;
+      const isMiss = (form.has('search') || form.has('patient')) && patients.length === 0;
       return approvalPage({
         ...page,
         search,

@@ -21,8 +21,8 @@ export interface PatientChoice {
 /** The part of the router that authorization needs. */
 export interface RecordSource {
   answer(request: FhirRequest): Promise<FhirResponse>;
-  /** All patients of the account, for the holder of the server's token to choose from. */
-  patients(request: FhirRequest): Promise<readonly PatientChoice[]>;
+  /** All patients of a person's account, for the holder of the server's token to choose from. */
+  patients(request: FhirRequest): Promise<readonly PatientChoice[] | undefined>;
   holder(request: FhirRequest): Promise<{ readonly resourceType: string; readonly id: string } | undefined>;
 }
 
@@ -32,7 +32,11 @@ export class PatientLookup {
   readonly #request: FhirRequest;
 
   constructor(records: RecordSource, request: FhirRequest, principal: Principal) {
-    const access = new AccessScopes('user/Patient.s user/Encounter.s', undefined, principal);
+    // The audit must not name an app that has received nothing, and may never be approved.
+    const access = new AccessScopes('user/Patient.s user/Encounter.s', undefined, {
+      ...principal,
+      client: 'staff/approval',
+    });
     this.#records = records;
     this.#request = { ...request, method: 'GET', body: new Uint8Array(), access, header: () => undefined };
   }

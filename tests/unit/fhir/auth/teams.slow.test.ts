@@ -1,16 +1,18 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
+import { CookieJar } from '../../../support/openid.ts';
 import { until } from '../../../until.ts';
 import { openHospital, type Hospital } from '../hospital.ts';
 import { result } from '../ward.ts';
 import { SERVER_TOKEN, startSmartServer, systemClient, type SmartServer } from './smart-fixture.ts';
 
+let hospital: Hospital;
 let server: Awaited<ReturnType<Hospital['start']>>;
 let smart: SmartServer;
 let ann: string;
 
 beforeAll(async () => {
-  const hospital = await openHospital();
+  hospital = await openHospital();
   ann = (await hospital.admit('Ann')).reference;
   await hospital.admit('Ben');
   const [ward, practice] = [[toHex(hospital.ward)], [toHex(hospital.practice)]];
@@ -50,6 +52,21 @@ describe("staff at an institution's server", () => {
       ).status;
     expect(await write((await smart.approve(browser, 'user/*.cruds')).access_token)).toBe(422);
     expect(await write(SERVER_TOKEN)).toBe(201);
+  });
+
+  it('search for the patient without a provider too, instead of seeing everybody', async () => {
+    const plain = await startSmartServer((await hospital.start()).router, {});
+    onTestFinished(plain.stop);
+    const send = (fields: object, page = '') =>
+      new CookieJar().fetch(plain.authorizeUrl('patient/*.rs'), {
+        ...fields,
+        approval: /name="approval" value="([^"]+)"/.exec(page)?.[1] ?? '',
+      });
+    const empty = await (await send({ token: SERVER_TOKEN })).text();
+    const found = await (await send({ search: 'Ann' }, empty)).text();
+    expect([empty, found].map((page) => page.match(/LIND, \w+/g))).toEqual([null, ['LIND, Ann']]);
+    const approved = await send({ patient: ann.replace('Patient/', '') }, found);
+    expect(await plain.status(await plain.redeem(approved), ann)).toBe(200);
   });
 
   it('export under their own name, and only until they are locked out', async () => {
