@@ -1,7 +1,13 @@
 /** Finds out from certified blocks and proven state which of a server's patients have come, gone or changed. */
 import { fromHex, toHex } from '#crypto';
-import { decodeTransaction, readCare, readPerson, runningPeriods, stateKeys } from '#consensus/ledger';
-import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import {
+  ClientError,
+  readAccountHead,
+  readRunningCare,
+  transactionSubjects,
+  type CallOptions,
+  type PhrClient,
+} from '#client/sdk';
 import { fhirError } from '../fhir-error.ts';
 import type { IndexCursor, PatientIndex, TeamPeriod } from './patient-index.ts';
 
@@ -32,10 +38,8 @@ export async function readChanges(
   expiredBy: (timeMs: number) => string[],
   options: CallOptions,
 ): Promise<LedgerChanges | undefined> {
-  const { get, height, header } = await client.read([stateKeys.person(client.keys.id)], options);
-  if (readPerson(get, client.keys.id)?.status !== 'active')
-    throw fhirError(403, 'forbidden', "the server's account is not active");
-  const [term, timeMs] = [client.vault.term ?? 0, header?.time ?? 0];
+  const { term, height, timeMs, isActive } = await readAccountHead(client, options);
+  if (!isActive) throw fhirError(403, 'forbidden', "the server's account is not active");
   // A restart of the network may have undone any block.
   const last = index.cursor?.term === term ? index.cursor : undefined;
   if (last?.height === height) return undefined;
@@ -84,33 +88,26 @@ async function readMentions(
     hasTeamChange: false,
   };
   const self = toHex(client.keys.id);
-  const note = (wire: Uint8Array): void => {
-    const { kind, body } = decodeTransaction(wire).transaction;
-    if (kind.startsWith('access.')) return;
-    const patient = idIn(body, 'patient') ?? idIn(body, 'person') ?? '';
-    found.hasTeamChange ||= kind.startsWith('team.') || patient === self;
-    const team = idIn(body, 'team');
-    // A record that was closed as a duplicate can be reopened.
-    const mayJoin = kind === 'person.close' || last.teams.some(({ id }) => id === team);
-    if (patient === '' || !(mayJoin || index.patients.has(patient))) return;
-    found.patients.add(patient);
-    if (kind.startsWith('record.') || (kind.startsWith('keyring.') && index.gaps.all.has(patient)))
-      found.written.add(patient);
-    if (kind === 'record.erase') found.erased.add(patient);
-  };
   try {
-    for await (const { transactions } of client.chain.blocks({ from: last.height + 1, to }, options))
-      for (const wire of transactions) note(wire);
+    for await (const { kind, person, team } of transactionSubjects(
+      client,
+      { from: last.height + 1, to },
+      options,
+    )) {
+      found.hasTeamChange ||= kind.startsWith('team.') || person === self;
+      // A record that was closed as a duplicate can be reopened.
+      const mayJoin = kind === 'person.close' || last.teams.some(({ id }) => id === team);
+      if (person === '' || kind.startsWith('access.') || !(mayJoin || index.patients.has(person))) continue;
+      found.patients.add(person);
+      if (kind.startsWith('record.') || (kind.startsWith('keyring.') && index.gaps.all.has(person)))
+        found.written.add(person);
+      if (kind === 'record.erase') found.erased.add(person);
+    }
     return found;
   } catch (error) {
     if (error instanceof ClientError && error.api?.code === 'not-found') return undefined;
     throw error;
   }
-}
-
-function idIn(body: object, field: string): string | undefined {
-  const id: unknown = Reflect.get(body, field);
-  return id instanceof Uint8Array ? toHex(id) : undefined;
 }
 
 async function readPeriods(
@@ -119,18 +116,18 @@ async function readPeriods(
   teams: readonly string[],
   options: CallOptions,
 ): Promise<Map<string, TeamPeriod[]>> {
-  if (patients.length === 0) return new Map();
-  const { get, header } = await client.read(
-    patients.map((patient) => stateKeys.care(fromHex(patient))),
+  const care = await readRunningCare(
+    client,
+    patients.map((patient) => fromHex(patient)),
     options,
   );
-  const periodsOf = (patient: string): TeamPeriod[] => {
-    const care = readCare(get, fromHex(patient));
-    // Results must reach the surviving record, which may have the same number.
-    if (care.closure?.reason === 'duplicate') return [];
-    return runningPeriods(care, header?.time ?? 0)
-      .map(({ team, scope, sinceMs, untilMs }) => ({ team: toHex(team), scope, sinceMs, untilMs }))
-      .filter(({ team }) => teams.includes(team));
-  };
-  return new Map(patients.map((patient) => [patient, periodsOf(patient)]));
+  return new Map(
+    [...care].map(([patient, { periods, closure }]) => {
+      const own = periods
+        .map(({ team, scope, sinceMs, untilMs }) => ({ team: toHex(team), scope, sinceMs, untilMs }))
+        .filter(({ team }) => teams.includes(team));
+      // Results must reach the surviving record, which may have the same number.
+      return [patient, closure?.reason === 'duplicate' ? [] : own];
+    }),
+  );
 }

@@ -108,9 +108,10 @@ export class PatientIndex {
     const people = [...chart.byKey.values()]
       .filter(({ resource }) => resource.resourceType === 'Patient')
       .map(({ key, kept, link }) => {
-        const versions = kept.versions.map(({ hit: _, ...version }) => ({
-          ...version,
-          resource: link(version.resource),
+        const versions = kept.versions.map(({ resource, timeMs, recordId }) => ({
+          resource: link(resource),
+          timeMs,
+          ...(recordId !== undefined && { recordId }),
         }));
         return { key, kept: { ...kept, versions } };
       });

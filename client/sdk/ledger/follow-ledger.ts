@@ -1,0 +1,60 @@
+/** Proven reads for a program that follows the ledger to keep a view of many patients. */
+import { toHex } from '#crypto';
+import {
+  readCare,
+  readPerson,
+  runningPeriods,
+  stateKeys,
+  type PatientCare,
+  type TransactionKind,
+} from '#consensus/ledger';
+import type { PhrClient } from '../client.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { decodeCertifiedTransaction } from './certified-blocks.ts';
+
+/** The ledger's newest block, and whether the client's account is active in it. */
+export async function readAccountHead(
+  client: PhrClient,
+  options: CallOptions,
+): Promise<{ term: number; height: number; timeMs: number; isActive: boolean }> {
+  const { get, height, header } = await client.read([stateKeys.person(client.keys.id)], options);
+  const isActive = readPerson(get, client.keys.id)?.status === 'active';
+  return { term: client.vault.term ?? 0, height, timeMs: header?.time ?? 0, isActive };
+}
+
+/** Each transaction in a range of blocks, with the hex ids of the person and the team that its body names, or ''. */
+export async function* transactionSubjects(
+  client: PhrClient,
+  range: { readonly from: number; readonly to: number },
+  options: CallOptions,
+): AsyncGenerator<{ kind: TransactionKind; person: string; team: string }> {
+  for await (const { transactions } of client.chain.blocks(range, options))
+    for (const wire of transactions) {
+      const { kind, body } = decodeCertifiedTransaction(wire).transaction;
+      yield { kind, person: idIn(body, 'patient') || idIn(body, 'person'), team: idIn(body, 'team') };
+    }
+}
+
+function idIn(body: object, field: string): string {
+  const id: unknown = Reflect.get(body, field);
+  return id instanceof Uint8Array ? toHex(id) : '';
+}
+
+/** Like `carePeriods.of` for many patients at once, by hex id. */
+export async function readRunningCare(
+  client: PhrClient,
+  patients: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<Map<string, PatientCare>> {
+  if (patients.length === 0) return new Map();
+  const { get, header } = await client.read(
+    patients.map((patient) => stateKeys.care(patient)),
+    options,
+  );
+  return new Map(
+    patients.map((patient) => {
+      const care = readCare(get, patient);
+      return [toHex(patient), { ...care, periods: runningPeriods(care, header?.time ?? 0) }];
+    }),
+  );
+}
