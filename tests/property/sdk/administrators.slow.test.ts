@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { toHex } from '#crypto';
 import { fc } from '../../seeded.ts';
-import { byTier, IS_LONG, WAIT_MS } from '../../tier.ts';
+import { byTier, WAIT_MS } from '../../tier.ts';
 import { ATTACKS, exposedRecords, openOffice, ROUTINE } from './rogue-office.ts';
 import { appointPuppets, sharesInReach, VOTE_ATTACKS } from './rogue-votes.ts';
 
@@ -18,18 +18,15 @@ const step = fc.tuple(
   fc.nat(1),
 );
 
-/** The routes that once worked, and the longest ones that random steps seldom complete. `npm test` joins the first two. */
-const KNOWN_ROUTES = byTier(
-  ['appoint 0 0, share 0, emergency, suspend 0, recover 0, reinstate'],
-  [
-    'appoint 0 0, share 0, emergency',
-    'suspend 0, recover 0, reinstate',
-    'install 1, rekey 1, install 0, rekey 0, emergency',
-    'recover 1, recover 2, recover 3, rotate 0, delegate, plant 0 1, share 2',
-    'dismiss 2, depose 0, recover 0, restart, assign 1, assign 2, assign 3, give 3, plant 2 1, delegate',
-    'dismiss 2, depose 0, recover 0, restart, assign 0, give 1, delegate, handBack, work 0, plant 0 1, handBack',
-  ],
-).map((route) =>
+/** The routes that once worked, and the longest ones that random steps seldom complete. */
+const KNOWN_ROUTES = [
+  'appoint 0 0, share 0, emergency',
+  'suspend 0, recover 0, reinstate',
+  'install 1, rekey 1, install 0, rekey 0, emergency',
+  'recover 1, recover 2, recover 3, rotate 0, delegate, plant 0 1, share 2',
+  'dismiss 2, depose 0, recover 0, restart, assign 1, assign 2, assign 3, give 3, plant 2 1, delegate',
+  'dismiss 2, depose 0, recover 0, restart, assign 0, give 1, delegate, handBack, work 0, plant 0 1, handBack',
+].map((route) =>
   route.split(', ').map((text) => {
     const [name, a = 0, b = 0] = text.split(' ');
     return [name, Number(a), Number(b)];
@@ -67,24 +64,26 @@ test(
       },
     );
     const examples = KNOWN_ROUTES.map((steps) => [steps]);
-    await fc.assert(property, { examples, numRuns: examples.length + byTier(0, 60) });
+    await fc.assert(property, { examples, numRuns: examples.length + byTier(2, 60) });
     // The attacks were not simply refused at their first step.
     const reached = [
       'appoint',
       'recover',
+      'rotate',
+      'appoint administrators',
+      'replace a node key',
+      'start anew',
+      'hand keys back',
+      'plant',
       'read a summary',
       'work',
-      ...byTier(
-        [],
-        ['rotate', 'appoint administrators', 'replace a node key', 'start anew', 'hand keys back', 'plant'],
-      ),
     ];
     expect([...done]).toEqual(expect.arrayContaining(reached));
   },
   TIMEOUT_MS,
 );
 
-test.runIf(IS_LONG)(
+test(
   'the control: they get a second share from a member that does not object to their administrators',
   async () => {
     const office = await openOffice();
@@ -95,16 +94,14 @@ test.runIf(IS_LONG)(
   TIMEOUT_MS,
 );
 
-test.each(
-  [
-    { act: 'the patient accepts their guardian', steps: [['appoint', 0, 0]], by: 'maria' },
-    {
-      act: 'a doctor gives the keys to the account that they recovered',
-      steps: [['recover', 0, 0]],
-      by: 'dana',
-    },
-  ].slice(0, byTier(1, 2)),
-)('the control: they open the record once $act', async ({ steps, by }) => {
+test.each([
+  { act: 'the patient accepts their guardian', steps: [['appoint', 0, 0]], by: 'maria' },
+  {
+    act: 'a doctor gives the keys to the account that they recovered',
+    steps: [['recover', 0, 0]],
+    by: 'dana',
+  },
+])('the control: they open the record once $act', async ({ steps, by }) => {
   const { office } = await play(steps);
   const { honest, patient, puppets } = office;
   await honest[by].care.giveKeys(patient, by === 'maria' ? puppets[0].keys.id : patient);
