@@ -1,5 +1,6 @@
 import { codingsOf, isObject, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
 import { toR4 } from './fhir-versions/to-r4.ts';
+import { HL7_ORIGINAL_SYSTEM } from './hl7/names.ts';
 import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
 
 /**
@@ -118,5 +119,10 @@ export function categoryAsWritten(resource: unknown): Category {
     return codings.some((c) => c.system === LOINC && VITAL_SIGN_CODES.has(c.code)) ? 'vital-signs' : 'other';
   }
   if (type === 'DiagnosticReport') return categoryByCode(resource) ?? 'document';
+  if (type === 'DocumentReference' && isObject(resource)) {
+    // An original HL7 message is filed with its results, so that sharing documents does not reveal them.
+    const code = codingsOf(resource['category']).find(({ system }) => system === HL7_ORIGINAL_SYSTEM)?.code;
+    if (code !== undefined) return lookupOwn(BY_CODE, code) ?? 'encounter';
+  }
   return lookupOwn(BY_TYPE, type) ?? 'other';
 }

@@ -6,6 +6,7 @@ import {
   buildImportOverview,
   FilePeople,
   filePersonIds,
+  HL7_ID_PREFIX,
   Readability,
   RecordsError,
   REJECT_TEXTS,
@@ -60,8 +61,8 @@ export const importCommand: Command = {
   name: 'import',
   summary: 'import records from hospitals, phones, devices and apps',
   description: `
-Imports FHIR (JSON, NDJSON or XML), Apple Health exports, tables (CSV, TSV or .xlsx), clinical documents (CDA) and archives
-of these. Every record is encrypted on this machine, and FHIR resources are stored unchanged.
+Imports FHIR (JSON, NDJSON or XML), Apple Health exports, tables (CSV, TSV or .xlsx), clinical documents (CDA), HL7 v2
+messages (ADT and ORU) and archives of these. Every record is encrypted on this machine, and FHIR resources are stored unchanged.
 
 A folder or a zip file, such as a portal's download, is imported as a whole. Its PDFs, pictures and other documents are kept
 as files with a title and a date, and a DICOM disc as one file. The words in a PDF can be searched.
@@ -216,7 +217,8 @@ async function resolveFileOptions(
   const own = selectPeople(people, answered.people);
   // A program that gives a file about one person means it, as it did before anybody compared names: the report has hers.
   const isMeant = !isAsked && answered.people === undefined && people.length === 1;
-  const taken = isMeant ? people : own;
+  // No such program sends HL7 v2, so its patient is always checked.
+  const taken = isMeant && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
   const init =
     people.length === 0
       ? answered
@@ -371,7 +373,7 @@ function reportText(
     `left out    ${rejectsOf(report)}`,
     ...Object.entries(rejected).map(
       ([code, count]) =>
-        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{unit\}|, and it could be \{choices\}|, because of "\{qualifier\}")$/, '')}`,
+        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{\w+\}|, and it could be \{choices\}|, because of "\{qualifier\}")$/, '')}`,
     ),
     ...listed.map((one) => wrapLine(lineText(one), columns)),
   ];

@@ -154,6 +154,7 @@ const FORMAT_NAMES: Readonly<Record<ImportFormat, string>> = {
   bundle: 'FHIR records',
   ndjson: 'FHIR records, one a line',
   'fhir-xml': 'FHIR records as XML',
+  hl7: 'HL7 v2 messages',
   cda: 'a clinical document (CDA)',
   'apple-health': 'an Apple Health export',
   ecg: 'an electrocardiogram',

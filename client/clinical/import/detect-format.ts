@@ -8,7 +8,6 @@ export type DetectedFormat = Exclude<ImportFormat, 'folder'> | 'gzip';
 const AS_CSV = 'open it and save it as .xlsx or CSV';
 
 const NO_ARCHIVE = 'an archive that is not read here: unpack it first';
-const HL7_V2 = 'an HL7 version 2 message: ask the system that sent it for FHIR, or a CDA document';
 
 /** First bytes of what is no data, with the name that people know. */
 const OTHERS: readonly (readonly [string, string])[] = [
@@ -24,9 +23,6 @@ const OTHERS: readonly (readonly [string, string])[] = [
   ['\u00D0\u00CF\u0011\u00E0', `an old or locked Excel or Word file: ${AS_CSV}`],
   ['SQLite format 3', 'a database'],
   ['{\\rtf', 'a text document'],
-  ['MSH|', HL7_V2],
-  ['FHS|', HL7_V2],
-  ['BHS|', HL7_V2],
   ['PK\u0005\u0006', 'an empty archive'],
   ['Rar!', NO_ARCHIVE],
   ["7z\u00BC\u00AF'", NO_ARCHIVE],
@@ -136,6 +132,7 @@ export function detectFormat(head: Uint8Array, isWhole: boolean, name: string): 
   const text = textOfHead(head);
   if (text === '' && isWhole) throw new RecordsError('format-unknown', { is: 'an empty file' });
   if (!isText(head)) throw new RecordsError('format-unknown', { is: 'no text file' });
+  if (/^(?:MSH|FHS|BHS)(?:\||[^\w\s,;]{5})/.test(text)) return 'hl7';
   if (text.startsWith('<')) return kindOfXml(text);
   if (/^[[{]/.test(text)) return kindOfJson(text, isWhole, name);
   if (/^(?:```|\/[/*]).*\n\s*[[{]/.test(text))

@@ -55,6 +55,8 @@ export const REJECT_CODES = [
   'more-pages',
   /** Of a clinical document: its entries stay in its text. */
   'document-alone',
+  'hl7-refused',
+  'hl7-unconverted',
   /** About a patient whose records were not asked for. */
   'other-person',
   /** In an export: a grant or an access, which belongs to the account that it was exported from. */
@@ -87,6 +89,7 @@ export const IMPORT_FORMATS = [
   'ndjson',
   'fhir-xml',
   'cda',
+  'hl7',
   'apple-health',
   'ecg',
   'csv',
@@ -145,7 +148,7 @@ export interface RejectDetails {
   readonly column?: string;
   /** As the file has it. */
   readonly unit?: string;
-  /** The word that makes a column something other than the vital sign that it names. */
+  /** The word that makes a column something other than the vital sign that it names, or the fault in an HL7 message. */
   readonly qualifier?: string;
   /** Of values in this column, when it is more than one. */
   readonly count?: number;

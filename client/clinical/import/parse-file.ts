@@ -54,6 +54,10 @@ export async function* parseFile(
       return yield* parseFhirJson([await convertFhirXml(source, counter)], { bytesRead: 0 });
     case 'cda':
       return yield* parseCda(source, options.subject, counter);
+    case 'hl7': {
+      const { parseHl7File } = await import('../hl7/file-parser.ts');
+      return yield* parseHl7File(source, options, counter);
+    }
     case 'ecg':
       return yield* parseAppleEcg(source, options.subject, counter);
   }

@@ -1,3 +1,4 @@
+import { isConvertedOriginal } from '../hl7/names.ts';
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
@@ -151,7 +152,8 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     '*',
     `category:${context.category}`,
     `month:${context.month}`,
-    ...(type === '' ? [] : [`type:${type}`]),
+    // Every chart opens its documents to build the banner, and a feed stores thousands of originals.
+    ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
     ...flagKeywords(display),
     ...found.codes,

@@ -2,6 +2,7 @@
  * The allergy, medication, problem, directive, alert and implant sections of CDA documents, FHIR Compositions and Lists. Sections are found by
  * their LOINC codes, or by their titles if they have none, and quoted as text; nothing in the text is interpreted, except a bare "none".
  */
+import { isConvertedOriginal } from '../../hl7/names.ts';
 import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
 import { RecordsError } from '../../records-error.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
@@ -80,8 +81,9 @@ const hasKeySection = (parent: JsonObject, depth = 0): boolean =>
     (part) => sectionOfPart(part) !== undefined || hasKeySection(part, depth + 1),
   );
 
-export const isDocument = ({ resourceType }: Resource): boolean =>
-  resourceType === 'DocumentReference' || resourceType === 'Composition' || resourceType === 'List';
+export const isDocument = (resource: Resource): boolean =>
+  ['DocumentReference', 'Composition', 'List'].includes(resource.resourceType) &&
+  !isConvertedOriginal(resource);
 
 /** Undefined for a document that has none of these sections, or cannot be read by section, such as a PDF. */
 export function documentSections(document: Resource, context: RecordContext): DocumentSection[] | undefined {

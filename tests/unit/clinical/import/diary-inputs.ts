@@ -338,11 +338,11 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
     leftOut: ['confidence column-unknown'],
   },
   {
-    name: 'a message of a laboratory system',
+    name: 'a laboratory message that names no patient',
     file: 'result.hl7',
     content: 'MSH|^~\\&|LAB|H|||20260203||ORU^R01|1|P|2.5\rOBX|1|NM|2345-7^Glucose^LN||112|mg/dL\r',
     stored: [],
-    leftOut: ['format-unknown'],
+    leftOut: ['hl7-refused'],
   },
   { name: 'an empty file', file: 'empty.csv', content: ' \n', stored: [], leftOut: ['format-unknown'] },
 ];

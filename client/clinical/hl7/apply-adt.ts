@@ -1,0 +1,96 @@
+/**
+ * Merges an ADT message into the Patient and an Encounter. Each stored original lists the elements that its message
+ * stated, so a late message changes only those that no newer message has stated.
+ */
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { Hl7Conflict, isEqual, type ChartDraft } from './chart-draft.ts';
+import { derivedId, TERMINOLOGY } from './datatypes.ts';
+import type { PatientMessage } from './message.ts';
+import { HL7_SYSTEM } from './names.ts';
+import type { Visit } from './visit.ts';
+
+const STATED_URL = `${HL7_SYSTEM}:stated`;
+
+/**
+ * @returns the extension for the original, and the key of the Encounter
+ * @throws Hl7Conflict
+ */
+export function applyAdt(
+  draft: ChartDraft,
+  { demographics, visit, recorded }: PatientMessage,
+  isConfirmed: boolean,
+): { extension: JsonObject[]; encounter: string | undefined } {
+  const newer = draft
+    .stored('DocumentReference')
+    .filter(({ date }) => Date.parse(textOf(date) ?? '') > Date.parse(recorded));
+  const id = derivedId(draft.subject, visit?.key);
+  const encounter = visit && `Encounter/${id}`;
+  updatePatient(draft, withoutStated(demographics, newer), isConfirmed);
+  if (visit !== undefined) {
+    const ofVisit = newer.filter(
+      (original) => at(original, 'context', 'encounter', 'reference') === encounter,
+    );
+    updateEncounter(draft, id, { ...visit, elements: withoutStated(visit.elements, ofVisit) });
+  }
+  const valueString = Object.keys(withoutStated({ ...demographics, ...visit?.elements }, [])).join(' ');
+  return { extension: valueString === '' ? [] : [{ url: STATED_URL, valueString }], encounter };
+}
+
+function withoutStated(elements: JsonObject, originals: readonly Resource[]): JsonObject {
+  const stated = originals
+    .flatMap(({ extension }) => objectsOf(extension))
+    .flatMap(({ url, valueString }) => (url === STATED_URL ? String(valueString).split(' ') : []));
+  return Object.fromEntries(
+    Object.entries(elements).filter(([name, value]) => value !== undefined && !stated.includes(name)),
+  );
+}
+
+const spellings = (names: unknown): string[] =>
+  objectsOf(names).map(({ family, given }) => [family, given].flat().map(textOf).join(' ').toUpperCase());
+
+/** The record is shared with other institutions, so a less detailed value does not replace a fuller one. */
+function updatePatient(draft: ChartDraft, elements: JsonObject, isConfirmed: boolean): void {
+  const stored = draft.get(draft.subject);
+  if (stored === undefined) return;
+  const { name, birthDate, telecom, deceased, ...plain } = elements;
+  const next: Record<string, unknown> = { ...plain };
+  const isKnown = (spelling: string, i: number): boolean =>
+    `${spellings(stored['name'])[i]} `.startsWith(`${spelling.trim()} `);
+  if (!spellings(name).every(isKnown)) next['name'] = name;
+  if (typeof birthDate === 'string' && !textOf(stored['birthDate'])?.startsWith(birthDate))
+    next['birthDate'] = birthDate;
+  if (telecom !== undefined) {
+    const replaced = telecom === null ? ['phone'] : objectsOf(telecom).map(({ system }) => system);
+    const kept = objectsOf(stored['telecom']).filter(
+      ({ system, use }) => use === 'work' || !replaced.includes(system),
+    );
+    next['telecom'] = [...objectsOf(telecom), ...kept];
+  }
+  const hasDied = Boolean(stored['deceasedDateTime'] ?? stored['deceasedBoolean']);
+  if (typeof deceased === 'string')
+    Object.assign(next, { deceasedBoolean: null, deceasedDateTime: deceased });
+  else if (deceased !== undefined && Boolean(deceased) !== hasDied) {
+    if (hasDied && !isConfirmed) throw new Hl7Conflict('death-contradicted');
+    Object.assign(next, { deceasedBoolean: deceased, deceasedDateTime: null });
+  }
+  if (!isEqual({ ...stored, ...next }, stored)) draft.put({ ...stored, ...next });
+}
+
+function updateEncounter(draft: ChartDraft, id: string, { elements, impliedStart }: Visit): void {
+  const stored = draft.get(`Encounter/${id}`);
+  const {
+    start = at(stored, 'period', 'start') ?? impliedStart,
+    end = at(stored, 'period', 'end'),
+    ...rest
+  } = elements;
+  draft.put({
+    resourceType: 'Encounter',
+    id,
+    status: 'unknown',
+    class: { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK' },
+    subject: { reference: draft.subject },
+    ...stored,
+    ...rest,
+    period: { start, end: ['in-progress', 'arrived'].includes(String(rest['status'])) ? undefined : end },
+  });
+}

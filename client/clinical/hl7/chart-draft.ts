@@ -1,0 +1,59 @@
+import { isObject, type Resource } from '../resource.ts';
+import { compact } from './datatypes.ts';
+
+export const keyOf = ({ resourceType, id }: Resource): string => `${resourceType}/${String(id)}`;
+
+/** Compares JSON values, whatever the order of their members. */
+export function isEqual(a: unknown, b: unknown): boolean {
+  if (Array.isArray(a) && Array.isArray(b))
+    return a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
+  if (isObject(a) && isObject(b))
+    return Object.keys({ ...a, ...b }).every((name) => isEqual(a[name], b[name]));
+  return a === b;
+}
+
+export const CONFLICT_TEXTS = {
+  'order-unclear': 'it is unclear whether this result is newer than the one already received',
+  'result-ambiguous': 'it could update any of several results, so the sender must repeat the whole order',
+  'result-missing': 'it makes a result final that has not been received',
+  'death-contradicted': 'it says that the patient is alive, but a death is recorded',
+} as const;
+
+/** A message that does not fit what the record already holds. */
+export class Hl7Conflict extends Error {
+  override readonly name = 'Hl7Conflict';
+  readonly code: keyof typeof CONFLICT_TEXTS;
+
+  constructor(code: Hl7Conflict['code']) {
+    super(CONFLICT_TEXTS[code]);
+    this.code = code;
+  }
+}
+
+/** One patient's resources by `Type/id`, with the changes of one message on top. */
+export class ChartDraft {
+  /** The key of the Patient. */
+  readonly subject: string;
+  readonly changes = new Map<string, Resource>();
+  readonly #stored: ReadonlyMap<string, Resource>;
+
+  constructor(subject: string, stored: ReadonlyMap<string, Resource>) {
+    this.subject = subject;
+    this.#stored = stored;
+  }
+
+  get(key: string): Resource | undefined {
+    return this.changes.get(key) ?? this.#stored.get(key);
+  }
+
+  /** The resources of one type, as they were before this message. */
+  stored(type: string): Resource[] {
+    return [...this.#stored.values()].filter(({ resourceType }) => resourceType === type);
+  }
+
+  /** Does nothing if the record has the same content. */
+  put(resource: Resource): void {
+    const next = compact(resource);
+    if (!isEqual(next, this.get(keyOf(next)))) this.changes.set(keyOf(next), next);
+  }
+}

@@ -1,0 +1,111 @@
+/** Converts HL7 v2 data types (v2.5.1, chapter 2A) to those of FHIR R4. */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { toHex, utf8 } from '#crypto';
+import {
+  formatUtcOffset,
+  parseTimeZone,
+  utcOffsetsAtLocalTime,
+  type ImportTimeZone,
+} from '../import/table/time-zone.ts';
+import { isObject, lookupOwn, type JsonObject } from '../resource.ts';
+import { Hl7Error } from './hl7-error.ts';
+import { HL7_ID_PREFIX, HL7_SYSTEM } from './names.ts';
+import type { Field, Segment } from './segments.ts';
+
+export const TERMINOLOGY = 'http://terminology.hl7.org/CodeSystem';
+export const UCUM = 'http://unitsofmeasure.org';
+
+/** HL7 table 0396. */
+const CODE_SYSTEMS: Readonly<Record<string, string>> = {
+  LN: 'http://loinc.org',
+  LOINC: 'http://loinc.org',
+  SCT: 'http://snomed.info/sct',
+  I10: 'http://hl7.org/fhir/sid/icd-10',
+  UCUM,
+};
+
+const TIME = /^(\d{4})(\d\d)?(\d\d)?(\d\d)?(\d\d)?(?:(\d\d)(\.\d{1,6})?)?([+-]\d\d[0-5]\d)?$/;
+
+/** The same parts always give the same id, which makes a repeated message harmless. */
+export const derivedId = (...parts: readonly unknown[]): string =>
+  HL7_ID_PREFIX + toHex(sha256(utf8(JSON.stringify(parts)))).slice(0, 40);
+
+/** Removes empty strings, lists and objects, which FHIR forbids. */
+export const compact = <T extends JsonObject>(value: T): T => (pruned(value) ?? {}) as T;
+
+function pruned(value: unknown): unknown {
+  if (Array.isArray(value)) {
+    const items = value.map(pruned).filter((item) => item !== undefined);
+    return items.length === 0 ? undefined : items;
+  }
+  if (typeof value === 'string') return value.trim() === '' ? undefined : value;
+  if (!isObject(value) || 'rawJSON' in value) return value ?? undefined;
+  const members = Object.entries(value)
+    .map(([name, member]) => [name, pruned(member)])
+    .filter(([, member]) => member !== undefined);
+  return members.length === 0 ? undefined : Object.fromEntries(members);
+}
+
+/** NM. Trailing zeros state the precision, and are kept where the engine has `JSON.rawJSON`. */
+export function decimal(text: string): unknown {
+  const [, sign, whole = '', fraction = ''] = /^([+-]?)(\d{0,18})(?:\.(\d{0,18}))?$/.exec(text) ?? [];
+  if (whole + fraction === '') return undefined;
+  const json = `${sign === '-' ? '-' : ''}${BigInt(whole)}${fraction && `.${fraction}`}`;
+  const { rawJSON = Number } = JSON as { rawJSON?: (text: string) => unknown };
+  return String(Number(json)) === json ? Number(json) : rawJSON(json);
+}
+
+export const offsetOf = (time: string): ImportTimeZone | undefined =>
+  parseTimeZone(TIME.exec(time)?.[8] ?? '');
+
+/** DTM or TS, as precise as it was sent. @throws Hl7Error */
+export function dateTime(
+  segment: Segment | undefined,
+  position: number,
+  zone: ImportTimeZone | undefined,
+): string | undefined {
+  const text = segment?.field(position).at(1, 1) ?? '';
+  if (text === '') return undefined;
+  const place = `${segment?.name}-${position}`;
+  const [, year, month, day, hour, minute = '00', second = '00', fraction = '', offset] =
+    TIME.exec(text) ?? [];
+  const local = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`;
+  const localMs = Date.parse(`${local}Z`);
+  const isReal =
+    Number(year) >= 1800 && !Number.isNaN(localMs) && new Date(localMs).toISOString().startsWith(local);
+  if (!isReal || (offset !== undefined && offsetOf(text) === undefined))
+    throw new Hl7Error('data-type', `${place} is not a valid time of the form YYYYMMDDHHMMSS+ZZZZ`);
+  if (hour === undefined) return [year, month, day].filter(Boolean).join('-');
+  const applied = offsetOf(text) ?? zone;
+  if (applied === undefined) throw new Hl7Error('zone-missing', `${place} has no time zone`);
+  return local + fraction + formatUtcOffset(utcOffsetsAtLocalTime(applied, localMs)[0]);
+}
+
+/** FHIR's instant needs a time of day. */
+export const instant = (time: string | undefined): string | undefined =>
+  time?.includes('T') ? time : undefined;
+
+/** A URI for codes or numbers that mean something to one sender only. */
+export const localSystem = (...names: readonly string[]): string =>
+  [HL7_SYSTEM, ...names.map((name) => encodeURIComponent(name))].join(':');
+
+/** CE, CWE or CNE, with the alternate code. */
+export function concept(field: Field, facility: string): JsonObject {
+  const coding = [1, 4]
+    .filter((first) => field.at(first) !== '')
+    .map((first) => {
+      const name = field.at(first + 2).toUpperCase();
+      const system = /^HL7\d{4}$/.test(name)
+        ? `${TERMINOLOGY}/v2-${name.slice(3)}`
+        : lookupOwn(CODE_SYSTEMS, name);
+      return {
+        system: system ?? localSystem('code', facility, name || 'L'),
+        code: field.at(first).replaceAll(/\s+/g, ' '),
+        display: field.at(first + 1),
+      };
+    });
+  return compact({ coding, text: conceptText(field) });
+}
+
+export const conceptText = (field: Field): string =>
+  field.at(9) || field.at(2) || field.at(5) || field.at(1) || field.at(4);

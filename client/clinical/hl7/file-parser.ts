@@ -1,0 +1,163 @@
+/** Imports a file of HL7 v2 messages: bare, in batches (FHS, BHS), or with the MLLP framing of a captured feed. */
+import { utf8 } from '#crypto';
+import type { ByteSource, ImportAnswers, ParsedItem } from '../import/import-item.ts';
+import { readAllBytes, type ByteCounter } from '../import/streams/byte-reader.ts';
+import { detectUtf16 } from '../import/streams/text-decoding.ts';
+import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
+import { withoutBom } from '../json-bytes.ts';
+import { at, objectsOf, textOf, type Resource } from '../resource.ts';
+import { applyMessage } from './apply-message.ts';
+import { ChartDraft, Hl7Conflict, keyOf } from './chart-draft.ts';
+import { compact, derivedId, instant } from './datatypes.ts';
+import { Hl7Error } from './hl7-error.ts';
+import { parseMessage, type PatientMessage } from './message.ts';
+import { stageOf } from './revision.ts';
+
+/** The file is held in memory, because its last message may correct its first. */
+const FILE_BYTES_MAX = 32 * 1024 * 1024;
+/** Each message is compared with the patient's earlier resources, so the time grows with the square of this. */
+const PATIENT_RESOURCES_MAX = 20_000;
+
+type Rejection = Extract<ParsedItem, { kind: 'reject' }>;
+
+export async function* parseHl7File(
+  source: ByteSource,
+  answers: ImportAnswers,
+  counter: ByteCounter,
+): AsyncGenerator<ParsedItem> {
+  const read = await readAllBytes(source, counter, FILE_BYTES_MAX);
+  const utf16 = detectUtf16(read);
+  const file = utf16 === undefined ? withoutBom(read) : utf8(new TextDecoder(utf16).decode(read));
+  // An editor that saves the file as Unicode does not update MSH-18.
+  const charset = utf16 !== undefined || file.length < read.length ? 'utf-8' : undefined;
+  const settings = { zone: resolveTimeZoneInput(answers.zone ?? ''), charset };
+  const charts = new FileCharts();
+  for (const item of splitMessages(file)) {
+    if ('kind' in item) {
+      yield item;
+      continue;
+    }
+    const { line, bytes } = item;
+    try {
+      for (const message of parseMessage(bytes, settings)) yield* charts.add(message, line);
+    } catch (error) {
+      if (!(error instanceof Hl7Error)) throw error;
+      yield error.code === 'zone-missing'
+        ? { kind: 'reject', line, code: error.code }
+        : refusal(line, error.message);
+    }
+  }
+  yield* charts.items();
+}
+
+const refusal = (line: number, qualifier: string): Rejection => ({
+  kind: 'reject',
+  line,
+  code: 'hl7-refused',
+  about: { qualifier },
+});
+
+function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint8Array } | Rejection> {
+  // This encoding has one character for each byte, so positions in the text are positions in the file.
+  const text = new TextDecoder('windows-1252')
+    .decode(file)
+    .replaceAll('\u001C', '\f')
+    .replaceAll('\u001A', ' ');
+  let open: { line: number; start: number; end: number } | undefined;
+  let [line, count, isFramed, isBatch] = [1, 0, false, false];
+  function* close(isCut: boolean): ReturnType<typeof splitMessages> {
+    if (open !== undefined)
+      yield isCut
+        ? { kind: 'reject', line: open.line, code: 'file-damaged' }
+        : { line: open.line, bytes: file.subarray(open.start, open.end) };
+    open = undefined;
+  }
+  for (const { 0: token, index } of text.matchAll(/\r\n|[\r\n\v\f]|[^\r\n\v\f]+/g)) {
+    const content = token.replace(/^ï»¿/, '').trimStart();
+    const name = /^(MSH|[FB][HT]S)(?![\w ])/.exec(content)?.[1];
+    if (token === '\v' || token === '\f') {
+      yield* close(isFramed && token === '\v');
+      isFramed = token === '\v';
+    } else if (/^[\r\n]/.test(token)) line += 1;
+    if (content === '') continue;
+    if (name !== undefined) yield* close(false);
+    if (name === 'MSH') count += 1;
+    if (name === 'BTS' && (Number.parseInt(content.slice(4), 10) || count) !== count)
+      yield { kind: 'reject', line, code: 'file-damaged' };
+    if (name === 'BHS' || name === 'BTS') [count, isBatch] = [0, name === 'BHS'];
+    const end = index + token.length;
+    if (name === undefined || name === 'MSH') open = { line, start: end - content.length, ...open, end };
+  }
+  // The last message of an unfinished frame, batch or OBX may be cut in the middle of a value.
+  yield* close(isFramed || isBatch || /[\r\n]OBX(?:\|[^|\r\n\f]*){0,6}$/.test(text));
+}
+
+/** The newest version of everything in the file, for each person in it. */
+class FileCharts {
+  readonly #charts = new Map<string, Map<string, Resource>>();
+  readonly #sources = new Map<string, { line: number; recorded: string }>();
+  readonly #digests = new Set<string>();
+
+  *add(message: PatientMessage, line: number): Generator<Rejection> {
+    const { patient, digest, recorded, unconverted } = message;
+    if (this.#digests.has(digest)) return;
+    if (message.priorIdentifiers.length > 0)
+      return yield refusal(line, 'a merge of patient numbers must go through the server');
+    // Nobody has declared a file's numbers unique, so one number with two birth dates or given names is two people.
+    const given = textOf([at(patient, 'name', 'given')].flat()[0])?.toUpperCase();
+    const [number] = objectsOf(patient['identifier']);
+    const id = derivedId(
+      number?.['system'],
+      number?.['value'] ?? patient['name'],
+      patient['birthDate'],
+      given,
+    );
+    const chart = this.#charts.get(id) ?? new Map<string, Resource>();
+    if (chart.size > PATIENT_RESOURCES_MAX)
+      return yield {
+        kind: 'reject',
+        line,
+        code: 'too-large',
+        about: { limit: { kind: 'entries', max: PATIENT_RESOURCES_MAX } },
+      };
+    const draft = new ChartDraft(`Patient/${id}`, chart);
+    if (chart.size === 0) draft.put({ ...patient, id });
+    try {
+      applyMessage(draft, message);
+    } catch (error) {
+      if (!(error instanceof Hl7Conflict)) throw error;
+      return yield refusal(line, error.message);
+    }
+    this.#digests.add(digest);
+    this.#charts.set(id, chart);
+    for (const [key, resource] of draft.changes) {
+      chart.set(key, resource);
+      const before = this.#sources.get(key);
+      if (before === undefined || Date.parse(before.recorded) <= Date.parse(recorded))
+        this.#sources.set(key, { line, recorded });
+    }
+    if (unconverted.length > 0)
+      yield { kind: 'reject', line, code: 'hl7-unconverted', about: { qualifier: unconverted.join(', ') } };
+  }
+
+  *items(): Generator<ParsedItem> {
+    for (const chart of this.#charts.values())
+      for (const resource of chart.values()) {
+        const { line = 1, recorded } = this.#sources.get(keyOf(resource)) ?? {};
+        const json = JSON.stringify(compact({ ...resource, meta: versionMeta(resource, recorded) }));
+        yield { kind: 'record', line, bytes: utf8(json), resource: JSON.parse(json) as Resource, origin: {} };
+      }
+  }
+}
+
+/** Readers order the versions from different files by time, then by version number. */
+function versionMeta({ resourceType, status, issued }: Resource, recorded = ''): object | undefined {
+  if (resourceType === 'Encounter') return { lastUpdated: instant(recorded) };
+  if (resourceType !== 'Observation' && resourceType !== 'DiagnosticReport') return undefined;
+  const stage = stageOf(status);
+  return {
+    versionId: String(stage * 1e10 + Math.max(0, Math.floor(Date.parse(recorded) / 1000))),
+    // A preliminary result must not replace a final one just because it was sent later.
+    lastUpdated: issued ?? (stage < stageOf('final') ? undefined : instant(recorded)),
+  };
+}

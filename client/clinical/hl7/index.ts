@@ -1,0 +1,7 @@
+/** HL7 v2 to FHIR. This is a separate entry so that only its users load the parser. */
+export { applyMessage } from './apply-message.ts';
+export { ChartDraft, CONFLICT_TEXTS, Hl7Conflict } from './chart-draft.ts';
+export { HL7_CONDITIONS, Hl7Error } from './hl7-error.ts';
+export { parseMessage, type Hl7Settings, type PatientMessage } from './message.ts';
+export { contradicts } from './patient.ts';
+export { decodeSegments, MESSAGE_BYTES_MAX, peekHeader, type Segment } from './segments.ts';

@@ -1,0 +1,79 @@
+/** Reads the visit in an ADT message (v2.5.1, chapter 3). */
+import { lookupOwn, type JsonObject } from '../resource.ts';
+import { dateTime, localSystem, TERMINOLOGY } from './datatypes.ts';
+import { Hl7Error } from './hl7-error.ts';
+import type { SenderContext } from './patient.ts';
+import type { Segment } from './segments.ts';
+
+/** The events that concern a visit, and the status that each gives its Encounter. */
+export const VISIT_EVENTS: Readonly<Record<string, { readonly status?: string; readonly cancels?: true }>> = {
+  A01: { status: 'in-progress' },
+  A02: {},
+  A03: { status: 'finished' },
+  A04: { status: 'arrived' },
+  A05: { status: 'planned' },
+  A08: {},
+  A11: { status: 'cancelled', cancels: true },
+  A12: { cancels: true },
+  A13: { status: 'in-progress', cancels: true },
+  A38: { status: 'cancelled', cancels: true },
+};
+
+const CLASSES: Readonly<Record<string, JsonObject>> = {
+  I: { code: 'IMP', display: 'inpatient encounter' },
+  O: { code: 'AMB', display: 'ambulatory' },
+  E: { code: 'EMER', display: 'emergency' },
+  P: { code: 'PRENC', display: 'pre-admission' },
+};
+
+export interface Visit {
+  /** The same in all messages about this visit. */
+  readonly key: unknown;
+  /** Elements of an Encounter, with the period as `start` and `end`. `null` deletes one. */
+  readonly elements: JsonObject;
+  /** The time of an admission event, for a visit whose start no message states. */
+  readonly impliedStart: string | undefined;
+}
+
+/** @throws Hl7Error */
+export function readVisit(
+  pid: Segment,
+  pv1: Segment | undefined,
+  { event, occurred }: { readonly event: string; readonly occurred: string },
+  { facility, zone }: SenderContext,
+): Visit | undefined {
+  const rule = lookupOwn(VISIT_EVENTS, event);
+  if (rule === undefined || (pv1 === undefined && event === 'A08')) return undefined;
+  if (pv1 === undefined) throw new Hl7Error('segment-sequence', 'the PV1 segment is missing');
+  const [start, end] = [44, 45].map((position) =>
+    pv1.isNull(position) ? null : dateTime(pv1, position, zone),
+  );
+  const number = pv1.at(19) || pid.at(18);
+  const name = number || start;
+  if (!name && rule.cancels) throw new Hl7Error('field-missing', 'PV1-19 must name the visit to cancel');
+  if (!name && rule.status === undefined) return undefined;
+  const kind = lookupOwn(CLASSES, pv1.at(2));
+  const place = [1, 2, 3]
+    .map((part) => pv1.field(3).at(part, 1))
+    .filter(Boolean)
+    .join(', ');
+  const doctor = [6, 3, 2]
+    .map((part) => pv1.field(7).at(part, 1))
+    .filter(Boolean)
+    .join(' ');
+  const status = end && !rule.cancels ? 'finished' : rule.status;
+  return {
+    key: [facility, name ?? occurred],
+    impliedStart: event === 'A01' || event === 'A04' ? occurred : undefined,
+    elements: {
+      identifier: number ? [{ system: localSystem('visit', facility), value: number }] : undefined,
+      // No later message can end a visit that has no name, so it must not be shown as running.
+      status: name || status === 'finished' ? status : undefined,
+      class: kind && { system: `${TERMINOLOGY}/v3-ActCode`, ...kind },
+      location: pv1.isNull(3) ? null : place ? [{ location: { display: place } }] : undefined,
+      participant: pv1.isNull(7) ? null : doctor ? [{ individual: { display: doctor } }] : undefined,
+      start,
+      end: event === 'A13' ? null : event === 'A03' ? (end ?? occurred) : end,
+    },
+  };
+}
