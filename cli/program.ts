@@ -21,6 +21,7 @@ import { fhirCommand } from './commands/fhir/command.ts';
 import { pullCommand } from './commands/fhir/pull.ts';
 import { gatewayCommand } from './commands/gateway.ts';
 import { genesisCommand } from './commands/genesis.ts';
+import { hl7Command } from './commands/fhir/hl7-queue.ts';
 import { importCommand } from './commands/import/command.ts';
 import { initCommand } from './commands/init.ts';
 import { keysCommand } from './commands/keys.ts';
@@ -84,7 +85,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         lostCommand,
         outboxCommand,
       ),
-      ...inGroup('Connect other systems:', gatewayCommand, fhirCommand, pullCommand),
+      ...inGroup('Connect other systems:', gatewayCommand, fhirCommand, hl7Command, pullCommand),
       ...inGroup(
         'Learn and get help:',
         devnetCommand,

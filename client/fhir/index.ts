@@ -4,12 +4,12 @@ export type { FhirAccount } from './account/account.ts';
 export { PersonAccount } from './account/person-account.ts';
 export { TeamAccount } from './institution/team-account.ts';
 export { ENROLLED_SCOPES, EnrolledAccount } from './account/enrolled-account.ts';
-export { FhirError } from './fhir-error.ts';
+export { FhirError, toFhirError } from './fhir-error.ts';
 export type { OAuthServerInit } from './auth/oauth-server.ts';
 export { parseOpenIdSettings } from './auth/settings.ts';
 export { parseRegisteredClients } from './auth/registered-clients.ts';
 export { PatientRegistration, type RegisteredPatient } from './account/patient-registration.ts';
-export { SharedStore } from './account/shared-store.ts';
+export { seal as sealFile, SharedStore, unseal as unsealFile } from './account/shared-store.ts';
 export {
   backendServicesToken,
   parseClientKey,
@@ -22,3 +22,6 @@ export { RemoteServer, type TokenSource } from './pull/remote-server.ts';
 export { FhirRouter, type FhirRouterInit } from './router.ts';
 export { FhirServer } from './server.ts';
 export type { StaffPage, StaffVisit } from './auth/staff-page.ts';
+export { RecordSet, type FhirRepository } from './account/record-set.ts';
+export type { FhirRequest, FhirResponse } from './request-response.ts';
+export { PatientDrafts } from './write/patient-drafts.ts';

@@ -45,11 +45,12 @@ const PACKAGES: { path: string; mayImport: string[] }[] = [
   { path: 'client/local-server.ts', mayImport: [] },
   { path: 'client/gateway', mayImport: [...SDK, 'crypto/native.ts', 'client/local-server.ts'] },
   { path: 'client/fhir', mayImport: [...SDK, 'client/local-server.ts'] },
+  { path: 'client/hl7', mayImport: [...SDK, 'client/fhir'] },
   { path: 'client', mayImport: [...SDK, 'consensus/ledger'] },
   { path: 'dashboard/app', mayImport: [...SDK, 'consensus/ledger'] },
   { path: 'dashboard/build.ts', mayImport: ['dashboard', 'dashboard/app'] },
   { path: 'dashboard', mayImport: ['crypto', 'node/api', 'node/services'] },
-  { path: 'cli', mayImport: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'dashboard'] },
+  { path: 'cli', mayImport: [...DAEMON, ...SDK, 'client/gateway', 'client/fhir', 'client/hl7', 'dashboard'] },
 ];
 const BROWSER_SAFE_PACKAGES = [
   'crypto',

@@ -14,6 +14,7 @@ import { lazyOfflineDirectory, openOfflineDirectory } from '../../files/offline-
 import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { journalStoreOf } from '../../write-journal.ts';
+import { HL7_OPTIONS, openHl7Listener, readHl7Options } from './hl7-listener.ts';
 import { logRestarts } from './restart-log.ts';
 import { openTeamAccount } from './team-account.ts';
 import { whenAborted } from '../../wait.ts';
@@ -55,6 +56,7 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     '--registrar-passphrase-file <file>':
       "file whose first line is the registrar's passphrase; without it, a terminal prompts for it",
     '--codes <directory>': "where to write the new patients' recovery codes",
+    ...HL7_OPTIONS,
     ...PERSON_OPTIONS,
   },
   run: serve,
@@ -75,6 +77,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   for (const other of ['data', 'registrar'])
     if (index !== undefined && options.text(other) !== undefined)
       throw new UsageError(`--index serves care teams, so it cannot be used with --${other}`);
+  const hl7Options = readHl7Options(args);
   const { token, isNew } = tokenOf(args);
   const { FhirServer, PersonAccount, FhirRouter } = await import('#client/fhir');
   const authorization = await readAuthorization(args);
@@ -99,7 +102,9 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     notify: subscriptionOptions(args),
     onFailure,
   });
+  const hl7 = hl7Options && (await openHl7Listener(hl7Options, { router, repository: served }, io));
   const server = new FhirServer({
+    pages: hl7 ? [hl7.page] : [],
     router,
     port,
     token,
@@ -109,12 +114,15 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   });
   const opened = await server.start();
   const address = url ?? `http://127.0.0.1:${opened}/fhir`;
-  io.out(jsonLine({ event: 'started', url: address, ...(isNew ? { token } : {}) }));
   try {
+    io.out(
+      jsonLine({ event: 'started', url: address, hl7: await hl7?.start(), ...(isNew ? { token } : {}) }),
+    );
     await whenAborted(io.signal);
     return EXIT.ok;
   } finally {
     await server.stop();
+    await hl7?.stop();
     await router.close();
   }
 }

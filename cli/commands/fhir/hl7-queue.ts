@@ -1,0 +1,156 @@
+import { toHex } from '#crypto';
+import type { HeldDetail, HeldList, HeldMessage } from '#client/hl7';
+import {
+  EXIT,
+  JSON_OPTION,
+  printResult,
+  required,
+  UsageError,
+  type Command,
+  type CommandArgs,
+  type ExitCode,
+} from '../../command.ts';
+import { readFirstLine } from '../../files/small-file.ts';
+import { stripControlCharacters } from '../../terminal/text.ts';
+
+const URL_DEFAULT = 'http://127.0.0.1:7490/fhir';
+const OPTIONS = {
+  '--url <url>': { description: `address of the FHIR server (default: ${URL_DEFAULT})`, env: 'PHR_FHIR_URL' },
+  '--token-file <file>': "file with the server's token; without it, the token is read from PHR_FHIR_TOKEN",
+  ...JSON_OPTION,
+};
+const ID = { '<id>': 'a number from "phr hl7 list"' };
+
+export const hl7Command: Command = {
+  name: 'hl7',
+  summary: 'review the HL7 v2 messages that a FHIR server holds',
+  description: `
+"phr fhir --hl7-port" holds each message that it cannot file safely. These commands work on the queue of a running server.
+docs/HL7.md explains the reasons.`,
+  subcommands: [
+    {
+      name: 'list',
+      summary: 'list held messages, urgent ones first; exits with 3 if any is urgent',
+      options: OPTIONS,
+      run: list,
+    },
+    {
+      name: 'show',
+      summary: 'show a message and the patients it may be about',
+      arguments: ID,
+      options: OPTIONS,
+      run: show,
+    },
+    {
+      name: 'file',
+      summary: 'file a message for a patient whose identity you have checked',
+      arguments: ID,
+      options: {
+        '--patient <id>': required("the patient's account number"),
+        '--overrule': 'let the message replace a result that may be newer, or a recorded death',
+        ...OPTIONS,
+      },
+      run: (args) =>
+        resolve(args, {
+          patient: toHex(args.options.requiredId('patient')),
+          overrule: String(args.options.flag('overrule')),
+        }),
+    },
+    {
+      name: 'discard',
+      summary: 'delete messages without filing them',
+      arguments: { '<ids...>': 'numbers from "phr hl7 list"' },
+      options: OPTIONS,
+      run: (args) => resolve(args, { discard: 'true' }),
+    },
+  ],
+};
+
+async function list(args: CommandArgs): Promise<ExitCode> {
+  let page = await request<HeldList>(args, '');
+  const messages = [...page.messages];
+  while (page.next !== null) {
+    page = await request<HeldList>(args, `?offset=${page.next}`);
+    messages.push(...page.messages);
+  }
+  const { held, urgent, queued } = page;
+  const total = `${held} held, ${urgent} of them urgent; ${queued} still being filed`;
+  print(args, { held, urgent, queued, messages }, [...messages.flatMap(summaryLines), total]);
+  return urgent > 0 ? EXIT.degraded : EXIT.ok;
+}
+
+async function show(args: CommandArgs): Promise<ExitCode> {
+  const detail = await request<HeldDetail>(args, pathOf(args.positionals[0] ?? ''));
+  const { candidates, segments } = detail;
+  const people = (candidates ?? []).flatMap(({ id, name, details }) => [
+    `Possible patient: ${name}, ${details}`,
+    `  --patient ${id}`,
+  ]);
+  const nobody =
+    candidates === null ? 'Patients could not be looked up.' : 'No matching patient was found in your care.';
+  return print(args, detail, [
+    ...summaryLines(detail),
+    '',
+    ...segments,
+    '',
+    ...(people.length > 0 ? people : [nobody]),
+  ]);
+}
+
+async function resolve(args: CommandArgs, form: Record<string, string>): Promise<ExitCode> {
+  for (const path of args.positionals.map(pathOf)) {
+    const answer = await request<{ text: string }>(args, path, form);
+    print(args, answer, [answer.text]);
+  }
+  return EXIT.ok;
+}
+
+function pathOf(id: string): string {
+  if (!/^\d+$/.test(id)) throw new UsageError('name a message by its number in "phr hl7 list"');
+  return `/${id}`;
+}
+
+const summaryLines = ({ id, isUrgent, title, received, patient, explanation }: HeldMessage): string[] => [
+  `${id}  ${isUrgent ? 'URGENT  ' : ''}${title}, received ${received}`,
+  `  ${patient.name}, ${patient.details}`,
+  `  held because ${explanation}`,
+];
+
+const print = (args: CommandArgs, result: unknown, lines: readonly string[]): ExitCode =>
+  printResult(
+    args,
+    result,
+    lines.map((line) => `${stripControlCharacters(line.replaceAll('\n', ' '))}\n`).join(''),
+  );
+
+async function request<T>(
+  { options, io }: CommandArgs,
+  path: string,
+  form?: Record<string, string>,
+): Promise<T> {
+  const base = (options.text('url') ?? URL_DEFAULT).replace(/\/$/, '');
+  if (!/^https?:\/\/[^\s?#]+\/fhir$/.test(base))
+    throw new UsageError(`--url takes an address such as ${URL_DEFAULT}`);
+  const file = options.path('token-file');
+  const token = file === undefined ? process.env['PHR_FHIR_TOKEN'] : readFirstLine(file);
+  if (!token) throw new UsageError("give the server's token with --token-file or PHR_FHIR_TOKEN");
+  const response = await fetch(`${base}/staff/hl7${path}`, {
+    headers: { authorization: `Bearer ${token}`, accept: 'application/json' },
+    redirect: 'manual',
+    signal: io.signal,
+    ...(form && { method: 'POST', body: new URLSearchParams(form) }),
+  }).catch((cause: unknown) => {
+    io.signal.throwIfAborted();
+    throw new Error('the FHIR server does not answer: check that it is running, and check --url', { cause });
+  });
+  const { status, headers } = response;
+  if (headers.get('content-type') !== 'application/json') {
+    await response.body?.cancel();
+    const advice =
+      status === 404 ? 'start it with --hl7-port' : status < 500 ? 'check the token' : 'try again';
+    throw new Error(`the FHIR server answered ${status}: ${advice}`);
+  }
+  const answer = (await response.json()) as T & { text?: string };
+  if (!response.ok) throw new Error(answer.text);
+  return answer;
+}

@@ -1,0 +1,204 @@
+/** The queue of held messages: HTML for staff, and the same as JSON for `phr hl7`. */
+import { utf8 } from '#crypto';
+import {
+  at,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  objectsOf,
+  renderDisplayLine,
+  textOf,
+  type JsonObject,
+} from '#client/clinical';
+import { decodeSegments, type PatientMessage } from '#client/clinical/hl7';
+import {
+  FhirError,
+  type FhirRequest,
+  type FhirResponse,
+  type StaffPage,
+  type StaffVisit,
+} from '#client/fhir';
+import { sentResults, type Hl7Feed, type Hl7FeedInit } from './feed.ts';
+import { Filing } from './filing.ts';
+import { HOLD_TEXTS, type HoldReason } from './hold.ts';
+import type { InboxEntry } from './inbox.ts';
+import {
+  detailHtml,
+  listHtml,
+  noticeHtml,
+  type HeldDetail,
+  type HeldList,
+  type HeldMessage,
+  type PersonSummary,
+} from './queue-views.ts';
+
+const PAGE_SIZE = 50;
+const SEGMENT_LENGTH_MAX = 2_000;
+const GONE = 'This message is not in the queue. It may have been filed or discarded already.';
+
+export class QueuePage implements StaffPage {
+  readonly name = 'hl7';
+  readonly title = 'Held HL7 messages';
+  readonly #feed: Hl7Feed;
+  readonly #init: Hl7FeedInit;
+
+  constructor(feed: Hl7Feed, init: Hl7FeedInit) {
+    this.#feed = feed;
+    this.#init = init;
+  }
+
+  async answer(visit: StaffVisit): Promise<FhirResponse> {
+    const { path, form, request } = visit;
+    if (path === '') {
+      const list = this.#list(Number(/^\d{1,9}$/.exec(request.query.get('offset') ?? '')?.[0] ?? 0));
+      this.#log('listed', request);
+      return wantsJson(visit) ? json(200, list) : visit.render(this.title, listHtml(list, visit));
+    }
+    const entry = /^\d{1,15}$/.test(path) ? this.#init.inbox.findHeld(Number(path)) : undefined;
+    if (entry === undefined) return this.#notice(visit, 404, GONE);
+    return await (form === undefined ? this.#show(visit, entry) : this.#resolve(visit, entry, form));
+  }
+
+  #list(offset: number): HeldList {
+    const { inbox } = this.#init;
+    const counts = inbox.counts();
+    const messages = inbox.held(offset, PAGE_SIZE).map((entry) => summaryOf(entry, this.#feed.read(entry)));
+    return { ...counts, messages, next: offset + PAGE_SIZE < counts.held ? offset + PAGE_SIZE : null };
+  }
+
+  async #show(visit: StaffVisit, entry: InboxEntry, refusal?: HoldReason): Promise<FhirResponse> {
+    const message = this.#feed.read(entry);
+    const segments = message === undefined ? [] : decodeSegments(message.original).map(String);
+    const detail: HeldDetail = {
+      ...summaryOf({ ...entry, reason: refusal ?? entry.reason }, message),
+      results: (message === undefined ? [] : sentResults(message)).map((result) =>
+        renderDisplayLine(displayResource(result), ENGLISH_DISPLAY_MESSAGES),
+      ),
+      segments: segments.map((text) =>
+        text.length > SEGMENT_LENGTH_MAX ? `${text.slice(0, SEGMENT_LENGTH_MAX)}…` : text,
+      ),
+      // The message must stay readable while the network is away.
+      candidates:
+        message === undefined || entry.reason === 'network'
+          ? null
+          : await this.#candidates(message, visit.request).catch(() => null),
+    };
+    this.#log('viewed', visit.request, entry);
+    if (wantsJson(visit)) return json(200, detail);
+    return visit.render(
+      `Held message ${entry.id}`,
+      detailHtml(detail, visit, refusal !== undefined),
+      refusal ? 409 : 200,
+    );
+  }
+
+  async #resolve(visit: StaffVisit, entry: InboxEntry, form: URLSearchParams): Promise<FhirResponse> {
+    const isDiscard = form.get('discard') === 'true';
+    const patient = form.get('patient')?.trim() ?? '';
+    if (!isDiscard && (await this.#readPatient(patient, visit.request)) === undefined)
+      return this.#notice(visit, 422, 'Nothing was filed: no patient in your care has this account number.');
+    const decision = { overrule: form.get('overrule') === 'true' };
+    const outcome = await (isDiscard
+      ? this.#feed.discard(entry.id)
+      : this.#feed.fileFor(entry.id, patient, decision));
+    if (outcome === 'gone') return this.#notice(visit, 404, GONE);
+    if (outcome !== 'filed' && outcome !== 'discarded')
+      return wantsJson(visit)
+        ? json(409, { text: `The message is still held because ${HOLD_TEXTS[outcome]}.` })
+        : await this.#show(visit, entry, outcome);
+    this.#log(outcome, visit.request, entry);
+    return this.#notice(visit, 200, `Message ${entry.id} was ${outcome}.`);
+  }
+
+  /** Read with the user's own access, so that each patient who is shown gets an audit line. */
+  async #candidates(
+    message: PatientMessage,
+    request: FhirRequest,
+  ): Promise<NonNullable<HeldDetail['candidates']>> {
+    const found: JsonObject[] = [];
+    for (const holder of await new Filing(this.#init, request.signal).holders(message))
+      found.push(...objectsOf(await this.#readPatient(holder, request)));
+    const { identifier: _, ...resource } = message.patient;
+    if (resource['name'] !== undefined && textOf(resource['birthDate'])?.length === 10) {
+      const matches = await this.#call(request, 'Patient/$match', {
+        resourceType: 'Parameters',
+        parameter: [{ name: 'resource', resource }],
+      });
+      found.push(...objectsOf(at(matches, 'entry')).flatMap((entry) => objectsOf(entry['resource'])));
+    }
+    const byId = new Map(
+      found.filter(({ resourceType }) => resourceType === 'Patient').map((one) => [String(one['id']), one]),
+    );
+    return [...byId].map(([id, patient]) => ({ id, ...personOf(patient) }));
+  }
+
+  async #readPatient(id: string, request: FhirRequest): Promise<JsonObject | undefined> {
+    try {
+      return /^[0-9a-f]{64}$/.test(id) ? await this.#call(request, `Patient/${id}`) : undefined;
+    } catch (error) {
+      if (error instanceof FhirError && error.status === 404) return undefined;
+      throw error;
+    }
+  }
+
+  async #call(request: FhirRequest, path: string, body?: object): Promise<JsonObject | undefined> {
+    const call = {
+      method: body ? 'POST' : 'GET',
+      path,
+      query: new URLSearchParams(),
+      body: utf8(body ? JSON.stringify(body) : ''),
+    };
+    return (await this.#init.router.answer({ ...request, ...call, header: () => undefined })).resource;
+  }
+
+  #notice(visit: StaffVisit, status: number, text: string): FhirResponse {
+    return wantsJson(visit)
+      ? json(status, { text })
+      : visit.render(this.title, noticeHtml(text, status === 200, visit), status);
+  }
+
+  #log(action: string, { access }: FhirRequest, entry?: InboxEntry): void {
+    this.#init.onEvent({
+      event: `hl7-${action}`,
+      id: entry?.id,
+      by: access.principal.user?.subject ?? 'operator',
+    });
+  }
+}
+
+const wantsJson = ({ request }: StaffVisit): boolean => request.header('accept') === 'application/json';
+
+const json = (status: number, value: object): FhirResponse => ({
+  status,
+  text: { mediaType: 'application/json', content: JSON.stringify(value) },
+});
+
+function summaryOf(entry: InboxEntry, message: PatientMessage | undefined): HeldMessage {
+  const reason = entry.reason ?? 'failed';
+  return {
+    id: entry.id,
+    received: new Date(entry.receivedMs).toISOString(),
+    isUrgent: entry.urgent === 1,
+    reason,
+    explanation: HOLD_TEXTS[reason],
+    title:
+      message === undefined
+        ? 'Unreadable message'
+        : `${message.type} ${message.event}${message.sender && ` from ${message.sender}`}`,
+    patient: personOf(message?.patient ?? {}),
+  };
+}
+
+function personOf({ name, birthDate, gender, identifier }: JsonObject): PersonSummary {
+  const given = [at(name, 'given')].flat().map(textOf).join(' ');
+  const numbers = objectsOf(identifier).flatMap(({ value, use }) =>
+    typeof value === 'string' ? `${use === 'old' ? 'old ' : ''}number ${value}` : [],
+  );
+  return {
+    name:
+      [textOf(at(name, 'family'))?.toUpperCase(), given].filter(Boolean).join(', ') ||
+      (textOf(at(name, 'text')) ?? 'No name'),
+    details: [`born ${textOf(birthDate) ?? 'on an unknown date'}`, textOf(gender), ...numbers]
+      .filter(Boolean)
+      .join(', '),
+  };
+}

@@ -1,0 +1,94 @@
+/** The data that the queue shows, and its HTML. Senders write most of this text, so all of it is escaped. */
+import { escapeMarkup } from '#client/clinical';
+import type { StaffVisit } from '#client/fhir';
+import type { HoldReason } from './hold.ts';
+import type { InboxCounts } from './inbox.ts';
+
+export interface PersonSummary {
+  readonly name: string;
+  readonly details: string;
+}
+
+export interface HeldMessage {
+  readonly id: number;
+  readonly received: string;
+  readonly isUrgent: boolean;
+  readonly reason: HoldReason;
+  readonly explanation: string;
+  readonly title: string;
+  readonly patient: PersonSummary;
+}
+
+export interface HeldList extends InboxCounts {
+  readonly messages: readonly HeldMessage[];
+  /** The offset of the next page. */
+  readonly next: number | null;
+}
+
+export interface HeldDetail extends HeldMessage {
+  readonly results: readonly string[];
+  readonly segments: readonly string[];
+  /** Patients in care who have the number or similar details; null if they could not be looked up. */
+  readonly candidates: readonly (PersonSummary & { readonly id: string })[] | null;
+}
+
+const OVERRULE_LABELS: Partial<Record<HoldReason, string>> = {
+  'order-unclear': 'The sender has confirmed that this is the current result',
+  'death-contradicted': 'I have confirmed that the patient is alive',
+};
+
+const link = (address: string, text: string): string =>
+  `<a href="${escapeMarkup(address)}">${escapeMarkup(text)}</a>`;
+const backLink = ({ url }: StaffVisit): string => `<p>${link(url, 'Back to held messages')}</p>`;
+const person = ({ name, details }: PersonSummary): string =>
+  `<strong><bdi>${escapeMarkup(name)}</bdi></strong>, ${escapeMarkup(details)}`;
+const time = (iso: string): string => `${iso.slice(0, 16).replace('T', ' ')} UTC`;
+const checkbox = (name: string, label: string): string =>
+  `<p><label><input type="checkbox" name="${name}" value="true" required> ${label}</label></p>`;
+
+export const noticeHtml = (text: string, isDone: boolean, visit: StaffVisit): string =>
+  `<p role="${isDone ? 'status' : 'alert'}">${escapeMarkup(text)}</p>${backLink(visit)}`;
+
+export function listHtml({ messages, held, queued, urgent, next }: HeldList, { url }: StaffVisit): string {
+  const backlog = queued === 0 ? '' : `<p>New messages that are still being filed: ${queued}</p>`;
+  if (held === 0) return `<p>No messages are held.</p>${backlog}`;
+  const rows = messages.map(
+    (one) => `<tr>
+<td>${one.isUrgent ? '<mark><strong>Urgent</strong></mark> ' : ''}${link(`${url}/${one.id}`, `${one.id}: ${one.title}`)}<br>${time(one.received)}</td>
+<td>${person(one.patient)}<br>Held because ${escapeMarkup(one.explanation)}.</td></tr>`,
+  );
+  return `${urgent === 0 ? '' : `<p role="alert">Messages with an urgent result that is on no worklist: ${urgent}</p>`}
+<p>${held === 1 ? '1 message is' : `${held} messages are`} not in a record yet. A message is filed automatically once the reason for holding it is gone.</p>
+${backlog}<table><tr><th>Message</th><th>Patient</th></tr>${rows.join('')}</table>
+${next === null ? '' : `<p>${link(`${url}?offset=${next}`, 'Next page')}</p>`}`;
+}
+
+export function detailHtml(detail: HeldDetail, visit: StaffVisit, wasRefused: boolean): string {
+  const { candidates, results, segments } = detail;
+  const form = (fields: string, button: string): string =>
+    `<form method="post">${visit.csrfField}${fields}<button>${button}</button></form>`;
+  const label = OVERRULE_LABELS[detail.reason];
+  const overrule = label === undefined ? '' : checkbox('overrule', label);
+  const choices = (candidates ?? []).map(
+    (one) =>
+      `<p><label><input type="radio" name="patient" value="${escapeMarkup(one.id)}" required> ${person(one)}</label></p>`,
+  );
+  const nobody =
+    candidates === null
+      ? 'Patients could not be looked up.'
+      : 'No matching patient was found in your care. Admit the patient by card or referral, then reload this page.';
+  const byAccount =
+    '<p><label>Account number<br><input name="patient" size="40" autocomplete="off" required></label></p>';
+  return `${backLink(visit)}
+${detail.isUrgent ? '<p role="alert">This message has an urgent result that is on no worklist. Phone the care team now.</p>' : ''}
+<p role="${wasRefused ? 'alert' : 'status'}">The message is ${wasRefused ? 'still ' : ''}held because ${escapeMarkup(detail.explanation)}.</p>
+<p>${person(detail.patient)}<br>${escapeMarkup(detail.title)}, received ${time(detail.received)}</p>
+${results.length === 0 ? '' : `<ul>${results.map((line) => `<li>${escapeMarkup(line)}</li>`).join('')}</ul>`}
+<details><summary>Show the original</summary><pre tabindex="0">${segments.map((line) => escapeMarkup(line)).join('\n')}</pre></details>
+<h2>File it in a record</h2>
+<p>Check the patient’s identity first. If the record lacks this patient number, filing adds it, and other messages with that number follow. An ADT message also updates the patient’s details.</p>
+${choices.length === 0 ? `<p>${nobody}</p>` : form(choices.join('') + overrule, 'File for this patient')}
+<br><details><summary>Enter an account number instead</summary>${form(byAccount + overrule, 'File for this account')}</details>
+<h2>Discard it</h2>
+${form(checkbox('discard', 'Delete this message without filing it. The sender is not told.'), 'Discard message')}`;
+}

@@ -1,0 +1,214 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { fromHex } from '#crypto';
+import { at } from '#client/clinical';
+import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
+import { Hl7Feed, Inbox, QueuePage, type Hl7FeedInit } from '#client/hl7';
+import { ClientError } from '#client/sdk';
+import { phr } from '../cli/run-phr.ts';
+import { responseResources } from '../fhir/router-fixture.ts';
+import { mrn, openWard, person, type Ward } from '../fhir/ward.ts';
+import { adt, hl7Time, hour, message, msh, obr, obx, pid, potassium } from './messages.ts';
+
+const TOKEN = 't'.repeat(32);
+const scratch = mkdtempSync(join(tmpdir(), 'phr-hl7-'));
+const people = new Map<string, string>();
+let ward: Ward, init: Hl7FeedInit, feed: Hl7Feed, server: FhirServer;
+let directory: string, url: string, events: object[];
+
+beforeAll(async () => {
+  ward = await openWard();
+  people.set('Ann', ward.a).set('Ben', ward.b);
+  for (const name of ['Cai', 'Dov']) people.set(name, await ward.create(person(name)));
+  people.set('Eve', await ward.create(person('Eve', { identifier: undefined, birthDate: '1990-01-01' })));
+  writeFileSync(join(scratch, 'token'), TOKEN, { mode: 0o600 });
+});
+afterAll(async () => {
+  await ward.router.close();
+  rmSync(scratch, { recursive: true });
+});
+
+async function start(): Promise<void> {
+  const onFailure = (error: unknown): void => void events.push({ error });
+  const repository = { account: new PersonAccount(ward.alice, onFailure), numberSystems: ['urn:mrn'] };
+  init = {
+    repository,
+    router: new FhirRouter({ ...repository, version: '1', onFailure }),
+    inbox: new Inbox(directory, ward.alice.keys, { messagesMax: 8, bytesMax: 1e6 }),
+    settings: { zone: 0, authorities: new Map([['EAST', 'urn:mrn']]) },
+    networkTerm: () => undefined,
+    onEvent: (event) => void events.push(event),
+  };
+  feed = new Hl7Feed(init);
+  server = new FhirServer({
+    router: init.router,
+    port: 0,
+    token: TOKEN,
+    pages: [new QueuePage(feed, init)],
+    onFailure,
+  });
+  url = `http://127.0.0.1:${await server.start()}/fhir`;
+}
+
+async function stop(): Promise<void> {
+  await server.stop();
+  await init.router.close();
+  init.inbox.close();
+}
+
+beforeEach(async () => {
+  [directory, events] = [mkdtempSync(join(scratch, 'inbox-')), []];
+  await start();
+});
+afterEach(stop);
+
+const receive = (text: string): string => String(feed.receive(Buffer.from(text)));
+const account = (name: string): string => people.get(name)?.replace('Patient/', '') ?? '';
+const command = (...words: string[]) =>
+  phr(['hl7', ...words, '--url', url, '--token-file', join(scratch, 'token')]);
+
+/** @returns the reasons for everything that is held afterwards, oldest first */
+async function deliver(...messages: string[]): Promise<unknown[]> {
+  for (const text of messages) expect(receive(text)).toContain('MSA|AA');
+  init.inbox.retryAll();
+  await feed.fileDue();
+  return init.inbox
+    .held(0, 10)
+    .toSorted((a, b) => a.id - b.id)
+    .map(({ reason }) => reason);
+}
+
+/** The status, value and version of each result in a patient's order. */
+async function results(name: string, order: string): Promise<string[]> {
+  const found = await ward.get(
+    `DiagnosticReport?patient=${account(name)}&identifier=${order}&_include=DiagnosticReport:result`,
+  );
+  return responseResources(found)
+    .filter(({ resourceType }) => resourceType === 'Observation')
+    .map((one) => [one.status, at(one, 'valueQuantity', 'value') ?? '-', `v${one.meta.versionId}`].join(' '));
+}
+
+it('keeps each version of a result, and moves one that was filed for the wrong patient', async () => {
+  const moved = { 7: hour(-90) };
+  expect(
+    await deliver(potassium(10, 'F', '5'), potassium(11, 'C', '6', moved), potassium(9, 'P', '4')),
+  ).toEqual([]);
+  expect(await results('Ann', 'A1')).toEqual(['corrected 6 v2']);
+  expect(await deliver(message(potassium(12, 'W', '6'), pid('Ben'), obr(), obx({ 5: '6' })))).toEqual([]);
+  expect(await results('Ann', 'A1')).toEqual(['entered-in-error - v3']);
+  expect(await results('Ben', 'A1')).toEqual(['final 6 v1']);
+  const [original] = responseResources(await ward.get(`DocumentReference?patient=${account('Ben')}`));
+  expect(atob(String(at(original, 'content', 'attachment', 'data'))).match(/Lind\^\w+/g)).toEqual([
+    'Lind^Ben',
+  ]);
+});
+
+it('writes nothing more after a crash between the ledger and the inbox', async () => {
+  vi.spyOn(init.inbox, 'finish').mockImplementation(() => undefined);
+  const sent = [
+    potassium(9, 'P', '4.10', { 3: 'B' }),
+    potassium(10, 'F', '5', { 3: 'B' }),
+    adt(1, 'A01', pid('Ann', { 13: '555' })),
+  ];
+  await deliver(...sent);
+  await stop();
+  await start();
+  expect(init.inbox.counts().queued).toBe(3);
+  const writes = vi.spyOn(init.router, 'answer');
+  expect(await deliver(...sent)).toEqual([]);
+  expect(writes).not.toHaveBeenCalled();
+  expect(await results('Ann', 'B')).toEqual(['final 5 v2']);
+});
+
+it('raises one alert for a critical value that a later message repeats', async () => {
+  const critical = message(
+    msh(),
+    pid('Cai'),
+    obr({ 7: hl7Time(Math.max(Date.now(), ward.network.timeMs)) }),
+    obx({ 5: '7.90' }),
+  );
+  await deliver(critical, message(critical, obx({ 3: 'NA', 5: '140' })));
+  expect((await ward.alice.alerts.list({ patient: fromHex(account('Cai')) })).alerts).toMatchObject([
+    { hits: [{}] },
+  ]);
+  expect(events).toEqual([{ event: 'hl7-control-id-reused' }]);
+});
+
+it('holds every message whose patient is not certain, and reveals nobody on disk or in the log', async () => {
+  const cases = [
+    [{ 3: 'Ann^^^WEST^MR' }, 'no-number'],
+    [{ 3: 'Ann^^^EAST^AN' }, 'no-number'],
+    [{ 3: 'Ann' }, 'no-number'],
+    [{ 3: '99^^^EAST' }, 'unknown-patient'],
+    [{ 3: 'Ann^^^EAST~Ben^^^EAST' }, 'several-patients'],
+    [{ 5: 'Lind^Ben^Ann' }, 'details-differ'],
+    [{ 7: '20200203' }, 'details-differ'],
+  ] as const;
+  expect(
+    await deliver(...cases.map(([fields]) => potassium(9, 'F', '4', { 3: 'C' }, pid('Ann', fields)))),
+  ).toEqual(cases.map(([, reason]) => reason));
+  expect(await ward.total('DiagnosticReport?identifier=C')).toBe(0);
+  const disk = readdirSync(directory).map((file) => readFileSync(join(directory, file), 'latin1'));
+  expect(disk.join() + JSON.stringify(events)).not.toMatch(/Lind\^|Potassium|20200202/);
+  // The inbox has room for one more part, and this message has two.
+  expect(receive(message(msh(), pid(), obr(), pid('Ben'), obr()))).toContain('MSA|AR|1|the inbox is full');
+  expect(init.inbox.counts()).toMatchObject({ queued: 0, held: 7 });
+  expect(() => new Inbox(directory, ward.alice.keys)).toThrow('is locked');
+});
+
+it('files a message once the network is back', async () => {
+  vi.spyOn(init.router, 'answer').mockRejectedValueOnce(new ClientError('unreachable'));
+  expect(await deliver(potassium(9, 'F', '4', { 3: 'D' }))).toEqual(['network']);
+  expect(await deliver()).toEqual([]);
+  expect(await results('Ann', 'D')).toEqual(['final 4 v1']);
+});
+
+it('changes a number in a merge, and never joins two records', async () => {
+  const merge = adt(1, 'A40', pid('Dov', { 3: '77^^^EAST' }), 'MRG|Dov^^^EAST');
+  expect(await deliver(merge, adt(2, 'A40', pid(), 'MRG|Ben^^^EAST'))).toEqual(['merge-of-records']);
+  expect((await ward.get(`Patient/${account('Dov')}`)).body).toMatchObject({
+    identifier: [{ ...mrn('Dov'), use: 'old' }, mrn('77')],
+  });
+  expect((await command('file', '2', '--patient', account('Ann'))).err).toContain('still held');
+});
+
+it('lets staff link a number once, after which the other messages follow', async () => {
+  const eve = pid('Eve', { 7: '19900101' });
+  await deliver(adt(1, 'A01', eve), potassium(9, 'F', '7', { 7: hl7Time(Date.now()) }, eve));
+  expect(await command('list')).toMatchObject({
+    code: 3,
+    out: expect.stringMatching(/^2 {2}URGENT[^]*LIND, Eve/),
+  });
+  expect((await command('show', '1')).out).toContain(`--patient ${account('Eve')}`);
+  expect((await command('file', '1', '--patient', account('Ben'))).err).toContain('still held');
+  expect((await command('file', '1', '--patient', 'f'.repeat(64))).err).toContain('no patient in your care');
+  expect((await command('file', '1', '--patient', account('Eve'))).out).toBe('Message 1 was filed.\n');
+  expect(await deliver()).toEqual([]);
+  expect(await results('Eve', 'A1')).toEqual(['final 7 v1']);
+  expect(events).toContainEqual({ event: 'hl7-filed', id: 1, by: 'operator' });
+});
+
+it('replaces a final result with a doubtful one only when staff overrule', async () => {
+  expect(
+    await deliver(potassium(9, 'F', '4', { 3: 'E' }), potassium(10, 'P', '5', { 3: 'E', 22: '' })),
+  ).toEqual(['order-unclear']);
+  expect((await command('file', '2', '--patient', account('Ann'))).code).toBe(1);
+  expect((await command('file', '2', '--patient', account('Ann'), '--overrule')).code).toBe(0);
+  expect(await results('Ann', 'E')).toEqual(['preliminary 5 v2']);
+});
+
+it('shows the queue as text and only after sign-in, and takes a discarded message again', async () => {
+  const sent = adt(1, 'A01', pid('<i>Zed'));
+  await deliver(sent);
+  for (const page of [`${url}/staff/hl7`, `${url}/staff/hl7/1`]) {
+    expect(await (await fetch(page)).text()).not.toContain('Zed');
+    const html = await (await fetch(page, { headers: { authorization: `Bearer ${TOKEN}` } })).text();
+    expect([html.includes('Zed'), html.includes('<i>')]).toEqual([true, false]);
+  }
+  expect(receive(sent)).toContain('already received');
+  expect((await command('discard', '1')).code).toBe(0);
+  expect(await deliver()).toEqual([]);
+  expect(await deliver(sent)).toEqual(['unknown-patient']);
+});
