@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { fromHex } from '#crypto';
-import { at } from '#client/clinical';
+import { at, numberOf } from '#client/clinical';
 import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
 import { Hl7Feed, Inbox, QueuePage, type Hl7FeedInit } from '#client/hl7';
 import { ClientError } from '#client/sdk';
@@ -87,7 +87,9 @@ async function results(name: string, order: string): Promise<string[]> {
   );
   return responseResources(found)
     .filter(({ resourceType }) => resourceType === 'Observation')
-    .map((one) => [one.status, at(one, 'valueQuantity', 'value') ?? '-', `v${one.meta.versionId}`].join(' '));
+    .map((one) =>
+      [one.status, numberOf(at(one, 'valueQuantity', 'value')) ?? '-', `v${one.meta.versionId}`].join(' '),
+    );
 }
 
 it('keeps each version of a result, and moves one that was filed for the wrong patient', async () => {

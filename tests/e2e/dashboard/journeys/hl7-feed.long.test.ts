@@ -105,8 +105,8 @@ async function queue(): Promise<HeldList> {
   return (await (await fetch(`${started.url}/staff/hl7`, { headers })).json()) as HeldList;
 }
 
-const settled = (held: number) =>
-  expect.poll(queue, { timeout: FILING_MS, interval: 1_000 }).toMatchObject({ queued: 0, held });
+const settled = async (held: number) =>
+  await expect.poll(queue, { timeout: FILING_MS, interval: 1_000 }).toMatchObject({ queued: 0, held });
 
 async function inspect(page: Page, name: string): Promise<void> {
   expect.soft(await axeViolations(page), name).toEqual([]);

@@ -342,7 +342,7 @@ export const TABLE_CONVENTION_INPUTS: readonly ImportTestCase[] = [
     file: 'result.hl7',
     content: 'MSH|^~\\&|LAB|H|||20260203||ORU^R01|1|P|2.5\rOBX|1|NM|2345-7^Glucose^LN||112|mg/dL\r',
     stored: [],
-    leftOut: ['hl7-refused'],
+    leftOut: ['hl7-refused', 'nothing-found'],
   },
   { name: 'an empty file', file: 'empty.csv', content: ' \n', stored: [], leftOut: ['format-unknown'] },
 ];
