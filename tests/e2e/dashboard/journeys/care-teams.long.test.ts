@@ -3,13 +3,24 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
-import { signKeyChange } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
-import { JOURNEY_PASSPHRASE, navigateAndWait, signInToHome } from '../support/journey-steps.ts';
-import { axeViolations } from '../support/page-checks.ts';
+import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
+import {
+  admit,
+  click,
+  confirm,
+  fillIdentity,
+  finishClaim,
+  inspect,
+  scan,
+  SCREENS,
+  see,
+  shownCard,
+  startClaim,
+} from '../support/desk-steps.ts';
 import { uiText } from '../support/ui-text.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -18,24 +29,15 @@ let fixture: ClockFixture;
 let gp: PhrClient, successor: PhrClient, consultant: PhrClient;
 let ward: Uint8Array, patient: Uint8Array;
 let card: string, chart: string;
-let gpPage: Page, nursePage: Page;
+let gpPage: Page, nursePage: Page, consultantPage: Page;
 
 const hire = (given: string, role: 'doctor' | 'staff', at: NodeName) =>
   fixture.admit(given.toLowerCase(), { role, given, family: 'Lind', at });
-const see = (page: Page, text: string | RegExp) =>
-  page.locator('main').getByText(text).filter({ visible: true }).first().waitFor();
-const click = (page: Page, name: string) => page.getByRole('button', { name }).click();
 
 async function signIn(name: string, at: NodeName, home = 'doctor'): Promise<Page> {
   const page = await fixture.window(at);
   await signInToHome(page, name, home);
   return page;
-}
-
-async function confirm(page: Page, action: string, subject?: string): Promise<void> {
-  await click(page, subject === undefined ? action : `${action}: ${subject}`);
-  await page.getByRole('dialog').getByRole('button', { name: action }).click();
-  await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
 async function openCareTeams(page: Page): Promise<void> {
@@ -52,16 +54,6 @@ async function writeNote(page: Page, title: string): Promise<void> {
   await see(page, uiText('doctor.note.done'));
 }
 
-async function inspect(page: Page, name: string): Promise<void> {
-  expect.soft(await axeViolations(page), name).toEqual([]);
-  const folder = process.env['PHR_SCREENS'];
-  if (folder === undefined) return;
-  for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 800 });
-    await page.screenshot({ path: join(folder, `${name}-${width}.png`) });
-  }
-}
-
 beforeAll(async () => {
   fixture = await ClockFixture.open('journey teams', 27_300);
   const [desk, nurse] = await Promise.all([hire('Rosa', 'staff', 'north'), hire('Nils', 'staff', 'east')]);
@@ -71,17 +63,55 @@ beforeAll(async () => {
     hire('Noor', 'doctor', 'east'),
   ]);
   ward = await foundTeam('Ward 4', fixture.nodes.administrators('east'), [consultant, nurse], {});
-  const team = await foundTeam('Elm Street', fixture.nodes.administrators('north'), [gp, desk], {});
-  const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02' };
-  ({ patient, card } = await desk.cards.enrol({ profile, team, emergency: true }));
-  chart = `/doctor/patients/${toHex(patient)}`;
-  await gp.createResource({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } }, { patient });
+  await foundTeam('Elm Street', fixture.nodes.administrators('north'), [gp, desk], {});
+  await Promise.all(
+    fixture.nodes.plan.nodes.map(({ name }) =>
+      fixture.nodes.administrators(name as NodeName)[0].identities.ensureKey(),
+    ),
+  );
 });
 afterAll(() => fixture?.close());
 
-it('lets her doctor record consent to alerts, and refer her with a letter', async () => {
+it('lets the receptionist enrol her in one form, and print the card after closing the tab', async () => {
+  const first = await signIn('rosa', 'north');
+  await navigateAndWait(first, '/doctor/enrol');
+  await click(first, uiText('desk.enrol.action'));
+  await see(first, uiText('doctor.find.missing'));
+  await fillIdentity(first);
+  await click(first, uiText('desk.enrol.action'));
+  card = await shownCard(first);
+  await first.close();
+  await first.context().clearCookies();
+
+  const page = await first.context().newPage();
+  await signInToHome(page, 'rosa', 'doctor');
+  await navigateAndWait(page, '/doctor/enrol');
+  await see(page, uiText('desk.kept'));
+  await inspect(page, 'enrol');
+  await click(page, uiText('desk.kept.open'));
+  expect(await shownCard(page)).toBe(card);
+  await page.locator('svg.qr').waitFor();
+  await inspect(page, 'card');
+  await page.emulateMedia({ media: 'print' });
+  expect(await page.locator('body').innerText()).toBe(await page.locator('.card-sheet').innerText());
+  if (SCREENS !== undefined) await page.pdf({ path: join(SCREENS, 'card.pdf'), format: 'A4' });
+  await page.emulateMedia({ media: 'screen' });
+  await click(page, uiText('desk.enrol.handed'));
+  await page.locator('#find-family').waitFor();
+  patient = await gp.cards.patientOf(card);
+  expect((await gp.carePeriods.of(patient)).emergency).not.toBeNull();
+  expect(await page.getByText(uiText('desk.kept')).count()).toBe(0);
+  await page.close();
+});
+
+it('lets her doctor record an allergy and consent to alerts, and refer her with a letter', async () => {
   gpPage = await signIn('greta', 'north');
   await see(gpPage, /checked for urgent values: \D?1/);
+  chart = await admit(gpPage, card);
+  await navigateAndWait(gpPage, `${chart}/entries/allergy`);
+  await gpPage.locator('#name').fill('Penicillin');
+  await click(gpPage, uiText('entry.save'));
+  await see(gpPage, uiText('entry.done'));
   await openCareTeams(gpPage);
   await confirm(gpPage, uiText('team.consent'));
   expect((await gp.alerts.notices(patient)).isOn).toBe(true);
@@ -108,23 +138,13 @@ it('shows the night nurse her allergy and the letter, and nothing that is for do
 
 it('lets the nurse acknowledge an urgent result', async () => {
   await navigateAndWait(nursePage, '/doctor');
-  await consultant.createResource(
-    {
-      resourceType: 'Observation',
-      status: 'final',
-      code: { coding: [{ system: 'http://loinc.org', code: '2823-3' }], text: 'Potassium' },
-      effectiveDateTime: new Date().toISOString(),
-      valueQuantity: { value: 7.1, unit: 'mmol/L' },
-      interpretation: [
-        {
-          coding: [
-            { system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationInterpretation', code: 'HH' },
-          ],
-        },
-      ],
-    },
-    { patient },
-  );
+  consultantPage = await signIn('noor', 'east');
+  await navigateAndWait(consultantPage, `${chart}/entries/result`);
+  await consultantPage.locator('#test').selectOption('Potassium');
+  await consultantPage.locator('#value').fill('7.1');
+  await consultantPage.locator('#unit').selectOption('mmol/L');
+  await consultantPage.locator('#flag').selectOption('AA');
+  await click(consultantPage, uiText('entry.save'));
   await see(nursePage, 'VOGEL, Erna');
   await inspect(nursePage, 'urgent');
   await click(nursePage, uiText('urgent.acknowledge'));
@@ -143,6 +163,7 @@ it('closes the chart to the ward at discharge', async () => {
 });
 
 it('warns of a short summary referral, and opens the full record with her card', async () => {
+  // The referral form always gives 92 days.
   await gp.carePeriods.open({ patient, team: ward, scope: 'summary', untilMs: Date.now() + 3 * DAY_MS });
   await nursePage.close();
   nursePage = await signIn('nils', 'east');
@@ -168,7 +189,7 @@ it('warns of a short summary referral, and opens the full record with her card',
 });
 
 it('lets the consultant ask for an extension', async () => {
-  const page = await signIn('noor', 'east');
+  const page = consultantPage;
   await openCareTeams(page);
   await confirm(page, uiText('team.extend'));
   await see(page, uiText('team.extend.done'));
@@ -193,25 +214,25 @@ it('lets her doctor retire in favour of a colleague', async () => {
   await page.close();
 });
 
-it('shows her all of it, and who had her keys, once she claims her account', async () => {
-  const { nodes } = fixture;
-  const keys = nodes.person('erna');
-  const [office] = nodes.administrators('north');
-  const signature = signKeyChange(
-    nodes.backend,
-    office.chainId,
-    patient,
-    keys.publicKeys,
-    keys.sign.secretKey,
-  );
-  await office.recoveries.start({ person: patient, keys: keys.publicKeys, signature });
-  await office.cards.consent({ patient, subject: keys.sign.publicKey, card });
-  nodes.pass(8 * DAY_MS);
-  await nodes.administrators('north')[1].recoveries.finish(patient);
-  const erna = nodes.client({ ...keys, id: patient }, 'north');
-  await erna.cards.claimKeys(card);
-  await erna.account.addPassphrase({ name: 'erna', passphrase: JOURNEY_PASSPHRASE });
-  const page = await signIn('erna', 'north', 'patient');
+it('shows her all of it, and who had her keys, when she claims her account a year later', async () => {
+  const [first, second] = await Promise.all([
+    fixture.administrator('north', 0),
+    fixture.administrator('north', 1),
+  ]);
+  fixture.nodes.pass(365 * DAY_MS);
+  const office = await signIn(first, 'north', 'administrator');
+  const code = await startClaim(await fixture.window('north'), office, card.toLowerCase());
+  await click(office, uiText('desk.consent'));
+  await inspect(office, 'consent');
+  await scan(office, card);
+  await office.getByRole('dialog').waitFor({ state: 'hidden' });
+  await office.close();
+  fixture.nodes.pass(8 * DAY_MS);
+  const page = await fixture.window('north');
+  await finishClaim(page, await signIn(second, 'north', 'administrator'), code);
+  await inspect(page, 'unlock');
+  await scan(page, card);
+  await see(page, uiText('desk.offer'));
   await navigateAndWait(page, '/patient/records');
   await page.getByRole('tab', { name: uiText('record.timeline') }).click();
   for (const text of [
@@ -223,7 +244,20 @@ it('shows her all of it, and who had her keys, once she claims her account', asy
   ])
     await see(page, text);
   await navigateAndWait(page, '/patient/accesses');
+  await page.getByText(uiText('team.history.keys'), { exact: true }).click();
+  for (const [name, team] of [
+    ['Nils', 'Ward 4'],
+    ['Noor', 'Ward 4'],
+    ['Greta', 'Elm Street'],
+    ['Sami', 'Elm Street'],
+  ])
+    await see(page, new RegExp(`${name} Lind.*got the keys.*${team}`));
   await inspect(page, 'history');
-  for (const name of ['Nils', 'Sami']) await see(page, new RegExp(`${name} Lind.*got the keys`));
+  await navigateAndWait(page, '/patient');
+  await inspect(page, 'claimed');
+  await page.getByRole('link', { name: uiText('desk.offer.action') }).click();
+  await confirm(page, uiText('team.new-card'));
+  expect(await successor.cards.patientOf(await shownCard(page))).toEqual(patient);
+  await expect(successor.cards.patientOf(card)).rejects.toMatchObject({ facts: { what: 'card blocked' } });
   expect(fixture.complaints).toEqual([]);
 });
