@@ -12,6 +12,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Files } from '../files/files.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { copyDuplicate, type CopiedRecords } from './copy-duplicate.ts';
+import { setDuplicateFlag } from './duplicate-flag.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
 import { readRoster } from '../consortium/roster.ts';
 
@@ -178,14 +179,20 @@ export class Cards {
 
   /**
    * Closes a record after a death or as a duplicate, or reopens it with null. A doctor who cares for the patient and an
-   * administrator of her institution must both send it, see `teams.pending`. Nothing is erased.
+   * administrator of her institution must both send it, see `teams.pending`. Nothing is erased. The doctor's call also
+   * puts an alert in a duplicate's surviving record, which stays until `copyDuplicate` has copied everything.
    */
   async close(
     patient: Uint8Array,
     closure: Bodies['person.close']['closure'],
     options: CallOptions = {},
   ): Promise<Submitted> {
-    return await this.#connection.submission.submit('person.close', { patient, closure }, options);
+    const { keys, state, submission } = this.#connection;
+    const submitted = await submission.submit('person.close', { patient, closure }, options);
+    const survivor = closure?.survivor;
+    if (survivor && (await state.entry(STATE.person, keys.id, options))?.role === 'doctor')
+      await setDuplicateFlag(this.#records, { duplicate: patient, survivor, isActive: true }, options);
+    return submitted;
   }
 
   /**

@@ -21,6 +21,7 @@ import type { UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { setDuplicateFlag } from './duplicate-flag.ts';
 
 const BATCH_RECORDS = 32;
 
@@ -75,6 +76,7 @@ export async function copyDuplicate(
     result.present += batch.length - wanted.length;
     result.complete &&= unavailable.length === 0;
   }
+  await setDuplicateFlag(records, { duplicate, survivor, isActive: !result.complete }, options);
   return result;
 }
 

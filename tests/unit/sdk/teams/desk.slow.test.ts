@@ -111,6 +111,11 @@ it('copies a duplicate once, across an interruption, new keys, another doctor an
   const same = resourceRecord(JSON.parse(dose(patient)), { bytes: utf8(dose(patient)) });
   await gp.records.upload({ patient, records: Array.from({ length: 32 }, () => ({ ...same })) });
   await gp.cards.close(patient, { reason: 'duplicate', survivor });
+  const warns = async () => {
+    const { sections } = await loadKeyInformation(patientChartAccess(fakeWorkerContext(gp), toHex(survivor)));
+    return JSON.stringify(sections).includes('have not all been copied');
+  };
+  expect(await warns()).toBe(true);
   await expect(gp.cards.copyDuplicate(patient)).rejects.toMatchObject({ code: 'input-invalid' });
   await approvePending(administratorsAt(network, 0)[0]);
   await expect(consultant.cards.copyDuplicate(patient)).rejects.toMatchObject({ code: 'no-access' });
@@ -123,6 +128,7 @@ it('copies a duplicate once, across an interruption, new keys, another doctor an
   await gp.care.startGeneration(survivor);
   // The first batch of 32 included her name and her emergency summary, which are left out.
   expect(await partner.cards.copyDuplicate(patient)).toEqual({ copied: 3, present: 30, complete: true });
+  expect(await warns()).toBe(false);
   const second = await gp.createResource(allergy('nickel'), { patient, amends: first });
   await gp.createResource(allergy('penicillin'), { patient, amends: second });
   expect(await partner.cards.copyDuplicate(patient)).toEqual({ copied: 1, present: 32, complete: true });
@@ -137,4 +143,5 @@ it('copies a duplicate once, across an interruption, new keys, another doctor an
   const content = [{ attachment: { url: fileUrlOf(new Uint8Array(32)) } }];
   await gp.createResource({ resourceType: 'DocumentReference', content }, { patient });
   expect(await gp.cards.copyDuplicate(patient)).toEqual({ copied: 0, present: 33, complete: false });
+  expect(await warns()).toBe(true);
 });
