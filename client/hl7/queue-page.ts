@@ -1,5 +1,4 @@
 /** The queue of held messages: HTML for staff, and the same as JSON for `phr hl7`. */
-import { utf8 } from '#crypto';
 import {
   at,
   displayResource,
@@ -117,12 +116,11 @@ export class QueuePage implements StaffPage {
     const found: JsonObject[] = [];
     for (const holder of await new Filing(this.#init, request.signal).holders(message))
       found.push(...objectsOf(await this.#readPatient(holder, request)));
-    const { identifier: _, ...resource } = message.patient;
-    if (resource['name'] !== undefined && textOf(resource['birthDate'])?.length === 10) {
-      const matches = await this.#call(request, 'Patient/$match', {
-        resourceType: 'Parameters',
-        parameter: [{ name: 'resource', resource }],
-      });
+    // A looser match would disclose patients for whom the message cannot be filed anyway.
+    const given = textOf([at(message.patient, 'name', 'given')].flat()[0])?.match(/\p{L}+/u)?.[0];
+    const birthdate = textOf(message.patient['birthDate']);
+    if (given !== undefined && birthdate !== undefined) {
+      const matches = await this.#get(request, 'Patient', { given, birthdate });
       found.push(...objectsOf(at(matches, 'entry')).flatMap((entry) => objectsOf(entry['resource'])));
     }
     const byId = new Map(
@@ -133,20 +131,19 @@ export class QueuePage implements StaffPage {
 
   async #readPatient(id: string, request: FhirRequest): Promise<JsonObject | undefined> {
     try {
-      return /^[0-9a-f]{64}$/.test(id) ? await this.#call(request, `Patient/${id}`) : undefined;
+      return /^[0-9a-f]{64}$/.test(id) ? await this.#get(request, `Patient/${id}`) : undefined;
     } catch (error) {
       if (error instanceof FhirError && error.status === 404) return undefined;
       throw error;
     }
   }
 
-  async #call(request: FhirRequest, path: string, body?: object): Promise<JsonObject | undefined> {
-    const call = {
-      method: body ? 'POST' : 'GET',
-      path,
-      query: new URLSearchParams(),
-      body: utf8(body ? JSON.stringify(body) : ''),
-    };
+  async #get(
+    request: FhirRequest,
+    path: string,
+    query: Record<string, string> = {},
+  ): Promise<JsonObject | undefined> {
+    const call = { method: 'GET', path, query: new URLSearchParams(query), body: new Uint8Array() };
     return (await this.#init.router.answer({ ...request, ...call, header: () => undefined })).resource;
   }
 

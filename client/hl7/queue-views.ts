@@ -28,7 +28,7 @@ export interface HeldList extends InboxCounts {
 export interface HeldDetail extends HeldMessage {
   readonly results: readonly string[];
   readonly segments: readonly string[];
-  /** Patients in care who have the number or similar details; null if they could not be looked up. */
+  /** Patients in care who have the number, or the given name and date of birth; null if they could not be looked up. */
   readonly candidates: readonly (PersonSummary & { readonly id: string })[] | null;
 }
 

@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   at,
@@ -10,6 +9,7 @@ import {
 } from '#client/clinical';
 import { applyMessage, ChartDraft, Hl7Conflict, Hl7Error, parseMessage } from '#client/clinical/hl7';
 import { validateStructure } from '../../../client/fhir/format/structure.ts';
+import { fc } from '../../seeded.ts';
 import { adt, hour, message, msh, obr, obx, pid, potassium, type Fields } from './messages.ts';
 
 const parse = (text: string | Buffer) => parseMessage(Buffer.from(text), { zone: 'Europe/Berlin' });

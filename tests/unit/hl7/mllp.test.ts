@@ -1,10 +1,10 @@
 import { BlockList, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { Hl7Error, MESSAGE_BYTES_MAX, peekHeader } from '#client/clinical/hl7';
 import { acknowledgement } from '../../../client/hl7/acknowledgement.ts';
 import { FrameReader, MllpServer } from '../../../client/hl7/mllp.ts';
+import { fc } from '../../seeded.ts';
 import { msh } from './messages.ts';
 
 const framed = (...messages: string[]): string => messages.map((one) => `\v${one}\u001C\r`).join('');
