@@ -10,6 +10,7 @@ export const ROOT = place('../..');
 export const NODE_ENTRY =
   process.env['PHR_DEVNET_ENTRY'] ?? place(ENDING === '.ts' ? '../../cli/main.ts' : '../../node/main.js');
 export const ACTOR_ENTRY = place(`actor/main${ENDING}`);
+export const STAND_INS_ENTRY = place(`hospital/main${ENDING}`);
 export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
 /** Synthetic patients as FHIR Bundles. */
 export const FHIR_FIXTURES = place('../../tests/fixtures/fhir/');

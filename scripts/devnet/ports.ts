@@ -6,9 +6,12 @@ import { DevnetError } from './devnet-error.ts';
 const SEARCH_BLOCKS_MAX = 200;
 
 /** @throws DevnetError `ports-taken`, naming every taken port and, where the system tells, who has it */
-export async function requireFreePorts(plan: DevnetPlan): Promise<void> {
+export async function requireFreePorts(
+  plan: DevnetPlan,
+  others: ReturnType<typeof plannedPorts> = [],
+): Promise<void> {
   const taken: string[] = [];
-  for (const { port, use } of plannedPorts(plan)) {
+  for (const { port, use } of [...plannedPorts(plan), ...others]) {
     if (await isFree(port)) continue;
     const pid = pidListeningOn(port);
     taken.push(`${port} (for ${use}) is taken by ${pid === undefined ? 'another process' : `pid ${pid}`}`);

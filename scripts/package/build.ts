@@ -136,6 +136,7 @@ async function writePackage(): Promise<void> {
     bundle('crypto/native.ts', 'node'),
     bundle('scripts/devnet/main.ts', 'node'),
     bundle('scripts/devnet/actor/main.ts', 'node'),
+    bundle('scripts/devnet/hospital/main.ts', 'node'),
     bundle('scripts/devnet/demo/verify-audit.ts', 'node'),
   ]);
   writeThirdPartyFiles(ROOT, STAGED, listComponents(ROOT, [...modules.flat(), ...pageModules()]));

@@ -9,7 +9,7 @@ import {
   watchFile,
 } from 'node:fs';
 import { describeNetworkCondition, EXIT, JSON_OPTION, type Command, type ExitCode } from '#cli';
-import { fhirAccess } from '../processes/fhir-server.ts';
+import { hospitalVariables } from '../hospital/services.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { requireNode } from '../processes/lifecycle.ts';
 import { genesisFile } from '../prepare.ts';
@@ -65,9 +65,8 @@ export const envCommand: Command = {
     const { plan } = requireDevnetState(dataDir);
     io.out(`export PHR_GENESIS='${genesisFile(dataDir)}'\n`);
     for (const node of plan.nodes) io.out(`export PHR_${node.name.toUpperCase()}_API='${node.apiUrl}'\n`);
-    const fhir = fhirAccess(dataDir, plan);
-    if (fhir !== undefined)
-      io.out(`export PHR_FHIR_URL='${fhir.url}'\nexport PHR_FHIR_TOKEN='${fhir.token}'\n`);
+    for (const [name, value] of Object.entries(hospitalVariables(dataDir, plan)))
+      io.out(`export ${name}='${value}'\n`);
     return EXIT.ok;
   },
 };

@@ -5,7 +5,8 @@ import { toHex } from '#crypto';
 import { ensureBuilt } from '#dashboard/build';
 import { readFileSync } from 'node:fs';
 import { EXIT, UsageError, type CliIo, type Command, type ExitCode, type Options } from '#cli';
-import { startFhir } from '../processes/fhir-server.ts';
+import { hospitalPorts } from '../hospital/layout.ts';
+import { startFhirServers, startStandIns } from '../hospital/services.ts';
 import { startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
 import { DEVNET_COMMAND, NODE_ENTRY } from '../entry-points.ts';
 import {
@@ -36,8 +37,8 @@ Starts one process for each institution and waits until they agree. The same see
 genesis, and a second "up" resumes where the first one stopped.
 
 The "empty" scenario has only administrators. The "clinic" scenario adds patients with charts and a month of wearable
-data, doctors, studies, requests, grants, emergencies and one doctor's FHIR server (see "env"). It needs four nodes, takes
-about a minute, and is kept by a later "up".`,
+data, doctors, studies, requests, grants and emergencies. It also starts FHIR servers for a doctor and an institution, an
+HL7 v2 listener and an OpenID provider (see "env"). It needs four nodes, takes about a minute, and is kept by a later "up".`,
   options: {
     '--scenario <name>': {
       description: 'what to fill the network with; empty by default',
@@ -54,12 +55,14 @@ about a minute, and is kept by a later "up".`,
     const dataDir = dataDirOption(options, io);
     const fresh = options.flag('fresh');
     const scenario = scenarioNamed(options.text('scenario'));
-    const plan = planFromOptions(options, fresh ? undefined : readDevnetState(dataDir)?.plan);
+    const existing = fresh ? undefined : readDevnetState(dataDir);
+    const plan = planFromOptions(options, existing?.plan);
+    const hasHospital = scenario === 'clinic' || existing?.scenario === 'clinic';
     requireHomes(scenario, plan);
-    await startDevnet(dataDir, plan, { fresh, io });
+    await startDevnet(dataDir, plan, { fresh, io, hasHospital });
     try {
       await playScenario(scenario, { dataDir, plan, io, nowMs: Date.now() });
-      if (requireDevnetState(dataDir).scenario === 'clinic') await startFhir(dataDir, plan, io);
+      if (hasHospital) await startFhirServers({ dataDir, plan, io });
     } catch (error) {
       await stopNodes(dataDir);
       throw error;
@@ -98,12 +101,12 @@ export function planFromOptions(options: Options, existing: DevnetPlan | undefin
 export async function startDevnet(
   dataDir: string,
   plan: DevnetPlan,
-  options: { fresh: boolean; io: Pick<CliIo, 'out' | 'signal'>; entry?: string },
+  options: { fresh: boolean; io: Pick<CliIo, 'out' | 'signal'>; entry?: string; hasHospital?: boolean },
 ): Promise<void> {
-  const { io, entry = NODE_ENTRY } = options;
+  const { io, entry = NODE_ENTRY, hasHospital = false } = options;
   const begun = performance.now();
   requireNotRunning(dataDir);
-  await requireFreePorts(plan);
+  await requireFreePorts(plan, hasHospital ? hospitalPorts(plan) : []);
   if (options.fresh) removeDevnet(dataDir);
   if (entry === NODE_ENTRY) await buildPages(io);
   await prepareDevnet(dataDir, plan);
@@ -112,6 +115,7 @@ export async function startDevnet(
     `${genesis.name}: ${plan.nodes.length} nodes, chain ${toHex(chainIdOf(genesis)).slice(0, 16)}, data in ${dataDir}\n`,
   );
   try {
+    if (hasHospital) await startStandIns({ dataDir, plan, io });
     for (const node of plan.nodes) startDevnetNode(dataDir, node.name, entry);
     const names = plan.nodes.map((node) => node.name);
     await waitReady(dataDir, names, {

@@ -1,0 +1,34 @@
+/** The addresses and names of the hospital systems that the clinic scenario runs beside its first node. */
+import { DevnetError } from '../devnet-error.ts';
+import type { DevnetPlan, NodePlan } from '../plan.ts';
+
+export const HOME = 'north';
+export const NUMBER_SYSTEM = 'urn:phr-mesh:clinic';
+export const WARD = {
+  name: 'Cardiology Ward',
+  lead: 'farid-rahman',
+  group: 'cardiology',
+  patients: ['ove-lindqvist', 'amal-haddad'],
+} as const;
+/** The account under which the institution's FHIR server runs. */
+export const PROGRAM_ACCOUNT = 'north-fhir';
+export const OPENID_CLIENTS = { pages: 'phr-pages', fhir: 'phr-fhir' } as const;
+
+/** Offsets in the home node's block of ports, after those for its peers and its API. */
+const PORTS = { 'doctor-fhir': 2, 'hospital-fhir': 3, mllp: 4, openid: 5, 'bulk-source': 6 } as const;
+type Service = keyof typeof PORTS;
+
+export function homeNode(plan: DevnetPlan): NodePlan {
+  const home = plan.nodes.find(({ name }) => name === HOME);
+  if (home === undefined) throw new DevnetError('wrong-plan', [`the clinic needs the node ${HOME}`]);
+  return home;
+}
+
+export const portOf = (plan: DevnetPlan, service: Service): number =>
+  homeNode(plan).peerPort + PORTS[service];
+
+export const urlOf = (plan: DevnetPlan, service: Exclude<Service, 'mllp'>): string =>
+  `http://127.0.0.1:${portOf(plan, service)}${service === 'openid' ? '' : '/fhir'}`;
+
+export const hospitalPorts = (plan: DevnetPlan): { port: number; use: string }[] =>
+  Object.entries(PORTS).map(([use, offset]) => ({ use, port: homeNode(plan).peerPort + offset }));

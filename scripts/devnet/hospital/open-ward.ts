@@ -1,0 +1,28 @@
+import { approvalsNeeded } from '#consensus/ledger';
+import { emptyProfile } from '#client/sdk';
+import { toHex } from '#crypto';
+import { foundTeam } from '../found-team.ts';
+import type { DevnetPlan } from '../plan.ts';
+import { openAccounts } from '../scenario/accounts.ts';
+import { ScenarioCast } from '../scenario/cast.ts';
+import { HOME, PROGRAM_ACCOUNT, WARD } from './layout.ts';
+
+/** Creates the program's account and a ward that has it as a member, as docs/INTEGRATION.md does. Returns the team's id. */
+export async function openWard(dataDir: string, plan: DevnetPlan, signal: AbortSignal): Promise<string> {
+  const options = { signal };
+  const cast = new ScenarioCast(dataDir, plan);
+  const clientOf = async (account: string) => (await cast.begin(account, HOME)).client();
+  const [program, lead] = [await clientOf(PROGRAM_ACCOUNT), await clientOf(WARD.lead)];
+  const office = [await clientOf(`${HOME}-admin-1`), await clientOf(`${HOME}-admin-2`)] as const;
+  const profile = { ...emptyProfile, given: 'North', family: 'FHIR server' };
+  await program.people.register({ role: 'staff', home: cast.nodeId(HOME), profile }, options);
+  for (const administrator of office.slice(0, approvalsNeeded('staff')))
+    await administrator.people.approve(program.keys.id, options);
+  await openAccounts(cast, [{ account: PROGRAM_ACCOUNT }], signal);
+  const team = await foundTeam(WARD.name, office, [lead, program], options);
+  for (const account of WARD.patients) {
+    const patient = await clientOf(account);
+    await patient.carePeriods.open({ patient: patient.keys.id, team }, options);
+  }
+  return toHex(team);
+}

@@ -1,0 +1,197 @@
+/** Starts the clinic's hospital systems. Only `up` does, so tests that seed the clinic do not pay for them. */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { CliIo } from '#cli';
+import { decodeGenesis } from '#consensus/ledger';
+import type { ConfigInput } from '#node/config';
+import { DevnetError } from '../devnet-error.ts';
+import { STAND_INS_ENTRY } from '../entry-points.ts';
+import type { DevnetPlan } from '../plan.ts';
+import { poll } from '../poll.ts';
+import { genesisFile } from '../prepare.ts';
+import { processState } from '../processes/process-table.ts';
+import { READY_TIMEOUT_MS } from '../processes/readiness.ts';
+import { lastLogLines, nodeFiles, spawnPhr } from '../processes/spawn.ts';
+import { seededPassphrase } from '../seeded-keys.ts';
+import { recordProcess } from '../state-file.ts';
+import {
+  HOME,
+  homeNode,
+  NUMBER_SYSTEM,
+  OPENID_CLIENTS,
+  portOf,
+  PROGRAM_ACCOUNT,
+  urlOf,
+  WARD,
+} from './layout.ts';
+import { openWard } from './open-ward.ts';
+
+/** The processes, each with a directory of that name. */
+const [DOCTOR_SERVER, HOSPITAL_SERVER, STAND_INS] = ['fhir', 'hospital', 'stand-ins'];
+const DOCTOR = 'alice-berg';
+const REGISTRAR = 'north-admin-1';
+/** The first version of the rules with care teams. A devnet of an earlier release began without them. */
+const TEAM_RULES = 4;
+
+interface Devnet {
+  readonly dataDir: string;
+  readonly plan: DevnetPlan;
+  readonly io: Pick<CliIo, 'out' | 'signal'>;
+}
+
+/** Starts the OpenID provider and points the home node at it. Call it before the nodes start. */
+export async function startStandIns(devnet: Devnet): Promise<void> {
+  const { dataDir, plan } = devnet;
+  if (!hasTeams(dataDir)) return;
+  const issuer = urlOf(plan, 'openid');
+  const file = nodeFiles(dataDir, HOME).config;
+  const config = JSON.parse(readFileSync(file, 'utf8')) as ConfigInput;
+  writeSecret(devnet, HOME, 'openid-secret', OPENID_CLIENTS.pages);
+  config.openid ??= {
+    issuer,
+    clientId: OPENID_CLIENTS.pages,
+    clientSecretFile: 'openid-secret',
+    name: 'North ID',
+  };
+  writeFileSync(file, `${JSON.stringify(config, undefined, 2)}\n`);
+  await startService(
+    devnet,
+    STAND_INS,
+    [dataDir],
+    `${issuer}/.well-known/openid-configuration`,
+    STAND_INS_ENTRY,
+  );
+}
+
+/** Returns when they answer. @throws DevnetError `node-ended`, `not-ready`, `scenario-failed` */
+export async function startFhirServers(devnet: Devnet): Promise<void> {
+  const { dataDir, plan, io } = devnet;
+  await startFhirServer(devnet, DOCTOR_SERVER, DOCTOR, urlOf(plan, 'doctor-fhir'), {
+    registrar: REGISTRAR,
+    'registrar-passphrase-file': writeSecret(devnet, DOCTOR_SERVER, 'registrar-passphrase', REGISTRAR),
+    codes: join(dataDir, DOCTOR_SERVER, 'codes'),
+    shared: join(dataDir, DOCTOR_SERVER, 'shared'),
+  });
+  io.out(`FHIR server of a doctor: ${urlOf(plan, 'doctor-fhir')}\n`);
+  if (!hasTeams(dataDir))
+    return io.out("this devnet began without care teams; use --fresh to get the institution's server\n");
+  const url = urlOf(plan, 'hospital-fhir');
+  const directory = join(dataDir, HOSPITAL_SERVER);
+  const [openid, clients] = [join(directory, 'openid.json'), join(directory, 'clients.json')];
+  if (!existsSync(openid)) await prepareHospital(devnet, openid);
+  if (!existsSync(clients)) writeFileSync(clients, '[]\n');
+  await startFhirServer(devnet, HOSPITAL_SERVER, PROGRAM_ACCOUNT, url, {
+    openid,
+    clients,
+    index: join(directory, 'index'),
+    'hl7-port': String(portOf(plan, 'mllp')),
+    'hl7-inbox': join(directory, 'inbox'),
+    'hl7-zone': 'UTC',
+    'hl7-authority': `CLINIC=${NUMBER_SYSTEM}`,
+  });
+  io.out(`hospital systems of ${HOME}, for the ${WARD.name} (docs/INTEGRATION.md):
+  FHIR server       ${url}, under the account ${PROGRAM_ACCOUNT}
+  HL7 v2 over MLLP  127.0.0.1:${portOf(plan, 'mllp')}
+  OpenID provider   ${urlOf(plan, 'openid')}
+  export to pull    ${urlOf(plan, 'bulk-source')}
+  staff page        ${url}/staff
+  sign in there or on the pages as ${WARD.lead}, with ${seededPassphrase(plan.seed, WARD.lead)}
+try: curl -H 'Authorization: Bearer ${tokenOf(dataDir, HOSPITAL_SERVER)}' ${url}/Patient
+`);
+}
+
+/** Shell variables for the servers that this devnet has started. */
+export function hospitalVariables(dataDir: string, plan: DevnetPlan): Record<string, string> {
+  const [doctor, hospital] = [tokenOf(dataDir, DOCTOR_SERVER), tokenOf(dataDir, HOSPITAL_SERVER)];
+  return {
+    ...(doctor !== undefined && { PHR_FHIR_URL: urlOf(plan, 'doctor-fhir'), PHR_FHIR_TOKEN: doctor }),
+    ...(hospital !== undefined && {
+      PHR_HOSPITAL_URL: urlOf(plan, 'hospital-fhir'),
+      PHR_HOSPITAL_TOKEN_FILE: join(dataDir, HOSPITAL_SERVER, 'token'),
+      PHR_MLLP_PORT: String(portOf(plan, 'mllp')),
+      PHR_BULK_SOURCE_URL: urlOf(plan, 'bulk-source'),
+    }),
+  };
+}
+
+/** The settings are written last, so their presence says that the ward exists. */
+async function prepareHospital(devnet: Devnet, file: string): Promise<void> {
+  const { dataDir, plan, io } = devnet;
+  const team = await openWard(dataDir, plan, io.signal).catch((cause: unknown) => {
+    if (io.signal.aborted) throw cause;
+    throw new DevnetError(
+      'scenario-failed',
+      [`the ${WARD.name} could not be set up: ${String(cause)}`, 'start again with --fresh'],
+      { cause },
+    );
+  });
+  writeSecret(devnet, HOSPITAL_SERVER, 'openid-secret', OPENID_CLIENTS.fhir);
+  const settings = {
+    issuer: urlOf(plan, 'openid'),
+    client_id: OPENID_CLIENTS.fhir,
+    client_secret_file: 'openid-secret',
+    access: [{ group: WARD.group, teams: [team], scope: 'user/*.cruds', pages: ['hl7'], purpose: 'TREAT' }],
+  };
+  writeFileSync(file, `${JSON.stringify(settings, undefined, 2)}\n`);
+}
+
+async function startFhirServer(
+  devnet: Devnet,
+  name: string,
+  account: string,
+  url: string,
+  more: Record<string, string>,
+): Promise<void> {
+  const options = {
+    node: homeNode(devnet.plan).apiUrl,
+    genesis: genesisFile(devnet.dataDir),
+    account,
+    'passphrase-file': writeSecret(devnet, name, 'passphrase', account),
+    port: new URL(url).port,
+    'token-file': join(devnet.dataDir, name, 'token'),
+    'number-system': NUMBER_SYSTEM,
+    ...more,
+  };
+  const words = Object.entries(options).flatMap(([option, value]) => [`--${option}`, value]);
+  await startService(devnet, name, ['fhir', ...words], `${url}/metadata`);
+}
+
+async function startService(
+  { dataDir, io: { signal } }: Devnet,
+  name: string,
+  words: readonly string[],
+  probe: string,
+  entry?: string,
+): Promise<void> {
+  const id = spawnPhr(dataDir, name, words, entry);
+  recordProcess(dataDir, name, id);
+  const isReady = await poll(
+    async () => {
+      if (processState(id) === 'gone')
+        throw new DevnetError('node-ended', [
+          `the process "${name}" has ended`,
+          ...lastLogLines(dataDir, name),
+        ]);
+      const answer = await fetch(probe, { signal }).catch(() => undefined);
+      return answer?.ok === true ? true : undefined;
+    },
+    { timeoutMs: READY_TIMEOUT_MS, signal },
+  );
+  if (isReady === undefined) throw new DevnetError('not-ready', [`${probe} does not answer`]);
+}
+
+/** Writes the seeded secret of an account or client into a process's directory, and returns its path. */
+function writeSecret({ dataDir, plan }: Devnet, directory: string, name: string, owner: string): string {
+  const file = join(dataDir, directory, name);
+  mkdirSync(join(dataDir, directory), { recursive: true });
+  writeFileSync(file, `${seededPassphrase(plan.seed, owner)}\n`, { mode: 0o600 });
+  return file;
+}
+
+function tokenOf(dataDir: string, name: string): string | undefined {
+  const file = join(dataDir, name, 'token');
+  return existsSync(file) ? readFileSync(file, 'utf8').trim() : undefined;
+}
+
+const hasTeams = (dataDir: string): boolean =>
+  decodeGenesis(readFileSync(genesisFile(dataDir))).version >= TEAM_RULES;
