@@ -1,4 +1,3 @@
-import { approvalsNeeded } from '#consensus/ledger';
 import { emptyProfile } from '#client/sdk';
 import { toHex } from '#crypto';
 import { foundTeam } from '../found-team.ts';
@@ -16,8 +15,7 @@ export async function openWard(dataDir: string, plan: DevnetPlan, signal: AbortS
   const office = [await clientOf(`${HOME}-admin-1`), await clientOf(`${HOME}-admin-2`)] as const;
   const profile = { ...emptyProfile, given: 'North', family: 'FHIR server' };
   await program.people.register({ role: 'staff', home: cast.nodeId(HOME), profile }, options);
-  for (const administrator of office.slice(0, approvalsNeeded('staff')))
-    await administrator.people.approve(program.keys.id, options);
+  for (const administrator of office) await administrator.people.approve(program.keys.id, options);
   await openAccounts(cast, [{ account: PROGRAM_ACCOUNT }], signal);
   const team = await foundTeam(WARD.name, office, [lead, program], options);
   for (const account of WARD.patients) {
