@@ -65,7 +65,7 @@ async function write(bytes = 10): Promise<CID> {
   return readRecord((key) => network.state.get(key), saved!.recordId)!.header;
 }
 
-const erase = (cid: CID): void => store.write(new BlockReferences(store).erased([{ cid, claim: 1 }]));
+const erase = (cid: CID): void => store.write([new BlockReferences(store).erased({ cid, claim: 1 }, true)]);
 
 async function restore(from = directory) {
   const dataDir = scratchDirectory();
