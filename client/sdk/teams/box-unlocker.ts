@@ -113,29 +113,32 @@ export class BoxUnlocker {
       position,
     }));
     this.#connection.blocks.expect(asked.map(({ entry }) => entry.box));
-    const openInner = async (one: Opening) => {
-      const box = await fetchIfStored(this.#connection, one.entry.box, options);
-      if (!(box instanceof Uint8Array)) return undefined;
-      const key = keys.get(keyName(one));
-      return { ...one, box, innerKey: key && (await openInnerLock(key, one.entry.label, box)) };
-    };
-    // A few boxes at a time, so that their arithmetic does not keep the request from going out.
     const [{ hash }, boxes] = await Promise.all([
       this.#connection.submission.submit('key.request', { networkKey, items }, options),
-      mapConcurrently(asked, openInner),
+      mapConcurrently(asked, async (one) => {
+        const box = await fetchIfStored(this.#connection, one.entry.box, options);
+        return box instanceof Uint8Array ? { ...one, box, key: keys.get(keyName(one)) } : undefined;
+      }),
     ]);
+    let innerKeys: (Uint8Array | undefined)[] = [];
+    const openInnerLocks = async (): Promise<void> => {
+      innerKeys = await mapConcurrently(
+        boxes,
+        async (one) => one?.key && (await openInnerLock(one.key, one.entry.label, one.box)),
+      );
+    };
     const openItem = (
       item: number,
       point: Uint8Array,
       fromNodes: Uint8Array | undefined,
     ): Uint8Array | undefined => {
       const one = boxes[item];
-      const innerKey = one?.innerKey ?? fromNodes;
+      const innerKey = innerKeys[item] ?? fromNodes;
       if (one === undefined || innerKey === undefined) return undefined;
       const secret = openLockedBox({ ...one.entry, box: one.box, innerKey, point });
       return fitsCommitment(one.generation, one.entry.scope, secret) ? secret : undefined;
     };
-    const secrets = await unlock(this.#connection, hash, openItem, options);
+    const secrets = await unlock(this.#connection, hash, openItem, options, openInnerLocks);
     return new Map(asked.map((one, i) => [one, secrets[i]]));
   }
 

@@ -47,6 +47,7 @@ interface Unlocking {
 /**
  * Returns what `open` found for each item of the request. Undefined means that the box is bad or missing, although t answers
  * are proven. Proofs are checked only if an item does not open; a node that lied is then replaced and reported.
+ * @param prepare work that `open` depends on, done while the nodes compute their answers
  * @throws ClientError `not-enough-conversions`, `not-found`
  */
 export async function unlock(
@@ -54,13 +55,14 @@ export async function unlock(
   requestId: Uint8Array,
   open: OpenItem,
   options: CallOptions,
+  prepare?: () => Promise<void>,
 ): Promise<(Uint8Array | undefined)[]> {
   const { get } = await connection.state.read([stateKeys.keyRequest(requestId)], options);
   const request = readKeyRequest(get, requestId);
   if (request === undefined) throw new ClientError('not-found');
   const read = (): Promise<Unlocking> => readHolders(connection, request, options);
   return await askCurrentHolders(await read(), read, (unlocking) =>
-    unlockWith(connection, unlocking, open, options),
+    unlockWith(connection, unlocking, { open, prepare }, options),
   );
 }
 
@@ -84,7 +86,7 @@ async function readHolders(
 async function unlockWith(
   connection: Connection,
   unlocking: Unlocking,
-  open: OpenItem,
+  { open, prepare }: { open: OpenItem; prepare: (() => Promise<void>) | undefined },
   options: CallOptions,
 ): Promise<(Uint8Array | undefined)[]> {
   const { backend, chainId } = connection;
@@ -102,7 +104,10 @@ async function unlockWith(
     return undefined;
   };
 
-  const unchecked = await collectAnswers(connection, unlocking, () => true, options);
+  const [unchecked] = await Promise.all([
+    collectAnswers(connection, unlocking, () => true, options),
+    prepare?.(),
+  ]);
   assertThresholdMet(sharing, unchecked);
   const secrets = request.items.map((_, item) => openItem(unchecked.honest, item));
   const lies = secrets.includes(undefined) ? unchecked.honest.filter((answer) => !isProven(answer)) : [];
