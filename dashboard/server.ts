@@ -431,7 +431,7 @@ class RequestRouter {
     const assets = this.#assets;
     const file = assets?.files.get(ctx.path);
     if (file !== undefined) {
-      ctx.set(this.headersOf('asset'));
+      ctx.set(this.headersOf(ctx.path.startsWith('/assets/worker.') ? 'key-worker' : 'asset'));
       return sendAsset(ctx, 200, file);
     }
     if (ctx.path.startsWith(ASSETS_PREFIX)) throw new ServiceError('not-found');

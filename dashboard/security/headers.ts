@@ -35,7 +35,7 @@ const BASELINE: Readonly<Record<string, string>> = {
 };
 
 /** What kind of thing an answer is, as far as a browser treats it differently. */
-export type ResponseKind = 'page' | 'asset' | 'service-worker' | 'data';
+export type ResponseKind = 'page' | 'asset' | 'key-worker' | 'service-worker' | 'data';
 
 const POLICIES: Readonly<Record<ResponseKind, string>> = {
   // What the page needs and nothing more: its own script, worker, style, picture and API. No inline anything. A record
@@ -51,8 +51,9 @@ const POLICIES: Readonly<Record<ResponseKind, string>> = {
     ],
     'phr',
   ),
-  // A script is also the worker that holds the keys, which obeys the policy of its own answer.
   asset: policy(["script-src 'self'", "connect-src 'self'"]),
+  // A worker obeys the policy of its own script. This one alone may compile WebAssembly, for libsodium.
+  'key-worker': policy(["script-src 'self' 'wasm-unsafe-eval'", "connect-src 'self'"]),
   // The service worker fetches what this node serves and nothing else.
   'service-worker': policy(["connect-src 'self'"]),
   // An answer that is no page shows nothing and runs nothing, even when a browser is made to open it.
@@ -77,7 +78,7 @@ export function securityHeaders(
   return {
     ...BASELINE,
     ...(init.isHttps ? STRICT_TRANSPORT : {}),
-    ...(kind === 'asset' ? { 'Cache-Control': IMMUTABLE } : {}),
+    ...(kind === 'asset' || kind === 'key-worker' ? { 'Cache-Control': IMMUTABLE } : {}),
     'Content-Security-Policy': POLICIES[kind],
   };
 }

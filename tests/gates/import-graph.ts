@@ -64,7 +64,7 @@ const BROWSER_SAFE_PACKAGES = [
   'dashboard/app',
 ];
 const SERVER_PACKAGES =
-  /^(libp2p|helia|koa|pino|sodium-native|libsodium-wrappers-sumo|blockstore-core|datastore-core|@libp2p\/|@chainsafe\/|@helia\/|@koa\/)/;
+  /^(libp2p|helia|koa|pino|sodium-native|blockstore-core|datastore-core|@libp2p\/|@chainsafe\/|@helia\/|@koa\/)/;
 
 const packageOf = (file: string): string =>
   PACKAGES.find(({ path }) => file === path || file.startsWith(`${path}/`))?.path ?? '';

@@ -4,7 +4,7 @@ import type { Backend } from '../backend.ts';
 import { systemRandom } from '../random.ts';
 import { nodeBodies } from './node-bodies.ts';
 import { nodeSha256 } from './node-digest.ts';
-import { createLibsodiumGroup } from './libsodium-group.ts';
+import { createLibsodiumGroup } from '../libsodium-group.ts';
 import { plainCbor } from './plain-cbor.ts';
 import { sodiumSignatures } from './sodium-signatures.ts';
 

@@ -1,5 +1,6 @@
 import './jitless.ts';
 import { AccountState } from './account/state.ts';
+import { loadFastGroup } from './account/worker-backend.ts';
 import { HANDLERS } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import type { FromWorker, ToWorker } from './rpc/protocol.ts';
@@ -24,7 +25,11 @@ const LONG_WORK = new Set([
 ]);
 const working = new Set<AbortController>();
 const account = new AccountState(
-  (session) => scope.postMessage({ kind: 'session', session }),
+  (session) => {
+    scope.postMessage({ kind: 'session', session });
+    if (session.kind === 'signed-in' && ['doctor', 'staff'].includes(session.person.role))
+      void loadFastGroup();
+  },
   () => {
     for (const controller of working) controller.abort();
   },

@@ -1,7 +1,8 @@
-import { fromBase64Url, fromHex, nobleBackend } from '#crypto';
+import { fromBase64Url, fromHex } from '#crypto';
 import { decodeGenesis, type Genesis } from '#consensus/ledger';
 import { parseAnswer, genesisSchema, TRUST_NODE, type AccountNode } from '#client/sdk';
 import { cachedNodeStatus, fetchFromNode } from './node-status.ts';
+import { workerBackend } from './worker-backend.ts';
 
 /** The node that serves this page, and the network that it belongs to. */
 export interface ServingNode extends AccountNode {
@@ -24,7 +25,7 @@ export async function getServingNode(signal: AbortSignal): Promise<ServingNode> 
   );
   known = {
     baseUrl: globalThis.location.origin,
-    backend: nobleBackend,
+    backend: workerBackend,
     genesisBytes,
     genesis: decodeGenesis(genesisBytes),
     chainId: fromHex(status.chainId),

@@ -37,6 +37,7 @@ describe('the first load', () => {
     'dashboard/app/design/plot/plot-canvas.tsx',
     'dashboard/app/i18n/catalogue-ar.ts',
     'dashboard/app/i18n/pseudo-locale.ts',
+    'crypto/backend/libsodium-group.ts',
     'client/clinical/import/open-records.ts',
     'node_modules/lean-qr/index.mjs',
   ])('leaves out %s, which is loaded on demand', (source) => {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ROUTES } from '#client/sdk';
 import { DIST } from '../../../../dashboard/assets.ts';
@@ -166,6 +166,16 @@ describe('the framing and cache columns, over every route and every page', () =>
     ];
     return wanted.filter(([, isSafe]) => !isSafe).map(([fault]) => fault);
   };
+
+  it('allow WebAssembly in the key worker alone', async () => {
+    const allowed: string[] = [];
+    for (const name of readdirSync(new URL('assets/', DIST)).filter((one) => one.endsWith('.js'))) {
+      const { headers } = await served.ask({ path: `/assets/${name}` });
+      for (const word of String(headers['content-security-policy']).match(/[\w-]*unsafe[\w-]*/g) ?? [])
+        allowed.push(`${name.split('.')[0]}: ${word}`);
+    }
+    expect(allowed).toEqual(['worker: wasm-unsafe-eval']);
+  });
 
   it('allow no page of the app to be framed, kept or taken for something else', async () => {
     expect(pages.length).toBeGreaterThan(50);

@@ -1,8 +1,8 @@
 import sodium from 'libsodium-wrappers-sumo';
-import { equalBytes } from '../../bytes.ts';
-import { CryptoError } from '../../crypto-error.ts';
-import { nonzeroScalarFromBytes, reduceScalar, scalarToBytes } from '../../scalar.ts';
-import type { Group, GroupTerm } from '../backend.ts';
+import { equalBytes } from '../bytes.ts';
+import { CryptoError } from '../crypto-error.ts';
+import { nonzeroScalarFromBytes, reduceScalar, scalarToBytes } from '../scalar.ts';
+import type { Group, GroupTerm } from './backend.ts';
 
 const IDENTITY = new Uint8Array(32);
 
