@@ -45,7 +45,9 @@ describe('the assets', () => {
       const code = Buffer.from(bytes).toString();
       const methods = /(?<!globalThis|window|self)\.eval\(|\beval\([\w,]*\)\{/g;
       // Preact knows how to set markup, and is never asked to.
-      expect(/fhirpath/i.test(code) ? code.replaceAll(methods, '') : code).not.toMatch(/insertAdjacentHTML|document\.write|\beval\(/);
+      expect(/fhirpath/i.test(code) ? code.replaceAll(methods, '') : code).not.toMatch(
+        /insertAdjacentHTML|document\.write|\beval\(/,
+      );
     }
   });
 
