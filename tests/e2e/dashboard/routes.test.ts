@@ -39,6 +39,7 @@ const DATA = new RegExp(
       ...(field === undefined ? [] : [field]),
     ]),
     ...Object.values(STUDIES).map(({ title }) => title),
+    'Respiratory Ward',
     'north',
     'east',
     'south',
