@@ -45,7 +45,9 @@ async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: 
   await page.getByLabel('Passphrase').fill(account.passphrase);
   // No pointer, which would stay on some link.
   await page.keyboard.press('Enter');
-  await page.waitForURL(`**/${account.role}`, { timeout: SETTLED_TIMEOUT_MS });
+  await page.waitForURL(`**/${account.role === 'staff' ? 'doctor' : account.role}`, {
+    timeout: SETTLED_TIMEOUT_MS,
+  });
   return page;
 }
 
