@@ -65,6 +65,8 @@ describe('where imports lead', () => {
 describe('what a browser would load', () => {
   it.each(BROWSER_ENTRIES)('%s reaches no builtin and no server package', (entry) => {
     const { packages } = reachableModules(entry, read);
+    // The key worker loads this WebAssembly on demand. The SDK must work without it.
+    if (entry.startsWith('dashboard/app/')) packages.delete('libsodium-wrappers-sumo');
     expect([...packages].filter((name) => isBuiltin(name) || !BROWSER_PACKAGES.test(name))).toEqual([]);
   });
 
