@@ -19,6 +19,7 @@ import {
   verifyNewKeyDeal,
   verifyUnlockAnswer,
 } from '#crypto';
+import { ownerMark } from '../../../crypto/generation/owner-mark.ts';
 import { commit, evaluate } from '../../../crypto/grant/polynomial.ts';
 import { scalarToBytes } from '../../../crypto/scalar.ts';
 import { bytesOf } from './fixtures.ts';
@@ -115,7 +116,7 @@ test('an emergency box gives its inner key under its own label only', () => {
     emergencyServiceKeys(seed).publicKey,
     concatBytes(other, other),
   );
-  const box = concatBytes(new Uint8Array(16), cipherText, other);
+  const box = concatBytes(ownerMark(other), new Uint8Array(16), cipherText, other);
   const label = bytesOf('label');
   const w = kdf(DOMAIN.lockInner, sharedSecret, [label, cipherText], 32);
   expect(innerKeyFromSeed(seed, label, box)).toEqual(w);
