@@ -5,6 +5,7 @@ import {
   decodeCard,
   deriveCardKeys,
   deriveCompartment,
+  derivePersonKeys,
   deriveTeamKeys,
   equalBytes,
   fitsCommitment,
@@ -16,8 +17,16 @@ import {
   scopeOfCategory,
   toggleTeamBackLink,
 } from '#crypto';
-import { readLockedBoxes, readNetworkKey, readTeam, readTeamKey } from '#consensus/ledger';
+import {
+  readLockedBoxes,
+  readNetworkKey,
+  readRecoverySharing,
+  readTeam,
+  readTeamKey,
+} from '#consensus/ledger';
 import { deriveSealKeys } from '../../../../crypto/keys/person.ts';
+import { unseal } from '../../../../crypto/sharing/deposit.ts';
+import { ShareStore } from '../../../../node/proxy/share-store.ts';
 import { NetworkKeyShares } from '../../../../node/proxy/network-key-shares.ts';
 import { committedTransactions, generationOf, newestSerial } from './generations.ts';
 import { anchoredSince, openableWith } from './key-snapshots.ts';
@@ -52,6 +61,28 @@ async function teamKeyOf(network, people, team, wanted) {
   }
 }
 
+/** The patient herself, as a list of one, if the coalition gets her root out of her recovery deposit. */
+async function depositorOf(network, patient, nodes, isQuantum) {
+  const { backend } = network;
+  const deposit = readRecoverySharing((key) => network.state.get(key), patient);
+  if (!deposit) return [];
+  const fetchBlock = (cid) => network.blocks.get(String(cid));
+  const parts = [];
+  for (const keys of network.nodes) {
+    const store = new ShareStore({ backend, keys, state: () => network.state, fetchBlock });
+    const { shares, lock } = await store.partOf(deposit);
+    parts.push({ index: store.index(), share: shares[0], lock });
+  }
+  try {
+    const r = interpolate(isQuantum ? parts : parts.slice(0, nodes));
+    const z = nodes > 0 ? parts[0].lock : deposit.lock;
+    const root = unseal(deposit.id, { r, z }, fetchBlock(deposit.sealed)).slice(-32);
+    return [network.client(derivePersonKeys(backend, root))];
+  } catch {
+    return [];
+  }
+}
+
 /**
  * The texts of the region's records that the coalition opens.
  * @param people clients, with all that they remember and every answer to their own key requests
@@ -60,9 +91,10 @@ async function teamKeyOf(network, people, team, wanted) {
  */
 export async function textsOpenedBy(
   { network, patient, written },
-  { people = [], cards = [], nodes = 0, isQuantum = false },
+  { people: members = [], cards = [], nodes = 0, isQuantum = false },
 ) {
   const { backend, chainId } = network;
+  const people = [...members, ...(await depositorOf(network, patient, nodes, isQuantum))];
   const get = (key) => network.state.get(key);
   const shares = network.nodes.map((keys) =>
     new NetworkKeyShares({ backend, keys }).of(get, readNetworkKey(get, 1)),

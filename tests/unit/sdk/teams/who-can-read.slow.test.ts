@@ -71,6 +71,42 @@ describe('of a record with a stay on a ward', () => {
   });
 });
 
+it('an institution reads a stranger’s summary, and no more, once it has countersigned an emergency', async () => {
+  const region = await openRegion();
+  const { network, gp, consultant, dayNurse, patient, write } = region;
+  await write(gp, 'allergy', 'AllergyIntolerance');
+  await write(gp, 'biopsy');
+  const administrators = administratorsAt(network, 1);
+  const hospital = { people: [consultant, dayNurse, ...administrators], nodes: 1 };
+  const { emergency } = await consultant.emergencies.request({
+    patient,
+    reason: 'ETREAT',
+    text: 'unconscious',
+    lifetimeMs: DAY_MS,
+  });
+  expect(await failureCode(consultant.emergencies.open(emergency))).toBe('no-access');
+  expect(await textsOpenedBy(region, hospital)).toEqual([]);
+  await administrators[0].emergencies.countersign(emergency);
+  await consultant.emergencies.open(emergency);
+  expect(await textsOpenedBy(region, hospital)).toEqual(['allergy']);
+  expect(keyHolders(network, patient)).toContainEqual(consultant.keys.id);
+});
+
+it.each([
+  ['without a passphrase opens for t institutions, or a quantum computer with a node', null, ['biopsy']],
+  ['with a passphrase opens for neither', 'seven herons over the weir', []],
+])('a recovery deposit %s', async (_, passphrase, opened) => {
+  const region = await openRegion();
+  const maria = await region.join('maria', 'patient', 0);
+  const record = { ...region, patient: maria.keys.id };
+  await region.write(maria, 'biopsy', 'Procedure', record.patient);
+  await maria.recoveries.deposit({ passphrase });
+  for (const coalition of [{ nodes: 2 }, { isQuantum: true }])
+    expect(await textsOpenedBy(record, coalition)).toEqual([]);
+  for (const coalition of [{ nodes: 3 }, { isQuantum: true, nodes: 1 }])
+    expect(await textsOpenedBy(record, coalition)).toEqual(opened);
+});
+
 it('a dishonest lead reads through a colleague, with a line, and nothing once they are suspended', async () => {
   const region = await openRegion();
   const { network, join, gp, consultant, ward, patient, write, read } = region;
