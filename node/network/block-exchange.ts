@@ -1,6 +1,6 @@
 import type { BlockBroker, BlockRetrievalOptions } from '@helia/interface';
 import { CID } from 'multiformats/cid';
-import { BLOCK_BYTES_MAX, type DurableBlockstore } from '#storage';
+import { BLOCK_BYTES_MAX } from '#storage';
 import { holderOrder } from './member-routing.ts';
 import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
@@ -14,7 +14,8 @@ const CID_BYTES_MAX = 64;
 
 export interface BlockExchangeInit extends NetworkContext {
   readonly requests: RequestResponse;
-  readonly blockstore: DurableBlockstore;
+  /** Reads a block from the local store. */
+  readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
   readonly authorizeBlock: NetworkInit['authorizeBlock'];
   readonly isConnected: (member: KnownMember) => boolean;
 }
@@ -91,12 +92,9 @@ export class BlockExchange implements BlockBroker {
   async #serve(from: NodeId, bytes: Uint8Array): Promise<Uint8Array> {
     const cid = decodeCid(bytes);
     if (!(await this.#isAuthorized(from, cid))) throw new BlockRefusal('refused');
-    try {
-      return await this.#init.blockstore.read(cid);
-    } catch (error) {
-      if (errorName(error) === 'NotFoundError') throw new BlockRefusal('not-found');
-      throw error;
-    }
+    const block = await this.#init.read(cid);
+    if (block === undefined) throw new BlockRefusal('not-found');
+    return block;
   }
 
   async #isAuthorized(from: NodeId, cid: CID): Promise<boolean> {

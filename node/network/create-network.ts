@@ -42,7 +42,7 @@ class MemberNetwork implements Network {
 
   constructor(init: NetworkInit, privateKey: PrivateKey) {
     const limits = { ...NETWORK_LIMITS, ...init.limits };
-    const { logger, blockstore } = init;
+    const { logger, blockstore, isPinned } = init;
     const membership = new Membership(init.members, init.self);
     const parts = { membership, limits, logger };
     this.#init = init;
@@ -54,6 +54,7 @@ class MemberNetwork implements Network {
       listen: init.listen,
       topics: init.topics,
       blockstore,
+      isPinned,
     });
     this.#requests = new RequestResponse(parts);
     this.gossip = new MemberGossip(init.topics, parts);
@@ -67,12 +68,11 @@ class MemberNetwork implements Network {
     const exchange = new BlockExchange({
       ...parts,
       requests: this.#requests,
-      blockstore,
+      read: (cid) => this.blocks.getHere(cid),
       authorizeBlock: init.authorizeBlock,
       isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
     });
-    this.#host.addBlockBroker(exchange);
-    this.blocks = new HeliaBlocks({ host: () => this.#started(), store: blockstore, membership, exchange });
+    this.blocks = new HeliaBlocks({ helia: this.#host, membership, exchange });
     this.peerId = peerIdFromPrivateKey(privateKey).toString();
   }
 

@@ -1,8 +1,10 @@
-import { hash } from 'node:crypto';
+import type { GetOfflineOptions, Helia, ProviderOptions, SessionBlockstore } from '@helia/interface';
 import type { CID } from 'multiformats/cid';
-import { StorageError, type DurableBlockstore } from '#storage';
+import { identity } from 'multiformats/hashes/identity';
+import { linkOf } from '#crypto';
+import { StorageError } from '#storage';
 import type { BlockExchange } from './block-exchange.ts';
-import type { Libp2pHost } from './libp2p-host.ts';
+import type { StoreOptions } from './helia-stores.ts';
 import type { Membership } from './membership.ts';
 import { NetworkError } from './network-error.ts';
 import type { NetworkBlocks, NodeId } from './network.ts';
@@ -11,27 +13,44 @@ import { errorName } from '../runtime/logger.ts';
 /** A fetch without a caller's signal ends after this long: the caller cannot hang on a net that does not answer. */
 const FETCH_MS_MAX = 60_000;
 
+type CallOptions = Omit<StoreOptions, 'signal'> &
+  GetOfflineOptions &
+  ProviderOptions & { signal?: AbortSignal };
+
 /**
- * Blocks of the whole net. What lies here is read from the store; anything else goes through Helia (the exchange, then
- * kept). Writing and deleting go to the store as well, because Helia skips a put when a file is there, be it damaged, and
- * its delete waits behind every get that is under way.
+ * The daemon's only access to record blocks, all of it through Helia.
+ *
+ * Reads, writes and fetches use one Helia session, whose providers are the members. Unlike `helia.blockstore`, a session
+ * does not take the garbage collector's lock, under which one slow fetch would hold up a delete and every call behind it.
+ * The lock protects blocks that are stored before they are pinned, and ours are pinned from the start.
  */
 export class HeliaBlocks implements NetworkBlocks {
-  readonly #host: () => Libp2pHost;
-  readonly #store: DurableBlockstore;
+  readonly #helia: Helia;
+  readonly #session: SessionBlockstore;
   readonly #membership: Membership;
-  readonly #exchange: BlockExchange;
 
-  constructor(init: {
-    host: () => Libp2pHost;
-    store: DurableBlockstore;
+  constructor({
+    helia,
+    membership,
+    exchange,
+  }: {
+    helia: Helia;
     membership: Membership;
     exchange: BlockExchange;
   }) {
-    this.#exchange = init.exchange;
-    this.#host = init.host;
-    this.#store = init.store;
-    this.#membership = init.membership;
+    const { name } = exchange;
+    helia.addBlockBroker({
+      name,
+      createSession: () => ({
+        name,
+        retrieve: (cid, options) => exchange.retrieve(cid, options),
+        addPeer: () => Promise.reject(new NetworkError('refused')),
+      }),
+    });
+    this.#helia = helia;
+    // The root only names the session in Helia's debug log.
+    this.#session = helia.blockstore.createSession(linkOf('raw', new Uint8Array(0)));
+    this.#membership = membership;
   }
 
   async get(
@@ -39,8 +58,15 @@ export class HeliaBlocks implements NetworkBlocks {
     options: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean } = {},
   ): Promise<Uint8Array> {
     if (options.signal?.aborted === true) throw new NetworkError('aborted');
-    const held = await this.getHere(cid);
-    if (held !== undefined) return held;
+    let { keep = true } = options;
+    try {
+      const held = await this.getHere(cid);
+      if (held !== undefined) return held;
+    } catch (error) {
+      if (!(error instanceof StorageError) || error.code === 'block-unsupported') throw unavailable(error);
+      // The local copy cannot be read just now, but another member's can.
+      keep = false;
+    }
     const limit = AbortSignal.timeout(FETCH_MS_MAX);
     const signal = options.signal === undefined ? limit : AbortSignal.any([options.signal, limit]);
     const providers = (options.holders ?? []).flatMap((node) => {
@@ -48,56 +74,56 @@ export class HeliaBlocks implements NetworkBlocks {
       return member === undefined ? [] : [member.peer.toCID()];
     });
     try {
-      if (options.keep === false) return await this.#passThrough(cid, { signal, providers });
-      return await this.#fetch(cid, { signal, providers }).catch((error: unknown) => {
-        if (!(error instanceof StorageError) || !['disk-full', 'write-failed'].includes(error.code))
-          throw error;
-        return this.#passThrough(cid, { signal, providers });
-      });
+      return await this.#read(cid, { signal, providers, keep, replace: true });
     } catch (error) {
       if (signal.aborted) throw new NetworkError(limit.aborted ? 'timeout' : 'aborted', { cause: error });
       throw unavailable(error);
     }
   }
 
-  /** What lies here, without the machinery of a fetch. A damaged block is set aside by this, so that holders are asked. */
-  async getHere(cid: CID): Promise<Uint8Array | undefined> {
+  async getHere(cid: CID, { evenErased = false } = {}): Promise<Uint8Array | undefined> {
     try {
-      return await this.#store.read(cid);
+      return await this.#read(cid, { offline: true, read: { evenErased } });
     } catch (error) {
-      if (errorName(error) === 'NotFoundError') return undefined;
-      throw unavailable(error);
+      if (errorName(error) === 'BlockNotFoundWhileOfflineError') return undefined;
+      throw error;
     }
   }
 
   async put(cid: CID, bytes: Uint8Array): Promise<void> {
-    await this.#store.put(cid, bytes);
+    const options: CallOptions = { replace: true };
+    await this.#session.put(requireHashed(cid), bytes, options);
+  }
+
+  /** Helia's own `putMany` waits for each block before it takes the next, which would cost a disk sync for each. */
+  async putMany(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void> {
+    await Promise.all(blocks.map(({ cid, bytes }) => this.put(cid, bytes)));
   }
 
   async has(cid: CID): Promise<boolean> {
-    return this.#store.has(cid);
+    return this.#session.has(requireHashed(cid));
   }
 
   async delete(cid: CID): Promise<void> {
-    await this.#store.delete(cid);
+    try {
+      await this.#helia.blockstore.delete(cid);
+    } catch (error) {
+      if (errorName(error) !== 'BlockPinnedError') throw error;
+    }
   }
 
-  /** Fetches without Helia, which stores whatever it fetches. */
-  async #passThrough(cid: CID, options: Parameters<BlockExchange['retrieve']>[1]): Promise<Uint8Array> {
-    const validateFn = async (bytes: Uint8Array): Promise<void> => {
-      if (!hash('sha256', bytes, 'buffer').equals(cid.multihash.digest))
-        throw new StorageError('block-mismatch');
-    };
-    const block = await this.#exchange.retrieve(cid, { ...options, validateFn });
-    if (this.#store.isErased(cid)) throw new StorageError('block-erased');
-    return block;
-  }
-
-  async #fetch(cid: CID, options: Parameters<Libp2pHost['blockstore']['get']>[1]): Promise<Uint8Array> {
+  async #read(cid: CID, options: CallOptions): Promise<Uint8Array> {
     const chunks: Uint8Array[] = [];
-    for await (const chunk of this.#host().blockstore.get(cid, options)) chunks.push(chunk);
+    for await (const chunk of this.#session.get(requireHashed(cid), options)) chunks.push(chunk);
     return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : new Uint8Array(Buffer.concat(chunks));
   }
+}
+
+/** Helia answers for an identity CID without asking the store, which would pass for a durable copy. */
+function requireHashed(cid: CID): CID {
+  const { code } = cid.multihash;
+  if (code === identity.code) throw new StorageError('block-unsupported', { facts: { hash: code } });
+  return cid;
 }
 
 function unavailable(error: unknown): NetworkError {

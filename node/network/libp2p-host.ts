@@ -11,11 +11,12 @@ import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { MemoryDatastore } from 'datastore-core';
 import { createHeliaLight } from 'helia';
-import type { DurableBlockstore } from '#storage';
 import { memberGater } from './connection-gater.ts';
+import { HeliaBlockstore, PinDatastore } from './helia-stores.ts';
 import { memberRouting } from './member-routing.ts';
 import type { Membership } from './membership.ts';
 import type { NetworkLimits } from './network-limits.ts';
+import type { NetworkInit } from './network.ts';
 import { noiseCrypto } from './noise-cipher.ts';
 
 const MIB = 1 << 20;
@@ -28,12 +29,11 @@ export interface Libp2pServices extends ServiceMap {
 
 export type Libp2pHost = HeliaWithLibp2p<Libp2pServices>;
 
-export interface Libp2pHostInit {
+export interface Libp2pHostInit extends Pick<NetworkInit, 'blockstore' | 'isPinned'> {
   readonly privateKey: PrivateKey;
   readonly listen: readonly string[];
   readonly topics: readonly string[];
   readonly membership: Membership;
-  readonly blockstore: DurableBlockstore;
   readonly limits: NetworkLimits;
 }
 
@@ -42,9 +42,13 @@ export interface Libp2pHostInit {
  * Bitswap or HTTP; peers and routes come from the member list alone.
  */
 export function createLibp2pHost(init: Libp2pHostInit): Libp2pHost {
-  const helia = createHeliaLight({ blockstore: init.blockstore, datastore: new MemoryDatastore() });
+  const helia = createHeliaLight({
+    blockstore: new HeliaBlockstore(init.blockstore, init.isPinned),
+    datastore: new PinDatastore(init.isPinned),
+  });
   return withLibp2pLight<typeof helia, Libp2pServices>(helia, {
     privateKey: init.privateKey,
+    datastore: new MemoryDatastore(),
     addresses: { listen: [...init.listen] },
     transports: [tcp({ maxConnections: init.limits.connectionsMax })],
     connectionEncrypters: [noise({ crypto: noiseCrypto })],

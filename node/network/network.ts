@@ -26,6 +26,8 @@ export interface NetworkInit {
   readonly members: () => readonly NetworkMember[];
   readonly self: NodeId;
   readonly blockstore: DurableBlockstore;
+  /** Helia's pins: whether the block with this SHA-256 must be kept. */
+  readonly isPinned: (digest: Uint8Array) => boolean;
   /** The only gossip topics that this node speaks. */
   readonly topics: readonly string[];
   readonly logger: Logger;
@@ -55,12 +57,15 @@ export interface NetworkBlocks {
     cid: CID,
     options?: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean },
   ): Promise<Uint8Array>;
-  /** The block from the local store, if it is there and whole. */
-  getHere(cid: CID): Promise<Uint8Array | undefined>;
+  /** The block from the local store, if it is there and whole. `evenErased` finds one that awaits deletion. @throws StorageError */
+  getHere(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
   /** Stores durably; returns after the disk has it. @throws StorageError `block-mismatch` | `block-too-large` | `write-failed` */
   put(cid: CID, bytes: Uint8Array): Promise<void>;
+  /** As `put`; the blocks share their disk syncs. */
+  putMany(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>;
   /** Whether the local store has the block. */
   has(cid: CID): Promise<boolean>;
+  /** Deletes the block durably, unless it is pinned. */
   delete(cid: CID): Promise<void>;
 }
 

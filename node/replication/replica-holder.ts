@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { equalBytes, type CID } from '#crypto';
-import type { DurableBlockstore } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
+import type { Network } from '../network/network.ts';
 import { walkRecords, type RecordDag, type RecordHeaderParser } from './record-dag.ts';
 import {
   decodeReplicaRequest,
@@ -15,7 +15,7 @@ const BLOCKS_AT_ONCE = 16;
 
 export interface ReplicaHolderInit {
   readonly chainId: Uint8Array;
-  readonly blockstore: DurableBlockstore;
+  readonly network: Pick<Network, 'blocks'>;
   readonly parseHeader: RecordHeaderParser;
   /** 32 bytes that name chain, patient and the records with their headers; what a receipt is signed over. */
   readonly storedHashOf: (
@@ -59,9 +59,7 @@ export class ReplicaHolder {
       case 'store':
         await this.#init.pendingBlocks?.take(request.blocks);
         // The store hashes every block against its CID and returns after the disk has it.
-        await Promise.all(
-          request.blocks.map(({ cid, bytes: block }) => this.#init.blockstore.put(cid, block)),
-        );
+        await this.#init.network.blocks.putMany(request.blocks);
         return encodeReplicaResponse({ kind: 'missing', cids: [] });
       case 'receipt':
         if (!equalBytes(request.chainId, this.#init.chainId)) throw new NetworkError('refused');
@@ -95,7 +93,7 @@ export class ReplicaHolder {
     const lacking: CID[] = [];
     for (const cid of cids) {
       await this.#step();
-      if (!(await this.#init.blockstore.has(cid))) lacking.push(cid);
+      if (!(await this.#init.network.blocks.has(cid))) lacking.push(cid);
     }
     return lacking;
   }
@@ -107,11 +105,6 @@ export class ReplicaHolder {
 
   async #readWhole(cid: CID): Promise<Uint8Array | undefined> {
     await this.#step();
-    try {
-      return await this.#init.blockstore.read(cid);
-    } catch (error) {
-      if (error instanceof Error && error.name === 'NotFoundError') return undefined;
-      throw error;
-    }
+    return await this.#init.network.blocks.getHere(cid);
   }
 }

@@ -1,7 +1,7 @@
-import { CID, concatBytes, markedOwner, toHex, uint64, utf8 } from '#crypto';
+import { CID, concatBytes, equalBytes, markedOwner, toHex, uint64, utf8 } from '#crypto';
 import { readPerson, readsOf, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
 import type { PrivateRow } from '#storage';
-import { REFERENCE_KIND, type BlockReferences } from './block-references.ts';
+import { REFERENCE_KIND, type BlockReferences, type LinkedBlock } from './block-references.ts';
 import { createTimeSlicer, startTimeSlice, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { decodeBlockCached, type ChainReaderStore } from '../ledger/block-cache.ts';
@@ -51,6 +51,7 @@ export interface BlockRetentionInit {
   bodyOf(header: CID): Promise<CID[] | undefined>;
   /** A block that is held here, erased or not. */
   read(cid: CID): Promise<Uint8Array | undefined>;
+  /** Deletes a block unless it is pinned. */
   delete(cid: CID): Promise<void>;
   /** Called with attachments that this node is to have, before the block that links them counts as gone through. */
   want(cids: readonly CID[]): void;
@@ -79,6 +80,8 @@ export class BlockRetention {
    */
   #unreadFrom: Uint8Array | undefined = NONE;
   #isRecalled = false;
+  /** Deletions under way, each with the condition under which its block is still unpinned. */
+  readonly #deleting = new Set<{ readonly digest: Uint8Array; readonly isDue: () => boolean }>();
 
   constructor(init: BlockRetentionInit) {
     this.#init = init;
@@ -109,6 +112,29 @@ export class BlockRetention {
   /** A block came by: if it is a header, or a list of body blocks, what it names is kept for its record. */
   async seen(cid: CID): Promise<void> {
     await this.#readAll(this.#init.references.ownersOf(cid));
+  }
+
+  /**
+   * Whether retention has unpinned a block, which it does only while deleting it. Until then even an erased block is
+   * needed: a header names the body that goes with it, and an owner mark may show that the block is somebody else's.
+   */
+  isReleased(digest: Uint8Array): boolean {
+    return [...this.#deleting].some((one) => equalBytes(one.digest, digest) && one.isDue());
+  }
+
+  /** Deletes a block that arrived after its record was erased, unless something on the ledger keeps it. */
+  async discard(cid: CID): Promise<void> {
+    await this.#delete(cid, () => !this.#init.references.isLinked(cid.multihash.digest));
+  }
+
+  async #delete(cid: CID, isDue: () => boolean): Promise<void> {
+    const deletion = { digest: cid.multihash.digest, isDue };
+    this.#deleting.add(deletion);
+    try {
+      await this.#init.delete(cid);
+    } finally {
+      this.#deleting.delete(deletion);
+    }
   }
 
   #schedule(delayMs: number): void {
@@ -308,15 +334,20 @@ export class BlockRetention {
 
   /** Deletes what only `owner` keeps, and then every row about it. */
   async #let(owner: Uint8Array, person: Uint8Array): Promise<void> {
-    const { store, onRelease, logger } = this.#init;
+    const { store, references, onRelease, logger } = this.#init;
     if (this.#task.isStopped) throw new Error('stopped');
     // Its body may have come after the record was agreed on.
     await this.#readAll([owner]);
     const going = await this.#condemn(owner);
-    for (const cid of going) await this.#init.delete(cid);
+    // A body is pinned again if a live record links it meanwhile.
+    for (const { cid, claim } of going)
+      await this.#delete(
+        cid,
+        () => claim !== REFERENCE_KIND.body || references.isErased(cid.multihash.digest),
+      );
     onRelease(owner);
     store.write([
-      ...this.#init.references.release(owner, person),
+      ...references.release(owner, person),
       [UNREAD, owner, null],
       [LEAVING, owner, null],
       SECURE_DELETE_PENDING,
@@ -328,14 +359,14 @@ export class BlockRetention {
    * Marks as erased the blocks that go with `owner`, and returns them. A block with an owner mark goes when that person is
    * erased and at no other time, whoever links it.
    */
-  async #condemn(owner: Uint8Array): Promise<CID[]> {
+  async #condemn(owner: Uint8Array): Promise<LinkedBlock[]> {
     const { store, references, read } = this.#init;
     const marks = new Map<string, Uint8Array | undefined>();
     for (const { cid } of references.blocksOf(owner)) {
       const bytes = await read(cid);
       if (bytes !== undefined) marks.set(String(cid), markedOwner(bytes));
     }
-    const going: CID[] = [];
+    const going: LinkedBlock[] = [];
     // Listed again, because another record may have come to keep a block during the reads.
     const rows = references.blocksOf(owner).flatMap((block) => {
       const person = marks.get(String(block.cid));
@@ -343,7 +374,7 @@ export class BlockRetention {
       if (person === undefined && block.isKept) return [];
       const isSeen = marks.has(String(block.cid));
       // A disputed block may be arriving just now, and be somebody else's key box.
-      if (isSeen || !block.isDisputed) going.push(block.cid);
+      if (isSeen || !block.isDisputed) going.push(block);
       return [references.erased(block, isSeen)];
     });
     store.write(rows);

@@ -138,24 +138,29 @@ export class PendingUploads {
     }
   }
 
+  /** Whether a block is unpinned because its upload expired with no receipt and no committed transaction. */
+  isAbandoned(digest: Uint8Array): boolean {
+    const { store, references, clock, isSettled } = this.#init;
+    const row = this.#row(digest);
+    if (row === undefined || row.timeMs > clock.now() - PENDING_UPLOAD_TTL_MS) return false;
+    return !references.isLinked(digest) && store.get(PROMISED, digest) === undefined && isSettled();
+  }
+
   /** Forgets what has been committed, and deletes what nobody finished. Resolves with the number of blocks deleted. */
   async sweep(): Promise<number> {
-    const { store, references, clock, isSettled, logger } = this.#init;
+    const { references, clock, isSettled, logger } = this.#init;
     const finished = [...this.#rows()].filter(({ digest }) => references.isLinked(digest));
     this.#drop(finished);
     const oldMs = clock.now() - PENDING_UPLOAD_TTL_MS;
     let deleted = 0;
     for (const row of [...this.#rows()].filter(({ timeMs }) => timeMs <= oldMs)) {
-      const isKept = (): boolean =>
-        references.isLinked(row.digest) ||
-        store.get(PROMISED, row.digest) !== undefined ||
-        // It may have come again since.
-        (this.#row(row.digest)?.timeMs ?? Number.POSITIVE_INFINITY) > oldMs;
       if (this.#task.isStopped || this.#promising > 0 || !isSettled()) break;
-      if (isKept()) continue;
+      if (!this.isAbandoned(row.digest)) continue;
       const gone = this.#init.delete(linkOfDigest('raw', row.digest));
       this.#deleting = gone.catch(() => undefined);
       await gone;
+      // A block that was pinned again meanwhile may have stayed.
+      if (!this.isAbandoned(row.digest)) continue;
       this.#drop([row]);
       deleted += 1;
     }

@@ -7,7 +7,7 @@ import { hashTransaction, storedHashOf } from '#consensus/ledger';
 import { createNetwork } from '../network/create-network.ts';
 import { Replication } from '../replication/replication.ts';
 import { bodyBlocks, summarizeRecordHeader, type RecordDag } from '../replication/record-dag.ts';
-import type { Network } from '../network/network.ts';
+import type { Network, NetworkInit } from '../network/network.ts';
 import { ReencryptionProxy } from '../proxy/reencryption-proxy.ts';
 import { NetworkKeyDealer } from '../proxy/network-key-dealer.ts';
 import { Resharer } from '../proxy/resharer.ts';
@@ -33,7 +33,6 @@ import {
   openLedgerStore,
   SubmissionLog,
   DiskSpace,
-  type DurableBlockstore,
   type LedgerStore,
 } from '#storage';
 import { EVIDENCE_TOPIC, EvidenceRelay } from '../evidence/evidence-relay.ts';
@@ -97,7 +96,6 @@ export interface NodeComponents extends SyncComponents {
 /** The stores, the ledger, the network and consensus, on which all other components are built. */
 type Core = NodeContext &
   Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'disk' | 'files'> & {
-    readonly blockstore: DurableBlockstore;
     readonly references: BlockReferences;
     readonly gate: ServingGate;
   };
@@ -119,7 +117,10 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const application = new LedgerApplication({ ...context, store, now: () => clock.now(), rulesKnownBy });
   const roster = new PeerRoster(context, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
-  const network = await openNetwork(context, roster, blockstore, gate);
+  // A block without any row is pinned too: its rows may have been lost in a power cut, or not be rebuilt yet.
+  const isPinned = (digest: Uint8Array): boolean =>
+    !retention.isReleased(digest) && !pendingUploads.isAbandoned(digest);
+  const network = await openNetwork(context, roster, { blockstore, isPinned }, gate);
   const own = { rules: application.rules.known, release: nodeVersion };
   const peers = () => roster.members();
   const versions = new VersionExchange({ self: context.keys.id, own, network, peers, clock });
@@ -135,12 +136,12 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const judging = { ...withTimeSlicedValidation(application, snapshotSync.stateDiffSync), hasWork };
   const driver = openDriver(context, { application: judging, network, journal });
   const parts = { store, application, network, driver, roster, disk };
-  const core: Core = { ...context, ...parts, files, blockstore, references, gate };
+  const core: Core = { ...context, ...parts, files, references, gate };
   const relay = openTransactionRelay(core, linger);
   const attachments = openAttachments(core);
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
-  const remove = (cid: CID): Promise<void> => blockstore.delete(cid);
+  const remove = (cid: CID): Promise<void> => network.blocks.delete(cid);
   const pendingUploads = new PendingUploads({ store, references, clock, logger, isSettled, delete: remove });
   const signed = (records: RecordDag['records']) =>
     recordSignedReceipt({ repair, retention }, records, clock);
@@ -223,7 +224,7 @@ function openAttachments({ clock, logger, store, references, network: { blocks }
 function openNetwork(
   context: NodeContext,
   roster: PeerRoster,
-  blockstore: DurableBlockstore,
+  storage: Pick<NetworkInit, 'blockstore' | 'isPinned'>,
   gate: ServingGate,
 ): Promise<Network> {
   const { config, keys, logger } = context;
@@ -232,7 +233,7 @@ function openNetwork(
     listen: config.listen,
     members: () => roster.peers(),
     self: keys.id,
-    blockstore,
+    ...storage,
     topics: [TRANSACTIONS_TOPIC, EVIDENCE_TOPIC],
     logger,
     // Ciphertext is for every member: any of them may have to serve, search or convert it. Strangers never get here.
@@ -267,13 +268,12 @@ function openReplication(
   pendingUploads: PendingUploads,
   signed: (records: RecordDag['records']) => Promise<void>,
 ): Replication {
-  const { backend, keys, chainId, logger, roster, blockstore, network, disk } = core;
+  const { backend, keys, chainId, logger, roster, network, disk } = core;
   return new Replication({
     network,
     self: keys.id,
     nodes: () => roster.members().map(({ id }) => id),
     chainId,
-    blockstore,
     parseHeader: summarizeRecordHeader,
     storedHashOf,
     pendingBlocks: {
@@ -332,7 +332,7 @@ function openResharer(core: Core, replication: Replication, relay: TransactionRe
     },
     fetchBlock: (cid, signal) => network.blocks.get(cid, { signal }),
     spread: async (boxes, signal) => {
-      for (const { cid, bytes } of boxes) await network.blocks.put(cid, bytes);
+      await network.blocks.putMany(boxes);
       if (boxes.length > 0)
         await replication.spread(
           boxes.map(({ cid }) => cid),
@@ -403,8 +403,8 @@ function openTransactionRelay(core: Core, linger: BatchLinger): TransactionRelay
 
 /** Creates replica repair and serves its protocol to the other members. */
 function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Replication): ReplicaRepair {
-  const { keys, clock, logger, roster, application, network, blockstore, references, gate } = core;
-  const read = (cid: CID): Promise<Uint8Array | undefined> => blockstore.find(cid);
+  const { keys, clock, logger, roster, application, network, references, gate } = core;
+  const read = (cid: CID): Promise<Uint8Array | undefined> => network.blocks.getHere(cid);
   const repair = new ReplicaRepair({
     self: keys.id,
     members: () => roster.members().map(({ id }) => id),
@@ -420,7 +420,7 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
     clock,
     logger,
     isReady: () => gate.isOpen(),
-    has: (cid) => blockstore.has(cid),
+    has: (cid) => network.blocks.has(cid),
     read,
     blocksOf: async (header) => {
       const body = await bodyBlocks(header, read);
@@ -444,7 +444,7 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
 }
 
 function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 'retention'>): ChartFetcher {
-  const { keys, clock, logger, application, blockstore, disk, gate, network, references } = core;
+  const { keys, clock, logger, application, disk, gate, network, references } = core;
   const charts = new ChartFetcher({
     self: keys.id,
     clock,
@@ -453,17 +453,15 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
     isReady: () => network.connected().length > 0 && gate.isOpen() && parts.retention.settled(),
     absent: (from, limit) => parts.repair.absent(from, limit),
     ownersBy: (patient, after) => references.ownersBy(patient, after),
-    has: (cid) => blockstore.has(cid),
-    read: (cid) => blockstore.find(cid),
+    has: (cid) => network.blocks.has(cid),
+    read: (cid) => network.blocks.getHere(cid),
     fetch: async (cid, signal) => {
       await disk.require(0);
       const bytes = await network.blocks.get(cid, { signal });
-      if (!(await blockstore.has(cid))) await blockstore.put(cid, bytes);
+      if (!(await network.blocks.has(cid))) await network.blocks.put(cid, bytes);
       return bytes;
     },
-    discard: async (cid) => {
-      if (!references.isLinked(cid.multihash.digest)) await blockstore.delete(cid);
-    },
+    discard: (cid) => parts.retention.discard(cid),
     stored: (recordId, header) => recordSignedReceipt(parts, [{ recordId, header }], clock),
   });
   application.onCommit((committed) => charts.committed(committed));
@@ -472,7 +470,7 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
 
 /** Creates the scrub. It passes damaged records to replica repair and refetches other blocks. */
 function openScrub(
-  { clock, logger, store, blockstore, references }: Core,
+  { clock, logger, store, network, references }: Core,
   attachments: AttachmentFetcher,
   repair: ReplicaRepair,
 ): Scrub {
@@ -480,8 +478,8 @@ function openScrub(
     rows: store,
     clock,
     logger,
-    has: (cid) => blockstore.has(cid),
-    read: (cid) => blockstore.find(cid),
+    has: (cid) => network.blocks.has(cid),
+    read: (cid) => network.blocks.getHere(cid),
     attachments: (from, rows) => references.attachments(from, rows),
     want: (cids) => attachments.want(cids),
     reread: (number) => repair.reread(number),
@@ -517,7 +515,7 @@ function openRetention(
   store: ChainReaderStore,
   parts: Pick<NodeComponents, 'proxy' | 'attachments' | 'repair' | 'pendingUploads'>,
 ): BlockRetention {
-  const { clock, logger, references, application, blockstore } = core;
+  const { clock, logger, references, application, network } = core;
   const { proxy, attachments, repair, pendingUploads } = parts;
   return new BlockRetention({
     store,
@@ -527,9 +525,9 @@ function openRetention(
     state: () => application.state,
     height: () => application.height,
     decode: application.decode,
-    read: (cid) => blockstore.findEvenErased(cid),
-    bodyOf: (header) => bodyBlocks(header, (cid) => blockstore.findEvenErased(cid)),
-    delete: (cid) => blockstore.delete(cid),
+    read: (cid) => network.blocks.getHere(cid, { evenErased: true }),
+    bodyOf: (header) => bodyBlocks(header, (cid) => network.blocks.getHere(cid, { evenErased: true })),
+    delete: (cid) => network.blocks.delete(cid),
     want: (cids) => attachments.want(cids),
     linked: (digests) => pendingUploads.finished(digests),
     onRelease: (owner) => {

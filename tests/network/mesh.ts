@@ -153,6 +153,7 @@ export class Mesh {
       peerSeed: node.peerSeed,
       self: node.id,
       blockstore: node.blockstore,
+      isPinned: () => false,
       listen: ['/ip4/127.0.0.1/tcp/0'],
       members: () => this.members,
       topics: [TOPIC],

@@ -79,7 +79,6 @@ describe('replication', () => {
           network,
           chainId,
           self: node.id,
-          blockstore: node.blockstore,
           nodes: () => mesh.members.map(({ id }) => id),
           parseHeader,
           storedHashOf,
@@ -314,10 +313,10 @@ describe('replication', () => {
       const { record, from, holders } = await uploadUnplaced(() => sealed(1));
       const gate = Promise.withResolvers<void>();
       const store = mesh.node(holders[0]!).blockstore;
-      const read = store.read.bind(store);
-      store.read = async (cid) => {
+      const find = store.find.bind(store);
+      store.find = async (cid) => {
         await gate.promise;
-        return read(cid);
+        return find(cid);
       };
       const receipts = await replications[from]!.collectReceipts(
         { patient, headers: [record.header] },

@@ -39,6 +39,7 @@ async function pair(
       peerSeed: new Uint8Array(32).fill(10 + n),
       self: idOf(n),
       blockstore: await openBlockstore(join(scratch, String(n))),
+      isPinned: () => true,
       listen: ['/ip4/127.0.0.1/tcp/0'],
       members: () => members,
       topics: ['phr/test'],
