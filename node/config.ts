@@ -39,9 +39,9 @@ const allowedOrigin = z
 
 const tlsSchema = z.strictObject({
   certificate: path.describe('PEM file of the certificate with its chain, for TLS without a proxy'),
-  key: path.describe('PEM file of its key, readable by the node; both are read again when they change'),
-  host: ipAddress.default('0.0.0.0').describe('Address on which the node speaks TLS'),
-  port: port.default(443).describe('Port of it'),
+  key: path.describe('PEM file of the private key; the node reloads both files when they change'),
+  host: ipAddress.default('0.0.0.0').describe('Address of the TLS listener'),
+  port: port.default(443).describe('Port of the TLS listener'),
 });
 
 const apiSchema = z.strictObject({
@@ -52,7 +52,7 @@ const apiSchema = z.strictObject({
   behindProxy: z
     .boolean()
     .default(false)
-    .describe('A reverse proxy that speaks TLS stands in front; without it only loopback is accepted'),
+    .describe('Whether a reverse proxy terminates TLS; if not, `api.host` must be a loopback address'),
   publicOrigin: z
     .string()
     .max(256)
@@ -60,7 +60,7 @@ const apiSchema = z.strictObject({
       message: 'expected https://host, without a slash at the end',
     })
     .optional()
-    .describe('The `https://host` of the pages, by this proxy or by `tls`: the node answers under it too'),
+    .describe('Public `https://host` of the pages, served by a proxy or by `api.tls`'),
   allowedOrigins: z
     .array(allowedOrigin)
     .max(ALLOWED_ORIGINS_MAX)
@@ -81,25 +81,25 @@ const apiSchema = z.strictObject({
 const monitorSchema = z.strictObject({
   host: ipAddress
     .default('127.0.0.1')
-    .describe('Address of `/healthz`, `/readyz` and `/metrics`, which hold nothing of people'),
-  port: port.describe('Port of them'),
+    .describe('Address of `/healthz`, `/readyz` and `/metrics`, which expose no personal data'),
+  port: port.describe('Port of these endpoints; without it, they are not served'),
 });
 
 const mailSchema = z.strictObject({
   host: z
     .string()
     .regex(/^[A-Za-z0-9]([A-Za-z0-9.:-]{0,251}[A-Za-z0-9])?$/, 'expected a host name or an IP address')
-    .describe('Mail server of the institution (SMTP); nothing is mailed unless it is there'),
-  port: port.default(587).describe('Port of it'),
+    .describe('SMTP server; without it, the node sends no mail'),
+  port: port.default(587).describe('Port of the mail server'),
   security: z
     .enum(['starttls', 'tls', 'none'])
     .default('starttls')
     .describe(
       '`starttls`, `tls` from the first byte (mostly port 465), or `none` for a server on this machine',
     ),
-  user: z.string().min(1).max(256).optional().describe('Name with which the node signs in there'),
+  user: z.string().min(1).max(256).optional().describe('User name at the mail server'),
   passwordFile: path.optional().describe('File with the password, readable by the node only'),
-  from: z.email().max(254).describe('Address from which the mails come'),
+  from: z.email().max(254).describe('Sender address'),
 });
 
 const openIdSchema = z.strictObject({
@@ -149,20 +149,20 @@ const peerSchema = z.strictObject({
 const limitsSchema = z.strictObject({
   submitTimeoutMs: count(100, 120_000)
     .default(20_000)
-    .describe('How long a transaction waits for the others before the API says so'),
+    .describe('How long the API waits for a transaction to be committed'),
   peerRequestTimeoutMs: count(100, 120_000)
     .default(10_000)
-    .describe('How long the node waits for an answer of other nodes'),
+    .describe('How long the node waits for another node to respond'),
 });
 
-/** What a configuration may say; the descriptions are the reference in docs/INSTALL.md. */
+/** The node's settings. docs/CONFIGURATION.md is generated from their descriptions. */
 export const configSchema = z
   .strictObject({
     name: z
       .string()
       .regex(/^[a-z][a-z0-9-]{0,30}[a-z0-9]$/, 'expected a DNS label of 2 to 32 lowercase letters, digits, -')
       .describe('Short name of the institution: lowercase letters, digits and hyphens'),
-    dataDir: path.default('data').describe('Directory of ledger, journal, accounts and blocks'),
+    dataDir: path.default('data').describe('Directory for the ledger, journal, accounts and blocks'),
     genesisFile: path.default('genesis.cbor').describe('The genesis file of the network'),
     nodeKeyFile: path.default('node.key').describe('The key of the node, readable by its owner only'),
     listen: z
@@ -171,9 +171,7 @@ export const configSchema = z
       .max(LISTEN_ADDRESSES_MAX)
       .describe('Where the node listens for other nodes, e.g. `/ip4/0.0.0.0/tcp/7400`'),
     api: apiSchema,
-    monitor: monitorSchema
-      .optional()
-      .describe('Health and figures, on a port of their own; not served unless it is there'),
+    monitor: monitorSchema.optional().describe('Health checks and metrics, on a separate port'),
     mail: mailSchema.optional(),
     openid: openIdSchema.optional(),
     peers: z
@@ -185,7 +183,7 @@ export const configSchema = z
     devnet: z
       .boolean()
       .default(false)
-      .describe('The node belongs to a development network, whose keys anybody can compute'),
+      .describe('Whether this is a development network, whose keys anybody can compute'),
     logLevel: z
       .enum(['debug', 'info', 'warn', 'error', 'silent'])
       .default('info')
@@ -373,12 +371,12 @@ function checkCrossFieldRules(config: ParsedConfig): { path: string[]; message: 
   if (publicOrigin !== undefined && !behindProxy && tls === undefined)
     issues.push({
       path: ['api', 'publicOrigin'],
-      message: 'is what a proxy or tls serves: set behindProxy or tls',
+      message: 'requires behindProxy or tls',
     });
   if (tls !== undefined && publicOrigin === undefined)
     issues.push({
       path: ['api', 'publicOrigin'],
-      message: 'is missing: the name that the certificate is for',
+      message: 'is required with tls, and must match the certificate',
     });
   if (tls !== undefined && [config.api, ...listens].some(({ port }) => port === tls.port))
     issues.push({ path: ['api', 'tls', 'port'], message: 'is also the port of the API or a listen port' });

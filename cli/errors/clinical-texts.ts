@@ -2,59 +2,59 @@ import { exceededLimit, limitText, type RecordsError, type RecordsErrorCode } fr
 import type { ErrorHelp } from './error-help.ts';
 
 export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> = {
-  'not-json': ['The file is not UTF-8 or not JSON.', 'Check that it was copied whole, and its format.'],
+  'not-json': ['The file is not UTF-8 or not JSON.', 'Check its format, and that it was copied completely.'],
   'too-large': [
     'The file exceeds a limit of size or depth.',
     'Export less at a time, or keep the file as it is with "phr upload".',
   ],
   'not-a-bundle': [
-    'The JSON is no FHIR Bundle, or a part of it is no FHIR resource.',
-    'Choose the right --format; a file with a resource a line is ndjson.',
+    'The JSON is not a FHIR Bundle, or one of its entries is not a FHIR resource.',
+    'Choose the right --format. A file with one resource on each line is ndjson.',
   ],
   ambiguous: [
-    'A member is named twice where one meaning is needed.',
-    'Ask whoever made the file: two programs could read two contents in it.',
+    'A JSON object has the same key twice.',
+    'Ask for a corrected file, because programs could read this one in different ways.',
   ],
   'profile-violated': [
-    'A resource that was to be written does not fit its FHIR profile.',
+    'The resource does not conform to its FHIR profile.',
     'Correct what was entered; nothing was written.',
   ],
   'unit-unknown': [
-    'The unit is not one of this measure.',
+    'The unit does not fit this measure.',
     'Use a UCUM unit of the measure, such as Cel or [degF].',
   ],
-  implausible: ['The value is not one that a living person has.', 'Check the value and its unit.'],
+  implausible: ['The value is not plausible for a living person.', 'Check the value and its unit.'],
   'format-unknown': [
     'No records can be read from this file.',
     'To keep it as a document, use "phr upload", or import the folder that it is in. Records are read from FHIR, CDA, Apple Health and tables.',
   ],
   'breaks-off': [
-    'The file breaks off in the middle. What came before was taken.',
-    'Get the file again, whole, and give the same command: what is there already is not stored twice.',
+    'The file is truncated. The entries before that point were imported.',
+    'Get the complete file and run the same command again. Nothing is stored twice.',
   ],
   'file-damaged': [
     'The compressed file is damaged or incomplete. Nothing in it was stored.',
     'Download or export the file again.',
   ],
   'no-table': [
-    'The file is text, but no table with headings.',
+    'The file is text, but not a table with headings.',
     'Save it as CSV from the program that made it, with its headings.',
   ],
   'no-time-column': [
-    'No column of the table says when something was measured.',
+    'The table has no date or time column.',
     'Name the column with --column "its heading=time", or add a column with the date.',
   ],
   'no-measure-column': [
-    'No column of the table holds a measure that is known here.',
+    'The table has no column with a recognised measure.',
     'Name the column with --column "its heading=heart rate", or "its heading=test name" if it names the test of each row. "phr import --help" lists the measures.',
   ],
   'nothing-found': [
-    'Nothing in the file could be taken, so nothing was stored.',
-    'The lines above say why, and which option mends it.',
+    'The file has no usable entries, so nothing was stored.',
+    'The report above gives the reasons and the options that resolve them.',
   ],
   'somebody-else': [
-    'The file is about several people, and none of them is known to be the patient. Nothing of it was stored.',
-    'Check whose record this is. If the records belong there, say whose with --about, as the lines above do.',
+    'The file is about several people, and none of them is known to be the patient. Nothing was stored.',
+    'Check whose record this is. If the records belong there, choose the person with --about, as shown above.',
   ],
   'checkpoint-mismatch': [
     'The checkpoint belongs to another file, or the file was changed.',

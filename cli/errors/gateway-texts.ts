@@ -7,31 +7,31 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
     'Pair the device again with the secret that "phr gateway source" prints.',
   ],
   'source-unknown': [
-    'No enrolment of this gateway has the name that stands before the slash, or it was withdrawn.',
+    'The enrolment named before the slash does not exist or was withdrawn.',
     'Compare it with "phr gateway list"; a new enrolment becomes active within seconds. If not, look for left-out in the gateway’s log.',
   ],
   'other-patient': [
-    'The message names another patient than the one whose lane this device writes to.',
-    'Look whose device it is. Pair it again under that patient’s enrolment.',
+    'The message names a different patient from the one this device is enrolled for.',
+    'Check whose device it is, and pair it again under that patient’s enrolment.',
   ],
   'too-fast': [
-    'This device sends more than one device may; the others go on as before.',
-    'Keep the readings and send them, before any later ones, after the milliseconds that the fact retryMs names.',
+    'This device has exceeded its rate limit. Other devices are not affected.',
+    'Wait for retryMs milliseconds, then send these readings before any later ones.',
   ],
   'share-full': [
-    'The queue on the gateway’s disk is more than half full, and this device has its equal share of it.',
-    'Keep the readings and send them later. Bring the node of the gateway back, so that the queue empties.',
+    'The gateway’s queue is more than half full, and this device has used up its share.',
+    'Keep the readings and send them later. Restore the gateway’s connection to its node, so that the queue empties.',
   ],
   'message-too-large': [
-    'The message is larger than the gateway takes, or holds too many readings.',
+    'The message is too large, or has too many readings.',
     'Send it in smaller parts; the facts name the limit.',
   ],
   'message-malformed': [
-    'The message has not the shape of readings.',
+    'The message is not a valid list of readings.',
     'Compare it with {"readings": [{"n", "timeMs", "code", "value"}]}; the facts name the place.',
   ],
   'code-unknown': [
-    'The gateway has no unit and no bounds for the code of a reading.',
+    'The gateway does not support the code of a reading.',
     'Send LOINC codes of vital signs; the facts name the reading.',
   ],
   'unit-mismatch': [
@@ -40,22 +40,22 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   replayed: [
     'A counter of the message was used before. A reading that was accepted is on the gateway’s disk.',
-    'Drop what was accepted; send what was not with counters from the fact next on. If the device lost its counter, pair it under a new name.',
+    'Drop the accepted readings and resend the rest, starting at the counter in `next`. If the device lost its counter, pair it under a new name.',
   ],
   'out-of-order': [
-    'Counters within a message do not rise.',
+    'The counters in the message are not in ascending order.',
     'Send the readings in the order of their counters.',
   ],
   'sources-full': [
-    'The gateway serves no more enrolments, or keeps counters for no more devices; the facts name the bound.',
+    'The gateway has reached its limit of enrolments or devices; the facts name the limit.',
     'Withdraw an enrolment that nobody needs any more, or set up a second gateway. The device keeps its readings.',
   ],
   'queue-full': [
-    'The queue on the gateway’s disk has reached its bound.',
-    'Keep the readings and send them later. Bring the node of the gateway back, so that the queue empties.',
+    'The gateway’s queue is full.',
+    'Keep the readings and send them later. Restore the gateway’s connection to its node, so that the queue empties.',
   ],
   'queue-failed': [
-    'The disk of the gateway did not take a write, so nothing was accepted.',
+    'The gateway could not write to its disk, so nothing was accepted.',
     'Check free space and permissions; the device sends again by itself.',
   ],
   'already-running': ['Another process uses the directory of this gateway.', 'Stop it first.'],
@@ -64,15 +64,15 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
     'Run "phr gateway enrol" with a patient’s code.',
   ],
   'already-enrolled': [
-    'The directory holds an enrolment of this name already, and its keys are never overwritten.',
-    'Use it, or choose another name (--enrolment) or directory. One that was withdrawn is there until all is sent.',
+    'An enrolment with this name already exists, and its keys are never overwritten.',
+    'Use it, or choose another name (--enrolment) or directory. A withdrawn enrolment remains until all its readings are sent.',
   ],
   'other-network': [
-    'The node shows another genesis than the patient’s code names.',
-    'Make sure that the code is for this network. Do not go on with this node.',
+    'The node’s genesis differs from the one in the patient’s code.',
+    'Make sure that the code is for this network. Do not use this node.',
   ],
   'disk-damaged': [
-    'What lies on the gateway’s disk does not open: another key, or a damaged file.',
+    'The gateway’s files cannot be decrypted: the key is wrong, or a file is damaged.',
     'Restore the directory from a backup, or enrol the gateway again; what was sent is safe.',
   ],
   'transport-insecure': [

@@ -32,21 +32,26 @@ interface ErrorGroup {
 }
 
 const NOTHING_SENT = 'Nothing was changed.';
-const ON_DISK = 'Agreed blocks are on the other institutions’ disks as well.';
+const ON_DISK = 'The other institutions also hold every committed block.';
 
 /** Every package but the API. Where two share a code, "phr explain" says what the first of them means. */
 export const ERROR_GROUPS: readonly ErrorGroup[] = [
-  { name: 'Command line', about: 'Of "phr" itself.', safe: NOTHING_SENT, texts: CLI_ERROR_TEXTS },
+  {
+    name: 'Command line',
+    about: 'These errors come from the `phr` program itself.',
+    safe: NOTHING_SENT,
+    texts: CLI_ERROR_TEXTS,
+  },
   {
     name: 'Client',
-    about: '`ClientError`, on the person’s own device.',
+    about: 'The SDK throws these as a `ClientError`.',
     safe: NOTHING_SENT,
     texts: CLIENT_ERROR_TEXTS,
   },
   {
     name: 'Ledger',
-    about: 'Why the ledger refuses a transaction: the fact `refusal` of `refused-by-ledger`.',
-    safe: 'The transaction has no effect. Everything agreed before stays.',
+    about: 'These codes appear in `facts.refusal` of a `refused-by-ledger` error.',
+    safe: 'The transaction has no effect, and earlier ones are not affected.',
     texts: LEDGER_REFUSAL_TEXTS,
   },
   {
@@ -57,22 +62,22 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   },
   {
     name: 'Identity',
-    about: 'Why an institution did not answer about an identity: `refusals` of `POST /identity/evaluations`.',
+    about: 'These codes appear in the `refusals` of `POST /identity/evaluations`.',
     safe: NOTHING_SENT,
     texts: IDENTITY_ERROR_TEXTS,
   },
   {
     name: 'Proxy',
     about:
-      'Why an institution does not help to open a shared record: `refusals` of `POST /conversions`, `POST /releases` and `POST /key-answers`.',
-    safe: 'The record stays encrypted, and what was agreed stays agreed.',
+      'A node that will not help to open a record gives one of these codes in the `refusals` of `POST /conversions`, `POST /releases` and `POST /key-answers`.',
+    safe: 'The record stays encrypted, and the ledger is not affected.',
     texts: PROXY_ERROR_TEXTS,
   },
   { name: 'Network', about: 'Between nodes.', safe: NOTHING_SENT, texts: NETWORK_ERROR_TEXTS },
   { name: 'Storage', about: 'On the disk of a node.', safe: ON_DISK, texts: STORAGE_ERROR_TEXTS },
   {
     name: 'Node',
-    about: 'Why a node does not start, or stops by itself: the last line of "phr start", with exit code 1.',
+    about: 'When a node cannot start or has to stop, `phr start` prints one of these codes and exits with 1.',
     safe: ON_DISK,
     texts: NODE_ERROR_TEXTS,
   },
@@ -85,14 +90,14 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   { name: 'Operating system', about: 'Codes of Node.js.', safe: ON_DISK, texts: SYSTEM_ERROR_TEXTS },
   {
     name: 'Gateway',
-    about: 'What "phr gateway" answers a device, or fails with.',
-    safe: 'What the gateway has accepted is on its disk, encrypted, and goes out once.',
+    about: '`phr gateway` returns these codes to devices, or fails with them.',
+    safe: 'Accepted readings are on the gateway’s disk, encrypted, and are sent exactly once.',
     texts: GATEWAY_ERROR_TEXTS,
   },
   {
     name: 'Records',
-    about: 'Why an import ends. What it leaves out, it reports line by line.',
-    safe: 'What was uploaded before stays; the file was not changed.',
+    about: 'These errors end an import. Skipped entries are reported separately, by line.',
+    safe: 'Records that were already uploaded are kept, and the file is unchanged.',
     texts: RECORDS_ERROR_TEXTS,
   },
   { name: 'Cryptography', about: 'Keys and encrypted bytes.', safe: NOTHING_SENT, texts: CRYPTO_ERROR_TEXTS },

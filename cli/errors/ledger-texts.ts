@@ -4,30 +4,30 @@ import type { ErrorHelp } from './error-help.ts';
 /** Refusals of the ledger: the transaction has no effect. */
 export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   malformed: [
-    'The transaction does not have the shape of its kind.',
-    'Program and network may be of different versions: update.',
+    'The transaction is not valid for its kind.',
+    'The program may be older than the network. Update it.',
   ],
   'other-chain': ['The transaction was signed for another network.', 'Use the genesis file of this network.'],
-  expired: ['The transaction’s last height has passed.', 'Sign it again.'],
+  expired: ['The transaction has expired.', 'Sign it again.'],
   'expiry-too-far': [
     'The transaction would stay valid for too long.',
     'Sign it with a nearer expiry height.',
   ],
   'sender-unknown': ['The signer is not registered.', 'Register first.'],
-  'already-registered': ['These keys are registered already.', 'Sign in with them.'],
+  'already-registered': ['These keys are already registered.', 'Sign in with them.'],
   'nonce-used': [
-    'The sender’s transaction of this number was agreed already.',
-    'Look whether it had its effect; sign the next number.',
+    'A transaction with this sender and nonce is already committed.',
+    'Check whether it took effect. If not, sign it with the next nonce.',
   ],
   'nonce-ahead': ['An earlier transaction of the sender is missing.', 'Send the earlier one first.'],
   'signature-invalid': ['The signature is not the sender’s.', 'Sign with the keys of the account.'],
   'sender-not-keys': ['The sender’s id is not the hash of the keys.', 'Register with the id of the keys.'],
-  'keys-invalid': ['The keys cannot be used, or the proof of possession is false.', 'Make new keys.'],
+  'keys-invalid': ['The keys or their proof of possession are invalid.', 'Make new keys.'],
   'sender-not-active': [
     'The signer is not active: pending, refused, suspended or revoked.',
     'Ask the administrator of the institution.',
   ],
-  'role-not-allowed': ['The signer’s role may not do this.', 'Ask somebody whose role it is.'],
+  'role-not-allowed': ['The signer’s role may not do this.', 'Ask somebody who has the required role.'],
   'institution-unknown': ['No institution has this id.', 'Take the id from "phr member list".'],
   'person-unknown': ['Nobody is registered with this id.', 'Check the id.'],
   'other-institution': [
@@ -35,12 +35,12 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'Ask that institution’s administrator.',
   ],
   'own-case': [
-    'Nobody decides about themselves, or reviews an emergency of their own institution.',
+    'You cannot decide about your own account, or review your own institution’s emergency.',
     'Ask another administrator, or another institution.',
   ],
   'wrong-status': [
-    'The person’s state does not allow this step.',
-    'Look at the person’s state; the step may be done already.',
+    'The account’s status does not allow this step.',
+    'Check the status; the step may already be done.',
   ],
   'already-decided-by-sender': [
     'The second decision must come from another administrator.',
@@ -55,8 +55,8 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The signer is neither the patient nor in charge of the patient.',
     'Ask the patient, or have the doctor assigned.',
   ],
-  'assignment-exists': ['The doctor is assigned already.', 'Nothing is needed.'],
-  'assignment-unknown': ['No such assignment is open.', 'The administrator creates it first.'],
+  'assignment-exists': ['The doctor is already assigned.', 'No action is needed.'],
+  'assignment-unknown': ['No such assignment is open.', 'Ask an administrator to assign the doctor first.'],
   'too-many-custodians': [
     'The patient already has the maximum number of doctors in charge.',
     'End another assignment first.',
@@ -76,43 +76,37 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'receipts-too-few': [
     'Too few institutions confirmed that they hold the records.',
-    'Ask for the receipts again when more are in reach.',
+    'Request the receipts again when more nodes are reachable.',
   ],
   'record-exists': [
-    'This writer has anchored a record of this nonce.',
-    'Nothing is needed, or draw a new nonce.',
+    'This writer has already stored a record with this nonce.',
+    'If this is a different record, use a new nonce.',
   ],
   'record-unknown': [
     'No record has this id. A device may have replaced it.',
     'Check the id, or search again.',
   ],
-  'previous-amended': ['The record was amended already.', 'Amend its newest version.'],
+  'previous-amended': ['The record has already been amended.', 'Amend its newest version.'],
   'sequence-wrong': [
     'Another record of this writer came first.',
     'Read the writer’s lane again and sign the next number.',
   ],
-  'tag-taken': ['A search tag of this writer is in use already.', 'Read the writer’s counters again.'],
+  'tag-taken': ['This writer has already used one of the search tags.', 'Read the writer’s counters again.'],
   'provisional-wrong': [
-    'The anchor does not replace exactly what is provisional, or has too much of it.',
+    'The anchor does not replace exactly the provisional records, or adds too many of them.',
     'Read the writer’s lane again.',
   ],
   'too-many-writers': [
     'The patient already has the maximum number of writers.',
     'Upload through a known device.',
   ],
-  'request-open': ['The same request is open already.', 'Wait for the answer.'],
-  'request-unknown': ['No such request is open.', 'It may be answered already.'],
-  'delegate-not-allowed': [
-    'The person may not be given access.',
-    'Only an active doctor or researcher may be.',
-  ],
-  'grant-exists': ['This grant exists already.', 'Nothing is needed.'],
+  'request-open': ['The same request is already open.', 'Wait for the answer.'],
+  'request-unknown': ['No such request is open.', 'Check whether it has already been answered.'],
+  'delegate-not-allowed': ['The person may not be given access.', 'Choose an active doctor or researcher.'],
+  'grant-exists': ['This grant already exists.', 'No action is needed.'],
   'grant-unknown': ['No grant has this id.', 'Check the id.'],
-  'grant-revoked': [
-    'The grant was revoked.',
-    'Ask for a new one. What was opened before stays in the list of accesses.',
-  ],
-  'grant-expired': ['The grant’s time is over.', 'Ask for a new one.'],
+  'grant-revoked': ['The grant was revoked.', 'Ask for a new one. Earlier accesses remain in the audit log.'],
+  'grant-expired': ['The grant has expired.', 'Ask for a new one.'],
   'too-many-grants': [
     'The patient has 64 running shares, or this share has been extended as often as it can be.',
     'End a share that is no longer needed, and share again.',
@@ -127,13 +121,16 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'shares-wrong': ['The grant does not give every institution its share.', 'Make the grant again.'],
   'expiry-wrong': [
-    'The expiry of the grant or application is past or too far away.',
-    'Choose another date; an applicant signs again.',
+    'The grant or application has expired, or its expiry is too far ahead.',
+    'Choose another date. An applicant must sign a new application.',
   ],
   'rekey-unknown': ['The grant has no key of this number.', 'Take the number from the grant’s terms.'],
-  'record-erased': ['The record was erased by the patient.', 'Nothing brings it back. Ask the patient.'],
+  'record-erased': [
+    'The record was erased by the patient.',
+    'An erased record cannot be restored. Ask the patient.',
+  ],
   'readers-changed': ['The teams or their keys changed while this was being prepared.', 'Try again.'],
-  'capsule-invalid': ['The proof that goes with a key box is false.', 'Update the program that sent it.'],
+  'capsule-invalid': ['The proof of a key box is invalid.', 'Update the program that sent it.'],
   'box-unknown': ['The requested key box does not exist.', 'Load the record again.'],
   'too-many-boxes': [
     'The present keys have been handed out too often.',
@@ -189,25 +186,22 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'This record is closed, because the patient has died or has another record.',
     'Ask the patient’s home team.',
   ],
-  'kit-serial-wrong': [
-    'The number of the writer kits is not one that exists.',
-    'Fetch the keyring again and repeat it.',
-  ],
+  'kit-serial-wrong': ['No writer kit has this serial number.', 'Fetch the keyring again and repeat it.'],
   'kit-superseded': [
     'The writer’s kits were replaced by newer ones.',
     'Fetch the keyring again, seal the records again and repeat it.',
   ],
   'identifier-taken': [
-    'The institution has a patient with this identity.',
+    'The institution already has a patient with this identity.',
     'Look for the first registration: the same person may have registered twice.',
   ],
   'identifier-not-allowed': ['Only patients are approved with an identity hash.', 'Approve without it.'],
   'identity-key-exists': [
-    'The institution has published its key for identities.',
-    'Use that one; it is for good.',
+    'The institution has already published its identity key.',
+    'Use the published key, which cannot be replaced.',
   ],
   'identity-key-invalid': [
-    'The key is not signed by the institution’s node, or is no key.',
+    'The key is invalid, or is not signed by the institution’s node.',
     'Take it from the node again.',
   ],
   'keys-used': ['These keys were in use before.', 'Make new keys.'],
@@ -228,59 +222,62 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'window-open': [
     'The waiting period for objections is not over.',
-    'Finish it when the time in finishFromMs has come.',
+    'Try again after the time in finishFromMs.',
   ],
   'too-many-covers': ['The maximum number of doctors already cover for the patient.', 'End a cover first.'],
-  'cover-unknown': ['This doctor does not cover for the patient now.', 'Nothing is needed: it may be over.'],
+  'cover-unknown': [
+    'This doctor does not cover for the patient now.',
+    'No action is needed; the cover may have ended.',
+  ],
   'guardian-not-allowed': [
     'This person cannot be the guardian.',
     'Name another person who is registered as a patient.',
   ],
-  'guardianship-exists': ['The guardianship is proposed or active already.', 'Confirm it, or end it first.'],
+  'guardianship-exists': ['The guardianship is already proposed or active.', 'Confirm it, or end it first.'],
   'guardianship-unknown': [
     'There is no such guardianship.',
-    'Let an administrator of the patient’s institution propose it.',
+    'Ask an administrator of the patient’s institution to propose it.',
   ],
   'too-many-guardians': [
     'The patient has reached the maximum number of guardians.',
     'Name one of the former guardians.',
   ],
-  'sharing-exists': ['This deposit for emergencies was made already.', 'Make it again with a fresh nonce.'],
+  'sharing-exists': ['This emergency deposit already exists.', 'Make it again with a fresh nonce.'],
   'sharing-off': [
-    'The patient has no deposit for emergencies.',
+    'The patient has not turned on emergency access.',
     'Ask the patient, or a guardian or doctor in charge, for access.',
   ],
   'emergency-open': [
-    'An emergency for this patient is waiting or running. It keeps its doctor from asking again, and the deposit from being renewed.',
+    'An emergency for this patient is pending or active. Until it ends, its doctor cannot ask again and the deposit cannot be renewed.',
     'Use it, or end it first.',
   ],
   'emergency-unknown': ['No emergency has this id.', 'Check the id.'],
-  'emergency-expired': ['It was not countersigned within an hour.', 'Ask again.'],
+  'emergency-expired': ['The request was not approved within an hour.', 'Ask again.'],
   'move-unknown': [
     'The person has not asked to move here.',
     'Ask the patient to request the move ("phr move ask"), or check which institution they asked.',
   ],
-  'too-many-reviews': ['The maximum number of reviews has been reached.', 'Nothing is needed.'],
+  'too-many-reviews': ['The maximum number of reviews has been reached.', 'No action is needed.'],
   'evidence-invalid': [
     'This does not show that a node broke the rules.',
     'Keep it and show it to the node’s institution.',
   ],
-  'evidence-known': ['This fault is recorded already.', 'Nothing is needed.'],
+  'evidence-known': ['This fault is already recorded.', 'No action is needed.'],
   'institution-not-member': [
-    'The institution does not belong to the consortium at this height: it left, or has not begun.',
+    'The institution is not a member: it has left, or has not joined yet.',
     'Run "phr member list". Patients of an institution that left keep their access; its staff do not.',
   ],
   'institution-known': [
-    'An institution with these keys belongs, or belonged.',
-    'Whoever comes back makes new keys with "phr init".',
+    'A current or former member has these keys.',
+    'To rejoin, create new keys with "phr init".',
   ],
   'admission-invalid': [
     'The application is not signed by its own validator key for this network.',
-    'The applicant makes it again with "phr member apply" and this network’s genesis.',
+    'Ask the applicant to run "phr member apply" again with this network’s genesis.',
   ],
   'height-wrong': [
-    'The change is stated for a height that has passed, or is too far ahead.',
-    'State a height a little above the present one.',
+    'The height of the change has passed, or is too far ahead.',
+    'Choose a height slightly above the current one.',
   ],
   'proposal-open': [
     'Your institution already has such a proposal open, or too many.',
@@ -296,21 +293,21 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     '"phr member list" shows whose votes are missing.',
   ],
   'change-scheduled': [
-    'Another change is settled and not yet in force: one at a time.',
+    'Another change has been approved but is not yet in force.',
     'Vote again when it is in force.',
   ],
   'too-few-members': [
-    'The consortium would fall below four institutions, and tolerate no fault.',
+    'The network would have fewer than four institutions, and could tolerate no fault.',
     'Admit another institution first.',
   ],
-  'too-many-members': ['The consortium has as many institutions as it can have.', 'One must leave first.'],
+  'too-many-members': ['The network has the maximum number of institutions.', 'One must leave first.'],
   'reshare-not-due': [
     'The holders of this grant or deposit are the present members already, or the deal is for another epoch.',
-    'Nothing to do: nodes look again by themselves.',
+    'No action is needed; the nodes retry automatically.',
   ],
   'reshare-unknown': [
-    'No such deals wait for this grant or deposit, or not in this order.',
-    'Nothing to do: nodes look again by themselves.',
+    'No such deals are pending for this grant or deposit, or their order is wrong.',
+    'No action is needed; the nodes retry automatically.',
   ],
   'not-a-holder': [
     'The node holds no share of this grant, so it has nothing to share again.',
@@ -325,8 +322,8 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'Start the nodes that "phr status" names and try again, or remove the member whose node is down first.',
   ],
   'shares-waiting': [
-    'Shares of people’s grants and deposits still move to the present members: whoever leaves now would take some along.',
-    'Vote again in some minutes. The facts say how many nodes are through, and how many have to be.',
+    'Grants and deposits are still being re-shared, and some would be lost if a member left now.',
+    'Vote again in a few minutes. The facts say how many nodes have finished and how many must.',
   ],
   'rules-not-in-force': [
     'The network has not voted yet for the rules that this transaction needs.',
@@ -341,12 +338,12 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'Nothing to do: "phr member list" shows which one.',
   ],
   'rules-not-ready': [
-    'The nodes of some members have not said that they know these rules; the fact institutions names them.',
-    'Ask them to install the newest release and to start their nodes, then propose it again. Who is gone for good is removed first.',
+    'Some nodes have not reported that they support these rules; `institutions` lists them.',
+    'Ask them to install the newest release and to start their nodes, then propose it again. First remove any member that is gone for good.',
   ],
   'rules-unknown': [
-    'The members went on to newer rules than this program knows. What is on its disk is whole and stays as it is.',
-    'Install the newest release and start again: it goes on where it stopped.',
+    'The network has adopted newer rules than this program knows. Its data is intact.',
+    'Install the newest release and start it. It resumes where it stopped.',
   ],
 };
 
@@ -362,7 +359,7 @@ export const LEDGER_ERROR_TEXTS: Readonly<Record<LedgerErrorCode, ErrorHelp>> = 
   ],
   'state-malformed': ['A row of the ledger’s state is damaged.', 'Stop the node and run "phr check".'],
   'proof-invalid': [
-    'The answer does not follow from a state that a quorum certified.',
+    'The response does not match any state that a quorum certified.',
     'Do not trust this answer. Ask another node, and tell the operator of this one.',
   ],
   'head-invalid': [

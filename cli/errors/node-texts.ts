@@ -7,35 +7,35 @@ export const NODE_ERROR_TEXTS: Readonly<
   Record<StartRefusedCode | Exclude<ConsensusErrorCode, 'malformed' | 'too-large'>, ErrorHelp>
 > = {
   'not-a-member': [
-    'The genesis names no institution with this node key, and the configuration names no peers to join by.',
-    'Put the key of this institution where nodeKeyFile says. To join a running network, give peers as docs/GENESIS.md says.',
+    'This node key is not in the genesis, and the configuration lists no peers to join through.',
+    'Point nodeKeyFile to this institution’s key. To join a running network, set peers as described in docs/GENESIS.md.',
   ],
   'key-of-another': [
-    'The node key is that of another institution than the configuration names.',
-    'Put the right key where nodeKeyFile says. Two nodes must never run with one key: they would sign against each other.',
+    'The node key belongs to a different institution from the one in the configuration.',
+    'Point nodeKeyFile to the right key. Never run two nodes with one key: they would sign conflicting votes.',
   ],
   'store-head-missing': [
     'The ledger on this disk has a head without a certificate.',
-    'Move the ledger directory aside, keep the journal, and start: the chain is fetched from the others.',
+    'Move the ledger directory aside, keep the journal, and start the node. It fetches the chain from the others.',
   ],
   'store-of-another-chain': [
     'The ledger on this disk belongs to another network.',
     'Correct dataDir or genesisFile. A new network needs an empty data directory.',
   ],
   'store-state-damaged': [
-    'The state on this disk is not the one that its newest block names.',
-    'Check the disk. Move the ledger directory aside, keep the journal, and start: the chain is fetched from the others.',
+    'The state on this disk does not match its newest block.',
+    'Check the disk. Move the ledger directory aside, keep the journal, and start the node. It fetches the chain from the others.',
   ],
   'store-head-uncertified': [
     'The newest block on this disk has no valid certificate of this network.',
     'Check the disk and who wrote to it. Move the ledger directory aside, keep the journal, and start.',
   ],
   'certified-block-does-not-apply': [
-    'A block that the others agreed on does not apply here.',
+    'This node cannot apply a block that the others committed.',
     'Compare the version with the other institutions ("phr member list" shows their releases), and install theirs.',
   ],
   'version-unknown': [
-    'The ledger has a later format than this program knows. What is on its disk is whole.',
+    'The ledger has a newer format than this program knows. Its data is intact.',
     'Install the newest release.',
   ],
   'branch-abandoned': [
@@ -43,7 +43,7 @@ export const NODE_ERROR_TEXTS: Readonly<
     'Keep a copy of the data directory: it holds the only trace of the abandoned blocks. Then move its `ledger` and `journal` folders aside and start the node, which fetches the chain from the others.',
   ],
   'state-diverged': [
-    'A block that the others agreed on gives another state here, so the node stopped signing.',
+    'A committed block produced a different state on this node, so the node stopped signing.',
     'Compare the version with the other institutions ("phr member list" shows their releases), and install theirs.',
   ],
   'journal-foreign': [
@@ -56,7 +56,7 @@ export const NODE_ERROR_TEXTS: Readonly<
 /** What the operating system says, by the codes of Node.js. */
 export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   EADDRINUSE: [
-    'Another program listens on the port already, perhaps this node itself.',
+    'The port is already in use, perhaps by this node.',
     'Stop it, or change listen or api.port in the configuration.',
   ],
   EADDRNOTAVAIL: [
@@ -64,18 +64,24 @@ export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
     'Correct listen or api.host. A public address behind a router belongs to --announce, not to listen.',
   ],
   EACCES: [
-    'The operating system denies it to this user.',
-    'Start the node as the user that owns its files. Ports below 1024 need a right of their own.',
+    'The operating system denied this user access.',
+    'Start the node as the user that owns its files. Ports below 1024 need the CAP_NET_BIND_SERVICE capability.',
   ],
-  EPERM: ['The operating system denies it.', 'Start the node as the user that owns its files.'],
-  EROFS: ['The disk is mounted read-only.', 'Look into the system log why, and mount it writable.'],
+  EPERM: [
+    'The operating system did not permit the operation.',
+    'Start the node as the user that owns its files.',
+  ],
+  EROFS: [
+    'The disk is mounted read-only.',
+    'Find the cause in the system log, then remount the disk as writable.',
+  ],
   ENOSPC: [
     'The disk is full.',
     'Free space; delete nothing in the data directory. Then start the node again.',
   ],
   EDQUOT: ['The quota of the disk is used up.', 'Raise it; delete nothing in the data directory.'],
-  EIO: ['The disk failed.', 'Look into the system log. Do not start the node from this disk again.'],
-  EEXIST: ['A file lies where a directory belongs.', 'Correct dataDir, or move the file away.'],
-  ENOTDIR: ['A file lies where a directory belongs.', 'Correct dataDir, or move the file away.'],
-  EMFILE: ['The process may open no more files.', 'Raise its limit (ulimit -n), and start the node again.'],
+  EIO: ['The disk failed.', 'Check the system log. Do not start the node from this disk again.'],
+  EEXIST: ['A file exists where a directory is expected.', 'Correct dataDir, or move the file away.'],
+  ENOTDIR: ['A file exists where a directory is expected.', 'Correct dataDir, or move the file away.'],
+  EMFILE: ['The process has too many open files.', 'Raise its limit (ulimit -n), and start the node again.'],
 };

@@ -41,7 +41,7 @@ export function openApiDocument(version: string): object {
       title: 'PHR Mesh node',
       version,
       description:
-        'A node keeps sealed records and a ledger. It never holds a key of a person; whatever a client must trust carries a proof that the client checks.',
+        'A node stores encrypted records and a ledger, and never holds a person’s keys. Data that a client must trust comes with a proof for the client to verify.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: API_PREFIX }],
@@ -60,7 +60,7 @@ export function openApiDocument(version: string): object {
           type: 'apiKey',
           in: 'cookie',
           name: SESSION_COOKIE,
-          description: 'The same, for browsers.',
+          description: 'The session cookie of the node’s own pages.',
         },
       },
     },

@@ -52,47 +52,45 @@ const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
   unauthorized: {
     status: 401,
     message: 'You are not signed in, or your session has ended.',
-    safe: 'Your keys and records are where they were. Sessions end after 15 minutes without use and after 12 hours.',
+    safe: 'Your keys and records are not affected. Sessions end after 15 minutes without use and after 12 hours.',
     action: 'Sign in again and repeat the request.',
   },
   forbidden: {
     status: 403,
-    message: 'This account may not do this.',
+    message: 'This account does not have permission to do this.',
     safe: UNCHANGED,
     action:
       'If the facts name a state of the account (pending, refused, suspended, revoked), ask the administrator of your institution. A transaction must be sent from the session of the account that signed it.',
   },
   'not-found': {
     status: 404,
-    message: 'There is nothing here.',
-    safe: 'Nothing was lost by asking.',
-    action:
-      'Check the address. A block that is newer than this node’s height will be here when the node has it.',
+    message: 'The requested item was not found.',
+    safe: UNCHANGED,
+    action: 'Check the address. If you asked for a recent block, wait until this node has caught up.',
   },
   'rate-limited': {
     status: 429,
     message: 'Too many requests in a short time.',
-    safe: `${UNCHANGED} The limit of a stranger never counts against a signed-in account.`,
-    action: 'Wait for the seconds that the Retry-After header names, then repeat the request.',
+    safe: `${UNCHANGED} Anonymous requests do not count towards a signed-in account’s limit.`,
+    action: 'Wait as long as the Retry-After header says, then try again.',
   },
   'refused-by-ledger': {
     status: 422,
-    message: 'The rules of the ledger refuse this transaction.',
+    message: 'The ledger rejected this transaction.',
     safe: 'The transaction has no effect, now or later, unless it is signed and sent again.',
     action: 'The fact `refusal` names the rule; docs/ERRORS.md explains each rule.',
   },
   'no-quorum': {
     status: 503,
-    message: 'Too few institutions are in reach to agree on anything new.',
+    message: 'Too few institutions are reachable to commit changes.',
     safe: 'What this node already has can still be read.',
-    action:
-      'Wait until one more institution is back, then repeat the request. The page of the node shows who is missing.',
+    action: 'Try again when more institutions are back. The network status page shows which are missing.',
   },
   'not-committed-in-time': {
     status: 504,
-    message: 'The institutions did not agree on the transaction within the time of this request.',
-    safe: 'It may still be agreed until it expires. It can never take effect twice.',
-    action: 'Look whether it has taken effect before you send it again.',
+    message: 'The transaction was not committed before the request timed out.',
+    safe: 'It may still be committed until it expires. It can never take effect twice.',
+    action: 'Check whether it has taken effect before you send it again.',
   },
   'mempool-full': {
     status: 503,
@@ -102,55 +100,54 @@ const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
   },
   'storage-full': {
     status: 507,
-    message: 'The disk of this node is nearly full: it takes no uploads now.',
-    safe: 'What was stored so far is safe, here and at other institutions. The ledger and reading go on.',
-    action: 'Tell the operator of the node. The upload goes on where it stopped when there is room again.',
+    message: 'This node’s disk is nearly full, so it is not accepting uploads.',
+    safe: 'Stored records are safe, here and at other institutions. You can still read them, and the ledger keeps running.',
+    action: 'Tell the node’s operator. The upload can resume where it stopped once there is space.',
   },
   'quota-reached': {
     status: 507,
     message: 'You have reached the limit for unfinished uploads (512 MiB).',
     safe: 'Your saved records are not affected.',
-    action:
-      'Finish the uploads that were begun. What nobody finishes is deleted after a day, and then there is room again.',
+    action: 'Finish your pending uploads, or wait a day until they are deleted.',
   },
   'not-enough-holders': {
     status: 503,
     message: 'Too few institutions confirm that they hold the record.',
-    safe: 'What was uploaded is kept on this node. The record is not announced, so nobody can miss it.',
-    action: 'Ask for the receipts again when more institutions are in reach. Keep the original until then.',
+    safe: 'The upload is kept on this node, but is not yet part of the patient’s record.',
+    action: 'Ask for the receipts again when more institutions are reachable. Keep the original until then.',
   },
   'block-unavailable': {
     status: 503,
-    message: 'No institution in reach has this part of the record just now.',
-    safe: 'What was not erased is on the institutions that signed for it.',
-    action: 'Try again when more institutions are in reach.',
+    message: 'No reachable institution has this part of the record.',
+    safe: 'Unless it was erased, the record is held by the institutions that signed receipts for it.',
+    action: 'Try again when more institutions are reachable.',
   },
   'not-enough-proxies': {
     status: 503,
-    message: 'Too few institutions take part in opening the shared record.',
+    message: 'Too few institutions are available to open the shared record.',
     safe: 'The record stays sealed. The request is in the ledger, where the patient sees it.',
     action: 'The facts and the refusals say which institutions are missing. Try again when they are back.',
   },
   unavailable: {
     status: 503,
-    message: 'This node cannot answer this now.',
+    message: 'This node is temporarily unable to handle the request.',
     safe: UNCHANGED,
     action: 'Try again in a few seconds, or use another node of your institution.',
   },
   internal: {
     status: 500,
-    message: 'This node made a mistake while it answered.',
+    message: 'The node had an internal error.',
     safe: 'Records are sealed before they reach a node, and the ledger takes only complete transactions.',
     action:
-      'Look whether your last step has taken effect, then repeat it. Tell the operator the time of the error.',
+      'Check whether your last step took effect before you try again. Tell the operator when the error occurred.',
   },
 };
 
 const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
   'host-refused': {
     status: 421,
-    message: 'This node does not answer under this host name.',
-    safe: 'A foreign page that points its name at this node gets nothing from it.',
+    message: 'This node does not serve this host name.',
+    safe: 'Another site that points its name at this node gets no data from it.',
     action:
       'Use the address of your institution’s pages. If that is the one you used, its operator has to set api.publicOrigin.',
   },
@@ -176,15 +173,15 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
   },
   'sessions-full': {
     status: 503,
-    message: 'No further session can be opened on this node just now.',
-    safe: 'Sessions that are open go on.',
+    message: 'This node has reached its limit of sessions.',
+    safe: 'Existing sessions are not affected.',
     action: 'Wait a minute and sign in again.',
   },
   'streams-full': {
     status: 503,
     message: 'Too many live views are open on this node.',
-    safe: 'Views that are open go on, and every other address answers as before.',
-    action: 'Close a live view, or ask /api/v1/status now and then.',
+    safe: 'Open views and other requests are not affected.',
+    action: 'Close a live view, or poll /api/v1/status instead.',
   },
   'provider-required': {
     status: 403,
@@ -223,7 +220,7 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
   'wrap-refused': {
     status: 409,
     message: 'This sign-in method could not be saved.',
-    safe: 'Every way to sign in that you have stays as it is.',
+    safe: 'Your existing sign-in methods are unchanged.',
     action:
       'If the facts say `taken`, choose another account name or passphrase. If they say `full`, remove a passkey that you no longer use.',
   },

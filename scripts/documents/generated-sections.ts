@@ -11,7 +11,7 @@ const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => 
   'docs/ASVS.md': { requirements: asvsTables },
   'docs/CLI.md': { commands: commandReference },
   'docs/ERRORS.md': { codes: errorTables },
-  'docs/INSTALL.md': { configuration: settingTable },
+  'docs/CONFIGURATION.md': { configuration: settingTable },
   'docs/OPERATING.md': { sessions: sessionTable, sizes: sizeTable },
 };
 export const GENERATED_DOCUMENTS = Object.keys(GENERATED_SECTIONS);

@@ -361,7 +361,7 @@ describe('phr import and phr export', () => {
       code: 4,
       out: '',
       err: expect.stringMatching(
-        /unreachable \(node http:\/\/127\.0\.0\.1:1, .*Check whether it runs/s,
+        /unreachable \(node http:\/\/127\.0\.0\.1:1, .*Check its address, and that it is running/s,
       ) as string,
     });
     expect(await importing('other')).toEqual({

@@ -73,7 +73,7 @@ describe('phr setup', () => {
       `${TLS}${key}.key`,
     ];
     const wrong = await phr([...FLAGS, ...words, ...pair('expired')], { cwd });
-    expect(wrong).toMatchObject({ code: 1, err: expect.stringContaining('not the one of the certificate') });
+    expect(wrong).toMatchObject({ code: 1, err: expect.stringContaining('does not match the certificate') });
     rmSync(join(cwd, 'node'), { recursive: true });
     const { code, out } = await phr([...FLAGS, ...words, ...pair('sound')], { cwd });
     expect(code).toBe(0);
