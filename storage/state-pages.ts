@@ -20,6 +20,14 @@ const SLOTS_MAX = 4096;
 const SCRATCH_BYTES = 16 * SLOT_BYTES;
 /** Of the page that lists free ones, and of heads: see `read`. */
 const OWN_MARK = 0x50485253;
+/**
+ * Page numbers that the free list names directly. It is rewritten with every save, and serving a large snapshot holds back
+ * millions of pages. Further numbers go into bundles: pages of one slot that list them, and are themselves listed negated.
+ */
+const LISTED_MAX = 65_536;
+const BUNDLE_NUMBERS_MAX = (SLOT_BYTES - FRAME_BYTES) / 8 - 1;
+/** The slot count of a negated number, under which free bundles are kept. */
+const BUNDLES = -1;
 
 /** What was saved last: u32 format | four doubles | name. */
 interface Head {
@@ -36,6 +44,7 @@ interface StatePagesOptions {
   readonly onDamage?: DamageListener | undefined;
   /** For checks: damage is thrown, and the file is left as it is. */
   readonly isReadOnly?: boolean;
+  readonly listedMax?: number;
 }
 
 export interface StateSave {
@@ -64,6 +73,8 @@ export class StatePages {
   #unsaved: StateSave[] = [];
   /** Free as soon as their readers are gone, the oldest first. */
   #waiting: StateSave[] = [];
+  /** Bundles whose pages were released. The saved head may still name them, so they become obsolete with the next save. */
+  #opened: number[] = [];
   /** Every page that is written goes through it. */
   #buffer = Buffer.alloc(4 * SLOT_BYTES);
   /** Where the next page is read to. */
@@ -122,6 +133,7 @@ export class StatePages {
   /** Writes a page and gives its number. After a crash it is free unless it was saved. @throws StorageError `write-failed` */
   add(page: Uint8Array, mark: number): number {
     this.#assertOpen();
+    this.#openBundles();
     const number = this.#take(slotsFor(page.length));
     try {
       this.#writeSlots(Math.floor(number / SLOTS_MAX), page, mark);
@@ -168,7 +180,7 @@ export class StatePages {
     this.#head = NOTHING;
     this.#slots = NOTHING.slots;
     this.#free.clear();
-    [this.#unsaved, this.#waiting] = [[], []];
+    [this.#unsaved, this.#waiting, this.#opened] = [[], [], []];
   }
 
   close(): void {
@@ -182,11 +194,10 @@ export class StatePages {
     while (this.#waiting[0] !== undefined && this.#waiting[0].reader?.deref() === undefined)
       this.#release(this.#waiting.shift()?.obsolete ?? []);
     const { free: list, turn } = this.#head;
-    const saved = { ...save, obsolete: list === 0 ? save.obsolete : [...save.obsolete, list] };
-    const numbers = [
-      ...this.#free.values(),
-      ...[...this.#waiting, ...this.#unsaved, saved].map(({ obsolete }) => obsolete),
-    ].flat();
+    const room = (this.#options.listedMax ?? LISTED_MAX) - this.#listed().length;
+    let obsolete = [...save.obsolete, ...this.#opened.splice(0), ...(list === 0 ? [] : [list])];
+    while (obsolete.length > Math.max(1, room)) obsolete = this.#bundle(obsolete);
+    const numbers = [...this.#listed(), ...obsolete];
     // The list may take a free page for itself.
     const free = this.#take(slotsFor(8 * (1 + numbers.length)));
     this.#writeSlots(
@@ -194,8 +205,30 @@ export class StatePages {
       encodeNumbers(numbers.filter((number) => number !== free)),
       OWN_MARK,
     );
-    this.#unsaved.push(saved);
+    this.#unsaved.push({ ...save, obsolete });
     return { turn: turn + 1, height: save.height, free, slots: this.#slots, name: save.name };
+  }
+
+  #listed(): number[] {
+    const held = [...this.#waiting, ...this.#unsaved].map(({ obsolete }) => obsolete);
+    return [...this.#free.values(), ...held, this.#opened].flat();
+  }
+
+  #bundle(numbers: readonly number[]): number[] {
+    const bundles: number[] = [];
+    for (let at = 0; at < numbers.length; at += BUNDLE_NUMBERS_MAX)
+      bundles.push(-this.add(encodeNumbers(numbers.slice(at, at + BUNDLE_NUMBERS_MAX)), OWN_MARK));
+    return bundles;
+  }
+
+  /** Opens free bundles until a page of the commonest size, one slot, is free. */
+  #openBundles(): void {
+    while ((this.#free.get(1)?.length ?? 0) === 0) {
+      const bundle = this.#free.get(BUNDLES)?.pop();
+      if (bundle === undefined) return;
+      this.#release(decodeNumbers(this.read(-bundle, OWN_MARK)));
+      this.#opened.push(-bundle);
+    }
   }
 
   #saved(head: Head): void {
