@@ -12,6 +12,8 @@ const MISSED_STEP_MS = 60_000;
 /** A member of an earlier release is asked for so many records at a time, and anew after this time. */
 const HEADERS_AT_ONCE = 2048;
 const ASKED_ANEW_MS = 10 * 60_000;
+/** How many records beyond this node's own are tracked for a member. It bounds the memory that a false summary can take. */
+const RECORDS_AHEAD_MAX = 2 ** 20;
 
 export interface InventoryPollerInit {
   readonly rows: Pick<LedgerStore, 'get' | 'writeSoon'>;
@@ -55,10 +57,13 @@ export class InventoryPoller {
   async follow(member: PeerInventory, expected: number, signal: AbortSignal): Promise<void> {
     const watched = this.#of(member.id);
     try {
-      const summary = decodeInventorySummary(await this.#init.ask(member.id, { kind: 'summary' }, signal));
+      const { through, marks } = decodeInventorySummary(
+        await this.#init.ask(member.id, { kind: 'summary' }, signal),
+      );
+      const summary = { through: Math.min(through, expected + RECORDS_AHEAD_MAX), marks };
       for (const section of member.changed(summary)) {
         const answer = await this.#init.ask(member.id, { kind: 'section', section }, signal);
-        member.takeSection(section, decodeInventorySection(answer));
+        member.takeSection(section, decodeInventorySection(answer), summary);
       }
       member.take(summary, expected, this.#init.now());
       watched.askedFromMs = undefined;

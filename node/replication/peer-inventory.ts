@@ -1,4 +1,5 @@
-import { maskBefore, RecordBitmap, SECTION_RECORDS } from './record-bitmap.ts';
+import { toHex } from '#crypto';
+import { maskBefore, RecordBitmap, sectionCount } from './record-bitmap.ts';
 import { SECTION_DIGEST_BYTES, type InventorySummary } from './repair-messages.ts';
 
 /** Proofs that are remembered, and how many of them may fail before nothing of a member counts. */
@@ -11,7 +12,8 @@ export class PeerInventory {
   readonly id: Uint8Array;
   readonly #held = new RecordBitmap();
   #through = 0;
-  #marks: Uint8Array = new Uint8Array(0);
+  /** The mark of each section when it was fetched, so that a poll that timed out continues where it stopped. */
+  #marks: string[] = [];
   #proofs: boolean[] = [];
   #isDoubted = false;
   /** Records that it says to hold and could not prove. */
@@ -41,21 +43,20 @@ export class PeerInventory {
   }
 
   /** Sections that differ from what is known here. */
-  changed({ marks, through }: InventorySummary): number[] {
-    return Array.from({ length: Math.ceil(through / SECTION_RECORDS) }, (_, i) => i).filter((i) => {
-      const [from, to] = [i * SECTION_DIGEST_BYTES, (i + 1) * SECTION_DIGEST_BYTES];
-      return Buffer.compare(marks.subarray(from, to), this.#marks.subarray(from, to)) !== 0;
-    });
+  changed(summary: InventorySummary): number[] {
+    const sections = Array.from({ length: sectionCount(summary.through) }, (_, i) => i);
+    return sections.filter((i) => markOf(summary, i) !== this.#marks[i]);
   }
 
   /** `expected`: how many records a member that is up to date has looked at. */
-  take({ marks, through }: InventorySummary, expected: number, nowMs: number): void {
-    this.#marks = marks;
+  take({ through }: InventorySummary, expected: number, nowMs: number): void {
+    this.#marks.splice(sectionCount(through));
     this.#through = through;
     this.#told(expected, nowMs);
   }
 
-  takeSection(index: number, bits: Uint8Array): void {
+  takeSection(index: number, bits: Uint8Array, summary: InventorySummary): void {
+    this.#marks[index] = markOf(summary, index);
     this.#held.replace(index, bits);
   }
 
@@ -77,7 +78,7 @@ export class PeerInventory {
   /** It went away, and may come back with another disk. */
   forget(): void {
     this.#through = 0;
-    this.#marks = new Uint8Array(0);
+    this.#marks = [];
   }
 
   /** It has signed for a record: this node saw the receipt. */
@@ -127,3 +128,6 @@ export class PeerInventory {
     return isGood ? this.holding(from) | ~maskBefore(this.#through, from) : 0;
   }
 }
+
+const markOf = ({ marks }: InventorySummary, section: number): string =>
+  toHex(marks.subarray(section * SECTION_DIGEST_BYTES, (section + 1) * SECTION_DIGEST_BYTES));

@@ -9,7 +9,7 @@ const EMPTY = new Uint8Array(SECTION_BYTES);
 
 /** A set of records by their numbers, one bit each: a million are 125 KB. */
 export class RecordBitmap {
-  readonly #sections: Uint8Array[] = [];
+  readonly #sections: (Uint8Array | undefined)[] = [];
   /** Of sections that have not changed since. */
   readonly #hashes = new Map<number, Uint8Array>();
 
@@ -61,8 +61,8 @@ export class RecordBitmap {
 
   #writable(index: number): Uint8Array {
     this.#hashes.delete(index);
-    while (this.#sections.length <= index) this.#sections.push(new Uint8Array(SECTION_BYTES));
-    return this.#sections[index] ?? EMPTY;
+    while (this.#sections.length <= index) this.#sections.push(undefined);
+    return (this.#sections[index] ??= new Uint8Array(SECTION_BYTES));
   }
 }
 

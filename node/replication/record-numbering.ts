@@ -107,7 +107,7 @@ export class RecordNumbering {
     if (height === undefined) return this.#replaced(id);
     let [low, high] = [0, this.#count];
     while (low < high) {
-      const middle = (low + high) >>> 1;
+      const middle = Math.floor((low + high) / 2);
       if (this.#heightOf(middle) < height) low = middle + 1;
       else high = middle;
     }

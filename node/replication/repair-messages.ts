@@ -14,8 +14,9 @@ import { SECTION_RECORDS } from './record-bitmap.ts';
 /** What nodes ask each other about the records that they hold. */
 export const REPAIR_PROTOCOL = '/phr/copies/1.0.0';
 const REPAIR_REQUEST_BYTES_MAX = 256;
-export const SECTIONS_MAX = 4096;
-const RECORDS_MAX = SECTIONS_MAX * SECTION_RECORDS;
+/** Record numbers have 32 bits. The summary of that many records takes 512 KiB. */
+const RECORDS_MAX = 2 ** 32;
+export const SECTIONS_MAX = RECORDS_MAX / SECTION_RECORDS;
 /** Bytes of the mark by which a section is known to be as it was. */
 export const SECTION_DIGEST_BYTES = 8;
 export const REPAIR_RESPONSE_BYTES_MAX = SECTIONS_MAX * SECTION_DIGEST_BYTES + 256;

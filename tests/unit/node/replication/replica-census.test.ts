@@ -35,8 +35,9 @@ test('counts words of records as one would count record by record', () => {
     fc.property(world, ({ held, gone, to, copies, members }) => {
       const others = members.map((one, i) => {
         const member = new PeerInventory(Uint8Array.of(1 + i), one.isRecent ? NOW_MS : 0);
-        member.takeSection(0, setOf(one.held).section(0));
-        member.take({ marks: new Uint8Array(8), through: one.through }, RECORDS + 1, NOW_MS);
+        const summary = { marks: new Uint8Array(8), through: one.through };
+        member.takeSection(0, setOf(one.held).section(0), summary);
+        member.take(summary, RECORDS + 1, NOW_MS);
         for (const number of one.refuted) member.proved(number, false);
         return member;
       });
