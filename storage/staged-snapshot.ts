@@ -25,12 +25,20 @@ export class StagedSnapshot {
     this.#transact = transact;
   }
 
-  /** The rows from a key on, up to another one if it is given. */
-  between(from: Uint8Array, to: Uint8Array | undefined): StateRow[] {
-    return this.#database
-      .prepare(`SELECT key, value FROM coming WHERE key >= ? ${to ? 'AND key < ?' : ''} ORDER BY key`)
-      .all(from, ...(to ? [to] : []))
-      .map(rowOf);
+  /** The rows from a key on, up to another one if it is given. Undefined if they exceed `bytesMax`. */
+  between(from: Uint8Array, to: Uint8Array | undefined, bytesMax: number): StateRow[] | undefined {
+    const select = this.#database.prepare(
+      `SELECT key, value FROM coming WHERE key >= ? ${to ? 'AND key < ?' : ''} ORDER BY key`,
+    );
+    const rows: StateRow[] = [];
+    let bytes = 0;
+    for (const found of select.iterate(from, ...(to ? [to] : []))) {
+      const row = rowOf(found);
+      bytes += row[0].length + (row[1]?.length ?? 0);
+      if (bytes > bytesMax) return undefined;
+      rows.push(row);
+    }
+    return rows;
   }
 
   /** Puts rows in the place of those that `between` gives. @throws StorageError `write-failed` */

@@ -97,7 +97,15 @@ export {
 } from './membership.ts';
 export { dueNetworkKeys, networkKeyThreshold, readKeyDealing, readNetworkKeys } from './network-key.ts';
 export { isUnlockable, unlockContextOf } from './unlocking.ts';
-export { outlineOf, piecesOf, type Outline, type Piece } from './map/outline.ts';
+export {
+  findPiece,
+  isInPiece,
+  piecesOf,
+  wholePiece,
+  type Outline,
+  type Piece,
+  type PieceContent,
+} from './map/outline.ts';
 export { verifyProof } from './map/proof.ts';
 export {
   commitmentsOf,

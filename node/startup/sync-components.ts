@@ -13,8 +13,8 @@ import {
   SNAPSHOT_PROTOCOL,
   SNAPSHOT_REQUEST_BYTES_MAX,
   SNAPSHOT_RESPONSE_BYTES_MAX,
-  SnapshotServer,
-} from '../sync/snapshot-server.ts';
+} from '../sync/snapshot-protocol.ts';
+import { SnapshotServer } from '../sync/snapshot-server.ts';
 import { SnapshotSync } from '../sync/snapshot-sync.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import type { RestartableDriver } from '../consensus/restartable-driver.ts';

@@ -5,7 +5,6 @@ import type { Clock } from '../runtime/clock.ts';
 import type { SnapshotOffer, SnapshotSync } from './snapshot-sync.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
-import { SNAPSHOT_PIECE_WEIGHT_MAX } from './snapshot-server.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 
 const WATCH_MS = 500;
@@ -14,8 +13,8 @@ const RETRY_MS = 10_000;
 const RETRY_MS_MAX = 3_600_000;
 /** Places among the missed blocks at which their size is looked at. */
 const SAMPLES = 3;
-/** Of the disk, for a piece: its rows and its pages. */
-const PIECE_DISK_BYTES = 3 * SNAPSHOT_PIECE_WEIGHT_MAX;
+/** Disk space for a state's rows and pages, as a multiple of its weight. */
+const DISK_BYTES_PER_WEIGHT = 4;
 
 /** What the two ways take on the reference machine (`tests/bench/ledger/snapshot-sync.ts`); it is their ratio that counts. */
 const COSTS = {
@@ -24,7 +23,7 @@ const COSTS = {
   blockByteMs: 0.001,
   /** No block is expected to take longer. */
   blockMsMax: 500,
-  pieceMs: 40,
+  stateByteMs: 0.0002,
   /** Fixed cost of a snapshot: consensus restarts, and listens before it signs. */
   installMs: 5_000,
   /** So few are taken one by one whatever they hold: a busy network leaves a node that far behind now and then. */
@@ -88,8 +87,8 @@ export class LagDetector {
     const { blocksMin, blockMsMax } = this.#costs;
     const behind = newest() - application.height;
     // A state hardly shrinks: so nobody has to outline his where even this node's own would take too long.
-    const ownPieces = (): number => (application.state.tree?.weight ?? 0) / SNAPSHOT_PIECE_WEIGHT_MAX;
-    if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownPieces()) || !application.knowsRules()) {
+    const ownWeight = (): number => application.state.tree?.weight ?? 0;
+    if (behind < blocksMin || behind * blockMsMax < this.#stateMs(ownWeight()) || !application.knowsRules()) {
       if (newest() > 0) this.#tidy();
       this.#retryMs = RETRY_MS;
       return WATCH_MS;
@@ -132,8 +131,8 @@ export class LagDetector {
           throw new ConsensusError('malformed', 'another parent');
         bytes += sample.bytes / SAMPLES;
       }
-      if (behind * (blockMs + bytes * blockByteMs) < this.#stateMs(offer.pieces.length)) return false;
-      await requireDisk(offer.pieces.length * PIECE_DISK_BYTES);
+      if (behind * (blockMs + bytes * blockByteMs) < this.#stateMs(offer.weight)) return false;
+      await requireDisk(offer.weight * DISK_BYTES_PER_WEIGHT);
       return true;
     } catch (error) {
       logger.warn({ peer: toHex(offer.by), code: errorCode(error) }, 'state-not-taken');
@@ -152,8 +151,8 @@ export class LagDetector {
     return { first, bytes: blocks.reduce((sum, one) => sum + one.block.length, 0) / blocks.length };
   }
 
-  #stateMs(pieces: number): number {
-    return this.#costs.installMs + pieces * this.#costs.pieceMs;
+  #stateMs(weight: number): number {
+    return this.#costs.installMs + weight * this.#costs.stateByteMs;
   }
 
   #tidy(): void {

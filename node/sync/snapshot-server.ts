@@ -1,15 +1,26 @@
 import { decode, encode } from '#crypto';
-import { asArray, asInteger } from '#consensus';
-import { outlineOf, type LedgerState, type Outline, type SetChange } from '#consensus/ledger';
+import { asArray, asHash, asInteger } from '#consensus';
+import {
+  findPiece,
+  wholePiece,
+  type LedgerState,
+  type Outline,
+  type PieceContent,
+  type SetChange,
+} from '#consensus/ledger';
 import { setChangesField } from '#node/api';
 import type { Clock } from '../runtime/clock.ts';
+import {
+  FLAT_PIECES_MAX,
+  OUTLINE_DEPTH_MAX,
+  PIECE_WEIGHT_MAX,
+  SNAPSHOT_REQUEST_BYTES_MAX,
+  transferMsMax,
+} from './snapshot-protocol.ts';
 
-export const SNAPSHOT_PROTOCOL = '/phr/state/1.0.0';
-export const SNAPSHOT_REQUEST_BYTES_MAX = 32;
-/** What a piece weighs at most, which is about its bytes: it is made and checked in some hundredths of a second. */
-export const SNAPSHOT_PIECE_WEIGHT_MAX = 256 * 1024;
-export const SNAPSHOT_PIECES_MAX = 200_000;
-export const SNAPSHOT_RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
+/** Ratio between the weights of pieces on successive levels. It leaves room for an uneven tree within `OUTLINE_DEPTH_MAX`. */
+const FANOUT = 256;
+const FLAT_DEPTH_MAX = Math.floor(Math.log2(FLAT_PIECES_MAX));
 /** A younger and smaller ledger is had from its blocks within seconds. */
 const HEIGHT_MIN = 4_096;
 const WEIGHT_MIN = 4 * 1024 * 1024;
@@ -23,8 +34,11 @@ const KEPT_MS = 60_000;
 interface ServedSnapshot {
   /** In memory, and with it its pages on the disk. */
   readonly state: LedgerState;
-  readonly rows: Outline['rows'];
-  readonly bytes: Uint8Array;
+  readonly whole: PieceContent;
+  /** Block, certificate and validator changes. */
+  readonly head: readonly unknown[];
+  /** The offer for older releases, built when one of them asks. */
+  flat?: { readonly bytes: Uint8Array; readonly pieces: readonly Exclude<Outline[number], number>[] };
   readonly atMs: number;
   askedAtMs: number;
 }
@@ -37,14 +51,15 @@ export interface SnapshotServerInit {
     changes(): readonly SetChange[];
   };
   readonly clock: Clock;
-  readonly limits?: {
-    readonly heightMin: number;
-    readonly weightMin: number;
-    readonly pieceWeightMax: number;
-  };
+  readonly limits?: Partial<typeof LIMITS>;
 }
 
-const LIMITS = { heightMin: HEIGHT_MIN, weightMin: WEIGHT_MIN, pieceWeightMax: SNAPSHOT_PIECE_WEIGHT_MAX };
+const LIMITS = {
+  heightMin: HEIGHT_MIN,
+  weightMin: WEIGHT_MIN,
+  pieceWeightMax: PIECE_WEIGHT_MAX,
+  fanout: FANOUT,
+};
 
 /** Gives members that have no ledger, or an old one, the state after the newest block, piece by piece, while blocks go on. */
 export class SnapshotServer {
@@ -56,7 +71,7 @@ export class SnapshotServer {
 
   constructor(init: SnapshotServerInit) {
     this.#init = init;
-    this.#limits = init.limits ?? LIMITS;
+    this.#limits = { ...LIMITS, ...init.limits };
   }
 
   stop(): void {
@@ -64,19 +79,37 @@ export class SnapshotServer {
     this.#offers.clear();
   }
 
-  /**
-   * To `[]` block, certificate, changes of the validators, and outline of the state after it, or null from a small ledger; to
-   * height and number of a piece its rows, or null when that state is not kept any more. @throws ConsensusError, CryptoError
-   */
+  /** Answers a request of `snapshot-protocol.ts`. @throws ConsensusError, CryptoError */
   answer(request: Uint8Array): Uint8Array {
-    const asked = asArray(decode(request, SNAPSHOT_REQUEST_BYTES_MAX), 0, 2, 'state request');
-    if (asked.length === 0) return this.#offer()?.bytes ?? encode(null);
-    const [height, piece] = asked.map((one) => asInteger(one, 0, Number.MAX_SAFE_INTEGER, 'state piece'));
-    const offer = this.#offers.get(height ?? 0);
-    const rows = offer?.rows[piece ?? 0];
-    if (offer === undefined || rows === undefined) return encode(null);
+    const asked = asArray(decode(request, SNAPSHOT_REQUEST_BYTES_MAX), 0, 3, 'state request');
+    const [height, piece, from] = asked;
+    const offer = asked.length < 2 ? this.#offer() : this.#offers.get(asIndex(height));
+    if (offer === undefined) return encode(null);
     offer.askedAtMs = this.#init.clock.now();
-    return encode(rows().flat());
+    if (asked.length === 0) return this.#flatOffer(offer);
+    if (asked.length === 1) return encode([...offer.head, offer.whole.weight]);
+    if (asked.length === 2) return encode(numberedPiece(offer, asIndex(piece))?.rows().flat() ?? null);
+    const content = findPiece(offer.state, { root: asHash(piece, 'piece'), from: asHash(from, 'key') });
+    return encode(content === undefined ? null : this.#rowsOrOutline(content));
+  }
+
+  #rowsOrOutline(content: PieceContent): readonly unknown[] {
+    const { pieceWeightMax, fanout } = this.#limits;
+    let weightMax = pieceWeightMax;
+    while (weightMax * fanout < content.weight) weightMax *= fanout;
+    const outline = content.outline(weightMax, OUTLINE_DEPTH_MAX);
+    return outline.length > 1 ? outline : content.rows().flat();
+  }
+
+  #flatOffer(offer: ServedSnapshot): Uint8Array {
+    const { pieceWeightMax } = this.#limits;
+    if (offer.whole.weight > FLAT_PIECES_MAX * pieceWeightMax) return encode(null);
+    if (offer.flat === undefined) {
+      const outline = offer.whole.outline(pieceWeightMax, FLAT_DEPTH_MAX);
+      const pieces = outline.filter((item) => typeof item !== 'number');
+      offer.flat = { bytes: encode([...offer.head, outline]), pieces };
+    }
+    return offer.flat.bytes;
   }
 
   #offer(): ServedSnapshot | undefined {
@@ -86,11 +119,12 @@ export class SnapshotServer {
     if (newest && (this.#offers.size >= OFFERS_MAX || nowMs < newest.atMs + OFFERED_MS)) return newest;
     const { state, height } = application;
     const isSmall = height < this.#limits.heightMin && (state.tree?.weight ?? 0) < this.#limits.weightMin;
-    const head = isSmall ? undefined : application.blockAt(height);
-    if (head === undefined) return undefined;
-    const { nodes, rows } = outlineOf(state, this.#limits.pieceWeightMax);
-    const bytes = encode([head.block, head.certificate, setChangesField(application.changes()), nodes]);
-    const offer = { state, rows, bytes, atMs: nowMs, askedAtMs: nowMs };
+    const last = isSmall ? undefined : application.blockAt(height);
+    const whole = findPiece(state, wholePiece(state.root));
+    if (last === undefined || whole === undefined) return undefined;
+    const head = [last.block, last.certificate, setChangesField(application.changes())];
+    // A download may be under way at this height, and needs the numbers of its flat outline.
+    const offer = { ...this.#offers.get(height), state, whole, head, atMs: nowMs, askedAtMs: nowMs };
     this.#offers.set(height, offer);
     this.#cancel ??= clock.setTimeout(() => this.#forget(), KEPT_MS);
     return offer;
@@ -98,8 +132,18 @@ export class SnapshotServer {
 
   #forget(): void {
     const { clock } = this.#init;
-    for (const [height, { askedAtMs }] of this.#offers)
-      if (clock.now() >= askedAtMs + KEPT_MS) this.#offers.delete(height);
+    for (const [height, { whole, atMs, askedAtMs }] of this.#offers) {
+      // The deadline stops a member from holding the disk back for ever by asking now and then.
+      const deadlineMs = atMs + OFFERED_MS + transferMsMax(whole.weight);
+      if (clock.now() >= Math.min(askedAtMs + KEPT_MS, deadlineMs)) this.#offers.delete(height);
+    }
     this.#cancel = this.#offers.size === 0 ? undefined : clock.setTimeout(() => this.#forget(), KEPT_MS);
   }
+}
+
+const asIndex = (value: unknown): number => asInteger(value, 0, Number.MAX_SAFE_INTEGER, 'state piece');
+
+function numberedPiece({ state, flat }: ServedSnapshot, number: number): PieceContent | undefined {
+  const piece = flat?.pieces[number];
+  return piece && findPiece(state, { root: piece[0], from: piece[1] });
 }

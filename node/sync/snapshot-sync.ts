@@ -1,7 +1,8 @@
-import { compareBytes, decode, encode, equalBytes, toHex, type Backend } from '#crypto';
+import { decode, encode, equalBytes, toHex, type Backend } from '#crypto';
 import {
   asArray,
   asBytes,
+  asInteger,
   BLOCK_BYTES_MAX,
   bodyMatchesHeader,
   CERTIFICATE_BYTES_MAX,
@@ -12,24 +13,22 @@ import {
 } from '#consensus';
 import {
   piecesOf,
-  restoreState,
   rulesAt,
+  wholePiece,
   type Genesis,
   type LedgerState,
-  type Piece,
   type SetChange,
-  type StateChange,
   type ValidatorHistory,
 } from '#consensus/ledger';
 import type { LedgerStore, StoredBlock } from '#storage';
-import { decodeStateRows } from './state-diff-sync.ts';
+import { SnapshotDownload, type OfferedPiece } from './snapshot-download.ts';
 import { sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
 import { backfillStartRow } from './backfill.ts';
 import { readValidatorSetChanges } from '../ledger/validator-set-changes.ts';
 import { StateStore } from '../ledger/state-store.ts';
-import { SNAPSHOT_PIECES_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-server.ts';
+import { FLAT_PIECES_MAX, PIECE_WEIGHT_MAX, SNAPSHOT_RESPONSE_BYTES_MAX } from './snapshot-protocol.ts';
 import { buildValidatorHistory, parseSetChanges } from '#node/api';
 
 /** Members that do not answer in this time are not waited for: then the ledger comes block by block. */
@@ -37,11 +36,8 @@ const POLL_INTERVAL_MS = 5_000;
 const POLL_STEP_MS = 50;
 /** Of asking all members. */
 const ROUNDS_MAX = 5;
-/** So the next pieces are on their way while one is checked. */
-const PIECE_CONCURRENCY = 4;
-/** A member that gives its pieces more slowly than this, after the first minute, holds nobody up: a line of 1 Mbit/s is quicker. */
-const PIECE_MS_MAX = 2_000;
-const GRACE_PERIOD_MS = 60_000;
+/** Keeps the progress, which counts the weight twice, a safe integer. */
+const WEIGHT_MAX = 2 ** 51;
 
 /** The state after a certified block, as a member offers it. */
 export interface SnapshotOffer {
@@ -50,7 +46,9 @@ export interface SnapshotOffer {
   readonly root: Uint8Array;
   /** The validators from the genesis up to that block. */
   readonly history: ValidatorHistory;
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly OfferedPiece[];
+  /** Roughly the state's size in bytes. It is the member's word; a download that exceeds it fails. */
+  readonly weight: number;
 }
 
 export interface SnapshotSyncInit {
@@ -84,7 +82,7 @@ export class SnapshotSync {
     this.#init = init;
   }
 
-  /** While a state comes. Each piece counts twice: when it is here, and when it is in pages. */
+  /** While a state comes. The weight of each piece counts twice: when it is here, and when it is in pages. */
   get progress(): { readonly part: 'state'; readonly done: number; readonly all: number } | undefined {
     return this.#progress;
   }
@@ -113,7 +111,7 @@ export class SnapshotSync {
     const { head } = offer;
     if (head.height <= application.height || this.#stopping.signal.aborted) return false;
     const facts = { peer: toHex(offer.by), height: head.height };
-    logger.debug({ ...facts, pieces: offer.pieces.length }, 'state-coming');
+    logger.debug({ ...facts, bytes: offer.weight }, 'state-coming');
     let ends: StoredBlock[];
     try {
       ends = await this.#gather(offer);
@@ -153,7 +151,9 @@ export class SnapshotSync {
   async #offerOf(by: Uint8Array): Promise<SnapshotOffer | undefined> {
     const { application, ask, backend, genesis, logger } = this.#init;
     try {
-      const answer = await ask(by, encode([]));
+      const request = async (items: number[]): Promise<unknown> =>
+        decode(await ask(by, encode(items)), SNAPSHOT_RESPONSE_BYTES_MAX);
+      const answer = (await request([0])) ?? (await request([]));
       return verifySnapshotOffer({ backend, genesis, changes: application.changes() }, by, answer);
     } catch (error) {
       logger.debug({ peer: toHex(by), code: errorCode(error) }, 'state-not-offered');
@@ -163,14 +163,23 @@ export class SnapshotSync {
 
   /** Brings and checks all that a start from the offered block needs. Gives the last blocks of former validators. */
   async #gather(offer: SnapshotOffer): Promise<StoredBlock[]> {
-    const { application, store } = this.#init;
-    const { head, pieces } = offer;
-    const progress = { part: 'state' as const, done: 0, all: 2 * pieces.length };
+    const { application, store, clock, ask } = this.#init;
+    const { by, head, pieces, weight } = offer;
+    const progress = { part: 'state' as const, done: 0, all: 2 * weight };
     this.#progress = progress;
     const ends = await this.#endsOf(offer);
-    const rows = await this.#bringAll(offer, () => (progress.done += 1));
+    const rows = await new SnapshotDownload({
+      height: head.height,
+      pieces,
+      weight,
+      staged: store.stagedSnapshot,
+      clock,
+      signal: this.#stopping.signal,
+      ask: (request) => ask(by, request),
+      onProgress: (done) => void (progress.done = done),
+    }).run();
     const state = await this.#inPages(head.height, (stored) => {
-      progress.done = pieces.length + Math.floor((pieces.length * stored) / rows);
+      progress.done = weight + Math.floor(weight * (stored / rows));
     });
     if (!equalBytes(state.root, offer.root)) throw new ConsensusError('malformed', 'state');
     const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
@@ -202,30 +211,6 @@ export class SnapshotSync {
     return ends;
   }
 
-  /** Gives the number of rows. Nothing is on its way any more when this ends: a late piece would spoil the next attempt. */
-  async #bringAll({ by, head, pieces }: SnapshotOffer, onPiece: () => number): Promise<number> {
-    const { clock } = this.#init;
-    const beganMs = clock.now();
-    const failed = new AbortController();
-    const signal = AbortSignal.any([failed.signal, this.#stopping.signal]);
-    const open = pieces.entries();
-    let rows = 0;
-    const worker = async (): Promise<void> => {
-      for (const [number, piece] of open) {
-        signal.throwIfAborted();
-        const brought = await this.#bring(by, [head.height, number], piece, pieces[number + 1]?.from);
-        rows += brought;
-        if (clock.now() > beganMs + GRACE_PERIOD_MS + onPiece() * PIECE_MS_MAX)
-          throw new DOMException('pieces', 'TimeoutError');
-        await yieldToEventLoop(clock);
-      }
-    };
-    const workers = Array.from({ length: PIECE_CONCURRENCY }, worker);
-    await Promise.all(workers.map((one) => one.catch((error: unknown) => failed.abort(error))));
-    signal.throwIfAborted();
-    return rows;
-  }
-
   async #inPages(height: number, onRows: (stored: number) => void): Promise<LedgerState> {
     const { store, clock } = this.#init;
     const stateStore = new StateStore({ store, pages: store.stagedSnapshot.newPages() });
@@ -237,32 +222,7 @@ export class SnapshotSync {
     }
     return stateStore.stored;
   }
-
-  /** What an attempt before has brought is not asked for again. Gives the number of its rows. */
-  async #bring(
-    by: Uint8Array,
-    request: readonly number[],
-    { root, from }: Piece,
-    to: Uint8Array | undefined,
-  ): Promise<number> {
-    const { store, ask } = this.#init;
-    const there = store.stagedSnapshot.between(from, to);
-    if (there.length > 0 && equalBytes(rootOf(there as StateChange[]), root)) return there.length;
-    const rows = decodeStateRows(decode(await ask(by, encode(request)), SNAPSHOT_RESPONSE_BYTES_MAX));
-    const [first, last] = [rows[0]?.[0], rows.at(-1)?.[0]];
-    const isWithin =
-      first !== undefined &&
-      last !== undefined &&
-      compareBytes(first, from) >= 0 &&
-      (to === undefined || compareBytes(last, to) < 0);
-    if (!isWithin || !equalBytes(rootOf(rows), root)) throw new ConsensusError('malformed', 'state piece');
-    store.stagedSnapshot.replace(from, to, rows);
-    return rows.length;
-  }
 }
-
-const rootOf = (rows: readonly StateChange[]): Uint8Array =>
-  restoreState(rows as readonly [Uint8Array, Uint8Array][]).root;
 
 interface Known {
   readonly backend: Backend;
@@ -275,10 +235,9 @@ interface Known {
  * What `SnapshotServer.answer` says to the first question; undefined from a member that offers nothing.
  * @throws ConsensusError, CryptoError, LedgerError unless a quorum certified the block, and the pieces lead to its root
  */
-function verifySnapshotOffer(known: Known, by: Uint8Array, bytes: Uint8Array): SnapshotOffer | undefined {
-  const answer = decode(bytes, SNAPSHOT_RESPONSE_BYTES_MAX);
+function verifySnapshotOffer(known: Known, by: Uint8Array, answer: unknown): SnapshotOffer | undefined {
   if (answer === null) return undefined;
-  const [first, second, third, nodes] = asArray(answer, 4, 4, 'state offer');
+  const [first, second, third, fourth] = asArray(answer, 4, 4, 'state offer');
   const block = asBytes(first, 1, BLOCK_BYTES_MAX, 'block');
   const certificate = asBytes(second, 1, CERTIFICATE_BYTES_MAX, 'certificate');
   const decoded = decodeBlock(block);
@@ -288,9 +247,12 @@ function verifySnapshotOffer(known: Known, by: Uint8Array, bytes: Uint8Array): S
   ]);
   const { height, stateRoot: root } = history.verifyHead(encodeHeader(decoded.header), certificate);
   if (!bodyMatchesHeader(decoded)) throw new ConsensusError('malformed', 'body');
-  const pieces = piecesOf(nodes, root, SNAPSHOT_PIECES_MAX);
-  // Else rows of an earlier attempt would stay before the first piece.
-  if (!equalBytes(pieces[0]?.from ?? root, new Uint8Array(root.length)))
-    throw new ConsensusError('malformed', 'first piece');
-  return { by, head: { height, block, certificate }, root, history, pieces };
+  const offer = { by, head: { height, block, certificate }, root, history };
+  if (typeof fourth === 'number')
+    return { ...offer, pieces: [wholePiece(root)], weight: asInteger(fourth, 1, WEIGHT_MAX, 'state weight') };
+  const pieces = piecesOf(fourth, wholePiece(root), FLAT_PIECES_MAX).map((piece, number) => ({
+    ...piece,
+    number,
+  }));
+  return { ...offer, pieces, weight: pieces.length * PIECE_WEIGHT_MAX };
 }

@@ -1,49 +1,61 @@
+/**
+ * Outlines divide a state into pieces that can be verified one at a time. A piece is a subtree. Its hash proves either its
+ * rows or its outline, which names smaller pieces, so nothing can be left out, added or changed.
+ */
 import { compareBytes, equalBytes } from '#crypto';
 import { asArray, asHash, asInteger, ConsensusError } from '../../wire-shape.ts';
 import type { LedgerState, StateChange } from '../ledger-state.ts';
-import { bytesToText, Folded, KEY_BYTES, Leaf, leavesOf, textToBytes, type Tree } from './tree.ts';
+import { bitOf, bytesToText, Folded, KEY_BYTES, Leaf, leavesOf, textToBytes, type Tree } from './tree.ts';
 import { hashBranch, setWords, wordsToBytes, zeroWords, type Words } from './tree-hash.ts';
 
 const LAST_BIT = 8 * KEY_BYTES - 1;
 
-/** Some neighbouring rows of a state: the root of a state that has them alone, and the least key that would belong to them. */
+/** A subtree's hash and its range of keys. `to` is exclusive, and undefined for the last piece of a state. */
 export interface Piece {
   readonly root: Uint8Array;
   readonly from: Uint8Array;
+  readonly to?: Uint8Array | undefined;
+}
+
+/** The top of a subtree in pre-order: the bit of each branch, and `[root, from]` for each piece. */
+export type Outline = readonly (number | readonly [root: Uint8Array, from: Uint8Array])[];
+
+export interface PieceContent {
+  /** Roughly its size in bytes. */
+  readonly weight: number;
+  /** In order of key. */
+  rows(): StateChange[];
+  /** Descends until a piece weighs at most `weightMax` or lies `depthMax` branches deep, so it names at most 2^depthMax pieces. */
+  outline(weightMax: number, depthMax: number): Outline;
+}
+
+/** The piece that covers the whole state with this root. */
+export const wholePiece = (root: Uint8Array): Piece => ({ root, from: new Uint8Array(KEY_BYTES) });
+
+/** Finds a piece on the path of its `from` key. Undefined if the state has no such subtree. */
+export function findPiece({ tree }: LedgerState, { root, from }: Piece): PieceContent | undefined {
+  if (tree === null) return undefined;
+  const key = bytesToText(from);
+  let node = tree;
+  while (!equalBytes(wordsToBytes(node), root)) {
+    const opened = node instanceof Folded ? node.open() : node;
+    if (opened instanceof Leaf) return undefined;
+    node = bitOf(key, opened.bit) === 0 ? opened.left : opened.right;
+  }
+  return {
+    weight: node.weight,
+    rows: () => rowsOf(node),
+    outline: (weightMax, depthMax) => outlineOf(node, key, weightMax, depthMax),
+  };
 }
 
 /**
- * The top of a state's tree down to subtrees of at most so much weight, which is about their bytes. Whoever knows the root of
- * the state can check the outline, and by that every piece on its own: nothing can be left out, added or changed.
+ * Verifies the outline of a piece and returns its pieces in order of key. Their ranges cover the parent's exactly; that each
+ * range holds its rows is for the caller to check.
+ * @throws ConsensusError `malformed` unless the outline leads to the parent's root
  */
-export interface Outline {
-  /** The tree from its top, the left half before the right: bits of branches, and pieces as `[root, from]`. */
-  readonly nodes: readonly (number | readonly [root: Uint8Array, from: Uint8Array])[];
-  /** The rows of each piece, in order of key. */
-  readonly rows: readonly (() => StateChange[])[];
-}
-
-export function outlineOf({ tree }: LedgerState, weightMax: number): Outline {
-  const nodes: Outline['nodes'][number][] = [];
-  const rows: (() => StateChange[])[] = [];
-  const add = (node: Tree, from: string): void => {
-    const opened = node.weight > weightMax && node instanceof Folded ? node.open() : node;
-    if (node.weight <= weightMax || opened instanceof Leaf || opened instanceof Folded) {
-      nodes.push([wordsToBytes(node), textToBytes(from)]);
-      rows.push(() => rowsOf(node));
-      return;
-    }
-    nodes.push(opened.bit);
-    add(opened.left, from);
-    add(opened.right, leastOf(opened.right, opened.bit));
-  };
-  if (tree !== null) add(tree, '\0'.repeat(KEY_BYTES));
-  return { nodes, rows };
-}
-
-/** The pieces of the state with this root, in order of key. @throws ConsensusError `malformed` unless the outline leads to it */
-export function piecesOf(nodes: unknown, root: Uint8Array, piecesMax: number): Piece[] {
-  const items = asArray(nodes, 1, 2 * piecesMax, 'outline').values();
+export function piecesOf(outline: unknown, parent: Piece, piecesMax: number): Piece[] {
+  const items = asArray(outline, 1, 2 * piecesMax, 'outline').values();
   const pieces: Piece[] = [];
   const read = (bitMin: number): Words => {
     const { value } = items.next();
@@ -54,19 +66,39 @@ export function piecesOf(nodes: unknown, root: Uint8Array, piecesMax: number): P
       hashBranch(words, bit, left, read(bit + 1));
       return words;
     }
-    const [hash, from] = asArray(value, 2, 2, 'outline piece');
-    const piece = { root: asHash(hash, 'outline hash'), from: asHash(from, 'outline key') };
+    const [hash, key] = asArray(value, 2, 2, 'outline piece');
+    const [root, from] = [asHash(hash, 'outline hash'), asHash(key, 'outline key')];
     const before = pieces.at(-1);
-    if (before !== undefined && compareBytes(before.from, piece.from) >= 0)
-      throw new ConsensusError('malformed', 'outline order');
-    pieces.push(piece);
-    setWords(words, piece.root);
+    const isNext = before ? compareBytes(before.from, from) < 0 : equalBytes(parent.from, from);
+    if (!isNext || !isInPiece(from, parent)) throw new ConsensusError('malformed', 'outline order');
+    pieces.push({ root, from });
+    setWords(words, root);
     return words;
   };
   const found = wordsToBytes(read(0));
-  if (!equalBytes(found, root) || items.next().done !== true)
+  if (!equalBytes(found, parent.root) || items.next().done !== true)
     throw new ConsensusError('malformed', 'outline');
-  return pieces;
+  return pieces.map(({ root, from }, i) => ({ root, from, to: pieces[i + 1]?.from ?? parent.to }));
+}
+
+export const isInPiece = (key: Uint8Array, { from, to }: Piece): boolean =>
+  compareBytes(key, from) >= 0 && (to === undefined || compareBytes(key, to) < 0);
+
+function outlineOf(tree: Tree, least: string, weightMax: number, depthMax: number): Outline {
+  const outline: Outline[number][] = [];
+  const add = (node: Tree, from: string, depth: number): void => {
+    const isPiece = node.weight <= weightMax || depth === depthMax;
+    const opened = !isPiece && node instanceof Folded ? node.open() : node;
+    if (isPiece || opened instanceof Leaf || opened instanceof Folded) {
+      outline.push([wordsToBytes(node), textToBytes(from)]);
+      return;
+    }
+    outline.push(opened.bit);
+    add(opened.left, from, depth + 1);
+    add(opened.right, leastOf(opened.right, opened.bit), depth + 1);
+  };
+  add(tree, least, 0);
+  return outline;
 }
 
 const rowsOf = (tree: Tree): StateChange[] =>

@@ -15,6 +15,7 @@ import { silentLogger, TestChain } from '../test-chain.ts';
 import {
   forgedResponses,
   HONEST,
+  isOffer,
   LIAR,
   register,
   restartsAfterEachCrashPoint,
@@ -180,8 +181,8 @@ describe('a member that was away for long', () => {
 
   let slowMs = 0;
   test.each<[string, Parameters<typeof syncInto>[1]]>([
-    ['the blocks are quicker', { costs: { blocksMin: 2, installMs: 0, pieceMs: 40 } }],
-    ['it missed few', { costs: { blocksMin: 64, installMs: 0, pieceMs: 0 } }],
+    ['the blocks are quicker', { costs: { blocksMin: 2, installMs: 0, stateByteMs: 0.04 } }],
+    ['it missed few', { costs: { blocksMin: 64, installMs: 0, stateByteMs: 0 } }],
     ['the disk has no room', { requireDisk: () => Promise.reject(new Error('full')) }],
     ['the pieces come too slowly', { aheadMs: () => slowMs, onPause: () => void (slowMs += 60_000) }],
     [
@@ -225,9 +226,9 @@ describe('a member that was away for long', () => {
     const { lagDetector, asked } = syncInto(chain, {
       newest: () => ((looks += 1), newest),
       logger: { ...silentLogger, warn: (_facts, event) => void events.push(event) },
-      tell: (_peer, said, request) => {
-        if (request.length === 0) rests.push([...chain.store.stagedSnapshot.rows()].length);
-        return rests.length === 1 && request[1] === 6 ? null : said;
+      tell: (_peer, said, request): unknown => {
+        if (isOffer(request)) rests.push([...chain.store.stagedSnapshot.rows()].length);
+        return rests.length === 1 && asked.length > 12 ? null : said;
       },
     });
     lagDetector.start({
@@ -280,7 +281,7 @@ describe('while it was away an institution joined, and left again', () => {
 
   test('it takes nothing from a member that keeps the changes to itself', async () => {
     const chain = new TestChain();
-    const tell: ResponseTamperer = (_peer, said, request) => (request.length === 0 ? said.with(2, {}) : said);
+    const tell: ResponseTamperer = (_peer, said, request) => (isOffer(request) ? said.with(2, {}) : said);
     const { snapshotSync } = changed.syncInto(chain, { tell });
     const offers = await snapshotSync.findOffers();
     expect([offers.length, await snapshotSync.install(offers[0]!), chain.application.height]).toEqual([

@@ -3,8 +3,11 @@ import { encode } from '#crypto';
 import { readBackfillProgress, serveBackfill } from '../../../../node/sync/backfill.ts';
 import { TestChain } from '../test-chain.ts';
 import {
+  asOlderRelease,
   forgedResponses,
   HONEST,
+  isOffer,
+  isOutline,
   LIAR,
   register,
   restartsAfterEachCrashPoint,
@@ -53,24 +56,42 @@ describe('a node without a ledger', () => {
 
   test('goes on after a kill with the pieces that it has', async () => {
     const chain = new TestChain();
-    let pieces = 0;
-    let all = 0;
-    const broken = syncInto(chain, {
-      tell: (_peer, said, request) => {
-        if (request.length === 0)
-          all = (said[3] as unknown[]).filter((one) => typeof one !== 'number').length;
-        if (request.length > 0 && ++pieces > 6) throw new Error('gone');
+    const received: string[] = [];
+    const giving =
+      (piecesMax: number): ResponseTamperer =>
+      (_peer, said, request) => {
+        if (isOffer(request) || isOutline(said)) return said;
+        if (received.length === piecesMax) throw new Error('gone');
+        received.push(String(said[0]));
         return said;
-      },
-    });
-    await broken.snapshotSync.run();
-    expect(chain.application.height).toBe(0);
+      };
+    await syncInto(chain, { tell: giving(6) }).snapshotSync.run();
+    expect([chain.application.height, received.length]).toEqual([0, 6]);
     chain.restart(3);
-    const { snapshotSync, asked } = syncInto(chain);
-    await snapshotSync.run();
+    await syncInto(chain, { tell: giving(Infinity) }).snapshotSync.run();
     expect(chain.application.head()).toEqual(source.application.head());
-    // What was on its way then is asked for once more.
-    expect(broken.asked.length + asked.length).toBeLessThanOrEqual(2 + pieces + all);
+    expect(received).toEqual([...new Set(received)]);
+    chain.store.close();
+  });
+
+  test('takes the state from an older release', async () => {
+    const chain = new TestChain();
+    await syncInto(chain, {
+      tell: (_peer, said, request) => asOlderRelease(said, request),
+    }).snapshotSync.run();
+    expect([...chain.application.state.entries()]).toEqual([...source.application.state.entries()]);
+    chain.store.close();
+  });
+
+  test('keeps downloading after a dropped connection', async () => {
+    const chain = new TestChain();
+    let requests = 0;
+    const { snapshotSync } = syncInto(chain, {
+      tell: (_peer, said) => ([5, 6, 7].includes(++requests) ? Promise.reject(new Error('gone')) : said),
+    });
+    const [offer] = await snapshotSync.findOffers();
+    expect(await snapshotSync.install(offer!)).toBe(true);
+    expect(requests).toBeGreaterThan(7);
     chain.store.close();
   });
 
@@ -96,7 +117,7 @@ describe('a node without a ledger', () => {
     const { height } = source.application;
     const { snapshotSync } = syncInto(chain, {
       tell: async (_peer, said, request) => {
-        if (request.length > 0 && !isChanged) {
+        if (!isOffer(request) && !isChanged) {
           isChanged = true;
           for (const name of ['b', 'c', 'd']) await register(source, `${name}${height}`);
         }
@@ -127,7 +148,7 @@ describe('a node without a ledger', () => {
     const chain = new TestChain();
     const { snapshotSync, asked } = syncInto(chain, { tell: () => null });
     await snapshotSync.run();
-    expect(asked).toHaveLength(1);
+    expect(asked).toEqual([[0], []]);
     expect([chain.application.height, readBackfillProgress(chain.store)]).toEqual([0, undefined]);
     await follow(chain);
     expect(chain.application.state.root).toEqual(source.application.state.root);

@@ -50,7 +50,7 @@ export class SourceChain extends TestChain {
       },
     };
     const asked: unknown[] = [];
-    const limits = { heightMin: 1, weightMin: 1, pieceWeightMax: init.pieceWeightMax ?? 1_000 };
+    const limits = { heightMin: 1, weightMin: 1, pieceWeightMax: init.pieceWeightMax ?? 1_000, fanout: 4 };
     const stayed = { now: () => 0, setTimeout: () => () => undefined };
     const offers = new SnapshotServer({ application: this.application, clock: stayed, limits });
     const { application, store, signer } = chain;
@@ -88,7 +88,7 @@ export class SourceChain extends TestChain {
       newest: () => this.application.height,
       requireDisk: async () => undefined,
       whilePaused: (work) => work(),
-      costs: { blocksMin: 2, installMs: 0, pieceMs: 0 },
+      costs: { blocksMin: 2, installMs: 0, stateByteMs: 0 },
       ...init,
     });
     return { snapshotSync, lagDetector, backfill, asked, woken: () => blocks };
@@ -121,13 +121,40 @@ export async function restartsAfterEachCrashPoint(
   return disks.map((directory) => new TestChain(directory));
 }
 
+export const isOffer = (request: readonly unknown[]): boolean => request.length < 2;
+export const isOutline = (said: DecodedResponse): boolean => typeof said[0] === 'number';
+
+/** An older release reads `[0]` as a piece of a state that it does not have, and refuses longer requests. */
+export function asOlderRelease(said: DecodedResponse, request: readonly unknown[]): DecodedResponse {
+  if (request.length > 2) throw new Error('malformed');
+  return request.length === 1 ? null : said;
+}
+
 export function forgedResponses(
   source: SourceChain,
 ): [string, (said: DecodedResponse, request: number[]) => unknown][] {
   const other = new Uint8Array(32).fill(7);
   const pieceOf =
     (change: (rows: DecodedResponse) => unknown) => (said: DecodedResponse, request: number[]) =>
-      request.length === 0 ? said : change(said);
+      isOffer(request) || isOutline(said) ? said : change(said);
+  const offerOf =
+    (change: (offer: DecodedResponse) => unknown) => (said: DecodedResponse, request: number[]) =>
+      isOffer(request) ? change(said) : said;
+  const outlineChanges: [string, (outline: DecodedResponse) => unknown][] = [
+    ['another outline', (outline) => outline.slice(1)],
+    ['an outline of another state', () => [0, [other, new Uint8Array(32)], [other, other]]],
+    [
+      'a first piece that leaves room before it',
+      (outline) => {
+        outline.find(Array.isArray)[1][31] = 1;
+        return outline;
+      },
+    ],
+    [
+      'a last piece that starts after its rows',
+      (outline) => outline.with(-1, [outline.at(-1)[0], new Uint8Array(32).fill(255)]),
+    ],
+  ];
   return [
     ['a row less', pieceOf((rows) => rows.slice(2))],
     ['a row more', pieceOf((rows) => [...rows, new Uint8Array(32).fill(255), other])],
@@ -135,26 +162,22 @@ export function forgedResponses(
     ['no rows', pieceOf(() => [])],
     ['a state that it does not keep', pieceOf(() => null)],
     ['something else', pieceOf(() => 'rows')],
+    ...outlineChanges.flatMap(([name, change]): ReturnType<typeof forgedResponses> => [
+      [name, (said) => (isOutline(said) ? change(said) : said)],
+      [
+        `${name}, from an older release`,
+        (said, request) =>
+          request.length === 0 ? said.with(3, change(said[3])) : asOlderRelease(said, request),
+      ],
+    ]),
     [
-      'another outline',
-      (said, request) => (request.length === 0 ? [...said.slice(0, 3), said[3].slice(1)] : said),
+      'an outline that only repeats the piece',
+      (said, request) => (isOffer(request) ? said : [request.slice(1)]),
     ],
-    [
-      'an outline of another state',
-      (said, request) => (request.length === 0 ? [...said.slice(0, 3), [[other, new Uint8Array(32)]]] : said),
-    ],
+    ['a state that is heavier than announced', offerOf((offer) => offer.with(3, offer[3] - 1))],
     [
       'a certificate of another block',
-      (said, request) =>
-        request.length === 0 ? [said[0], source.application.blockAt(2)!.certificate, said[2], said[3]] : said,
-    ],
-    [
-      'a first piece that leaves room before it',
-      (said, request) => {
-        const isPiece = (one: DecodedResponse): boolean => typeof one !== 'number';
-        if (request.length === 0) said[3].find(isPiece)[1] = new Uint8Array(32).with(31, 1);
-        return said;
-      },
+      offerOf((offer) => offer.with(1, source.application.blockAt(2)!.certificate)),
     ],
     ['nonsense', () => 7],
   ];

@@ -1,0 +1,127 @@
+import { decode, encode, equalBytes } from '#crypto';
+import { ConsensusError } from '#consensus';
+import { isInPiece, piecesOf, restoreState, type Piece } from '#consensus/ledger';
+import type { LedgerStore, StateRow } from '#storage';
+import { sleep, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
+import {
+  OUTLINE_DEPTH_MAX,
+  PIECE_WEIGHT_MAX,
+  SNAPSHOT_RESPONSE_BYTES_MAX,
+  transferMsMax,
+} from './snapshot-protocol.ts';
+import { decodeStateRows } from './state-diff-sync.ts';
+
+/** Requests in flight, so that the next pieces arrive while one is verified. */
+const PIECE_CONCURRENCY = 4;
+/** A download can take hours, so it has to outlast a dropped connection. */
+const ATTEMPTS_MAX = 4;
+const RETRY_MS = 3_000;
+/** Staged rows read for one piece. Its range is the peer's word, and may cover the whole state. */
+const STAGED_BYTES_MAX = 2 * PIECE_WEIGHT_MAX;
+
+/** A piece of an older release's flat outline is requested by its number. */
+export type OfferedPiece = Piece & { readonly number?: number };
+
+interface SnapshotDownloadInit {
+  readonly height: number;
+  readonly pieces: readonly OfferedPiece[];
+  /** The weight that the peer announced. No more than this is written. */
+  readonly weight: number;
+  readonly staged: Pick<LedgerStore['stagedSnapshot'], 'between' | 'replace'>;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly ask: (request: Uint8Array) => Promise<Uint8Array>;
+  /** Called with the weight that is staged so far. */
+  readonly onProgress: (weight: number) => void;
+}
+
+/**
+ * Stages the rows of one peer's snapshot. The walk is depth-first, so memory holds only the outlines above the current pieces.
+ * Rows are verified before they are written, and those left by an earlier attempt are not requested again.
+ */
+export class SnapshotDownload {
+  readonly #init: SnapshotDownloadInit;
+  readonly #failed = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #beganMs: number;
+  /** A stack: the piece with the lowest keys is last. */
+  readonly #pending: OfferedPiece[];
+  #rows = 0;
+  #weight = 0;
+
+  constructor(init: SnapshotDownloadInit) {
+    this.#init = init;
+    this.#signal = AbortSignal.any([this.#failed.signal, init.signal]);
+    this.#beganMs = init.clock.now();
+    this.#pending = init.pieces.toReversed();
+  }
+
+  /** Returns the number of rows. No request is in flight afterwards, because a late piece would spoil the next attempt. */
+  async run(): Promise<number> {
+    const running = new Set<Promise<unknown>>();
+    for (;;) {
+      const hasRoom = running.size < PIECE_CONCURRENCY && !this.#signal.aborted;
+      const piece = hasRoom ? this.#pending.pop() : undefined;
+      if (piece !== undefined) {
+        const task: Promise<unknown> = this.#visit(piece)
+          .catch((error: unknown) => this.#failed.abort(error))
+          .finally(() => running.delete(task));
+        running.add(task);
+      } else if (running.size > 0) await Promise.race(running);
+      else break;
+    }
+    this.#signal.throwIfAborted();
+    return this.#rows;
+  }
+
+  async #visit(piece: OfferedPiece): Promise<void> {
+    const { staged, clock, onProgress } = this.#init;
+    if (!this.#accept(piece, staged.between(piece.from, piece.to, STAGED_BYTES_MAX) ?? []))
+      await this.#fetch(piece);
+    // Only verified rows earn time, so a peer gains nothing by sending tiny pieces or outlines.
+    if (clock.now() > this.#beganMs + transferMsMax(this.#weight))
+      throw new DOMException('pieces', 'TimeoutError');
+    onProgress(this.#weight);
+    await yieldToEventLoop(clock);
+  }
+
+  async #fetch(piece: OfferedPiece): Promise<void> {
+    const answer = decode(await this.#request(piece), SNAPSHOT_RESPONSE_BYTES_MAX);
+    // An outline starts with a branch, so its pieces are always smaller than this one.
+    if (Array.isArray(answer) && typeof answer[0] === 'number') {
+      this.#pending.push(...piecesOf(answer, piece, 2 ** OUTLINE_DEPTH_MAX).toReversed());
+      return;
+    }
+    const rows = decodeStateRows(answer);
+    if (!this.#accept(piece, rows)) throw new ConsensusError('malformed', 'state piece');
+    this.#init.staged.replace(piece.from, piece.to, rows);
+  }
+
+  async #request({ root, from, number }: OfferedPiece): Promise<Uint8Array> {
+    const { height, ask, clock } = this.#init;
+    const request = encode(number === undefined ? [height, root, from] : [height, number]);
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await ask(request);
+      } catch (error) {
+        if (attempt === ATTEMPTS_MAX || this.#signal.aborted) throw error;
+      }
+      await sleep(clock, RETRY_MS);
+      this.#signal.throwIfAborted();
+    }
+  }
+
+  /** Counts the rows if they are exactly the piece. @throws ConsensusError when they exceed the announced weight */
+  #accept(piece: Piece, rows: readonly StateRow[]): boolean {
+    // A removal does not change the root, so it would pass unnoticed.
+    const isValid = (row: StateRow): row is readonly [Uint8Array, Uint8Array] =>
+      row[1] !== null && isInPiece(row[0], piece);
+    if (!rows.every(isValid)) return false;
+    const { root, tree } = restoreState(rows);
+    if (tree === null || !equalBytes(root, piece.root)) return false;
+    this.#rows += rows.length;
+    this.#weight += tree.weight;
+    if (this.#weight > this.#init.weight) throw new ConsensusError('malformed', 'state weight');
+    return true;
+  }
+}
