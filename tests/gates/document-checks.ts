@@ -16,6 +16,16 @@ export function namedPaths(markdown: string): string[] {
   return [...new Set([...paths, ...local].map((path) => path.replace(/\*.*$/, '').replace(/\/$/, '')))];
 }
 
+/** The fragment of each heading, as GitHub derives it. */
+export function headingAnchors(markdown: string): string[] {
+  return [...markdown.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\p{L}\d _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
 export interface RepositoryFiles {
   exists: (path: string) => boolean;
   read: (path: string) => string;

@@ -1,10 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { englishCatalogue } from '../../dashboard/app/i18n/catalogue-en.ts';
 import { GENERATED_DOCUMENTS, withGeneratedSections } from '../../scripts/documents/generated-sections.ts';
 import {
   CHECKOUT_FILES,
   claimProblems,
+  headingAnchors,
   markdownTableRows,
   namedPaths,
   namedScripts,
@@ -31,11 +33,31 @@ describe.each(DOCUMENTS)('%s', (document) => {
     expect(namedPaths(text).filter((path) => !isThere(path) && !MADE.test(path))).toEqual([]);
   });
 
+  it('links only to headings that exist', () => {
+    const broken = [...text.matchAll(/\]\(([\w./-]+\.md)?#([^)]+)\)/g)].filter(
+      ([, file, anchor = '']) =>
+        !headingAnchors(file === undefined ? text : read(join(dirname(document), file))).includes(anchor),
+    );
+    expect(broken.map(([link]) => link)).toEqual([]);
+  });
+
   it('names only npm scripts that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     expect(namedScripts(text).filter((name) => scripts[name] === undefined)).toEqual([]);
   });
 });
+
+it.each(['TUTORIAL', 'ACCOUNT', 'PATIENTS', 'CLINICIANS', 'ADMINISTRATORS', 'RESEARCHERS'])(
+  'docs/%s.md uses bold only for labels that the pages have',
+  (guide) => {
+    const labels = new Set<unknown>(Object.values(englishCatalogue));
+    const named = [...read(`docs/${guide}.md`).matchAll(/\*\*(.+?)\*\*/g)].flatMap(([, path = '']) =>
+      path.replaceAll("'", '’').split(' → '),
+    );
+    expect(named).not.toEqual([]);
+    expect(named.filter((label) => !labels.has(label))).toEqual([]);
+  },
+);
 
 describe('generated references', () => {
   it.each(GENERATED_DOCUMENTS)('%s says what the code says: else run "npm run documents"', (document) => {
