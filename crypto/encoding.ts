@@ -2,20 +2,7 @@ import * as dagCbor from '@ipld/dag-cbor';
 import { equalBytes } from './bytes.ts';
 import { CryptoError } from './crypto-error.ts';
 import { CID, isLink } from './link.ts';
-
-/** Gives what the library gives, sooner, or `undefined`: then the library is asked. */
-export interface QuickCodec {
-  encode(value: unknown): Uint8Array | undefined;
-  /** Never anything for bytes that are not canonical. */
-  decode(bytes: Uint8Array): unknown;
-}
-
-let quick: QuickCodec | undefined;
-
-/** Puts a quick way before the library, for the whole process. Only the native backend calls this. */
-export function useQuickCodec(codec: QuickCodec): void {
-  quick = codec;
-}
+import { plainCbor } from './plain-cbor.ts';
 
 /**
  * Bytes of canonical DAG-CBOR (SCHEME 1): map keys sorted by length, then bytes; shortest integers; CIDs as links.
@@ -23,7 +10,7 @@ export function useQuickCodec(codec: QuickCodec): void {
  */
 export function encode(value: unknown): Uint8Array {
   try {
-    return quick?.encode(value) ?? dagCbor.encode(value);
+    return plainCbor.encode(value) ?? dagCbor.encode(value);
   } catch (error) {
     throw new CryptoError('encoding', 'value has no DAG-CBOR form', { cause: error });
   }
@@ -53,7 +40,7 @@ function hasForeignLink(value: unknown): boolean {
  */
 export function decode(bytes: Uint8Array, bytesMax: number): unknown {
   if (bytes.length > bytesMax) throw new CryptoError('encoding', `more than ${bytesMax} bytes`);
-  let value = quick?.decode(bytes);
+  let value = plainCbor.decode(bytes);
   if (value !== undefined) return value;
   let canonical: Uint8Array;
   let isForeign: boolean;

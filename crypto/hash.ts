@@ -1,11 +1,10 @@
 import { expand_message_xmd } from '@noble/curves/abstract/hash-to-curve.js';
-import { hkdf } from '@noble/hashes/hkdf.js';
-import { hmac } from '@noble/hashes/hmac.js';
-import { sha256 as sha256Digest, sha512 } from '@noble/hashes/sha2.js';
+import { sha512 } from '@noble/hashes/sha2.js';
 import { utf8 } from './bytes.ts';
 import { digest } from './digest.ts';
 import type { DomainTag } from './domain-tags.ts';
 import { nonzeroScalar, reduceWide, scalarToBytes } from './scalar.ts';
+import { hkdfSha256, hmacSha256 } from './sha256.ts';
 
 /** 32 bytes. */
 export type Hash = Uint8Array;
@@ -49,28 +48,38 @@ function putFramed(part: Uint8Array, bytes: Uint8Array, offset: number): number 
 /** For what is hashed at once: every state key and leaf of the ledger, and an array of more than 64 bytes costs more than its hash. */
 const scratch = new Uint8Array(512);
 
-/** The H of SCHEME 1: SHA-256 over the framed tag and parts. 32 bytes. Never throws. */
-export function hash(tag: DomainTag, ...parts: readonly Uint8Array[]): Hash {
+/** Calls `use` with the framed tag and parts, and wipes them afterwards: they may be secret. */
+function withFrame(
+  tag: DomainTag,
+  parts: readonly Uint8Array[],
+  use: (bytes: Uint8Array) => Uint8Array,
+): Uint8Array {
   const first = tagBytes(tag);
   let length = 4 + first.length;
   for (const part of parts) length += 4 + part.length;
-  if (length > scratch.length) return digest(frame(first, ...parts));
-  let offset = putFramed(first, scratch, 0);
-  for (const part of parts) offset = putFramed(part, scratch, offset);
-  const result = digest(scratch.subarray(0, length));
-  // It may have been a secret.
-  scratch.fill(0, 0, length);
-  return result;
+  const bytes = length > scratch.length ? new Uint8Array(length) : scratch.subarray(0, length);
+  let offset = putFramed(first, bytes, 0);
+  for (const part of parts) offset = putFramed(part, bytes, offset);
+  try {
+    return use(bytes);
+  } finally {
+    bytes.fill(0);
+  }
+}
+
+/** The H of SCHEME 1: SHA-256 over the framed tag and parts. 32 bytes. Never throws. */
+export function hash(tag: DomainTag, ...parts: readonly Uint8Array[]): Hash {
+  return withFrame(tag, parts, digest);
 }
 
 /** The PRF of SCHEME 1: HMAC-SHA-256 (RFC 2104) under `key` over the framed tag and parts. 32 bytes. Never throws. */
 export function prf(tag: DomainTag, key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
-  return hmac(sha256Digest, key, frame(tagBytes(tag), ...parts));
+  return withFrame(tag, parts, (message) => hmacSha256(key, message));
 }
 
 /**
  * The KDF of SCHEME 1: HKDF-SHA-256 (RFC 5869) without salt; `info` is the framed tag and parts. At most 8160 bytes;
- * more throws an Error of the library, since lengths are constants of the code.
+ * more throws a RangeError, since lengths are constants of the code.
  */
 export function kdf(
   tag: DomainTag,
@@ -78,7 +87,7 @@ export function kdf(
   parts: readonly Uint8Array[],
   length: number,
 ): Uint8Array {
-  return hkdf(sha256Digest, secret, undefined, frame(tagBytes(tag), ...parts), length);
+  return withFrame(tag, parts, (info) => hkdfSha256(secret, info, length));
 }
 
 /**

@@ -260,3 +260,4 @@ export {
   type SubDealingContext,
 } from './sharing/sub-dealing.ts';
 export { signTagged, verifyTagged } from './signed.ts';
+export { useSha256 } from './digest.ts';

@@ -17,7 +17,7 @@ const outer = new Int32Array(KEY_WORDS);
 
 /**
  * The PRF of SCHEME 1 for one message under many keys: `keys` holds 8 big-endian words a key, and so does the answer.
- * The same bytes as `prf`, some ten times faster: a search on the device tries whole lives of months. Never throws.
+ * The same bytes as `prf`, with the message prepared once: a search on the device tries whole lives of months. Never throws.
  */
 export function prfOfEach(keys: Int32Array, tag: DomainTag, ...parts: readonly Uint8Array[]): Int32Array {
   const message = messageOf(frame(utf8(tag), ...parts));
@@ -35,6 +35,7 @@ export function prfOfEach(keys: Int32Array, tag: DomainTag, ...parts: readonly U
     compressWords(outer, prepared);
     results.set(outer, at);
   }
+  for (const used of [block, prepared, inner, outer, ...message]) used.fill(0);
   return results;
 }
 

@@ -31,6 +31,12 @@ const PREFIX_ALIASES: readonly (readonly [alias: string, prefix: string])[] = [
 
 const PASSES_MAX = 8;
 
+const RENAMED_PREFIXES = PREFIX_ALIASES.flatMap(([alias, prefix]) => (alias === prefix ? [] : alias));
+/** Keywords that `fold` leaves alone, as most are: printable ASCII without capitals, spaces, `|` or a renamed prefix. */
+const ALREADY_NORMAL = new RegExp(
+  `^(?!(?:${RENAMED_PREFIXES.join('|')}):)[!-@[-{}~]{1,${KEYWORD_BYTES_MAX}}$`,
+);
+
 /**
  * The one form of a keyword that writers and searchers both use (SCHEME 6): NFKC, lower case with `ss` and `σ` for `ß` and
  * `ς`, no control or formatting characters, single spaces, FHIR code systems as short prefixes (`loinc:4548-4`).
@@ -39,6 +45,7 @@ const PASSES_MAX = 8;
 export function normaliseKeyword(text: string): string {
   if (text.length > 16 * KEYWORD_BYTES_MAX) throw new CryptoError('input-invalid', 'keyword too long');
   let keyword = text.toWellFormed();
+  if (ALREADY_NORMAL.test(keyword)) return keyword;
   let next = fold(keyword);
   // Removing a joiner lets NFKC compose what it stood between, so passes are repeated until nothing changes.
   for (let pass = 1; next !== keyword; pass++) {

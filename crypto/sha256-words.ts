@@ -82,24 +82,15 @@ const K = Int32Array.of(
   0xc67178f2,
 );
 
-const scratch = new Int32Array(64);
-
-/** Message schedule of FIPS 180-4, 6.2.2, step 1: 64 words out of a block of 64 bytes, the round constants added. Never throws. */
-export function scheduleWords(block: Int32Array, target: Int32Array): void {
-  const w = scratch;
-  for (let i = 0; i < 16; i++) {
-    const word = block[i] ?? 0;
-    w[i] = word;
-    target[i] = (word + (K[i] ?? 0)) | 0;
-  }
+/** Message schedule of FIPS 180-4, 6.2.2, step 1: 64 words out of a block of 64 bytes, which may be the start of `w`. Never throws. */
+export function scheduleWords(block: Int32Array, w: Int32Array): void {
+  for (let i = 0; i < 16; i++) w[i] = block[i] ?? 0;
   for (let i = 16; i < 64; i++) {
     const a = w[i - 15] as number;
     const b = w[i - 2] as number;
     const s0 = ((a >>> 7) | (a << 25)) ^ ((a >>> 18) | (a << 14)) ^ (a >>> 3);
     const s1 = ((b >>> 17) | (b << 15)) ^ ((b >>> 19) | (b << 13)) ^ (b >>> 10);
-    const word = ((w[i - 16] as number) + s0 + (w[i - 7] as number) + s1) | 0;
-    w[i] = word;
-    target[i] = (word + (K[i] as number)) | 0;
+    w[i] = (w[i - 16] as number) + s0 + (w[i - 7] as number) + s1;
   }
 }
 
@@ -112,7 +103,7 @@ const majority = (a: number, b: number, c: number): number =>
   (((a >>> 2) | (a << 30)) ^ ((a >>> 13) | (a << 19)) ^ ((a >>> 22) | (a << 10))) + ((a & b) | (c & (a | b)));
 
 /** FIPS 180-4, 6.2.2, steps 2 to 4: `state`, 32 bytes in words, is replaced by its compression with a schedule. Never throws. */
-export function compressWords(state: Int32Array, kw: Int32Array): void {
+export function compressWords(state: Int32Array, w: Int32Array): void {
   let a = state[0] as number;
   let b = state[1] as number;
   let c = state[2] as number;
@@ -122,7 +113,7 @@ export function compressWords(state: Int32Array, kw: Int32Array): void {
   let g = state[6] as number;
   let h = state[7] as number;
   for (let i = 0; i < 64; i++) {
-    const t = (h + choice(e, f, g) + (kw[i] as number)) | 0;
+    const t = (h + choice(e, f, g) + (K[i] as number) + (w[i] as number)) | 0;
     h = g;
     g = f;
     f = e;

@@ -1,4 +1,4 @@
-import type { Backend, PersonKeys } from '#crypto';
+import { useSha256, type Backend, type PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
 import { BlockClient } from './transport/block-client.ts';
 import { ClientError } from '#node/api';
@@ -91,6 +91,8 @@ export class Connection {
 
   /** @param previous a connection of the same client, from which this one takes what a restart cannot outdate */
   constructor(init: ConnectionInit, previous?: Connection) {
+    // In the package, `phr-mesh/native` is a separate bundle and cannot install this itself.
+    if (init.backend.sha256) useSha256(init.backend.sha256);
     this.signatures = new SignaturePreverifier(init.backend);
     this.backend = this.signatures.backend;
     this.genesisBytes = init.genesis;

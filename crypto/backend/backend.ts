@@ -70,6 +70,8 @@ export interface Backend {
   readonly signatures: Signatures;
   /** Absent: Web Crypto, which is everywhere. */
   readonly bodies?: Bodies;
+  /** The platform's SHA-256. The first client with this backend installs it for the whole SDK. */
+  readonly sha256?: (bytes: Uint8Array) => Uint8Array;
   /** Bytes from the system's generator. */
   random(length: number): Uint8Array;
 }

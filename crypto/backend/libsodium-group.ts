@@ -21,6 +21,21 @@ function requireElement(point: Uint8Array): void {
   if (!isElement(point)) throw new CryptoError('point-invalid', 'not a canonical element, or the identity');
 }
 
+/** libsodium rejects a bad point and the identity while it multiplies, so the point is only examined after a failure. */
+function multiply(scalar: Uint8Array, point: Uint8Array): Uint8Array {
+  try {
+    nonzeroScalarFromBytes(scalar);
+    return sodium.crypto_scalarmult_ristretto255(scalar, point);
+  } catch (error) {
+    requireElement(point);
+    throw error;
+  }
+}
+
+function add(total: Uint8Array, point: Uint8Array): Uint8Array {
+  return equalBytes(total, IDENTITY) ? point : sodium.crypto_core_ristretto255_add(total, point);
+}
+
 function isSmall(coefficient: bigint): boolean {
   return (coefficient < 0n ? -coefficient : coefficient) < 1n << BigInt(CHAIN_BITS_MAX);
 }
@@ -29,21 +44,19 @@ function isSmall(coefficient: bigint): boolean {
 function sumOfSmall(terms: readonly GroupTerm[]): Uint8Array {
   let total: Uint8Array = IDENTITY;
   for (let bit = BigInt(CHAIN_BITS_MAX) - 1n; bit >= 0n; bit--) {
-    if (!equalBytes(total, IDENTITY)) total = sodium.crypto_core_ristretto255_add(total, total);
+    total = add(total, total);
     for (const { coefficient, point } of terms) {
       const magnitude = coefficient < 0n ? -coefficient : coefficient;
       if (((magnitude >> bit) & 1n) === 0n) continue;
-      total =
-        coefficient < 0n
-          ? sodium.crypto_core_ristretto255_sub(total, point)
-          : sodium.crypto_core_ristretto255_add(total, point);
+      total = coefficient < 0n ? sodium.crypto_core_ristretto255_sub(total, point) : add(total, point);
     }
   }
   return total;
 }
 
 function sum(generator: Uint8Array, terms: readonly GroupTerm[]): Uint8Array {
-  for (const { point } of terms) requireElement(point);
+  for (const { coefficient, point } of terms)
+    if (isSmall(coefficient) || reduceScalar(coefficient) === 0n) requireElement(point);
   let total = sumOfSmall(terms.filter(({ coefficient }) => isSmall(coefficient)));
   for (const { coefficient, point } of terms) {
     if (isSmall(coefficient)) continue;
@@ -52,8 +65,8 @@ function sum(generator: Uint8Array, terms: readonly GroupTerm[]): Uint8Array {
     const scalar = scalarToBytes(reduced);
     const product = equalBytes(point, generator)
       ? sodium.crypto_scalarmult_ristretto255_base(scalar)
-      : sodium.crypto_scalarmult_ristretto255(scalar, point);
-    total = equalBytes(total, IDENTITY) ? product : sodium.crypto_core_ristretto255_add(total, product);
+      : multiply(scalar, point);
+    total = add(total, product);
   }
   return Uint8Array.from(total);
 }
@@ -65,11 +78,7 @@ export async function createLibsodiumGroup(): Promise<Group> {
   return {
     generator,
     isElement,
-    multiply(scalar, point) {
-      requireElement(point);
-      nonzeroScalarFromBytes(scalar);
-      return sodium.crypto_scalarmult_ristretto255(scalar, point);
-    },
+    multiply,
     multiplyBase(scalar) {
       nonzeroScalarFromBytes(scalar);
       return sodium.crypto_scalarmult_ristretto255_base(scalar);

@@ -37,6 +37,13 @@ const SKIP_DASHBOARD_BUILD = {
   load: (id: string) =>
     id === '#dashboard/build' ? 'export const ensureBuilt = () => Promise.resolve(false);' : null,
 };
+const NATIVE_ENTRY = 'crypto/native.ts';
+/** The native backend throws the SDK's own `CryptoError`: `instanceof` would not recognise a bundled copy. */
+const SHARE_ERROR_CLASS = {
+  name: 'share-error-class',
+  resolveId: (id: string) =>
+    id.endsWith('/crypto-error.ts') ? { id: '../client/index.js', external: true } : null,
+};
 /** The program brings its own Node; the SDK runs on the one of its user. */
 const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 const POLYFILLS: Record<string, [string, string]> = {
@@ -70,7 +77,7 @@ async function bundle(
     input: join(ROOT, entry),
     platform,
     external: isExternal,
-    plugins: [SKIP_DASHBOARD_BUILD],
+    plugins: [SKIP_DASHBOARD_BUILD, entry === NATIVE_ENTRY && SHARE_ERROR_CLASS],
     ...(platform === 'browser' && { transform: { inject: POLYFILLS } }),
     logLevel: 'silent',
   });
@@ -133,7 +140,7 @@ async function writePackage(): Promise<void> {
     // Installed service units start the program in `lib/node/`.
     bundle('cli/main.ts', 'node', CODE_SPLITTING, 'node'),
     bundle('client/index.ts', 'browser'),
-    bundle('crypto/native.ts', 'node'),
+    bundle(NATIVE_ENTRY, 'node'),
     bundle('scripts/devnet/main.ts', 'node'),
     bundle('scripts/devnet/actor/main.ts', 'node'),
     bundle('scripts/devnet/hospital/main.ts', 'node'),

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import * as dagCbor from '@ipld/dag-cbor';
 import { describe, expect, it } from 'vitest';
 import { CID, equalBytes, fromHex, linkOf } from '#crypto';
-import { plainCbor } from '../../../crypto/backend/native/plain-cbor.ts';
+import { plainCbor } from '../../../crypto/plain-cbor.ts';
 import { fc } from '../../seeded.ts';
 
 const link = fc

@@ -1,12 +1,11 @@
-import type { QuickCodec } from '../../encoding.ts';
-import { CID } from '../../link.ts';
+import { CID } from './link.ts';
 
 /**
  * The part of canonical DAG-CBOR that nearly everything here consists of, in one pass: lists, maps with ASCII names, bytes,
  * ASCII texts, integers from 0 to 2^53 - 1, true, false, null and links of this network's form. Whatever else there is, and
  * all that is not canonical, gives `undefined` here: the library decides about it.
  */
-export const plainCbor: QuickCodec = { encode, decode };
+export const plainCbor = { encode, decode };
 
 const DEPTH_MAX = 64;
 const TEXT_MAX = 4096;

@@ -1,0 +1,48 @@
+/** `phr-mesh` and `phr-mesh/native` are separate bundles, so only the built package shows whether they work together. */
+import { execFileSync } from 'node:child_process';
+import { expect, it } from 'vitest';
+import { ROOT } from '../../scripts/devnet/entry-points.ts';
+import { planDevnet } from '../../scripts/devnet/plan.ts';
+import { devnetGenesis } from '../../scripts/devnet/prepare.ts';
+
+const run = (program: string, input?: Uint8Array): string =>
+  execFileSync(process.execPath, ['--input-type=module', '-e', program], {
+    cwd: ROOT,
+    encoding: 'utf8',
+    input,
+  });
+
+it('hashes with OpenSSL in the SDK once a client has the native backend', async () => {
+  const program = `
+    import crypto from 'node:crypto';
+    import { readFileSync } from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    import { createClient, nobleBackend, stateKeys } from 'phr-mesh';
+    import { createNativeBackend } from 'phr-mesh/native';
+    const { hash } = crypto;
+    let calls = 0;
+    crypto.hash = (...args) => (calls++, hash(...args));
+    syncBuiltinESMExports();
+    const genesis = readFileSync(0);
+    for (const backend of [nobleBackend, await createNativeBackend()]) {
+      createClient({ baseUrl: 'http://127.0.0.1', nodeId: '00'.repeat(32), genesis, backend });
+      calls = 0;
+      stateKeys.record(backend.random(32));
+      console.log(backend.name, String(calls > 0));
+    }`;
+  const genesis = await devnetGenesis(planDevnet({ seed: 'native', nodes: 1, basePort: 7400 }));
+  expect(run(program, genesis)).toBe('noble false\nnative true\n');
+});
+
+it("throws the SDK's CryptoError from the native backend", () => {
+  const program = `
+    import { CryptoError } from 'phr-mesh';
+    import { createNativeBackend } from 'phr-mesh/native';
+    const { group } = await createNativeBackend();
+    try {
+      group.multiplyBase(new Uint8Array(32));
+    } catch (error) {
+      console.log(error instanceof CryptoError && error.code);
+    }`;
+  expect(run(program)).toBe('scalar-invalid\n');
+});

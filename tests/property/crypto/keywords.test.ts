@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { normaliseKeyword } from '#crypto';
+import { fc } from '../../seeded.ts';
+
+it('gives ASCII keywords the same form with and without the shortcut', () => {
+  const prefix = fc.constantFrom(
+    'x',
+    'sct:',
+    'snomed-ct:',
+    'ln:',
+    'rxn:',
+    'loinc:',
+    'xln:',
+    'http://loinc.org|',
+  );
+  fc.assert(
+    fc.property(prefix, fc.string({ unit: 'binary-ascii', maxLength: 3 }), (start, rest) => {
+      // A leading space is trimmed, and rules out the shortcut.
+      expect(normaliseKeyword(start + rest)).toBe(normaliseKeyword(` ${start}${rest}`));
+    }),
+    { numRuns: 3000 },
+  );
+});
