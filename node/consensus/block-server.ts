@@ -14,12 +14,13 @@ export interface CertifiedBlock {
 
 /**
  * Checks a block from a peer on its own: canonical, of this chain, the body its header commits to, and a quorum of
- * the validators of its height committed exactly it. Undefined when anything is wrong, or when it is too far ahead
- * for its validators to be known here: blocks are taken in order. `held` for one that this node has.
+ * the validators of its height committed exactly it. Undefined when anything is wrong, or when it is above
+ * `heightMax`, up to which the validators must be known. `held` for one that this node has.
  */
 export function verifyCertifiedBlock(
   ports: ConsensusPorts,
   item: CertifiedBytes,
+  heightMax = ports.application.head().height + 1,
 ): CertifiedBlock | 'held' | undefined {
   try {
     const proposal = decodeProposal(item.block);
@@ -27,7 +28,7 @@ export function verifyCertifiedBlock(
     const certificate = decodeCertificate(item.certificate);
     const { block } = proposal.body;
     const { application, backend, chainId } = ports;
-    if (proposal.height > application.head().height + 1) return undefined;
+    if (proposal.height > heightMax) return undefined;
     const validators = application.validatorsAt(proposal.height);
     const fits =
       certificate.height === proposal.height &&

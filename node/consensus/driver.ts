@@ -25,8 +25,10 @@ import { ConsensusPeers } from './peers.ts';
 import type { ConsensusDriver, ConsensusPorts, DriverStatus, HeadFreshness, OpenBlock } from './ports.ts';
 import { buildProposal, validateProposal } from './proposals.ts';
 import { ValidatorIndex } from './validator-index.ts';
-import { verifyCertifiedBlock } from './block-server.ts';
-import type { CertifiedBytes } from './messages.ts';
+import { BlockGossip, type GossipedBlock } from './block-gossip.ts';
+import { verifyCertifiedBlock, type CertifiedBlock } from './block-server.ts';
+import { encodeCertified, type CertifiedBytes } from './messages.ts';
+import type { GossipVerdict } from '../network/network.ts';
 import { ForkDetector, type Fork } from '../evidence/fork-detector.ts';
 import { errorCode } from '../runtime/logger.ts';
 import { DoubleSignGuard } from './double-sign-guard.ts';
@@ -62,6 +64,7 @@ class Driver implements ConsensusDriver {
   readonly #onCommit: ((block: Block, certificate: CommitCertificate) => void)[] = [];
   readonly #onLock: ((block: Block) => void)[] = [];
   readonly #forks: ForkDetector;
+  readonly #gossip: BlockGossip;
   readonly #onEvidence: ((evidence: Uint8Array, validator: Uint8Array) => void)[] = [];
   #fail: (cause: unknown) => void = () => undefined;
   #core: PbftCore<BlockBody> | undefined;
@@ -88,6 +91,13 @@ class Driver implements ConsensusDriver {
     this.#signing = new VoteSigning(ports);
     const parts = { ports, validatorIndex: this.#validatorIndex, heads: this.#heads };
     this.#doubleSignGuard = new DoubleSignGuard({ ...parts, votes: this.#votes });
+    this.#gossip = new BlockGossip({
+      ports,
+      knownHeight: () => this.#validatorIndex.knownHeight,
+      term: () => this.#votes.term(),
+      proposed: (height, hash) => this.#core?.bodyOf(height, blockHashOf(hash)),
+      deliver: (block) => this.#push({ kind: 'gossip', block }),
+    });
     this.failure = new Promise((resolve) => (this.#fail = resolve));
   }
 
@@ -135,6 +145,14 @@ class Driver implements ConsensusDriver {
   notifyWork(from?: Uint8Array): void {
     if (from !== undefined) this.#peers?.waits(from);
     if (this.#peers?.hasWork()) this.#event({ kind: 'work' });
+  }
+
+  receiveGossip(id: Uint8Array, message: Uint8Array): GossipVerdict {
+    const from = this.#validatorIndex.numberOf(id);
+    if (this.#state !== 'running' || from === undefined) return 'ignore';
+    const verdict = this.#gossip.receive(from, message);
+    if (verdict === 'reject') this.#peers?.refuse(from, 'unverified');
+    return verdict;
   }
 
   status(): DriverStatus {
@@ -253,6 +271,7 @@ class Driver implements ConsensusDriver {
       if (input.kind === 'event') this.#step(input.event);
       else if (input.kind === 'tick') this.#tick();
       else if (input.kind === 'range') this.#takeRange(input.from, input.blocks);
+      else if (input.kind === 'gossip') this.#takeGossip(input.block);
       else this.#peers?.receive(input.from, input.bytes);
     }
   }
@@ -351,7 +370,21 @@ class Driver implements ConsensusDriver {
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     for (const listener of this.#onCommit) listener(block, commitCertificate);
     await this.#peers?.committed(proposal.height, certificate.round);
+    this.#publish(certificate);
+    this.#gossip.committed();
     if (this.#inbox.isInRange) await yieldToEventLoop(clock);
+  }
+
+  /** Only the proposer of the deciding round publishes: certificates differ between nodes, and each would be a new message. */
+  #publish({ height, round }: Certificate): void {
+    const { application, logger, publishBlock } = this.#ports;
+    const { self, validatorCount } = this.#validatorIndex.seatAt(height);
+    if (self !== this.#rules.proposerOf(height, round, validatorCount) || this.#catchUp.isBehind()) return;
+    const item = application.blockAt(height);
+    if (item === undefined) return;
+    publishBlock?.(encodeCertified(item)).catch((error: unknown) =>
+      logger.debug({ height, code: errorCode(error) }, 'block-not-published'),
+    );
   }
 
   #event(event: Event<BlockBody>): void {
@@ -424,16 +457,31 @@ class Driver implements ConsensusDriver {
         if (isChild && this.#doubleSignGuard.overtakenBy(from))
           this.#overtaking = { from, blocks: blocks.slice(position) };
         this.#peers?.refuse(from, 'sync-refused');
-        // A certified block on another parent than our head: the fork is at our height or below.
-        const at = certified === undefined ? undefined : this.#forks.ask(from, height);
-        if (at !== undefined && at > 0) this.#peers?.send(from, { kind: 'sync', from: at });
+        if (certified !== undefined) this.#askAboutFork(from);
         return this.#catchUp.failed(from, this.#ports.clock.now());
       }
-      const certificate = votesOf(
-        certified.certificate,
-        this.#validatorIndex.seatAt(height + 1).validatorCount,
-      );
-      this.#step({ kind: 'certified', block: certified.proposal, certificate });
+      this.#decide(certified);
     }
+  }
+
+  /** Unlike a range, gossip never overtakes a restart: a peer forwards blocks that it has not committed. */
+  #takeGossip(block: GossipedBlock): void {
+    const { application } = this.#ports;
+    const { height, hash } = application.head();
+    if (block.proposal.hash === blockHashOf(hash) || !application.knowsRules()) return;
+    if (block.proposal.height <= height) this.#forks.compare(block.item, block);
+    else if (block.proposal.parent === blockHashOf(hash)) this.#decide(block);
+    else this.#askAboutFork(block.from);
+  }
+
+  #decide({ proposal, certificate }: CertifiedBlock): void {
+    const { validatorCount } = this.#validatorIndex.seatAt(proposal.height);
+    this.#step({ kind: 'certified', block: proposal, certificate: votesOf(certificate, validatorCount) });
+  }
+
+  /** The peer has shown a certified block on another parent than our head, so the fork is at our height or below. */
+  #askAboutFork(peer: number): void {
+    const at = this.#forks.ask(peer, this.#ports.application.head().height);
+    if (at !== undefined && at > 0) this.#peers?.send(peer, { kind: 'sync', from: at });
   }
 }

@@ -1,4 +1,5 @@
 import type { BlockBody, Event } from '#consensus/pbft';
+import type { GossipedBlock } from './block-gossip.ts';
 import type { CertifiedBytes } from './messages.ts';
 
 /** What of one peer may wait to be handled; more is dropped, and repeated by whoever needs it. */
@@ -9,6 +10,7 @@ export type DriverInput =
   | { readonly kind: 'event'; readonly event: Event<BlockBody> }
   | { readonly kind: 'wire'; readonly from: number; readonly bytes: Uint8Array }
   | { readonly kind: 'range'; readonly from: number; readonly blocks: readonly CertifiedBytes[] }
+  | { readonly kind: 'gossip'; readonly block: GossipedBlock }
   | { readonly kind: 'tick' };
 
 /** What waits for the driver, in the order in which it came; bounded for each peer. */

@@ -22,6 +22,9 @@ export const RANGE_BLOCKS_MAX = 64;
 export const PEER_MESSAGE_BYTES_MAX =
   RANGE_BYTES_MAX + BLOCK_BYTES_MAX + RANGE_BLOCKS_MAX * CERTIFICATE_BYTES_MAX + 4096;
 
+/** The largest gossiped block with its certificate and their CBOR framing. */
+export const CERTIFIED_BYTES_MAX = BLOCK_BYTES_MAX + CERTIFICATE_BYTES_MAX + 16;
+
 /** A block and its certificate, both in canonical bytes. */
 export interface CertifiedBytes {
   readonly block: Uint8Array;
@@ -120,6 +123,16 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
     case 'await':
       return { kind, height: asInteger(fields[1], 1, HEIGHT_MAX, 'awaited height') };
   }
+}
+
+/** Canonical bytes of a gossiped block: [block, certificate]. */
+export function encodeCertified({ block, certificate }: CertifiedBytes): Uint8Array {
+  return encode([block, certificate]);
+}
+
+/** Inverse of `encodeCertified`; throws ConsensusError or CryptoError on anything else. */
+export function decodeCertified(bytes: Uint8Array): CertifiedBytes {
+  return certifiedFrom(decode(bytes, CERTIFIED_BYTES_MAX));
 }
 
 function certifiedFrom(value: unknown): CertifiedBytes {

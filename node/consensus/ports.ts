@@ -5,6 +5,7 @@ import type { Block, CommitCertificate, ValidatorSet } from '#consensus';
 import type { Journal } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
 import type { Fork } from '../evidence/fork-detector.ts';
+import type { GossipVerdict } from '../network/network.ts';
 import type { Logger } from '../runtime/logger.ts';
 
 export type BlockVerdict = { readonly ok: true } | { readonly ok: false; readonly code: string };
@@ -65,6 +66,8 @@ export interface ConsensusPorts {
   /** The validator key was made for this start: an empty journal has forgotten nothing. Default false. */
   readonly isNewKey?: boolean;
   readonly transport: ConsensusTransport;
+  /** Publishes a certified block by gossip. Without it, nodes that miss the votes rely on catch-up. */
+  readonly publishBlock?: (message: Uint8Array) => Promise<void>;
   readonly application: ConsensusApplication;
   readonly logger: Logger;
   /** Timer of round 0 in ms; default ROUND_TIMEOUT_MS. */
@@ -124,6 +127,8 @@ export interface ConsensusDriver {
   stop(): Promise<void>;
   /** There is something new to decide; `from` is the member that handed it over. */
   notifyWork(from?: Uint8Array): void;
+  /** Validates a gossiped block, takes it if it is new, and says whether to forward it. */
+  receiveGossip(from: Uint8Array, message: Uint8Array): GossipVerdict;
   status(): DriverStatus;
   freshness(): HeadFreshness;
   /** Undefined when this node can not tell: it is behind, or a round has failed. */

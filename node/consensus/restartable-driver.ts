@@ -44,6 +44,10 @@ export class RestartableDriver implements ConsensusDriver {
     this.#driver.notifyWork(from);
   }
 
+  receiveGossip(from: Uint8Array, message: Uint8Array): ReturnType<ConsensusDriver['receiveGossip']> {
+    return this.#driver.receiveGossip(from, message);
+  }
+
   status(): ReturnType<ConsensusDriver['status']> {
     return this.#driver.status();
   }

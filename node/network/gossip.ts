@@ -15,7 +15,7 @@ const RESULT: Record<GossipVerdict, TopicValidatorResult> = {
 export class MemberGossip implements NetworkGossip {
   readonly #init: NetworkContext;
   readonly #topics: ReadonlySet<string>;
-  readonly #validators = new Map<string, GossipValidator>();
+  readonly #validators = new Map<string, { validate: GossipValidator; bytesMax: number | undefined }>();
   #pubsub: GossipSub | undefined;
 
   constructor(topics: readonly string[], init: NetworkContext) {
@@ -34,7 +34,7 @@ export class MemberGossip implements NetworkGossip {
 
   async publish(topic: string, bytes: Uint8Array): Promise<void> {
     this.#assertTopic(topic);
-    const bytesMax = this.#init.limits.gossipBytesMax;
+    const bytesMax = this.#bytesMax(topic);
     if (bytes.byteLength > bytesMax) {
       throw new NetworkError('frame-too-large', { facts: { bytes: bytes.byteLength, bytesMax } });
     }
@@ -42,10 +42,10 @@ export class MemberGossip implements NetworkGossip {
     await this.#pubsub.publish(topic, bytes);
   }
 
-  subscribe(topic: string, validate: GossipValidator): void {
+  subscribe(topic: string, validate: GossipValidator, bytesMax?: number): void {
     this.#assertTopic(topic);
     if (this.#validators.has(topic)) throw new NetworkError('protocol-taken', { facts: { topic } });
-    this.#validators.set(topic, validate);
+    this.#validators.set(topic, { validate, bytesMax });
     if (this.#pubsub !== undefined) this.#attach(this.#pubsub, topic);
   }
 
@@ -57,9 +57,9 @@ export class MemberGossip implements NetworkGossip {
 
   async #judge(topic: string, peer: PeerId, message: Message): Promise<TopicValidatorResult> {
     const member = this.#init.membership.ofPeer(peer);
-    const validate = this.#validators.get(topic);
+    const validate = this.#validators.get(topic)?.validate;
     if (member === undefined || validate === undefined) return TopicValidatorResult.Ignore;
-    if (message.data.byteLength > this.#init.limits.gossipBytesMax) return TopicValidatorResult.Reject;
+    if (message.data.byteLength > this.#bytesMax(topic)) return TopicValidatorResult.Reject;
     try {
       const verdict = await validate(member.node, message.data);
       if (verdict === 'reject') this.#init.logger.debug({ topic, peer: member.key }, 'gossip-rejected');
@@ -69,6 +69,10 @@ export class MemberGossip implements NetworkGossip {
       this.#init.logger.warn({ topic, peer: member.key, error: errorName(error) }, 'gossip-validator-failed');
       return TopicValidatorResult.Ignore;
     }
+  }
+
+  #bytesMax(topic: string): number {
+    return this.#validators.get(topic)?.bytesMax ?? this.#init.limits.gossipBytesMax;
   }
 
   #assertTopic(topic: string): void {

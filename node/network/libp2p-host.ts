@@ -107,8 +107,8 @@ function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<ty
     awaitRpcHandler: true,
     awaitRpcMessageHandler: true,
     idontwantMinDataSize: 64 * 1024,
-    // One RPC may carry several messages; a longer one costs the sender its stream.
-    maxInboundDataLength: 4 * limits.gossipBytesMax,
+    // One RPC may carry several messages, such as all blocks that a peer asked for; a longer one costs the sender its stream.
+    maxInboundDataLength: 16 * limits.gossipBytesMax,
     maxOutboundBufferSize: 16 * MIB,
     maxTopicBytesPerPeer: 32 * 1024,
     decodeRpcLimits: {

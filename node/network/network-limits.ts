@@ -1,6 +1,8 @@
 /** Bounds of one host; every one may be set for a test or a larger net. */
 export const NETWORK_LIMITS = {
   gossipBytesMax: 1 << 20,
+  /** A connection of this age without a gossip stream is replaced. */
+  gossipOpenMs: 30_000,
   directFrameBytesMax: 8 << 20,
   /** Frames and bytes that wait for one peer before the oldest are dropped. */
   directQueueFramesMax: 1024,

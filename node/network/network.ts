@@ -72,8 +72,8 @@ export interface NetworkBlocks {
 export interface NetworkGossip {
   /** @throws NetworkError `topic-unknown` | `frame-too-large` | `not-started` */
   publish(topic: string, bytes: Uint8Array): Promise<void>;
-  /** One validator a topic. @throws NetworkError `topic-unknown` | `protocol-taken` */
-  subscribe(topic: string, validate: GossipValidator): void;
+  /** One validator a topic. `bytesMax` replaces `NetworkLimits.gossipBytesMax` for it. @throws NetworkError `topic-unknown` | `protocol-taken` */
+  subscribe(topic: string, validate: GossipValidator, bytesMax?: number): void;
 }
 
 /** What waits for one peer, and what was dropped because the peer did not take it. */

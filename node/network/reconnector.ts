@@ -1,4 +1,4 @@
-import type { Libp2p, PeerId } from '@libp2p/interface';
+import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Libp2pServices } from './libp2p-host.ts';
 import type { KnownMember, NetworkContext } from './membership.ts';
@@ -7,6 +7,7 @@ import { errorName } from '../runtime/logger.ts';
 
 /** Addresses that a peer tells of itself and that are tried in one round. */
 const ADVERTISED_ADDRESSES_MAX = 8;
+const GOSSIP_PROTOCOL = /^\/meshsub\//;
 
 interface Backoff {
   readonly attempts: number;
@@ -92,8 +93,21 @@ export class Reconnector {
       // Of two connections, the one that this node sends on may be dead while the member speaks on the other.
       if (hasSpoken(member) && connections === 1) this.#misses.delete(member.key);
       else if (connections > 0) void this.#ping(member);
+      this.#checkGossip(member);
     }
   };
+
+  /** Gossipsub drops a stream whose buffer overflows, as blocks can make it on a slow link, and reopens it only on a new connection. */
+  #checkGossip(member: KnownMember): void {
+    const { libp2p, limits, logger } = this.#init;
+    const connections = libp2p.getConnections(member.peer);
+    const isHealthy = ({ timeline, streams }: Connection): boolean =>
+      Date.now() - timeline.open < limits.gossipOpenMs ||
+      streams.some(({ direction, protocol, writeStatus }) => direction === 'outbound' && writeStatus === 'writable' && GOSSIP_PROTOCOL.test(protocol));
+    if (connections.length === 0 || connections.some(isHealthy)) return;
+    logger.warn({ peer: member.key }, 'gossip-stream-lost');
+    for (const connection of connections) connection.abort(new Error('no gossip'));
+  }
 
   async #ping(member: KnownMember): Promise<void> {
     const { libp2p, limits, logger } = this.#init;

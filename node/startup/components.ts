@@ -14,11 +14,14 @@ import { Resharer } from '../proxy/resharer.ts';
 import { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
 import { ChartFetcher } from '../replication/chart-fetcher.ts';
 import { BlockReferences } from '../retention/block-references.ts';
+import { BLOCKS_TOPIC } from '../consensus/block-gossip.ts';
+import { CERTIFIED_BYTES_MAX } from '../consensus/messages.ts';
 import { createConsensusDriver } from '../consensus/driver.ts';
 import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
 import { errorCode } from '../runtime/logger.ts';
 import { LedgerApplication } from '../ledger/ledger-application.ts';
 import { PendingUploads } from '../retention/pending-uploads.ts';
+import { isBlockPinned } from '../retention/pins.ts';
 import { RestartableDriver } from '../consensus/restartable-driver.ts';
 import { ServingGate } from '../retention/serving-gate.ts';
 import { TransactionRelay, TRANSACTIONS_TOPIC } from '../mempool/transaction-relay.ts';
@@ -117,9 +120,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const application = new LedgerApplication({ ...context, store, now: () => clock.now(), rulesKnownBy });
   const roster = new PeerRoster(context, application);
   const gate = new ServingGate(() => driver.freshness().statements >= quorum(roster.members().length));
-  // A block without any row is pinned too: its rows may have been lost in a power cut, or not be rebuilt yet.
-  const isPinned = (digest: Uint8Array): boolean =>
-    !retention.isReleased(digest) && !pendingUploads.isAbandoned(digest);
+  const isPinned = (digest: Uint8Array): boolean => isBlockPinned(digest, retention, pendingUploads);
   const network = await openNetwork(context, roster, { blockstore, isPinned }, gate);
   const own = { rules: application.rules.known, release: nodeVersion };
   const peers = () => roster.members();
@@ -234,7 +235,7 @@ function openNetwork(
     members: () => roster.peers(),
     self: keys.id,
     ...storage,
-    topics: [TRANSACTIONS_TOPIC, EVIDENCE_TOPIC],
+    topics: [TRANSACTIONS_TOPIC, EVIDENCE_TOPIC, BLOCKS_TOPIC],
     logger,
     // Ciphertext is for every member: any of them may have to serve, search or convert it. Strangers never get here.
     // Nothing goes out before this node has caught up: it may hold what the others have erased while it was away.
@@ -258,9 +259,16 @@ function openDriver(
     clock,
     isNewKey: context.takeUnused(),
     transport: network.direct,
+    publishBlock: (bytes) => network.gossip.publish(BLOCKS_TOPIC, bytes),
     logger,
   };
-  return new RestartableDriver(() => createConsensusDriver(ports));
+  const driver = new RestartableDriver(() => createConsensusDriver(ports));
+  network.gossip.subscribe(
+    BLOCKS_TOPIC,
+    (from, bytes) => driver.receiveGossip(from, bytes),
+    CERTIFIED_BYTES_MAX,
+  );
+  return driver;
 }
 
 function openReplication(

@@ -1,5 +1,5 @@
 import { multiaddr } from '@multiformats/multiaddr';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { GossipVerdict } from '../../node/network/network.ts';
 import { captureRejection, Mesh, nextTimerTurn, text, textOf, TOPIC } from './mesh.ts';
 import { untilTrue } from '../until.ts';
@@ -141,4 +141,32 @@ describe('gossip along a line of three', () => {
     await untilTrue(() => seen.some(({ at, value }) => at === 2 && value === `good after ${kind}`));
     expect(seen.filter(({ at }) => at === 2).map(({ value }) => value)).toEqual([`good after ${kind}`]);
   });
+});
+
+it('gossip resumes after an overflow has cost a member its stream', async () => {
+  const seen: Seen[] = [];
+  const limits = { gossipBytesMax: 1024, gossipOpenMs: 1_500, heartbeatMs: 100 };
+  const mesh = await Mesh.start(
+    2,
+    () => ({ limits }),
+    (network, at) => {
+      const take = (from: Uint8Array, bytes: Uint8Array): GossipVerdict => {
+        seen.push({ at, value: textOf(bytes), from });
+        return 'accept';
+      };
+      network.gossip.subscribe(TOPIC, take, 1 << 20);
+    },
+  );
+  onTestFinished(() => mesh.stop());
+  const losses = () =>
+    mesh.nodes.flatMap(({ log }) => log).filter(({ event }) => event === 'gossip-stream-lost');
+  await subscriptionsSpread(mesh, () => seen);
+  // Control: a healthy connection outlives the time that it has to open its stream.
+  const before = losses().length;
+  for (let i = 0; i < 6; i += 1) await quiet();
+  expect(losses()).toHaveLength(before);
+  await mesh.node(0).network.gossip.publish(TOPIC, new Uint8Array(1 << 16));
+  await untilTrue(() => losses().length > before);
+  seen.length = 0;
+  await subscriptionsSpread(mesh, () => seen);
 });

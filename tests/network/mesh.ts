@@ -63,11 +63,19 @@ export class Mesh {
   }
 
   /** Members in a row, each knowing only its neighbours: what reaches the end was forwarded. */
-  static async line(size: number, prepare: (network: Network, index: number) => void): Promise<Mesh> {
+  static async line(
+    size: number,
+    prepare: (network: Network, index: number) => void,
+    configure: (index: number) => Partial<NetworkInit> = () => ({}),
+  ): Promise<Mesh> {
     const mesh = new Mesh();
     const neighbours = (index: number): NetworkMember[] =>
       mesh.members.filter((_, at) => Math.abs(at - index) <= 1);
-    await mesh.#startNodes(size, (index) => ({ members: () => neighbours(index) }), prepare);
+    await mesh.#startNodes(
+      size,
+      (index) => ({ ...configure(index), members: () => neighbours(index) }),
+      prepare,
+    );
     const degree = (index: number): number => (index === 0 || index === size - 1 ? 1 : 2);
     await untilTrue(() =>
       mesh.nodes.every(({ network }, index) => network.connected().length === degree(index)),

@@ -192,6 +192,8 @@ export class DriverCluster {
   heldBackMs: (from: number, to: number) => number = () => 0;
   /** A message takes 1 ms to so many. */
   delayMsMax = 10;
+  /** Whether certified blocks are gossiped. Off by default, so that tests of catch-up exercise it. */
+  gossips = false;
   now = START_MS;
   readonly #backend: Backend;
   readonly #keys: { id: Uint8Array; publicKey: Uint8Array; secretKey: Uint8Array }[];
@@ -345,6 +347,9 @@ export class DriverCluster {
           node.deliver = fn;
         },
       },
+      publishBlock: async (message) => {
+        if (this.gossips && alive()) this.#gossip(index, message, new Set([index]));
+      },
       logger: { debug: log, info: log, warn: log, error: log },
     };
   }
@@ -355,6 +360,17 @@ export class DriverCluster {
     if (this.cut(from, to)) return;
     const delayMs = 1 + this.random.below(this.delayMsMax) + this.heldBackMs(from, to);
     this.#at(delayMs, () => this.node(to).deliver?.(this.keys(from).id, bytes));
+  }
+
+  #gossip(from: number, bytes: Uint8Array, seen: Set<number>): void {
+    for (const [to, node] of this.nodes.entries()) {
+      if (seen.has(to) || this.cut(from, to)) continue;
+      this.#at(1 + this.random.below(this.delayMsMax) + this.heldBackMs(from, to), () => {
+        if (seen.has(to)) return;
+        seen.add(to);
+        if (node.driver?.receiveGossip(this.keys(from).id, bytes) === 'accept') this.#gossip(to, bytes, seen);
+      });
+    }
   }
 
   #listen(bytes: Uint8Array): void {

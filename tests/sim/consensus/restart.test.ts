@@ -21,6 +21,7 @@ class Site {
 
   constructor(n: number, seed: number) {
     this.cluster = new DriverCluster(backend, n, seed);
+    this.cluster.gossips = seed % 2 === 1;
     this.all = [...this.cluster.nodes.keys()];
     this.cluster.overhear = (_from, bytes) => void (this.sent.at(-1) === bytes || this.sent.push(bytes));
   }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { createHeliaLight } from 'helia';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import {
   concatBytes,
@@ -19,6 +20,9 @@ import type { PhrClient } from '#client/sdk';
 import { bodyBlocks } from '../../../node/replication/record-dag.ts';
 import { BlockReferences } from '../../../node/retention/block-references.ts';
 import { BlockRetention } from '../../../node/retention/block-retention.ts';
+import { HeliaBlockstore, PinDatastore } from '../../../node/network/helia-stores.ts';
+import { PENDING_UPLOAD_TTL_MS, PendingUploads } from '../../../node/retention/pending-uploads.ts';
+import { isBlockPinned } from '../../../node/retention/pins.ts';
 import { ServingGate } from '../../../node/retention/serving-gate.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
 import { openBlockstore, openLedgerStore } from '#storage';
@@ -37,6 +41,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
   const wanted: string[] = [];
   const linked: string[] = [];
   const faults = { deletes: 0 };
+  const clock = { nowMs: 0, now: () => clock.nowMs, setTimeout: () => () => undefined };
   const open = async () => {
     const store = openLedgerStore(join(directory, 'ledger'));
     const references = new BlockReferences(store);
@@ -44,6 +49,19 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       isErased: (digest, bytes) => references.isErased(digest, bytes),
     });
     const read = async (cid: CID) => await blocks.findEvenErased(cid);
+    const isPinned = (digest: Uint8Array): boolean => isBlockPinned(digest, retention, uploads);
+    const helia = createHeliaLight({
+      blockstore: new HeliaBlockstore(blocks, isPinned),
+      datastore: new PinDatastore(isPinned),
+    });
+    const uploads = new PendingUploads({
+      store,
+      references,
+      clock,
+      logger,
+      isSettled: (): boolean => retention.settled(),
+      delete: async (cid) => await helia.blockstore.delete(cid),
+    });
     const retention = new BlockRetention({
       store,
       references,
@@ -59,13 +77,13 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
           faults.deletes -= 1;
           throw new Error('the disk is busy');
         }
-        await blocks.delete(cid);
+        await helia.blockstore.delete(cid);
       },
       want: (cids) => wanted.push(...cids.map(String)),
       linked: (digests) => linked.push(...digests.map(toHex)),
       onRelease: (owner) => released.push(toHex(owner)),
     });
-    return { store, blocks, retention };
+    return { store, blocks, retention, uploads, helia };
   };
   let parts = await open();
   const missing = new Set(lacks.map(String));
@@ -74,6 +92,8 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     wanted,
     linked,
     faults,
+    clock,
+    parts: () => parts,
     holds: async (cid: CID) => await parts.blocks.has(cid),
     put: async (cid: CID) => await parts.blocks.put(cid, network.blocks.get(cid.toString())!),
     seen: async (cid: CID) => await parts.retention.seen(cid),
@@ -95,6 +115,8 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       const from = parts.store.head()?.height ?? 0;
       for (const [i, { block, certificate }] of network.chain.slice(from).entries())
         parts.store.commit({ height: from + i + 1, block, certificate, changes: [] });
+      // Every test here also shows that a collection takes nothing before retention has read the new blocks.
+      await parts.helia.gc();
       parts.retention.wake();
       await expect.poll(() => parts.retention.settled()).toBe(true);
     },
@@ -141,6 +163,37 @@ describe('what a node keeps', () => {
     await tom.submit('record.anchor', { patient: tom.keys.id, records, receipts, kitSerial: 0 });
     return { recordId, header };
   }
+
+  test('garbage collection by Helia takes expired uploads and nothing else, also after a restart', async () => {
+    const node = await openNode(clinic);
+    const stage = async (bytes: Uint8Array): Promise<CID> => {
+      const cid = linkOf('raw', bytes);
+      node.parts().uploads.stage([{ cid, bytes }]);
+      return await node.parts().helia.blockstore.put(cid, bytes);
+    };
+    const { header, body } = await upload();
+    for (const cid of [header, body]) await stage(clinic.network.blocks.get(String(cid))!);
+    const [expired, promised] = [await stage(utf8('expired')), await stage(utf8('promised'))];
+    await node.parts().uploads.promise([promised]);
+    const withoutRows = await node.parts().blocks.put(linkOf('raw', utf8('old')), utf8('old'));
+    node.clock.nowMs += PENDING_UPLOAD_TTL_MS;
+    const pending = await stage(utf8('pending'));
+    await node.follow();
+    await node.restart();
+    await expect.poll(() => node.settled()).toBe(true);
+    const { helia, retention } = node.parts();
+    expect(await node.holds(expired)).toBe(true);
+    await helia.gc();
+    expect(await node.holds(expired)).toBe(false);
+    for (const cid of [header, body, promised, pending, withoutRows]) {
+      expect(await helia.pins.isPinned(cid)).toBe(true);
+      await expect(helia.blockstore.delete(cid)).rejects.toMatchObject({ name: 'BlockPinnedError' });
+      expect(await node.holds(cid)).toBe(true);
+    }
+    await expect(retention.discard(body)).rejects.toMatchObject({ name: 'BlockPinnedError' });
+    await retention.discard(withoutRows);
+    expect(await node.holds(withoutRows)).toBe(false);
+  });
 
   test('an erased record goes, header and body, and is neither given nor taken again', async () => {
     const node = await openNode(clinic);

@@ -1,0 +1,14 @@
+import type { BlockRetention } from './block-retention.ts';
+import type { PendingUploads } from './pending-uploads.ts';
+
+/**
+ * Helia's pins. A block is pinned from the moment it is stored until retention releases it or its upload expires. That
+ * includes a block without any row: a power cut may have taken its rows, or they may not be rebuilt from the chain yet.
+ */
+export function isBlockPinned(
+  digest: Uint8Array,
+  retention: BlockRetention,
+  uploads: PendingUploads,
+): boolean {
+  return !retention.isReleased(digest) && !uploads.isAbandoned(digest);
+}
