@@ -269,7 +269,8 @@ const nameOf = (namespace: string, key: Uint8Array): string => `${namespace}${NA
 function afterPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const last = prefix.findLastIndex((byte) => byte !== 0xff);
   if (last < 0) return undefined;
-  const end = prefix.slice(0, last + 1);
+  // The `slice` of a Buffer is no copy, so it would change the caller's key.
+  const end = new Uint8Array(prefix.subarray(0, last + 1));
   end[last] = (end[last] ?? 0) + 1;
   return end;
 }
