@@ -103,7 +103,10 @@ export class Reconnector {
     const connections = libp2p.getConnections(member.peer);
     const isHealthy = ({ timeline, streams }: Connection): boolean =>
       Date.now() - timeline.open < limits.gossipOpenMs ||
-      streams.some(({ direction, protocol, writeStatus }) => direction === 'outbound' && writeStatus === 'writable' && GOSSIP_PROTOCOL.test(protocol));
+      streams.some(
+        ({ direction, protocol, writeStatus }) =>
+          direction === 'outbound' && writeStatus === 'writable' && GOSSIP_PROTOCOL.test(protocol),
+      );
     if (connections.length === 0 || connections.some(isHealthy)) return;
     logger.warn({ peer: member.key }, 'gossip-stream-lost');
     for (const connection of connections) connection.abort(new Error('no gossip'));
