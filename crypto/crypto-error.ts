@@ -18,7 +18,7 @@ export const CRYPTO_ERROR_CODES = [
 
 export type CryptoErrorCode = (typeof CRYPTO_ERROR_CODES)[number];
 
-/** The one error class of the room. `open-failed` is deliberately the same for every reason an opening fails. */
+/** The error of a failed cryptographic operation. `open-failed` is deliberately the same for every reason an opening fails. */
 export class CryptoError extends Error {
   override readonly name = 'CryptoError';
   readonly code: CryptoErrorCode;

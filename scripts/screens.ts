@@ -16,6 +16,7 @@ import { requireDevnetState } from './devnet/state-file.ts';
 import { startDevnet } from './devnet/commands/up.ts';
 import { SCREENSHOTS, type Screenshot } from './screens/shots.ts';
 import { compressPng } from './screens/compress-png.ts';
+import { followTutorial, TUTORIAL_ACCOUNTS } from './screens/tutorial.ts';
 
 const PICTURE_BYTES_MAX = 160 * 1024;
 const SETTLED_TIMEOUT_MS = 120_000;
@@ -23,6 +24,7 @@ const DESK = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
 /** A longer page is cut: a list shows nothing new further down. */
 const HEIGHT_MAX = 1700;
+const TUTORIAL_HEIGHT_MAX = 1100;
 
 const { values } = parseArgs({
   options: { data: { type: 'string' }, only: { type: 'string' }, out: { type: 'string' } },
@@ -39,6 +41,7 @@ async function openWindow(browser: Browser, account: SeededAccount, isSignedIn: 
     serviceWorkers: 'block',
   });
   const page = await context.newPage();
+  page.setDefaultTimeout(SETTLED_TIMEOUT_MS);
   await page.goto('/');
   if (!isSignedIn) return page;
   await page.getByLabel('Account name').fill(account.name);
@@ -57,6 +60,10 @@ async function settle(page: Page, path: string): Promise<void> {
     history.pushState(null, '', to);
     dispatchEvent(new PopStateEvent('popstate'));
   }, path);
+  await waitUntilLoaded(page);
+}
+
+async function waitUntilLoaded(page: Page): Promise<void> {
   await page.waitForFunction(
     () => document.querySelector('h1') !== null && document.querySelector('.loading, .progress') === null,
     undefined,
@@ -93,24 +100,27 @@ async function take(page: Page, shot: Screenshot, idOf: (account: string) => str
     throw new Error(`${shot.name}: ${await page.locator('.failure').first().innerText()}`);
   if (shot.isArabic === true) await chooseLanguage(page, 'ar');
   const names: string[] = [];
-  for (const size of [DESK, PHONE]) {
-    await page.setViewportSize(size);
-    // What is drawn is drawn anew for the new width, a moment later.
-    await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
-    await page.evaluate(() => scrollTo(0, 0));
-    // A window as tall as the page keeps a phone's bottom bar at the bottom of the picture.
-    const height = Math.min(HEIGHT_MAX, await page.evaluate(() => document.documentElement.scrollHeight));
-    await page.setViewportSize({ ...size, height });
-    const picture = compressPng(await page.screenshot({ animations: 'disabled' }));
-    const name = `${shot.name}-${size.width}.png`;
-    if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
-    mkdirSync(dirname(join(OUT, name)), { recursive: true });
-    writeFileSync(join(OUT, name), picture);
-    names.push(`${name} ${Math.ceil(picture.length / 1024)} kB`);
-  }
+  for (const size of [DESK, PHONE])
+    names.push(await savePicture(page, `${shot.name}-${size.width}.png`, size, HEIGHT_MAX));
   await page.setViewportSize(DESK);
   if (shot.isArabic === true) await chooseLanguage(page, 'en');
   return names;
+}
+
+/** Returns the name and size of the file, for the progress report. */
+async function savePicture(page: Page, name: string, size: typeof DESK, heightMax: number): Promise<string> {
+  await page.setViewportSize(size);
+  // What is drawn is drawn anew for the new width, a moment later.
+  await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+  await page.evaluate(() => scrollTo(0, 0));
+  // A window as tall as the page keeps a phone's bottom bar at the bottom of the picture.
+  const height = Math.min(heightMax, await page.evaluate(() => document.documentElement.scrollHeight));
+  await page.setViewportSize({ ...size, height });
+  const picture = compressPng(await page.screenshot({ animations: 'disabled' }));
+  if (picture.length > PICTURE_BYTES_MAX) throw new Error(`${name} has ${picture.length} bytes`);
+  mkdirSync(dirname(join(OUT, name)), { recursive: true });
+  writeFileSync(join(OUT, name), picture);
+  return `${name} ${Math.ceil(picture.length / 1024)} kB`;
 }
 
 async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wanted: RegExp): Promise<void> {
@@ -128,6 +138,16 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
     }
     await page.context().close();
   }
+  // The tutorial comes last, because it changes the scenario.
+  if (!wanted.test('tutorial')) return;
+  await followTutorial({
+    signIn: (name) => openWindow(browser, accountOf(name), true),
+    async capture(page, name) {
+      await waitUntilLoaded(page);
+      await page.mouse.move(0, 0);
+      process.stdout.write(`${await savePicture(page, `tutorial/${name}.png`, DESK, TUTORIAL_HEIGHT_MAX)}\n`);
+    },
+  });
 }
 
 const executablePath = findBrowser();
@@ -148,7 +168,7 @@ try {
     await ensureBuilt();
     const plan = planDevnet({ seed: 'screens', nodes: 4, basePort: await findFreeBasePort(4, 15_000) });
     await startDevnet(dataDir, plan, { fresh: true, io });
-    const signingIn = SCREENSHOTS.flatMap(({ who }) => who ?? []);
+    const signingIn = [...SCREENSHOTS.flatMap(({ who }) => who ?? []), ...TUTORIAL_ACCOUNTS];
     await playScenario('clinic', { dataDir, plan, io, nowMs: Date.now(), signingIn });
   }
   const accounts = seededAccounts(requireDevnetState(dataDir).plan, 'clinic');

@@ -78,7 +78,9 @@ export interface PhrClient {
   status(options?: CallOptions): Promise<NodeStatus>;
   /** The newest head that the node shows, verified. */
   head(options?: CallOptions): Promise<Header>;
+  /** Starts a session. Other calls do this by themselves when they need one. */
   signIn(options?: SignInOptions): Promise<{ expiresAtMs: number }>;
+  /** Ends the session. */
   signOut(options?: CallOptions): Promise<void>;
   /**
    * Reads entries of the ledger's state, with a proof of each value or of its absence.
@@ -90,8 +92,11 @@ export interface PhrClient {
   read(keys: readonly Uint8Array[], options?: CallOptions): Promise<ProvenValues>;
   /** Signs and submits; resolves when it is committed and its effect on the nonce is proven. */
   submit<K extends TransactionKind>(kind: K, body: Bodies[K], options?: CallOptions): Promise<Submitted>;
+  /** Stores encrypted blocks at the node and returns their content addresses. */
   put(blocks: readonly StoredBlock[], options?: CallOptions): Promise<CID[]>;
+  /** Fetches an encrypted block by its content address. */
   get(cid: CID, options?: CallOptions): Promise<Uint8Array>;
+  /** Asks other institutions to store these records, and returns their signed receipts. */
   receipts(args: { patient: Uint8Array; headers: readonly CID[] }, options?: CallOptions): Promise<Receipt[]>;
   /**
    * Encrypts and stores a FHIR R4 resource, and resolves when the network has committed it. The category, the month and
@@ -116,7 +121,7 @@ export interface PhrClient {
    *
    * @example
    * const { resources, complete } = await client.searchResources({ type: 'Observation', text: 'hemoglobin' });
-   * const shared = await colleague.searchResources({ grant });
+   * const shared = await bob.searchResources({ grant });
    * @throws ClientError `input-invalid`; `no-access` without the patient's keys or outside the grant
    */
   searchResources(query?: ResourceQuery, options?: CallOptions): Promise<ResourceSearchResult>;

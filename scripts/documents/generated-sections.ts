@@ -1,8 +1,11 @@
+import { openApiDocument } from '../../dashboard/api/openapi.ts';
+import manifest from '../../package.json' with { type: 'json' };
 import { errorTables } from './error-tables.ts';
 import { commandReference } from './command-reference.ts';
 import { sessionTable, sizeTable } from './limit-tables.ts';
 import { asvsTables } from './asvs-tables.ts';
 import { routeTable } from './route-table.ts';
+import { sdkReference } from './sdk-reference.ts';
 import { settingTable } from './setting-table.ts';
 
 /** The parts of documents that are made from the code, each between marks with its name. */
@@ -13,8 +16,11 @@ const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => 
   'docs/ERRORS.md': { codes: errorTables },
   'docs/CONFIGURATION.md': { configuration: settingTable },
   'docs/OPERATING.md': { sessions: sessionTable, sizes: sizeTable },
+  'docs/SDK-REFERENCE.md': { exports: sdkReference },
 };
-export const GENERATED_DOCUMENTS = Object.keys(GENERATED_SECTIONS);
+/** This document is generated as a whole. */
+const OPENAPI = 'docs/openapi.json';
+export const GENERATED_DOCUMENTS = [...Object.keys(GENERATED_SECTIONS), OPENAPI];
 
 /**
  * A document with its references made anew; the text around them stays.
@@ -22,6 +28,7 @@ export const GENERATED_DOCUMENTS = Object.keys(GENERATED_SECTIONS);
  * @throws Error when a mark is missing
  */
 export function withGeneratedSections(document: string, markdown: string): string {
+  if (document === OPENAPI) return `${JSON.stringify(openApiDocument(manifest.version), null, 2)}\n`;
   let text = markdown;
   for (const [name, make] of Object.entries(GENERATED_SECTIONS[document] ?? {})) {
     const begin = `<!-- made from the code: ${name} -->\n`;

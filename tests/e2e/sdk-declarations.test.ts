@@ -64,9 +64,7 @@ async function request(method: string, params: object) {
   return result;
 }
 
-/** Opens a file that imports each name on a line of its own. Returns the names that are flagged, and a way to hover. */
-async function importAll(file: string, names: string[]) {
-  const text = names.map((name) => `import { ${name} } from 'phr-mesh';\n`).join('');
+async function diagnose(file: string, text: string) {
   writeFileSync(join(folder, file), text);
   const textDocument = { uri: pathToFileURL(join(folder, file)).href };
   send({
@@ -74,6 +72,13 @@ async function importAll(file: string, names: string[]) {
     params: { textDocument: { ...textDocument, languageId: 'typescript', version: 1, text } },
   });
   const { items } = await request('textDocument/diagnostic', { textDocument });
+  return { textDocument, items };
+}
+
+/** Opens a file that imports each name on a line of its own. Returns the names that are flagged, and a way to hover. */
+async function importAll(file: string, names: string[]) {
+  const text = names.map((name) => `import { ${name} } from 'phr-mesh';\n`).join('');
+  const { textDocument, items } = await diagnose(file, text);
   const flagged = (test) => [...new Set(items.filter(test).map(({ range }) => names[range.start.line]))];
   return {
     errors: flagged(({ severity }) => severity === ERROR),
@@ -123,4 +128,25 @@ it('every name of client/index.ts is documented and not deprecated', async () =>
     CHOSEN.filter((_, i) => hovers[i].trimEnd().endsWith('```') && !hovers[i].includes('@example')),
   ).toEqual([]);
   expect(await hover('createAccount')).toContain('@example');
+});
+
+/** The variables that examples may use without declaring them. */
+const EXAMPLE_SCOPE = `
+import { connect, createAccount, readPerson, resourceRecord, stateKeys, verifyAudit } from 'phr-mesh';
+import type { Person, PhrClient, Profile, Resource } from 'phr-mesh';
+declare const { admin, alice, bob, client, doctor, ingrid, maria, nurse, omar, receptionist }: Record<string, PhrClient>;
+declare const { colleague, genesis, grant, id, patient, practice, ward }: Record<string, Uint8Array>;
+declare const applicant: Person, profile: Profile, passphrase: string, scannedText: string;
+declare const condition: Resource, note: Resource, resources: Resource[];
+declare function readFileSync(path: string): Uint8Array;
+declare function show(value: unknown): void;
+`;
+
+it('every example of docs/SDK-REFERENCE.md compiles', async () => {
+  const examples = read('docs/SDK-REFERENCE.md').match(/(?<=```js\n)[\s\S]+?(?=```)/g)!;
+  expect(examples.length).toBeGreaterThan(15);
+  const blocks = [...examples, 'client.neverReleased();'].map((code) => `{\n${code}}\n`);
+  const { items } = await diagnose('examples.mts', EXAMPLE_SCOPE + blocks.join(''));
+  const errors = items.filter(({ severity }) => severity === ERROR).map(({ message }) => message);
+  expect(errors).toEqual([expect.stringContaining('neverReleased')]);
 });

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { createAccount } from '#node/client';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
@@ -17,22 +17,33 @@ beforeAll(async () => {
   world = await DashboardFixture.shared('SDK examples');
   network = [world.node().apiUrl, genesisFile(world.dataDir)];
   writeFileSync(join(folder, 'passphrase'), `${passphrase}\n`);
+  for (const name of world.node().administrators)
+    await (await world.client(name)).account.addPassphrase({ name, passphrase });
 });
 afterAll(async () => {
+  vi.unstubAllEnvs();
   await world.close();
   rmSync(folder, { recursive: true });
 });
 
 it('share-result.ts takes a result from registration to a second doctor, and into the audit log', async () => {
-  const { administrators } = world.node();
-  for (const name of administrators)
-    await (await world.client(name)).account.addPassphrase({ name, passphrase });
-  const accounts = administrators.flatMap((name) => [name, 'passphrase']);
+  const accounts = world.node().administrators.flatMap((name) => [name, 'passphrase']);
   const { resources, audit } = JSON.parse(
     await runExample(folder, 'share-result.ts', [...network, ...accounts]),
   );
   expect(resources).toMatchObject([{ valueQuantity: { value: 6.1 } }]);
   expect(audit).toContain('access.request');
+});
+
+it('the code blocks of docs/SDK.md run as one program, and print what their comments say', async () => {
+  const [guide] = readFileSync(new URL('../../docs/SDK.md', import.meta.url), 'utf8').split('\n## Errors');
+  const program = guide.match(/(?<=```js\n)[^`]+/g)!.join('');
+  writeFileSync(join(folder, 'share.mjs'), program);
+  vi.stubEnv('PHR_NORTH_API', network[0]);
+  vi.stubEnv('PHR_GENESIS', network[1]);
+  vi.stubEnv('FORCE_COLOR', '0');
+  const printed = await runExample(folder, join(folder, 'share.mjs'), [passphrase, passphrase]);
+  expect(printed.trim().split('\n')).toEqual(program.match(/(?<=^console\.log.* \/\/ ).+/gm));
 });
 
 it('records.ts writes and reads for an account whose creation was interrupted', async () => {

@@ -70,7 +70,7 @@ export class Account {
     return await this.#add({ kind: 'passphrase', ...init, name }, name, options);
   }
 
-  /** As `addPassphrase`, and takes away every other passphrase. */
+  /** Adds this passphrase and removes all others. */
   async changePassphrase(
     init: { readonly name: string; readonly passphrase: string },
     options: CallOptions = {},
@@ -104,7 +104,7 @@ export class Account {
     wipe(contents);
   }
 
-  /** The root in 14 groups of 4 letters: to be shown once and written down. */
+  /** Returns the recovery code, in 14 groups of 4 characters, for the person to write down. */
   recoveryCode(): string {
     return recoveryCodeOf(this.#connection.keys.root);
   }
@@ -118,6 +118,7 @@ export class Account {
     }
   }
 
+  /** Lists the account's credentials. */
   async wraps(options: CallOptions = {}): Promise<CredentialInfo[]> {
     const { api } = this.#connection;
     const { wraps } = await api.get('/wraps', wrapsSchema, options);
@@ -127,14 +128,17 @@ export class Account {
     });
   }
 
-  /** @param lookup hex, as `wraps` names it */
+  /**
+   * Removes the credential with this `lookup`, as `wraps` lists it.
+   * @param lookup hex, as `wraps` names it
+   */
   async removeWrap(lookup: string, options: CallOptions = {}): Promise<void> {
     await changeCredential(this.#connection, '/wraps/removal', { lookup }, options);
   }
 
   /**
-   * What a program showed last under this name, sealed by the account and kept by its node for the next device; undefined when
-   * there is none that these keys sealed. Nothing proves that it is the newest: it is to be shown until it has been made anew.
+   * Returns what `keepView` stored under this name, or undefined if these keys stored nothing. Nothing proves that it
+   * is the newest, so show it only until you have rebuilt the view.
    */
   async lastView(name: string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
     const secrets = this.#viewSecrets(name);
@@ -147,7 +151,12 @@ export class Account {
     }
   }
 
-  /** @param contents at most VIEW_BYTES_MAX bytes; how many shows @throws CryptoError `too-large`, ClientError `refused` */
+  /**
+   * Caches up to VIEW_BYTES_MAX bytes at the node, encrypted, for the account's other devices. The node sees their
+   * size.
+   * @param contents at most VIEW_BYTES_MAX bytes; how many shows
+   * @throws CryptoError `too-large`, ClientError `refused`
+   */
   async keepView(name: string, contents: Uint8Array, options: CallOptions = {}): Promise<void> {
     const secrets = this.#viewSecrets(name);
     const box = toBase64Url(sealAccountBox(secrets, contents, VIEW_BYTES_MAX));
@@ -162,11 +171,13 @@ export class Account {
     return secretsOfView(root, name);
   }
 
+  /** Lists the account's sessions at this node. */
   async sessions(options: CallOptions = {}): Promise<SessionInfo[]> {
     const { api } = this.#connection;
     return (await api.get('/sessions', sessionsSchema, options)).sessions;
   }
 
+  /** Ends one of the account's sessions. */
   async endSession(id: string, options: CallOptions = {}): Promise<void> {
     await this.#connection.api.bytes({ method: 'DELETE', path: `/sessions/${id}` }, 1024, options);
   }
@@ -177,6 +188,7 @@ export class Account {
     await this.#connection.api.bytes({ method: 'DELETE', path }, 1024, options);
   }
 
+  /** Ends all of the account's sessions except this one. */
   async endOtherSessions(options: CallOptions = {}): Promise<void> {
     await this.#connection.api.bytes({ method: 'DELETE', path: '/sessions' }, 1024, options);
   }

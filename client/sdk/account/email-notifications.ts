@@ -16,11 +16,12 @@ export class EmailSubscriptions {
     this.#connection = connection;
   }
 
+  /** Returns the account's notification settings. */
   async find(options: CallOptions = {}): Promise<MailPreferences> {
     return await this.#connection.api.get('/mail', mailSchema, options);
   }
 
-  /** Gives whether that counts at once; else a code was mailed to the address, for `confirm`. */
+  /** Saves notification settings. Returns false if a code was mailed to the address, which `confirm` needs first. */
   async choose(
     choice: {
       readonly address: string;
@@ -32,12 +33,12 @@ export class EmailSubscriptions {
     return await this.#ask('/mail', choice, options);
   }
 
-  /** Gives whether the code was right. */
+  /** Confirms an address, and returns whether the code was right. */
   async confirm(code: string, options: CallOptions = {}): Promise<boolean> {
     return await this.#ask('/mail/confirmation', { code }, options);
   }
 
-  /** The institution forgets the address. */
+  /** Stops all mail and deletes the address. */
   async stop(options: CallOptions = {}): Promise<void> {
     await this.#connection.api.bytes({ method: 'DELETE', path: '/mail' }, 1024, options);
   }

@@ -39,9 +39,9 @@ export class Recoveries {
   }
 
   /**
-   * Prepares for a lost device: deposits one's own root with the institutions, `threshold` of which give it to the keys
-   * of a recovery that nobody vetoed. Under a passphrase they give something that only its owner opens; with null, two
-   * administrators of the home who wait out the seven days have it. Takes the place of an earlier deposit.
+   * Splits the caller's root key among the institutions, replacing any earlier deposit. After a recovery that nobody
+   * vetoed, `threshold` of them release it to the new keys. With a passphrase, only its owner can open the result. With
+   * null, two administrators of her institution can obtain the key by waiting out the seven days.
    */
   async deposit(
     init: { readonly passphrase: string | null; readonly threshold?: number },
@@ -51,19 +51,20 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.share', body, options);
   }
 
-  /** Whether parts of somebody's root lie with the institutions (proven). */
+  /** Whether a person has a recovery deposit, as the ledger proves. */
   async isDeposited(person: Uint8Array, options: CallOptions = {}): Promise<boolean> {
     return (await this.#connection.state.entry(STATE.recoverySharing, person, options))?.endedHeight === null;
   }
 
+  /** Withdraws the caller's recovery deposit. */
   async withdrawDeposit(options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('recovery.unshare', {}, options);
   }
 
   /**
-   * On the new device, with the keys that a finished recovery gave: gathers the root from before, and seals what the
-   * patient's keyring held to the new keys, in a new generation, since the old device may be in other hands. Gives the
-   * old keys: for what was granted to them.
+   * Restores access from the deposit after a completed recovery. It seals the patient's keyring to the new keys and
+   * starts a new generation, since somebody else may have the old device. It also returns the former keys, for grants
+   * made to them.
    * @throws ClientError as `recoverRoot`
    */
   async regain(
@@ -79,8 +80,8 @@ export class Recoveries {
   }
 
   /**
-   * As `regain`, with the root from before itself: the old recovery code was found, say. For a patient.
-   * @throws ClientError `record-invalid` when it is no root of keys that this account had
+   * Like `regain`, for a patient who has her former root key, for example from an old recovery code.
+   * @throws ClientError `record-invalid` if the account never had this key
    */
   async regainWith(root: Uint8Array, options: CallOptions = {}): Promise<Resealed> {
     const { backend, keys, state } = this.#connection;
@@ -115,8 +116,8 @@ export class Recoveries {
   }
 
   /**
-   * For each of the pairs, whether the keys of the patient that lie there for the holder are sealed to keys that the
-   * holder had before: nobody opens them until somebody who has them seals them again (proven).
+   * Says for each pair whether the patient's keys are still sealed to the holder's former keys. If so, somebody who has
+   * them must give them again.
    */
   async outdated(
     pairs: readonly { readonly patient: Uint8Array; readonly holder: Uint8Array }[],
@@ -140,7 +141,7 @@ export class Recoveries {
     });
   }
 
-  /** Who has this patient's keys, of those in charge of her, in her place or covering: each can seal them to her again. */
+  /** Lists the doctors, guardians and cover who hold a patient's keys and can give them back to her. */
   async helpers(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     const all = await readKeyringRecipients(this.#connection, patient, options);
     const others = all.filter(({ person: { id, role } }) => role !== 'device' && !equalBytes(id, patient));
@@ -160,10 +161,10 @@ export class Recoveries {
   }
 
   /**
-   * A new record for a patient whose keys nobody has any more. What was written before stays sealed for good, even
-   * if the root from before is found later; devices are to be enrolled anew, and each doctor confirms who she is
-   * with `care.giveKeys` before he writes for her.
-   * @throws ClientError `contended` while somebody has the keys: she would be shut out by new ones of the same name
+   * Starts a new record for a patient whose keys nobody has. Earlier records stay unreadable, even if the old root is
+   * found later. Devices must be enrolled again, and each doctor confirms her identity with `care.giveKeys` before
+   * writing.
+   * @throws ClientError `contended` while somebody still has the keys, because new keys would lock that person out
    */
   async startAnew(options: CallOptions = {}): Promise<Submitted> {
     const { id } = this.#connection.keys;
@@ -172,7 +173,10 @@ export class Recoveries {
     return await this.#keyrings.restart(id, options);
   }
 
-  /** By an administrator; `signature` is the new key's (`signKeyChange`), made where the person has it. */
+  /**
+   * Starts a recovery, as an administrator. `signature` is made with the new key on the person's device
+   * (`signKeyChange`).
+   */
   async start(
     init: { readonly person: Uint8Array; readonly keys: PublicKeys; readonly signature: Uint8Array },
     options: CallOptions = {},
@@ -197,7 +201,7 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.endorse', { person, key: keys.sign }, options);
   }
 
-  /** By a second administrator, once block time has reached `finishFromMs`. */
+  /** Completes a recovery, as a second administrator, once block time has reached `finishFromMs`. */
   async finish(person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('recovery.finish', { person }, options);
   }

@@ -152,8 +152,8 @@ export class Care {
    * A guardian who has the keys passes `patient`.
    *
    * @example
-   * await administrator.care.assign(patient.keys.id, doctor.keys.id);
-   * await patient.care.acceptAssignment(doctor.keys.id);
+   * await admin.care.assign(maria.keys.id, doctor.keys.id);
+   * await maria.care.acceptAssignment(doctor.keys.id);
    * @throws ClientError `not-found` if the doctor has not been assigned
    */
   async acceptAssignment(
@@ -210,7 +210,7 @@ export class Care {
     return await this.startGeneration(patient, undefined, options);
   }
 
-  /** A new generation of all categories, `categories` among them, sealed to the patient's readers and to nobody new. */
+  /** Renews the keys of all categories, including `categories`, for the patient's current readers only. */
   async startGeneration(
     patient: Uint8Array,
     categories?: readonly string[],
@@ -222,8 +222,8 @@ export class Care {
   }
 
   /**
-   * Starts a new generation if somebody's access has ended since the last began. Every client does so before it seals;
-   * this is for what writes alone, a patient's devices, whose keys nobody else renews.
+   * Starts a new generation if somebody's access has ended since the last one. Clients do this before they write; call
+   * it for the patient's devices, which cannot.
    */
   async renewKeys(patient: Uint8Array, options: CallOptions = {}): Promise<void> {
     await this.#keyrings.loadToSeal(patient, options);
@@ -260,7 +260,7 @@ export class Care {
     return await this.#keyrings.publish(patient, { renewed: false }, options);
   }
 
-  /** Revokes a device for good; a new generation makes its kits useless for reading along. */
+  /** Revokes a device permanently. Its kits do not work for the next generation of keys. */
   async revokeDevice(device: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const { keys, submission } = this.#connection;
     await submission.submit('device.revoke', { device }, options);
@@ -269,6 +269,7 @@ export class Care {
     return await this.startGeneration(keys.id, undefined, options);
   }
 
+  /** Lists a patient's devices. */
   async devices(patient: Uint8Array, options: CallOptions = {}): Promise<Person[]> {
     return await readListedEntries(this.#connection, STATE.person, 'devices-of', patient, options);
   }

@@ -31,8 +31,8 @@ export class Guardians {
   }
 
   /**
-   * By an administrator of the patient's home, at most two years ahead; a second one confirms. The two learn each other's
-   * name, see `otherName`.
+   * Proposes a guardian for up to two years, as an administrator of the patient's institution. A second one must
+   * `confirm`. Patient and guardian learn each other's name; see `otherName`.
    */
   async propose(
     init: { readonly patient: Uint8Array; readonly guardian: Uint8Array; readonly untilMs: number },
@@ -44,7 +44,7 @@ export class Guardians {
     return await this.#connection.submission.submit('guardianship.create', body, options);
   }
 
-  /** For the patient the guardian's name, for the guardian the patient's; empty when nobody said it. */
+  /** Returns the guardian's name to the patient, and hers to the guardian. It is empty if none was recorded. */
   async otherName(
     guardianship: Pick<Guardianship, 'reason' | 'createdBy'>,
     options: CallOptions = {},
@@ -52,7 +52,10 @@ export class Guardians {
     return await openGuardianshipName(this.#connection, guardianship, options);
   }
 
-  /** By a second administrator. The guardianship then waits seven days, unless it is accepted or vouched for. */
+  /**
+   * Confirms a guardian, as a second administrator. The guardianship then waits seven days, unless it is accepted or
+   * vouched for.
+   */
   async confirm(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const body = { patient, guardian };
     return await this.#connection.submission.submit('guardianship.confirm', body, options);
@@ -122,6 +125,7 @@ export class Guardians {
     return named;
   }
 
+  /** Ends a doctor's cover. */
   async endCover(patient: Uint8Array, doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('cover.end', { patient, doctor }, options);
   }
@@ -140,7 +144,7 @@ export class Guardians {
     return await readStandingCovers(connection, patients, options);
   }
 
-  /** Cover that was named and not ended; what is over by time may still be in the list. */
+  /** Lists a patient's cover that nobody has ended. It may include expired entries. */
   async covers(patient: Uint8Array, options: CallOptions = {}): Promise<Cover[]> {
     const proven = await this.#connection.state.read([stateKeys.covers(patient)], options);
     return readCovers(proven.get, patient);

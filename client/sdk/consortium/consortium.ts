@@ -58,7 +58,10 @@ export class Consortium {
     this.#connection = connection;
   }
 
-  /** @throws ClientError */
+  /**
+   * Returns the network's verified membership.
+   * @throws ClientError
+   */
   async view(options: CallOptions = {}): Promise<ConsortiumView> {
     const { state } = this.#connection;
     const { get, height } = await state.read([stateKeys.schedule()], options);
@@ -124,7 +127,7 @@ export class Consortium {
     }
   }
 
-  /** Proposes that an institution joins; the sender's voice is the first. The proposal's id is the transaction's hash. */
+  /** Proposes that an institution joins, and casts the first vote. The proposal's id is the transaction's hash. */
   async admit(body: MembershipAdmitBody, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('membership.admit', body, options);
   }
@@ -169,22 +172,22 @@ export class Consortium {
     }
   }
 
-  /** What becomes of people's grants and deposits when a member leaves now: to look at before one proposes or agrees. */
+  /** Reports which grants and deposits would be lost if a member left now. Check it before proposing or voting. */
   async departure(institution: Uint8Array, options: CallOptions = {}): Promise<DepartureImpact> {
     return await assessDeparture(this.#connection, institution, options);
   }
 
-  /** Says for one's institution what its node serves to browsers: the hash of a release, 32 bytes. */
+  /** Records the 32-byte hash of the release that the caller's institution serves to browsers. */
   async declareDashboard(release: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('dashboard.declare', { release }, options);
   }
 
-  /** What was backed up of this client's node: its operator's word, for administrators of its institution. */
+  /** Lists this node's backups as its operator reported them, for the institution's administrators. */
   async backups(options: CallOptions = {}): Promise<NodeBackup[]> {
     return (await this.#connection.api.get('/backups', backupsSchema, options)).backups;
   }
 
-  /** What an institution declared last; undefined while it said nothing. */
+  /** Returns the release that an institution last declared, if any. */
   async declaredDashboard(
     institution: Uint8Array,
     options: CallOptions = {},
@@ -192,7 +195,7 @@ export class Consortium {
     return await this.#connection.state.entry(STATE.dashboard, institution, options);
   }
 
-  /** Adds the sender's voice; gives the proposal as it stands after it: one about members, or one about rules. */
+  /** Casts a vote, and returns the updated proposal about members or rules. */
   async vote(
     proposal: Uint8Array,
     options: CallOptions = {},

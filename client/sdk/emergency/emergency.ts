@@ -66,11 +66,10 @@ export class Emergencies {
   }
 
   /**
-   * Prefer `allow` where the network has it, because a deposit must be re-shared whenever the members change.
-   *
-   * Opts in, by the patient or a guardian: deals the emergency compartment among the institutions, of which `threshold`
-   * together (default: the least that the consortium allows) can open it from then on, and deposits the parts. Takes the
-   * place of an earlier deposit. From then on every reader's client keeps a summary of her key information there.
+   * Turns emergency access on with a deposit, as the patient or a guardian, replacing any earlier one. The key of the
+   * emergency summary is split among the institutions, and `threshold` of them (default: the network's minimum) can
+   * open it. Readers' clients then keep the summary current. Prefer `allow` where the network supports it, because a
+   * deposit must be re-shared whenever the members change.
    */
   async optIn(
     init: { readonly patient: Uint8Array; readonly threshold?: number },
@@ -80,9 +79,8 @@ export class Emergencies {
   }
 
   /**
-   * After an emergency: a new generation that the doctor of the last one can not open, the emergency records written
-   * anew into it, and a new deposit. What he has seen he has seen. The next reader who writes does this anyway.
-   * The threshold stays unless another is given.
+   * Rewrites the emergency records under new keys and makes a new deposit, so that the doctor of the last emergency
+   * cannot open them. The next reader who writes does this anyway. The threshold is kept unless you give another.
    */
   async renew(
     init: { readonly patient: Uint8Array; readonly threshold?: number },
@@ -108,9 +106,9 @@ export class Emergencies {
   }
 
   /**
-   * By the doctor, while it is open: gathers the institutions' parts, finds the records of the emergency compartment
-   * and opens those that match (default: all). Every round of releases yields a receipt; who releases something false
-   * is named. Tell the doctor when the result is not `complete`.
+   * Opens the emergency records that match `keywords` (default: all), as the doctor of an active emergency. Each round
+   * of releases yields a receipt, and nodes that release a false part are named. Warn the doctor if the result is not
+   * `complete`.
    * @throws ClientError `not-enough-conversions` with the reasons in `codes`; `no-access` before the countersignature.
    */
   async open(
@@ -127,7 +125,7 @@ export class Emergencies {
     return await openSummaryScope(this.#connection, this.#records, { patient, keywords }, options);
   }
 
-  /** What the reader is to know or to do about emergencies, newest first, by her role. */
+  /** Lists the emergencies that the caller must know about or act on, newest first. */
   async notices(options: CallOptions = {}): Promise<EmergencyNotice[]> {
     return [...(await emergencyNotices(this.#connection, options)).entries];
   }
@@ -137,13 +135,14 @@ export class Emergencies {
     return await emergencyNotices(this.#connection, options);
   }
 
+  /** Turns emergency access off. */
   async unshare(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('emergency.unshare', { patient }, options);
   }
 
   /**
-   * By a doctor. The text is sealed to the patient, to who acts for her and to who judges it afterwards, `readers` among
-   * them (at most 64 in all); the ledger has a salted commitment to it and the reason's code.
+   * Requests emergency access, as a doctor. The text is encrypted for the patient, those who act for her, the reviewers
+   * and `readers` (64 people at most). The ledger holds only the reason's code and a salted commitment to the text.
    */
   async request(
     init: {
@@ -169,7 +168,7 @@ export class Emergencies {
   }
 
   /**
-   * What the doctor wrote, if it was sealed to the reader; it is what the ledger commits to.
+   * Returns the doctor's explanation, if it was encrypted for the caller, verified against the ledger's commitment.
    * @throws ClientError `not-found`, `record-invalid`
    */
   async reason(emergency: Uint8Array, options: CallOptions = {}): Promise<EmergencyReasonText> {
@@ -183,16 +182,20 @@ export class Emergencies {
     return reason;
   }
 
-  /** By an administrator of the doctor's institution, within an hour. */
+  /** Approves a request within an hour, as an administrator of the doctor's institution. */
   async countersign(emergency: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('emergency.countersign', { emergency }, options);
   }
 
+  /** Ends an emergency. */
   async end(emergency: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('emergency.end', { emergency }, options);
   }
 
-  /** By the patient or a guardian, or an auditor or administrator of another institution than the doctor's, once it is over. */
+  /**
+   * Reviews an ended emergency, as the patient, a guardian, or an auditor or administrator outside the doctor's
+   * institution.
+   */
   async review(
     emergency: Uint8Array,
     verdict: EmergencyVerdict,
@@ -202,7 +205,7 @@ export class Emergencies {
     return await this.#connection.submission.submit('emergency.review', body, options);
   }
 
-  /** An emergency and where it is by the time of the newest head; undefined when there is none (proven). */
+  /** Returns an emergency with its phase at the newest block, or undefined if the ledger proves that there is none. */
   async find(
     id: Uint8Array,
     options: CallOptions = {},
@@ -225,7 +228,7 @@ export class Emergencies {
     });
   }
 
-  /** The newest deposit of a patient, taken back or not. */
+  /** Returns a patient's newest deposit, even if it was withdrawn. */
   async deposit(patient: Uint8Array, options: CallOptions = {}): Promise<EmergencySharing | undefined> {
     return await this.#connection.state.entry(STATE.sharing, patient, options);
   }

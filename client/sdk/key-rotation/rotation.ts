@@ -51,13 +51,13 @@ export class Rotation {
     return await resumeReplacement(this.#access, this.#connection.keys, options);
   }
 
-  /** Why `runKeyReplacement` would be refused now; undefined when nothing stands in its way (proven). */
+  /** Why `replaceKeys` would be refused now; undefined when nothing stands in its way (proven). */
   async obstacle(options: CallOptions = {}): Promise<ReplacementObstacle | undefined> {
     return await findReplacementObstacle(this.#access.clientOf(this.#connection.keys), options);
   }
 
   /**
-   * Only the ledger's part of `runKeyReplacement`: from the returned block on, only `next` signs for this person. Credentials,
+   * Only the ledger's part of `replaceKeys`: from the returned block on, only `next` signs for this person. Credentials,
    * keyrings and deposits stay as they are.
    */
   async rotate(next: PersonKeys, options: CallOptions = {}): Promise<Submitted & { keys: PersonKeys }> {

@@ -48,7 +48,7 @@ export class Identities {
     this.#connection = connection;
   }
 
-  /** Publishes the key of this client's node on the ledger, once for good. By an administrator of it. */
+  /** Publishes the node's identity key on the ledger, as one of its administrators. */
   async publishKey(options: CallOptions = {}): Promise<Submitted> {
     const { api, submission } = this.#connection;
     const said = await api.get('/identity/key', identityKeySchema, options);
@@ -56,7 +56,9 @@ export class Identities {
     return await submission.submit('identity.publish', body, options);
   }
 
-  /** `publishKey`, unless the ledger has one: without it this institution can neither ask nor be asked. */
+  /**
+   * Calls `publishKey` unless the ledger has the key. Without it, the institution cannot take part in identity checks.
+   */
   async ensureKey(options: CallOptions = {}): Promise<void> {
     const { nodeId, state } = this.#connection;
     const id = fromHex(nodeId);
@@ -65,8 +67,8 @@ export class Identities {
   }
 
   /**
-   * Asks every institution about a patient's open application, or her wish to move here, blinded: none of them, and no node, learns the
-   * attributes. What they say is checked against their published keys, and the registrations are proven state.
+   * Checks whether a patient who applies or asks to move here is registered at any institution. The query is blinded,
+   * so no node learns her details. Responses are verified against the published keys and the ledger.
    * @throws ClientError `input-invalid` for bad attributes; `no-access` when the own institution gives no tags
    */
   async check(applicant: Uint8Array, identity: Identity, options: CallOptions = {}): Promise<IdentityCheck> {
@@ -84,9 +86,10 @@ export class Identities {
   }
 
   /**
-   * Looks for a patient by what she or her document says, for a doctor who has her before him or an auditor to whom she turned:
-   * in the same way, and a few times a day. Nobody learns for whom, and it gives no more than where she is registered.
-   * @throws ClientError `input-invalid` for bad attributes; `refused` for who is neither at the node's institution
+   * Finds where a patient is registered, by name and date of birth, as a doctor, member of staff or auditor. The query
+   * is blinded as in `check`, and each person has a daily limit.
+   * @throws ClientError `input-invalid` for bad details; `refused` unless the caller has such a role at the node's
+   * institution
    */
   async find(identity: Identity, options: CallOptions = {}): Promise<IdentitySearch> {
     const { id } = this.#connection.keys;

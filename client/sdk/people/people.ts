@@ -104,8 +104,9 @@ export class People {
   }
 
   /**
-   * Asks another institution to be this patient's home, with a profile for its administrators; the present home takes
-   * that back. It works when the present one belongs no more, and at once then; else after three days.
+   * Requests a move to another institution, with a profile for its administrators. Naming the current institution
+   * cancels the request. It can be accepted after three days, or at once if the current institution has left the
+   * network.
    */
   async move(
     init: { readonly home: Uint8Array; readonly profile?: Profile },
@@ -122,7 +123,7 @@ export class People {
     return await submission.submit('person.move', { patient: keys.id, home, profile: link }, options);
   }
 
-  /** A patient's open wish to belong to another institution; undefined when there is none (proven). */
+  /** Returns a patient's open request to move, or undefined if the ledger proves that there is none. */
   async moveOf(person: Uint8Array, options: CallOptions = {}): Promise<Move | undefined> {
     return await this.#connection.state.entry(STATE.move, person, options);
   }
@@ -142,7 +143,7 @@ export class People {
     });
   }
 
-  /** By an administrator of the institution that a patient asked; `identifiers` of `identities.check`, as at an approval. */
+  /** Accepts a patient's move, as an administrator of the new institution. `identifiers` are as for `approve`. */
   async receive(
     person: Uint8Array,
     options: CallOptions & { readonly identifiers?: readonly Uint8Array[] } = {},
@@ -152,7 +153,7 @@ export class People {
   }
 
   /**
-   * Approves an application, as an administrator of its institution. Doctors and administrators need two
+   * Approves an application, as an administrator of its institution. Doctors, staff and administrators need two
    * administrators and everybody else needs one; `remaining` is the number still missing. Pass the `identifiers` from
    * `identities.check` so that a second registration of the patient can be detected.
    *

@@ -104,7 +104,7 @@ export class Profiles {
   }
 
   /**
-   * What somebody said of herself, as far as this person may read it; undefined when there is nothing for her.
+   * Returns the part of a person's profile that the caller may read, or undefined if there is none.
    * @throws ClientError `record-invalid` when the block is not one of that person
    */
   async of(person: Person, options: CallOptions = {}): Promise<Profile | undefined> {

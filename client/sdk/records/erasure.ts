@@ -45,7 +45,7 @@ export class Erasure {
     return await this.#connection.submission.submit('erasure.cancel', { patient }, options);
   }
 
-  /** By the patient or a guardian, up to 64 records at once, all or none. What others have read stays read. */
+  /** Erases up to 64 records atomically, as the patient or a guardian. Copies that readers made are not affected. */
   async erase(
     patient: Uint8Array,
     records: readonly Uint8Array[],
@@ -59,8 +59,8 @@ export class Erasure {
   }
 
   /**
-   * By the patient or a guardian, and for good: her account ends, and every node deletes all that is kept of her,
-   * records, profile, keyrings, grants and messages. The ledger keeps pseudonyms, links and hashes.
+   * Erases an account permanently, as the patient or a guardian. Every node deletes her records, profile, keyrings,
+   * grants and messages. The ledger keeps pseudonyms, links and hashes.
    */
   async erasePerson(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const { keys, submission } = this.#connection;

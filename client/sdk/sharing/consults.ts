@@ -54,13 +54,15 @@ export class Consults {
     this.#connection = connection;
   }
 
+  /** Lists the grants that have messages, with unread counts. */
   async threads(options: CallOptions = {}): Promise<ConsultThread[]> {
     const { threads } = await this.#connection.api.get('/advice', adviceThreadsSchema, options);
     return threads.map((one) => ({ ...one, grant: fromHex(one.grant), patient: fromHex(one.patient) }));
   }
 
   /**
-   * The oldest first; they count as read from then on. A node can keep one back, and can neither read nor forge one.
+   * Returns a grant's messages, oldest first, and marks them as read. A node can withhold a message, but cannot read or
+   * forge one.
    * @throws ClientError `not-found` unless the reader gave the grant or was given it
    */
   async read(grant: Uint8Array, options: CallOptions = {}): Promise<ConsultNote[]> {
@@ -75,10 +77,10 @@ export class Consults {
   }
 
   /**
-   * Resolves when the homes of both have it on their disks. `after`: the newest note that the writer has seen; the same text
-   * after the same note is one note, so it can be sent again when no answer came.
-   * @throws ClientError `input-invalid` for no text or too much; `not-found` as `read`; a refusal of the node when the grant is
-   * over, or the other's home is out of reach
+   * Sends a message, and resolves when both people's institutions have stored it. `after` is the newest message that
+   * the sender has seen. Repeating a call with the same text and `after` does not send it twice.
+   * @throws ClientError `input-invalid` for an empty or overlong text; `not-found` as for `read`; `refused` if the
+   * grant has ended or the other institution is unreachable
    */
   async send(
     init: { readonly grant: Uint8Array; readonly text: string; readonly after?: Uint8Array | undefined },

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { NODE_ENTRY } from '../../../scripts/devnet/entry-points.ts';
@@ -9,13 +9,13 @@ const EXAMPLES = fileURLToPath(new URL('../../../examples', import.meta.url));
 const PACKAGE = new URL('package-from-sources.ts', import.meta.url).href;
 const TIMEOUT_MS = 120_000;
 
-/** Runs a file of `examples/` as its first lines say, in `folder`, where `phr` is a command. Gives what it printed. */
+/** Runs a file of `examples/`, or one with an absolute path, in `folder`, where `phr` is a command. Gives what it printed. */
 export async function runExample(folder: string, file: string, words: readonly string[]): Promise<string> {
   const programs = join(folder, 'bin');
   mkdirSync(programs, { recursive: true });
   const phr = `#!/bin/sh\nexec '${process.execPath}' --no-warnings '${NODE_ENTRY}' "$@"\n`;
   writeFileSync(join(programs, 'phr'), phr, { mode: 0o755 });
-  const path = join(EXAMPLES, file);
+  const path = resolve(EXAMPLES, file);
   const [program, ...options] = file.endsWith('.sh')
     ? ['sh', path]
     : [process.execPath, '--no-warnings', '--import', PACKAGE, path];
