@@ -107,6 +107,8 @@ export { ChainReplay } from './ledger/chain-replay.ts';
 export { TRUST_NODE, type MemberTrust } from './ledger/member-history.ts';
 export type { Submitted } from './ledger/submission.ts';
 export {
+  DESK_SYSTEM,
+  deskSystemOf,
   isOwner,
   OWNER_RECORD,
   ownerResource,

@@ -12,6 +12,7 @@ import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import type { AccessScopes } from '../auth/access.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 import { marked } from '../write/meta-tags.ts';
+import { DeskNumbers, hasDeskNumber } from './desk-numbers.ts';
 import { isShared } from './subjects.ts';
 import {
   buildResourceView,
@@ -81,6 +82,7 @@ interface Known {
 export class ChartCache {
   readonly #client: PhrClient;
   readonly #patient: Uint8Array;
+  readonly #deskNumbers: DeskNumbers;
   readonly #opened = new Map<string, readonly Resource[]>();
   readonly #known = new Map<ChartScope, Known>();
   #keys: ErasureMemory['keys'];
@@ -94,6 +96,7 @@ export class ChartCache {
   constructor(client: PhrClient, patient: Uint8Array, erasures?: ErasureMemory) {
     this.#client = client;
     this.#patient = patient;
+    this.#deskNumbers = new DeskNumbers(client);
     this.#checkedMs = Date.now();
     this.#keys = erasures?.keys ?? [];
     this.#erased = erasures?.erased.map(({ key, timeMs }) => this.#deletion(key, timeMs)) ?? [];
@@ -153,6 +156,8 @@ export class ChartCache {
     const isOpen = await this.#open(fresh, options);
     const complete = isListed && isOpen;
     const kept = groupVersions(hits, this.#opened);
+    for (const [i, one] of kept.entries())
+      if (hasDeskNumber(one)) kept[i] = await this.#deskNumbers.qualify(one, options);
     const all = buildResourceViews(toHex(this.#patient), kept, Date.now());
     const indexed = indexResources(all);
     if (scope === 'all' && complete) await this.#noteErasures(indexed, options);

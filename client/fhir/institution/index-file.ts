@@ -10,7 +10,7 @@ import { seal, unseal } from '../account/shared-store.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 
 /** Raise this when rows or terms change: the index is then rebuilt from the ledger. */
-const FORMAT = 2;
+const FORMAT = 3;
 
 // A power cut may lose the newest commits but keeps their order, so the cursor is never ahead of the rows.
 const SCHEMA = `

@@ -7,8 +7,12 @@ import { openPatientResources } from './patient-lookup.ts';
 import { resourceRecord, tryParseResource } from '../records/resource-record.ts';
 
 const GENDERS = ['female', 'male', 'other', 'unknown'] as const;
-/** What the office gave the patient as her number: it means something there and nowhere else. */
-const NUMBER_SYSTEM = 'urn:phr-mesh:office-number';
+/** The system of the number on a registration or enrolment form. It is unique only within the writer's institution. */
+export const DESK_SYSTEM = 'urn:phr-mesh:office-number';
+
+/** The system of one institution's desk numbers, as other institutions see it. */
+export const deskSystemOf = (institution: Uint8Array | undefined): string =>
+  `${DESK_SYSTEM}:${institution === undefined ? 'unknown' : toHex(institution)}`;
 
 /** Under which her doctors find it at once, out of whatever long life. */
 export const OWNER_RECORD = { category: 'demographics', name: 'who the patient is by her account' } as const;
@@ -22,7 +26,7 @@ export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'
   return {
     resourceType: 'Patient',
     id: toHex(patient),
-    ...(number === '' ? {} : { identifier: [{ system: NUMBER_SYSTEM, value: number }] }),
+    ...(number === '' ? {} : { identifier: [{ system: DESK_SYSTEM, value: number }] }),
     name: [{ use: 'official', family, given: [given] }],
     ...(gender === undefined ? {} : { gender }),
     ...(birthDate === '' ? {} : { birthDate }),
@@ -33,7 +37,7 @@ export function ownerResource(patient: Uint8Array, profile: Profile): Authored<'
 export const isOwner = (resource: Resource, patient: Uint8Array): boolean =>
   resource.resourceType === 'Patient' &&
   (resource['id'] === toHex(patient) ||
-    objectsOf(resource['identifier']).some(({ system }) => system === NUMBER_SYSTEM));
+    objectsOf(resource['identifier']).some(({ system }) => system === DESK_SYSTEM));
 
 /**
  * Writes a patient's profile into her record as a Patient resource, unless it is already there. Only she and her
@@ -72,7 +76,7 @@ export async function updateOwner(client: OwnerWriterClient, options: CallOption
   const bytes = await ownerFromApplication(client, patient, options);
   if (bytes === undefined) return false;
   const stored = parseResource((await client.records.open(hit, options)).resource);
-  const corrected = withProfile(stored, parseResource(bytes));
+  const corrected = withProfile(stored, parseResource(bytes), (await client.people.myself(options))?.home);
   if (JSON.stringify(corrected) === JSON.stringify(stored)) return false;
   const record = { ...resourceRecord(corrected, { author: toHex(patient) }), amends: hit };
   await client.records.upload({ patient, records: [record] }, options);
@@ -80,10 +84,16 @@ export async function updateOwner(client: OwnerWriterClient, options: CallOption
 }
 
 /** Replaces what a profile says, and keeps what a hospital has added: its numbers, other names, an address. */
-function withProfile(stored: Resource, { name, gender, birthDate, identifier }: Resource): Resource {
+function withProfile(
+  stored: Resource,
+  { name, gender, birthDate, identifier }: Resource,
+  home: Uint8Array | undefined,
+): Resource {
+  // Another institution's FHIR server writes her number back under the name of its issuer.
+  const replaced = new Set<unknown>([DESK_SYSTEM, deskSystemOf(home)]);
   const numbers = [
     ...objectsOf(identifier),
-    ...objectsOf(stored['identifier']).filter(({ system }) => system !== NUMBER_SYSTEM),
+    ...objectsOf(stored['identifier']).filter(({ system }) => !replaced.has(system)),
   ];
   return {
     ...stored,

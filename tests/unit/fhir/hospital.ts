@@ -1,18 +1,17 @@
 /** An institution's server on the in-memory network, as a member of Ward 4. */
 import { toHex } from '#crypto';
 import { FhirRouter, SharedStore, TeamAccount, type FhirRouterInit } from '#client/fhir';
-import type { OfflineStore } from '#client/sdk';
+import { DESK_SYSTEM, deskSystemOf, type OfflineStore } from '#client/sdk';
 import { openRegion } from '../sdk/support/region.ts';
 import { createFhirClient } from './ward.ts';
-
-/** The system of the numbers that a desk gives. */
-export const DESK_SYSTEM = 'urn:phr-mesh:office-number';
 
 export async function openHospital() {
   const region = await openRegion();
   const { network, consultant, dayNurse, gp, practice, ward } = region;
   const program = await region.join('server', 'staff', 1);
   await consultant.teams.addMembers(ward, [program.keys.id]);
+  /** The system of the numbers that the practice's desk gives. */
+  const practiceSystem = deskSystemOf(gp.nodeId);
   const disk = new Map<string, Uint8Array>();
   const files: OfflineStore = {
     list: async () => disk,
@@ -28,7 +27,7 @@ export async function openHospital() {
     const repository = {
       account: new TeamAccount(client, { file, onFailure }),
       shared: await SharedStore.open(files, client.keys),
-      numberSystems: [DESK_SYSTEM, 'urn:mrn'],
+      numberSystems: [DESK_SYSTEM, practiceSystem, 'urn:mrn'],
     };
     const router = new FhirRouter({
       ...repository,
@@ -46,7 +45,7 @@ export async function openHospital() {
     await dayNurse.carePeriods.admit({ card, team: ward });
     return { id, card, reference: `Patient/${toHex(id)}` };
   };
-  return { ...region, program, failures, start, admit };
+  return { ...region, program, practiceSystem, failures, start, admit };
 }
 
 export type Hospital = Awaited<ReturnType<typeof openHospital>>;

@@ -6,7 +6,7 @@ import { toHex } from '#crypto';
 import { readAuditCount } from '#consensus/ledger';
 import { auditEventsOf } from '#client/clinical';
 import { createTeam, DAY_MS, wait } from '../sdk/support/region.ts';
-import { DESK_SYSTEM, openHospital, type Hospital } from './hospital.ts';
+import { openHospital, type Hospital } from './hospital.ts';
 import { responseResources } from './router-fixture.ts';
 import { entryStatuses, mrn, postEntry, putEntry, result, to } from './ward.ts';
 
@@ -19,7 +19,7 @@ describe("an institution's FHIR server", () => {
   let server: Awaited<ReturnType<Hospital['start']>>;
   let ann: Admitted;
   let ben: Admitted;
-  const byNumber = (value: string): string => `Patient?identifier=${DESK_SYSTEM}|${value}`;
+  const byNumber = (value: string): string => `Patient?identifier=${hospital.practiceSystem}|${value}`;
   const lineCount = ({ id }: Admitted): number =>
     readAuditCount((key) => hospital.network.state.get(key), id);
   const restart = async (meanwhile?: () => Promise<unknown>): Promise<void> => {

@@ -6,7 +6,7 @@ import { toHex } from '#crypto';
 import { AccessScopes } from '#client/fhir';
 import { createTeam } from '../../sdk/support/region.ts';
 import { until } from '../../../until.ts';
-import { DESK_SYSTEM, openHospital, type Hospital } from '../hospital.ts';
+import { openHospital, type Hospital } from '../hospital.ts';
 import { responseResources } from '../router-fixture.ts';
 import { result, to } from '../ward.ts';
 
@@ -67,7 +67,7 @@ it('lists teams without their patients, who need a read', async () => {
 });
 
 it('finds a certain match through the index', async () => {
-  const body = { resourceType: 'Patient', identifier: [{ system: DESK_SYSTEM, value: 'Ann' }] };
+  const body = { resourceType: 'Patient', identifier: [{ system: hospital.practiceSystem, value: 'Ann' }] };
   expect((await server.call('POST', 'Patient/$match?onlyCertainMatches=true', { body })).body.total).toBe(1);
 });
 

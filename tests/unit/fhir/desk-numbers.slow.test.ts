@@ -1,0 +1,69 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { MOVE_WINDOW_MS } from '#consensus/ledger';
+import { FhirRouter, TeamAccount } from '#client/fhir';
+import { DESK_SYSTEM, deskSystemOf } from '#client/sdk';
+import { wait } from '../sdk/support/region.ts';
+import { openHospital, type Hospital } from './hospital.ts';
+import { createFhirClient, person, result } from './ward.ts';
+
+let hospital: Hospital;
+let server: Awaited<ReturnType<Hospital['start']>>;
+beforeAll(async () => {
+  hospital = await openHospital();
+  server = await hospital.start();
+});
+afterAll(() => server.router.close());
+
+const desk = (value: string, system = DESK_SYSTEM) => ({ system, value });
+const send = (value: string) => server.post(result('', 'Sodium', { subject: { identifier: desk(value) } }));
+
+it("matches a desk number only if the server's own institution issued it", async () => {
+  await hospital.admit('Seven');
+  const body = { resourceType: 'Patient', identifier: [desk('Seven')] };
+  expect((await send('Seven')).status).toBe(422);
+  expect(await server.total(`Patient?identifier=${DESK_SYSTEM}|Seven`)).toBe(0);
+  expect((await server.call('POST', 'Patient/$match', { body })).body.total).toBe(0);
+
+  const profile = { family: 'Holm', given: 'Nils', birthDate: '1960-01-01', number: 'Seven' };
+  const { patient } = await hospital.consultant.cards.enrol({
+    profile,
+    team: hospital.ward,
+    emergency: false,
+  });
+  expect((await send('Seven')).body.subject.reference).toBe(`Patient/${toHex(patient)}`);
+});
+
+it("keeps each institution's number when another adds its own", async ({ onTestFinished }) => {
+  const { gp, program, practiceSystem, failures } = hospital;
+  const { reference } = await hospital.admit('Eight');
+  const identifier = [desk('Eight', practiceSystem), desk('H-1')];
+  expect((await server.put({ ...(await server.get(reference)).body, identifier })).body).toMatchObject({
+    identifier,
+  });
+  expect((await send('H-1')).body.subject.reference).toBe(reference);
+
+  const onFailure = (error: unknown): void => void failures.push(error);
+  const practice = new FhirRouter({
+    account: new TeamAccount(gp, { file: ':memory:', onFailure }),
+    version: '1',
+    onFailure,
+  });
+  onTestFinished(() => practice.close());
+  expect((await createFhirClient(practice).get(reference)).body).toMatchObject({
+    identifier: [desk('Eight'), desk('H-1', deskSystemOf(program.nodeId))],
+  });
+});
+
+it('does not take the number of a patient who has moved here for its own', async () => {
+  const { network, program, ward } = hospital;
+  const maria = await hospital.join('maria', 'patient', 0);
+  const { id } = maria.keys;
+  await maria.createResource(person('Maria', { identifier: [desk('Nine')] }));
+  await maria.people.move({ home: program.nodeId });
+  wait(network, MOVE_WINDOW_MS);
+  await network.client(network.administrators[1]![0], { node: 1 }).people.receive(id);
+  await network.client(maria.keys, { node: 1 }).carePeriods.open({ patient: id, team: ward });
+  expect(await server.total('Patient?identifier=Nine')).toBe(1);
+  expect((await send('Nine')).status).toBe(422);
+});
