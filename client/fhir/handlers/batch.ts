@@ -145,6 +145,7 @@ class Batch {
       .some(
         ({ resource, current }) =>
           keys.has(current?.key ?? storedKey(resource)) ||
+          (id !== undefined && listReferences(resource).has(`${type}/${id}`)) ||
           searched.has(resource.resourceType) ||
           matches(resource) ||
           (current !== undefined && matches(current.resource)),

@@ -5,6 +5,7 @@ import type { RecordSet } from '../account/record-set.ts';
 import { isRecordOwner, NO_PATIENT, withoutCopies, type ResourceView } from '../account/resource-view.ts';
 import {
   hasSeveralSubjects,
+  isNeverPersonal,
   isShared,
   isSharedType,
   subjectPathOf,
@@ -13,16 +14,13 @@ import {
 import { fhirError, type FhirError } from '../fhir-error.ts';
 import { canonicalJson, listReferences, splitVersion } from '../format/exact-json.ts';
 import { TERMS } from '../institution/terms.ts';
-import { valuesAtPath } from '../search/element-values.ts';
 import { referencedType } from '../search/matchers.ts';
 import { isSupportedType } from '../search/parameters.ts';
 import { parseCondition, splitUrl } from '../search/query-parser.ts';
 import { conditionMatches, singleMatch, unstoredPredicate, withoutEqualShared } from './conditions.ts';
 import type { PatientDrafts } from './patient-drafts.ts';
 import { draftNames, type ResourceDraft } from './resource-draft.ts';
-
-/** Elements whose target must be about the same patient. If it is not, one of the two references is a mistake. */
-const SAME_PATIENT_PATHS = ['encounter', 'context', 'result', 'hasMember'];
+import { mustStayInRecord } from './same-patient.ts';
 
 /** A resource that is written, or a stored one that is referred to. */
 export interface WriteNode {
@@ -97,7 +95,7 @@ export class WriteGraph {
     for (const node of nodes) {
       this.#requirePatient(node);
       await this.linkStored(node);
-      requireSamePatient(node);
+      await this.#requireSamePatient(node);
     }
     for (const [draft, node] of this.nodes)
       if (draft.existing !== undefined) await this.#requireOwnMatch(draft, node);
@@ -107,10 +105,9 @@ export class WriteGraph {
   async linkStored(node: WriteNode): Promise<void> {
     if (this.#linked.has(node)) return;
     this.#linked.add(node);
-    const confined = samePatientReferences(node.resource);
     for (const reference of listReferences(node.resource)) {
       if (node.links.has(reference)) continue;
-      const view = await this.#findStored(reference, node.patient ?? this.only, confined.has(reference));
+      const view = await this.#findStored(reference, node.patient ?? this.only, false);
       if (view !== undefined) node.links.set(reference, this.#nodeOf(view, node.place));
     }
   }
@@ -285,6 +282,34 @@ export class WriteGraph {
       );
   }
 
+  async #requireSamePatient({ resource, links, patient, place, stored }: WriteNode): Promise<void> {
+    // An earlier release or an import may have stored such a reference, and the resource must remain correctable.
+    const wasStored = (reference: string, type: string): boolean =>
+      type !== 'Binary' && stored !== undefined && mustStayInRecord(stored.resource, reference, type);
+    for (const reference of listReferences(resource)) {
+      const target = links.get(reference);
+      if (target !== undefined && (target.patient ?? patient) === patient) continue;
+      const type = target?.resource.resourceType ?? parseReference(reference).type ?? '';
+      if (patient === undefined && type !== 'Binary') continue;
+      if (!mustStayInRecord(resource, reference, type) || wasStored(reference, type)) continue;
+      if (target !== undefined || (await this.#isInOtherRecord(reference, patient)))
+        throw fhirError(
+          422,
+          'conflict',
+          `${place} refers to ${reference.slice(0, 128)}, which belongs to another patient`,
+          place,
+        );
+    }
+  }
+
+  /** Includes records that the caller cannot see, because other callers would follow the reference there. */
+  async #isInOtherRecord(reference: string, patient: string | undefined): Promise<boolean> {
+    const { key, type = '', server } = parseReference(this.#records.relative(reference));
+    if (server !== undefined || !isSupportedType(type) || isNeverPersonal(type) || type === 'Patient')
+      return false;
+    return (await this.#records.copies(key)).some((view) => (ownerOf(view) ?? patient) !== patient);
+  }
+
   /** Two laboratories can use one order number, and the second result must not be dropped as a repeat. */
   async #requireOwnMatch({ resource, place }: ResourceDraft, match: WriteNode): Promise<void> {
     if (subjectReferences(resource).length === 0) return;
@@ -340,21 +365,3 @@ const unknownSubject = (place: string): FhirError =>
     `${place} names no patient whose record this client may write; ${DECLARE_SYSTEM}`,
     place,
   );
-
-const samePatientReferences = (resource: Resource): Set<string> =>
-  listReferences(SAME_PATIENT_PATHS.map((path) => valuesAtPath(resource, path)));
-
-function requireSamePatient({ resource, links, patient, place, stored }: WriteNode): void {
-  const confined = samePatientReferences(resource);
-  for (const reference of listReferences(stored?.resource)) confined.delete(reference);
-  for (const [reference, target] of links) {
-    const isConfined = confined.has(reference) || target.resource.resourceType === 'Binary';
-    if (isConfined && (target.patient ?? patient) !== patient)
-      throw fhirError(
-        422,
-        'conflict',
-        `${place} refers to ${reference.slice(0, 128)}, which belongs to another patient`,
-        place,
-      );
-  }
-}

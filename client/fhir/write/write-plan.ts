@@ -26,6 +26,7 @@ import {
   withClientAssignedId,
 } from './meta-tags.ts';
 import { contentOf, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
+import { mustStayInRecord } from './same-patient.ts';
 import type { WriteGraph, WriteNode } from './write-graph.ts';
 
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -80,6 +81,7 @@ export class WritePlanner {
   /** @throws FhirError */
   async plan(): Promise<WritePlan> {
     const { written, nodes } = this.#graph;
+    for (const node of written) await this.#requireUncited(node);
     for (const node of written)
       for (const patient of await this.#requiredHomes(node)) await this.#file(node, patient);
     for (const node of written.filter((one) => !this.#homes.has(one)))
@@ -104,6 +106,23 @@ export class WritePlanner {
         results.set(draft, { patient: current.patient, resource, place, current, isNeeded: false });
     }
     return { writes: [...planned.values()].flat(), results };
+  }
+
+  /** A reference can arrive before its target, whose id must then not go to another patient. */
+  async #requireUncited({ draft, stored, resource, patient, place }: WriteNode): Promise<void> {
+    if (draft?.id === undefined || stored !== undefined || patient === undefined) return;
+    const key = `${resource.resourceType}/${draft.id}`;
+    const others = (await this.#records.holders([TERMS.reference(key)])).filter((one) => one !== patient);
+    const cites = (view: ResourceView): boolean =>
+      !isShared(view.resource) && mustStayInRecord(view.resource, key, resource.resourceType);
+    for (const chart of (await this.#records.charts(others)).values())
+      if (indexOf(chart).references.has(key) && chart.all.some(cites))
+        throw fhirError(
+          409,
+          'conflict',
+          `${place}: another patient's record refers to ${key}; correct that reference first, or use another id`,
+          `${place}.id`,
+        );
   }
 
   /** The record of its patient, or every record that holds a copy or waits for one. */

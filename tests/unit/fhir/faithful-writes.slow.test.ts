@@ -311,14 +311,14 @@ describe('conditions and transactions', () => {
 
   it('keeps links between entries in earlier versions, across records and from a Provenance', async () => {
     const done = await ward.transaction(
-      postEntry(result(ward.a, 'baby', { encounter: to(ONE), derivedFrom: [to(TWO)] })),
+      postEntry(result(ward.a, 'baby', { encounter: to(ONE), focus: [to(TWO)] })),
       postEntry(visit(ward.a, numbered('birth')), ONE),
       postEntry(result(ward.b, 'mother'), TWO),
     );
     const [baby, birth, mother] = responseResources(done);
     expect(baby).toMatchObject({
       encounter: to(`Encounter/${birth?.id}`),
-      derivedFrom: [to(`Observation/${mother?.id}`)],
+      focus: [to(`Observation/${mother?.id}`)],
     });
     await ward.put({ ...baby!, status: 'amended' });
     const version = `Observation/${baby?.id}/_history/1`;

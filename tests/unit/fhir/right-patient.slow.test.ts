@@ -142,6 +142,52 @@ describe('matching a patient', () => {
   });
 });
 
+describe("a reference into another patient's record", () => {
+  const specimen = (id: string) => ({ resourceType: 'Specimen', id, subject: to(ward.b) });
+
+  it('is refused in any element and any spelling', async () => {
+    const { a, b } = ward;
+    await ward.put({ ...specimen('s1'), identifier: [{ value: 's1' }] });
+    const order = await ward.create({
+      resourceType: 'ServiceRequest',
+      status: 'active',
+      intent: 'order',
+      subject: to(b),
+    });
+    const spellings = [
+      'Specimen/s1',
+      'Specimen/s1/_history/1',
+      'Specimen?identifier=s1',
+      'http://fhir.test/fhir/Specimen/s1',
+    ];
+    const refusal = { status: 422, text: expect.stringContaining('another patient') };
+    for (const more of [
+      ...spellings.map((one) => ({ specimen: to(one) })),
+      { basedOn: [to(order)] },
+      { derivedFrom: [to(await ward.create(result(b, 'source')))] },
+      { specimen: to('#c'), contained: [specimen('c')] },
+    ]) {
+      expect(await ward.post(result(a, 'cites', more)), JSON.stringify(more)).toMatchObject(refusal);
+      expect((await ward.post(result(b, 'cites', more))).status).toBeLessThan(300);
+    }
+    expect(
+      await createFhirClient(ward.router, a).post(result(a, 'cites', { basedOn: [to(order)] })),
+    ).toMatchObject(refusal);
+    expect(
+      await ward.transaction(
+        postEntry(specimen('s2'), NEW),
+        postEntry(result(a, 'cites', { specimen: to(NEW) })),
+      ),
+    ).toMatchObject(refusal);
+  });
+
+  it('does not arise when its target comes later', async () => {
+    const early = postEntry(result(ward.a, 'early', { specimen: to('Specimen/late') }));
+    expect(entryStatuses(await ward.batch(early, putEntry(specimen('late'))))).toEqual([201, 409]);
+    expect((await ward.put({ ...specimen('late'), subject: to(ward.a) })).status).toBe(201);
+  });
+});
+
 describe('updating a patient', () => {
   it('stores each change under the id of the sender, across a restart', async () => {
     const eva = person('Eva', { id: 'abc' });

@@ -1,0 +1,31 @@
+/** The references whose target must be about the same patient. If it is not, the reference or the subject is a mistake. */
+import { objectsOf, textOf, type Resource } from '#client/clinical';
+import { hasSeveralSubjects, subjectReferences } from '../account/subjects.ts';
+import { listReferences } from '../format/exact-json.ts';
+
+/** People, and what a family shares. */
+const FAMILY_TYPES: ReadonlySet<string> = new Set(['Account', 'Coverage', 'Patient', 'RelatedPerson']);
+
+/** Elements that link two patients on purpose, such as a donor's result or a newborn's stay within her mother's. */
+const LINKING_ELEMENTS: ReadonlySet<string> = new Set(['Encounter.partOf', 'Observation.focus']);
+
+/** Whether a reference in this resource, to a target of this type, must stay within its patient's record. */
+export function mustStayInRecord(resource: Resource, reference: string, targetType: string): boolean {
+  if (targetType === 'Binary') return true;
+  if (targetType === 'Patient') return containedSubjects(resource).includes(reference);
+  return (
+    !FAMILY_TYPES.has(targetType) &&
+    Object.entries(resource).some(
+      ([name, value]) =>
+        name !== 'extension' &&
+        !LINKING_ELEMENTS.has(`${resource.resourceType}.${name}`) &&
+        listReferences(value).has(reference),
+    )
+  );
+}
+
+const containedSubjects = ({ contained }: Resource): string[] =>
+  (objectsOf(contained) as Resource[])
+    .filter(({ resourceType }) => !FAMILY_TYPES.has(resourceType) && !hasSeveralSubjects(resourceType))
+    .flatMap(subjectReferences)
+    .flatMap(({ reference }) => textOf(reference) ?? []);
