@@ -5,6 +5,7 @@ import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
 import type { ChartPool } from './chart-pool.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { fhirError } from '../fhir-error.ts';
+import type { Outline } from '../institution/outline.ts';
 import type { PatientRegistration } from './patient-registration.ts';
 import type { ResourceView } from './resource-view.ts';
 
@@ -71,6 +72,8 @@ export interface PatientDirectory {
   scopeOf(patient: string, caller: FhirCaller): Scope | undefined;
   /** The patients, visible or not, whose records have any of these `TERMS`. */
   holders(terms: readonly string[]): Promise<string[]>;
+  /** Those of these patients whose record's outline passes the test. */
+  narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]>;
   /** An empty view that stands for the records which the index rules out, and says whether that is certain. */
   coverage(scope: ChartScope): ChartView;
   /** Her record and her care have not changed after this ledger time. */

@@ -2,6 +2,7 @@
 import type { RecordSet } from '../account/record-set.ts';
 import type { FhirSearchFilter } from '../search/query-parser.ts';
 import { filterPredicate } from '../search/search.ts';
+import { outlineTest } from './outline.ts';
 import { chainInRecord, filterTerms, TERMS } from './terms.ts';
 
 /** The visible patients whose records may have a resource of this type that passes all the filters. */
@@ -19,7 +20,10 @@ export async function findCandidates(
   const patients = [...(found ?? (await records.holders([TERMS.type(type)])))].filter((one) =>
     records.isVisible(one),
   );
-  if (type !== 'Patient') return patients;
+  if (type !== 'Patient') {
+    const test = outlineTest(type, filters);
+    return (test && (await records.repository.account.directory?.narrow(patients, test))) ?? patients;
+  }
   const charts = await records.charts(patients, 'person');
   const tests = filters
     .filter(({ chained }) => chained === undefined)

@@ -4,6 +4,7 @@ import type { PhrClient } from '#client/sdk';
 import { indexResources, type ChartView, type ErasureMemory } from '../account/chart-cache.ts';
 import { buildResourceView, type ResourceView } from '../account/resource-view.ts';
 import { IndexFile } from './index-file.ts';
+import { outlineOf, type Outline } from './outline.ts';
 import { chartTerms } from './terms.ts';
 
 export interface TeamPeriod {
@@ -36,6 +37,7 @@ interface Rows {
   patient: IndexedPatient;
   people: Pick<ResourceView, 'key' | 'kept'>[];
   erasures: ErasureMemory;
+  outline: Outline;
 }
 
 export const hasFullScope = (periods: readonly TeamPeriod[]): boolean =>
@@ -81,6 +83,10 @@ export class PatientIndex {
     return { ...indexed, height: this.#cursor?.height ?? 0, isComplete: !this.gaps.person.has(patient) };
   }
 
+  outline(patient: string): Outline {
+    return this.#file.get('outline', patient) ?? [];
+  }
+
   erasures(patient: string): ErasureMemory | undefined {
     return this.#file.get('erasures', patient);
   }
@@ -119,6 +125,7 @@ export class PatientIndex {
       this.#file.put('patient', patient, entry);
       this.#file.put('people', patient, people);
       this.#file.put('erasures', patient, erasures);
+      this.#file.put('outline', patient, outlineOf(chart));
       this.#file.setTerms(patient, chartTerms(chart, this.#account));
     });
     if (erasures.erased.length > 0) this.#file.scrub();

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { scopeOfCategory } from '#crypto';
 import { mapConcurrently, type PhrClient } from '#client/sdk';
 import { ClientAccount, type PatientDirectory, type TeamPatients } from '../account/account.ts';
@@ -13,6 +14,7 @@ import { isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { indexBehind, Indexer, type IndexerInit } from './indexer.ts';
+import type { Outline } from './outline.ts';
 import { hasFullScope, PatientIndex, type TeamPeriod } from './patient-index.ts';
 
 /** Patients whose records and keys stay in memory, and so the most that one request may open. */
@@ -66,6 +68,16 @@ export class TeamAccount extends ClientAccount implements PatientDirectory {
   async holders(terms: readonly string[]): Promise<string[]> {
     await this.#indexer.settle();
     return this.#index.holders(terms);
+  }
+
+  async narrow(patients: readonly string[], test: (outline: Outline) => boolean): Promise<string[]> {
+    const passed: string[] = [];
+    for (const patient of patients) {
+      if (test(this.#index.outline(patient))) passed.push(patient);
+      // Decrypting thousands of outlines must not hold up other requests.
+      await setImmediate();
+    }
+    return passed;
   }
 
   coverage(scope: ChartScope): ChartView {

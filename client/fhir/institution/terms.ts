@@ -98,9 +98,9 @@ const LINK_PARAMETERS: ReadonlySet<string> = new Set([
 /** Parameters whose target lies in the same record as the resource. */
 const SAME_RECORD_PARAMETERS: ReadonlySet<string> = new Set(['encounter', 'patient', 'subject']);
 
-/** The rest of a chain such as `patient.name`, for each type, if a match lies in the same record as its target. */
-export const chainInRecord = ({ parameter, chained, from }: FhirSearchFilter): FhirSearchFilter['chained'] =>
-  from === undefined && SAME_RECORD_PARAMETERS.has(parameter.name) ? chained : undefined;
+/** The rest of a chain such as `patient.name` or `_has:Condition:patient:code`, for each type, if it stays in one record. */
+export const chainInRecord = ({ parameter, chained }: FhirSearchFilter): FhirSearchFilter['chained'] =>
+  SAME_RECORD_PARAMETERS.has(parameter.name) ? chained : undefined;
 
 /** Terms of which a record with a match has at least one; undefined if the index cannot tell. */
 export function filterTerms(type: string, filter: FhirSearchFilter): string[] | undefined {

@@ -161,7 +161,7 @@ function identifierMatcher(text: string): ValueMatcher {
   return (value) => isObject(value) && value['identifier'] !== undefined && isIt(value['identifier']);
 }
 
-function prefixed(text: string): [Prefix, string] {
+export function prefixed(text: string): [Prefix, string] {
   const prefix = PREFIXES.find((one) => text.startsWith(one));
   return prefix === undefined ? ['eq', text] : [prefix, text.slice(2)];
 }

@@ -68,6 +68,8 @@ describe("an institution's FHIR server", () => {
         postEntry(
           result(byNumber(number), 'Sodium', {
             identifier: [{ system: 'urn:orders', value: number }],
+            code: { coding: [{ system: 'urn:tests', code: number }] },
+            effectiveDateTime: number === 'Annabel' ? '2024-05-02' : '2024-05-01',
             encounter: to(`Encounter/${number}`),
             performer: [to('Practitioner/lab-1'), to('urn:uuid:lab')],
           }),
@@ -77,6 +79,7 @@ describe("an institution's FHIR server", () => {
       );
     expect(entryStatuses(await send('Benedict'))).toEqual([201, 201, 201, 201]);
     await restart();
+    const restarted = new Date(hospital.network.timeMs).toISOString();
     const before = lineCount(ben);
     expect(entryStatuses(await send('Annabel'))).toEqual([200, 200, 201, 201]);
     expect(entryStatuses(await send('Annabel'))).toEqual([200, 200, 200, 200]);
@@ -89,6 +92,11 @@ describe("an institution's FHIR server", () => {
       'Observation?patient.given=annabel',
       'Observation?subject.identifier=Annabel',
       'Observation?encounter._id=Annabel',
+      'Observation?code=urn:tests|Annabel&status=final',
+      'Observation?code:not=Benedict',
+      'Observation?date=gt2024-05-01',
+      `Observation?_lastUpdated=gt${restarted}`,
+      'Patient?_has:Observation:patient:code=Annabel',
       'Encounter?_id=Annabel',
       'Practitioner?name=okafor',
     ])
