@@ -173,4 +173,4 @@ export { seededRandom, simulateWearable, type WearableInit } from './vitals/wear
 export { addedSearchNames, searchTermsOf, splitQueryWords } from './search/search-terms.ts';
 export { searchableWords, similarWords } from './search/spelling-suggestions.ts';
 export { searchKeywordsOf, wordsOf } from './search/tokenizer.ts';
-export { markStaffEntry } from './staff-entry.ts';
+export { isStaffEntry, markStaffEntry } from './staff-entry.ts';

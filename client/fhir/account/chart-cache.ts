@@ -1,4 +1,4 @@
-import { fromHex, toHex } from '#crypto';
+import { equalBytes, fromHex, toHex } from '#crypto';
 import {
   CATEGORIES,
   exportEntriesOf,
@@ -11,7 +11,7 @@ import {
 import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
 import type { AccessScopes } from '../auth/access.ts';
 import { parseExactJson } from '../format/exact-json.ts';
-import { marked } from '../write/meta-tags.ts';
+import { marked, withReportedAsSent } from '../write/meta-tags.ts';
 import { DeskNumbers, hasDeskNumber } from './desk-numbers.ts';
 import { isShared } from './subjects.ts';
 import {
@@ -191,7 +191,8 @@ export class ChartCache {
         this.#term === undefined
           ? { records: await records.openAll(some, options), unavailable: [] }
           : await records.openAvailable(some, options);
-      for (const record of part.records) this.#opened.set(toHex(record.hit.recordId), resourcesOf(record));
+      for (const record of part.records)
+        this.#opened.set(toHex(record.hit.recordId), resourcesOf(record, this.#client.keys.id));
       isWhole &&= part.unavailable.length === 0;
     }
     return isWhole;
@@ -277,11 +278,12 @@ export const latestUpdateMs = (charts: ChartViews): number =>
 const ownKeysOf = ({ kept }: ResourceView): string[] =>
   kept.versions.map(({ resource: { resourceType, id } }) => `${resourceType}/${textOf(id) ?? ''}`);
 
-function resourcesOf(record: OpenedRecord): Resource[] {
-  return exportEntriesOf(record).flatMap(({ bytes }) => {
+function resourcesOf(record: OpenedRecord, account: Uint8Array): Resource[] {
+  const resources = exportEntriesOf(record).flatMap(({ bytes }) => {
     const resource = tryParseStoredResource(bytes);
     return resource === undefined ? [] : [withOrigin(resource, record.origin)];
   });
+  return equalBytes(record.hit.writer, account) ? resources.map(withReportedAsSent) : resources;
 }
 
 /** Undefined for what calls itself FHIR and is none: it must not close a whole record. */

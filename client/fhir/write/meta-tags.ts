@@ -1,10 +1,18 @@
-import { isObject, objectsOf, originOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import {
+  isObject,
+  isStaffEntry,
+  objectsOf,
+  originOf,
+  textOf,
+  type JsonObject,
+  type Resource,
+} from '#client/clinical';
 import { allowedCodes } from '../format/structure.ts';
 
 /** What this server notes on resources, in `meta.tag`, so that it lies in the record and not here. */
 const SYSTEM = 'urn:phr-mesh:fhir';
 const ALIAS_SYSTEM = 'urn:phr-mesh:fhir:alias';
-type Mark = 'chosen-id' | 'deleted' | 'resolved';
+type Mark = 'chosen-id' | 'deleted' | 'resolved' | `reported-${boolean}`;
 
 export const SUBSETTED = {
   system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
@@ -58,6 +66,20 @@ export const clientAssignedId = (resource: Resource): string | undefined =>
 
 export const withClientAssignedId = (resource: Resource, id: string): Resource =>
   marked({ ...resource, id }, 'chosen-id');
+
+/** Notes the sender's `reportedBoolean`, which the SDK overwrites when it opens an order that a staff account wrote. */
+export function withReportedNoted(resource: Resource): Resource {
+  const { reportedBoolean } = resource;
+  return typeof reportedBoolean === 'boolean' ? marked(resource, `reported-${reportedBoolean}`) : resource;
+}
+
+/** A prescription of this server's own account, as its sender wrote it. The staff tag stays. */
+export function withReportedAsSent(resource: Resource): Resource {
+  if (!isStaffEntry(resource) || !isWrittenHere(resource)) return resource;
+  const { reportedBoolean: _, ...rest } = resource;
+  const reportedBoolean = [true, false].find((value) => isMarked(resource, `reported-${value}`));
+  return reportedBoolean === undefined ? rest : { ...rest, reportedBoolean };
+}
 
 /** Whether somebody who may not erase it has deleted it. */
 export const isMarkedDeleted = (resource: Resource): boolean => isMarked(resource, 'deleted');

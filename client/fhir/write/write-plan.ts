@@ -24,6 +24,8 @@ import {
   marked,
   withAliases,
   withClientAssignedId,
+  withReportedAsSent,
+  withReportedNoted,
 } from './meta-tags.ts';
 import { contentOf, withoutServerMetadata, type ResourceDraft } from './resource-draft.ts';
 import { mustStayInRecord } from './same-patient.ts';
@@ -270,7 +272,8 @@ export class WritePlanner {
     const writer = newestVersion(current.kept).hit?.writer;
     if (!writer || !equalBytes(writer, this.#records.repository.account.clientFor(current.patient).keys.id))
       return true;
-    return differs(tryParseStoredResource(markStaffEntry(utf8(JSON.stringify(planned)))) ?? planned, current);
+    const opened = tryParseStoredResource(markStaffEntry(utf8(JSON.stringify(planned)))) ?? planned;
+    return differs(withReportedAsSent(opened), current);
   }
 
   #contentFor(node: WriteNode, patient: string, chart: ChartView | undefined): Resource {
@@ -316,7 +319,7 @@ export class WritePlanner {
       id: textOf(before?.['id']) ?? String(stored?.resource['id']),
       isPublic: before === undefined || clientAssignedId(before) !== undefined,
     };
-    const resource = marked({ ...content, id }, 'resolved');
+    const resource = marked(withReportedNoted({ ...content, id }), 'resolved');
     if (resource.resourceType === 'Patient' && draft?.method !== 'DELETE') {
       const aliases = new Set([...(stored === undefined ? [] : patientAliases(stored)), draft?.id]);
       return withAliases(

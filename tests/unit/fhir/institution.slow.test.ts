@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { readAuditCount } from '#consensus/ledger';
-import { auditEventsOf } from '#client/clinical';
+import { auditEventsOf, parseResource } from '#client/clinical';
 import { createTeam, DAY_MS, wait } from '../sdk/support/region.ts';
 import { openHospital, type Hospital } from './hospital.ts';
 import { responseResources } from './router-fixture.ts';
@@ -184,7 +184,7 @@ describe("an institution's FHIR server", () => {
     expect(responders).toContainEqual(hospital.consultant.keys.id);
   });
 
-  it('shows a prescription as its readers get it, and takes a repeat for one', async () => {
+  it('reads a prescription back as it was sent, and leaves it marked for other readers', async () => {
     const order = {
       resourceType: 'MedicationRequest',
       id: 'rx',
@@ -193,11 +193,28 @@ describe("an institution's FHIR server", () => {
       medicationCodeableConcept: { text: 'Warfarin' },
       subject: to(ben.reference),
     };
-    for (const status of [201, 200])
-      expect(await server.put(order)).toMatchObject({
-        status,
-        body: { reportedBoolean: true, meta: { versionId: '1' } },
-      });
+    const versions = [{ ...order, reportedBoolean: true }, { ...order, reportedBoolean: false }, order];
+    for (const [i, sent] of versions.entries()) {
+      await server.put(sent);
+      const { meta, ...content } = (await server.put(sent)).body;
+      expect(content).toEqual(sent);
+      expect(meta).toMatchObject({ versionId: String(i + 1), tag: [{ code: 'staff' }] });
+    }
+    await restart();
+    expect((await server.get('MedicationRequest/rx')).body).not.toHaveProperty('reportedBoolean');
+
+    const { gp, dayNurse } = hospital;
+    const { hits } = await gp.records.search({ patient: ben.id, categories: ['medication'], keywords: '*' });
+    const opened = await gp.records.open(hits.find(({ amendedBy }) => amendedBy === null)!);
+    expect(parseResource(opened.resource)).toMatchObject({ reportedBoolean: true });
+    const meta = { tag: [{ system: 'urn:phr-mesh:fhir', code: 'resolved' }] };
+    const { recordId } = await dayNurse.createResource(
+      { ...order, id: 'by-nurse', meta },
+      { patient: ben.id },
+    );
+    expect((await server.get(`MedicationRequest/${toHex(recordId)}`)).body).toMatchObject({
+      reportedBoolean: true,
+    });
   });
 
   it('keeps the equal drugs of two patients apart unless the sender identifies them', async () => {
