@@ -25,3 +25,4 @@ export type { StaffPage, StaffVisit } from './auth/staff-page.ts';
 export { RecordSet, type FhirRepository } from './account/record-set.ts';
 export type { FhirRequest, FhirResponse } from './request-response.ts';
 export { PatientDrafts } from './write/patient-drafts.ts';
+export { ATOMIC_RESOURCES_MAX } from './write/atomicity.ts';

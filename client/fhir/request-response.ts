@@ -38,6 +38,9 @@ export const etagOf = (resource: Resource): string => `W/"${versionIdOf(resource
 export const prefersLenient = (request: FhirRequest): boolean =>
   /handling\s*=\s*lenient/.test(request.header('prefer') ?? '');
 
+export const prefersStrict = (request: FhirRequest): boolean =>
+  /handling\s*=\s*strict/.test(request.header('prefer') ?? '');
+
 /** Whether a writer gets back what is there now; who may not read it does not. */
 export const shouldReturnResource = (request: FhirRequest, type: string): boolean =>
   request.access.allows(type, 'r') && !/return\s*=\s*minimal/.test(request.header('prefer') ?? '');

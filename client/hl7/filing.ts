@@ -10,6 +10,7 @@ import {
 } from '#client/clinical/hl7';
 import {
   AccessScopes,
+  ATOMIC_RESOURCES_MAX,
   PatientDrafts,
   RecordSet,
   type FhirRepository,
@@ -18,8 +19,6 @@ import {
 } from '#client/fhir';
 import { Hold } from './hold.ts';
 
-/** The ledger commits this many resources of one patient together. */
-const BATCH_RESOURCES_MAX = 64;
 const BASE = 'http://hl7.invalid/fhir';
 const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
   kind: 'system',
@@ -94,7 +93,7 @@ export class Filing {
       }
       // A second change to one resource waits, so that each version is in the history.
       const fits =
-        changes.size + draft.changes.size <= BATCH_RESOURCES_MAX &&
+        changes.size + draft.changes.size <= ATOMIC_RESOURCES_MAX &&
         ![...draft.changes.keys()].some((key) => changes.has(key));
       if (count > 0 && !fits) break;
       for (const [key, resource] of draft.changes)
@@ -113,7 +112,8 @@ export class Filing {
         path: '',
         query: new URLSearchParams(),
         body: utf8(JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry })),
-        header: (name) => (name === 'prefer' ? 'return=minimal' : undefined),
+        // A message that is too large for one commit stays in the inbox until all of it is stored.
+        header: (name) => (name === 'prefer' ? 'return=minimal, handling=lenient' : undefined),
       });
     return count;
   }

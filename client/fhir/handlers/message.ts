@@ -112,7 +112,8 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     entries.push(
       entry.call.method === 'PUT' && entry.call.query.size > 0 ? await asUpdate(context, entry) : entry,
     );
-  const answers = await runTransaction(context, entries);
+  // A sender cannot split a message, and repeats it until it gets a response.
+  const answers = await runTransaction(context, entries, { isAtomic: false });
 
   // The header is stored last, because it marks the message as processed.
   const stored = new Map<string, string | undefined>();

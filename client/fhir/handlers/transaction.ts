@@ -1,6 +1,7 @@
 /** A transaction is checked as a whole before anything is written: http://hl7.org/fhir/R4/http.html#trules */
 import { FhirError, fhirError } from '../fhir-error.ts';
 import { canonicalJson } from '../format/exact-json.ts';
+import { prefersLenient, prefersStrict } from '../request-response.ts';
 import { unstoredPredicate } from '../write/conditions.ts';
 import { contentOf, draftNames, type ResourceDraft } from '../write/resource-draft.ts';
 import { ResourceWriter } from '../write/resource-writer.ts';
@@ -15,12 +16,17 @@ import {
 } from './bundle-entries.ts';
 import { draftOf } from './write-handlers.ts';
 
+/** Earlier releases took transactions of any size without an index, so there the sender must ask for the refusal. */
+const mustBeAtomic = ({ records, request }: BundleContext): boolean =>
+  records.isInstitution ? !prefersLenient(request) : prefersStrict(request);
+
 /** @returns the entries of the response */
 export async function runTransaction(
   context: BundleContext,
   entries: readonly BundleEntry[],
+  { isAtomic = mustBeAtomic(context) } = {},
 ): Promise<object[]> {
-  const writer = new ResourceWriter(context.records, context.request);
+  const writer = new ResourceWriter(context.records, context.request, { isAtomic });
   try {
     return await transact(context, entries, writer);
   } catch (error) {

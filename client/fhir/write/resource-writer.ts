@@ -13,6 +13,7 @@ import { underId, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, newestVersion, NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
 import { FhirError, fhirError, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
+import { requireAtomic } from './atomicity.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
 import { PatientDrafts } from './patient-drafts.ts';
 import type { ResourceDraft } from './resource-draft.ts';
@@ -37,6 +38,7 @@ export type WriteResult =
 export class ResourceWriter {
   readonly #records: RecordSet;
   readonly #request: FhirRequest;
+  readonly #isAtomic: boolean;
   /** Stored keys of the creates so far, so that equal entries of a batch stay separate resources. */
   readonly #created: string[] = [];
   /** Writes that the ledger turned out to have already. */
@@ -46,7 +48,8 @@ export class ResourceWriter {
   /** The write behind the bytes of each upload. */
   readonly #writeOf = new Map<Uint8Array, PlannedWrite>();
 
-  constructor(records: RecordSet, request: FhirRequest) {
+  constructor(records: RecordSet, request: FhirRequest, { isAtomic = false } = {}) {
+    this.#isAtomic = isAtomic;
     this.#records = records;
     this.#request = request;
   }
@@ -78,7 +81,10 @@ export class ResourceWriter {
       await graph.resolve();
       return await new WritePlanner(records, graph, this.#created).plan();
     };
+    const isErasure = ({ resource, patient }: PlannedWrite): boolean =>
+      isMarkedDeleted(resource) && records.isOwnAccount(patient);
     const trial = await planFor([]);
+    if (this.#isAtomic) requireAtomic(trial.writes, isErasure);
     await this.#discloseStored(trial.results);
     const accounts =
       applicants.length === 0
@@ -96,8 +102,6 @@ export class ResourceWriter {
       ({ isNeeded, resource, current }) =>
         isNeeded && !(isMarkedDeleted(resource) && recreated.has(current?.key ?? '')),
     );
-    const isErasure = ({ resource, patient }: PlannedWrite): boolean =>
-      isMarkedDeleted(resource) && records.isOwnAccount(patient);
     return {
       writes: needed.filter((write) => !isErasure(write)),
       erasures: needed.filter(isErasure).flatMap(({ current }) => current ?? []),

@@ -235,6 +235,25 @@ describe("an institution's FHIR server", () => {
     expect(await server.total('MedicationStatement?medication.code=w')).toBe(1);
   });
 
+  it('commits a transaction in one block, or refuses it before writing', async () => {
+    const results = (length: number, more = {}) =>
+      Array.from({ length }, (_, i) => postEntry(result(ben.reference, `Panel ${i}`, more)));
+    const entry = [ann, ben].map(({ reference }) => postEntry(result(reference, 'Pair')));
+    for (const entries of [entry, results(65), results(9, { valueString: 'x'.repeat(1e6) })])
+      expect(await server.transaction(...entries)).toMatchObject({
+        status: 422,
+        text: expect.stringContaining('cannot be atomic'),
+      });
+    expect(await server.total('Observation?code:text=Pair,Panel')).toBe(0);
+    const stored = responseResources(await server.transaction(...results(64)));
+    expect([stored.length, new Set(stored.map(({ meta }) => meta.lastUpdated)).size]).toEqual([64, 1]);
+    const lenient = {
+      body: { resourceType: 'Bundle', type: 'transaction', entry },
+      headers: { prefer: 'handling=lenient' },
+    };
+    expect(entryStatuses(await server.call('POST', '', lenient))).toEqual([201, 201]);
+  });
+
   it('follows demographics that were changed while it was stopped', async () => {
     await restart(async () => {
       const other = await hospital.start();

@@ -391,6 +391,19 @@ describe('a Bundle', () => {
       expect((await ward.post({ ...pia, name }, { 'if-none-exist': condition })).status).toBe(412);
   });
 
+  it('is refused before anybody is registered if it must be atomic and cannot be', async () => {
+    const { height } = ward.network;
+    const body = {
+      resourceType: 'Bundle',
+      type: 'transaction',
+      entry: [postEntry(person('Ulf')), postEntry(result(ward.a, 'strict'))],
+    };
+    expect((await ward.call('POST', '', { body, headers: { prefer: 'handling=strict' } })).text).toContain(
+      'cannot be atomic',
+    );
+    expect(ward.network.height).toBe(height);
+  });
+
   it.each(['transaction', 'batch'])(
     'says which part of a %s is stored when the network stops',
     async (type) => {
