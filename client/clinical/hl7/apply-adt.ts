@@ -1,8 +1,9 @@
 /**
- * Merges an ADT message into the Patient and an Encounter. Each stored original lists the elements that its message
- * stated, so a late message changes only those that no newer message has stated.
+ * Merges an ADT message into the Patient, her allergies and an Encounter. Each stored original lists the elements that its
+ * message stated, so a late message changes only those that no newer message has stated.
  */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { applyAllergy } from './allergies.ts';
 import { Hl7Conflict, isEqual, type ChartDraft } from './chart-draft.ts';
 import { derivedId, TERMINOLOGY } from './datatypes.ts';
 import type { PatientMessage } from './message.ts';
@@ -17,7 +18,7 @@ const STATED_URL = `${HL7_SYSTEM}:stated`;
  */
 export function applyAdt(
   draft: ChartDraft,
-  { demographics, visit, recorded }: PatientMessage,
+  { demographics, visit, allergies, recorded }: PatientMessage,
   isConfirmed: boolean,
 ): { extension: JsonObject[]; encounter: string | undefined } {
   const newer = draft
@@ -32,7 +33,14 @@ export function applyAdt(
     );
     updateEncounter(draft, id, { ...visit, elements: withoutStated(visit.elements, ofVisit) });
   }
-  const valueString = Object.keys(withoutStated({ ...demographics, ...visit?.elements }, [])).join(' ');
+  const current = withoutStated(allergies, newer);
+  for (const [key, elements] of Object.entries(allergies))
+    if (key in current) applyAllergy(draft, key, elements, recorded);
+  // A bare mention of an allergy must not keep out the reaction in a late message.
+  const detailed = Object.fromEntries(Object.entries(allergies).filter(([, { reaction }]) => reaction));
+  const valueString = Object.keys(
+    withoutStated({ ...demographics, ...visit?.elements, ...detailed }, []),
+  ).join(' ');
   return { extension: valueString === '' ? [] : [{ url: STATED_URL, valueString }], encounter };
 }
 

@@ -151,8 +151,14 @@ class FileCharts {
 }
 
 /** Readers order the versions from different files by time, then by version number. */
-function versionMeta({ resourceType, status, issued }: Resource, recorded = ''): object | undefined {
+function versionMeta(
+  { resourceType, status, issued, reaction }: Resource,
+  recorded = '',
+): object | undefined {
   if (resourceType === 'Encounter') return { lastUpdated: instant(recorded) };
+  // A bare mention of an allergy must not replace the reaction from an earlier file.
+  if (resourceType === 'AllergyIntolerance' && reaction !== undefined)
+    return { lastUpdated: instant(recorded) };
   if (resourceType !== 'Observation' && resourceType !== 'DiagnosticReport') return undefined;
   const stage = stageOf(status);
   return {

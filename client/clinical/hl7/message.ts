@@ -1,6 +1,7 @@
 /** Parses an ADT or ORU message into one part for each patient. Every check that needs no record happens here. */
 import { joinBytes } from '../import/streams/byte-reader.ts';
 import type { JsonObject, Resource } from '../resource.ts';
+import { namesAllergen, readAllergies } from './allergies.ts';
 import { compact, dateTime, derivedId, instant, offsetOf } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { readOrders, type Order } from './orders.ts';
@@ -15,7 +16,7 @@ const EVENTS = new Map([
   ['ADT', [...Object.keys(VISIT_EVENTS), 'A28', 'A31', ...MERGE_EVENTS].toSorted()],
   ['ORU', ['R01']],
 ]);
-/** Segments with clinical content that stays in the original. */
+/** Segments with clinical content that stays in the original, except for the allergens of an ADT message. */
 const UNCONVERTED = ['AL1', 'IAM', 'DG1', 'PR1'];
 
 export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities'> {
@@ -44,6 +45,7 @@ export interface PatientMessage {
   /** The numbers that a merge retires. */
   readonly priorIdentifiers: readonly JsonObject[];
   readonly visit: Visit | undefined;
+  readonly allergies: Readonly<Record<string, JsonObject>>;
   readonly orders: readonly Order[];
   readonly unconverted: readonly string[];
 }
@@ -91,8 +93,11 @@ export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientM
       demographics,
       priorIdentifiers: MERGE_EVENTS.includes(event) ? readPrior(find('MRG'), context) : [],
       visit: readVisit(pid, find('PV1'), { event, occurred }, context),
+      allergies: type === 'ADT' ? readAllergies(group, facility) : {},
       orders: type === 'ORU' ? readOrders(group, context) : [],
-      unconverted: [...UNCONVERTED, ...(type === 'ADT' ? ['OBX'] : [])].filter(find),
+      unconverted: [...UNCONVERTED, ...(type === 'ADT' ? ['OBX'] : [])].filter((kind) =>
+        group.some((segment) => segment.name === kind && !(type === 'ADT' && namesAllergen(segment))),
+      ),
     };
   });
 }

@@ -3,8 +3,11 @@ import {
   at,
   categoryOf,
   createRecordContext,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
   keywordsOf,
   openRecords,
+  renderDisplayLine,
   type Resource,
 } from '#client/clinical';
 import { applyMessage, ChartDraft, Hl7Conflict, Hl7Error, parseMessage } from '#client/clinical/hl7';
@@ -228,6 +231,7 @@ describe('a message', () => {
       fc.constantFrom('', '|', '^', '~', '\\', '&', '\r', '\n', '""', '9', ' ', 'é', '\\XFF\\'),
     );
     const samples = fc.constantFrom(
+      adt(1, 'A01', pid(), 'AL1|1|DA|70618^Penicillin^L|SV|Hives~Wheeze', 'AL1|2|FA|^Nuts|MI'),
       oru(obx({ 7: '3-5', 8: 'H' }), 'NTE|||x'),
       adt(1, 'A03', pid('Ann', { 11: 'a^b', 13: '5' })),
     );
@@ -299,5 +303,33 @@ describe('a file', () => {
       'hl7-refused 1',
       'hl7-unconverted 4',
     ]);
+  });
+});
+
+describe('an allergy', () => {
+  const lines = (...messages: string[]): string[] =>
+    stored('AllergyIntolerance', ...messages).map((one) =>
+      renderDisplayLine(displayResource(one), ENGLISH_DISPLAY_MESSAGES),
+    );
+
+  it.each([
+    ['AL1|1|DA|70618^Penicillin|SV|Hives~Wheeze', [/Penicillin.*Hives.*Wheeze.*severe/]],
+    ['AL1|1||LATEX|Life-threatening', [/LATEX.*Life-threatening/]],
+    ['AL1|1||^Nuts||Rash\rAL1|2||^Nuts|Severe|Shock', [/Nuts.*Shock.*severe.*Rash/]],
+    ['AL1|1||999^Kiwi\rAL1|2||999^Wool', [/Kiwi/, /Wool/]],
+    ['AL1|1||NKA|U', [/no known allerg/i]],
+  ])('is read from %j', (al1, expected) => {
+    expect(lines(adt(1, 'A01', pid(), al1))).toEqual(expected.map((line) => expect.stringMatching(line)));
+  });
+
+  it('has the newest reaction in any order, and outlives messages that say less', () => {
+    const sent = ['AL1|1||^Nuts|MI|Rash', 'AL1|1||^Nuts|SV|Shock', 'AL1|1||^Nuts', 'NK1|1'];
+    inAnyOrder(
+      sent.map((al1, i) => adt(i, 'A08', pid(), al1)),
+      (all) =>
+        expect(stored('AllergyIntolerance', ...all)).toMatchObject([
+          { criticality: 'high', reaction: [{ manifestation: [{ text: 'Shock' }] }] },
+        ]),
+    );
   });
 });

@@ -214,3 +214,14 @@ it('shows the queue as text and only after sign-in, and takes a discarded messag
   expect(await deliver()).toEqual([]);
   expect(await deliver(sent)).toEqual(['unknown-patient']);
 });
+
+it('stores an allergy, and brings back a withdrawn one only for a new reaction', async () => {
+  const search = `AllergyIntolerance?patient=${account('Ben')}`;
+  const send = async (at: number, reaction: string): Promise<number> => {
+    expect(await deliver(adt(at, 'A08', pid('Ben'), `AL1|1|DA|^Penicillin||${reaction}`))).toEqual([]);
+    return await ward.total(`${search}&clinical-status=active`);
+  };
+  expect(await send(1, 'Rash')).toBe(1);
+  await ward.call('DELETE', search);
+  expect([await send(2, 'Rash'), await send(3, 'Shock')]).toEqual([0, 1]);
+});
