@@ -176,8 +176,11 @@ export class Hl7Feed {
       } catch (error) {
         const reason = this.#reasonFor(error);
         held.push([entry, reason]);
-        // Each further look-up could wait for a timeout of its own, so they are left for the next round.
-        if (reason === 'network') break;
+        if (reason !== 'network') continue;
+        // Each further look-up could wait for a timeout of its own. Urgent messages are held now, which raises the alarm.
+        for (const later of entries.slice(entries.indexOf(entry) + 1))
+          if (later.urgent === 1 && later.reason === null) held.push([later, reason]);
+        break;
       }
     }
     this.#hold(held);

@@ -155,6 +155,13 @@ export class Inbox {
     );
   }
 
+  /** The ids of the held messages that have an urgent result. */
+  heldUrgent(): number[] {
+    return this.#query<InboxEntry>('SELECT id FROM waiting WHERE urgent AND reason NOT NULL').map(
+      ({ id }) => id,
+    );
+  }
+
   findHeld(id: number): InboxEntry | undefined {
     return this.#query<InboxEntry>('SELECT * FROM waiting WHERE id = ? AND reason NOT NULL', id)[0];
   }

@@ -4,3 +4,4 @@ export { Inbox } from './inbox.ts';
 export { MllpServer } from './mllp.ts';
 export { QueuePage } from './queue-page.ts';
 export type { HeldDetail, HeldList, HeldMessage } from './queue-views.ts';
+export { UrgentAlarm } from './urgent-alarm.ts';

@@ -116,7 +116,12 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
   const address = url ?? `http://127.0.0.1:${opened}/fhir`;
   try {
     io.out(
-      jsonLine({ event: 'started', url: address, hl7: await hl7?.start(), ...(isNew ? { token } : {}) }),
+      jsonLine({
+        event: 'started',
+        url: address,
+        hl7: await hl7?.start(address),
+        ...(isNew ? { token } : {}),
+      }),
     );
     await whenAborted(io.signal);
     return EXIT.ok;

@@ -5,7 +5,7 @@ import { resolveTimeZoneInput } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
 import type { FhirRepository, FhirRouter, StaffPage } from '#client/fhir';
 import type { Inbox } from '#client/hl7';
-import type { PhrClient } from '#client/sdk';
+import { isSecureOrigin, type PhrClient } from '#client/sdk';
 import { jsonLine, UsageError, type CliIo, type CommandArgs, type OptionSpec } from '../../command.ts';
 
 const group = 'HL7 v2 (see docs/HL7.md):';
@@ -25,6 +25,11 @@ export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
     description: 'the --number-system that an assigning authority in PID-3 stands for',
     repeatable: true,
   },
+  '--hl7-alert-url <url>': {
+    group,
+    description: 'webhook of a pager or chat, called while an urgent result is held',
+    env: 'PHR_HL7_ALERT_URL',
+  },
   '--hl7-host <address>': { group, description: 'IP address to listen on (default: 127.0.0.1)' },
   '--hl7-allow <address>': {
     group,
@@ -43,13 +48,14 @@ interface Hl7Options {
   readonly port: number;
   readonly senders: BlockList | undefined;
   readonly directory: string;
+  readonly webhook: string | undefined;
   readonly settings: Hl7Settings;
 }
 
 interface Hl7Listener {
   readonly page: StaffPage;
-  /** @returns the address */
-  start(): Promise<string>;
+  /** @param base the FHIR server's address @returns the listener's */
+  start(base: string): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -83,9 +89,20 @@ export function readHl7Options({ options }: CommandArgs): Hl7Options | undefined
     host,
     port,
     senders: allowed.length === 0 ? undefined : parseSenders(allowed),
+    webhook: parseWebhook(options.text('hl7-alert-url')),
     directory: options.requiredPath('hl7-inbox'),
     settings: { zone, authorities, processingId: options.text('hl7-processing') },
   };
+}
+
+function parseWebhook(text: string | undefined): string | undefined {
+  if (text === undefined) return undefined;
+  const url = URL.parse(text);
+  if (url === null || !isSecureOrigin(url) || url.username + url.password !== '')
+    throw new UsageError(
+      '--hl7-alert-url takes an https address without a password; http works only on this machine',
+    );
+  return url.href;
 }
 
 function parseAuthorities(pairs: readonly string[], systems: readonly string[]): Map<string, string> {
@@ -114,11 +131,11 @@ function parseSenders(allowed: readonly string[]): BlockList {
 }
 
 export async function openHl7Listener(
-  { directory, settings, ...address }: Hl7Options,
+  { directory, settings, webhook, ...address }: Hl7Options,
   backend: { readonly router: FhirRouter; readonly repository: FhirRepository },
   io: CliIo,
 ): Promise<Hl7Listener> {
-  const { Hl7Feed, MllpServer, QueuePage } = await import('#client/hl7');
+  const { Hl7Feed, MllpServer, QueuePage, UrgentAlarm } = await import('#client/hl7');
   // An account uses one client for all its patients.
   const client = backend.repository.account.clientFor('');
   const inbox = await openInbox(directory, client);
@@ -130,14 +147,21 @@ export async function openHl7Listener(
     receive: (message) => feed.receive(message),
     onDropped: (peer, reason) => onEvent({ event: 'hl7-connection-dropped', peer, reason }),
   });
+  const stopped = new AbortController();
+  let alarm: Promise<void> | undefined;
   return {
     page: new QueuePage(feed, init),
-    async start() {
+    async start(base) {
       const port = await server.start();
       feed.start();
+      alarm = new UrgentAlarm({ inbox, onEvent, webhook, page: `${base}/staff/hl7` }).run(stopped.signal);
+      if (webhook === undefined)
+        io.err('Warning: without --hl7-alert-url, nobody is called when an urgent result is held.\n');
       return `${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${port}`;
     },
     async stop() {
+      stopped.abort();
+      await alarm;
       await server.stop();
       await feed.stop();
       inbox.close();

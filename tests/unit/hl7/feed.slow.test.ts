@@ -5,9 +5,10 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vite
 import { fromHex } from '#crypto';
 import { at, numberOf } from '#client/clinical';
 import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
-import { Hl7Feed, Inbox, QueuePage, type Hl7FeedInit } from '#client/hl7';
+import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type Hl7FeedInit } from '#client/hl7';
 import { ClientError } from '#client/sdk';
 import { phr } from '../cli/run-phr.ts';
+import { startMockSource } from '../fhir/exchange/mock-source.ts';
 import { responseResources } from '../fhir/router-fixture.ts';
 import { mrn, openWard, person, type Ward } from '../fhir/ward.ts';
 import { adt, hl7Time, hour, message, msh, obr, obx, pid, potassium } from './messages.ts';
@@ -224,4 +225,37 @@ it('stores an allergy, and brings back a withdrawn one only for a new reaction',
   expect(await send(1, 'Rash')).toBe(1);
   await ward.call('DELETE', search);
   expect([await send(2, 'Rash'), await send(3, 'Shock')]).toEqual([0, 1]);
+});
+
+it('raises the alarm for each held urgent result, and repeats it until they are resolved', async () => {
+  const pager = await startMockSource();
+  pager.files.set('/page', '');
+  pager.faults.set('/page', [(response) => response.writeHead(503).end()]);
+  const alarm = new UrgentAlarm({ ...init, webhook: `${pager.origin}/page`, page: url });
+  const callsAt = async (seconds: number): Promise<number> => {
+    await alarm.check(seconds * 1000, new AbortController().signal);
+    return pager.requests.splice(0).length;
+  };
+  const hold = (value: string) => deliver(potassium(9, 'F', value, { 7: hl7Time(Date.now()) }, pid('Zed')));
+  await hold('4');
+  expect(await callsAt(0)).toBe(0);
+  await hold('7');
+  expect([
+    await callsAt(0),
+    await callsAt(2),
+    await callsAt(30),
+    await callsAt(60),
+    await callsAt(330),
+  ]).toEqual([1, 0, 1, 0, 1]);
+  expect(events).toContainEqual({ event: 'hl7-urgent-held', urgent: 1, webhook: 'failed' });
+  await hold('8');
+  expect(await callsAt(332)).toBe(1);
+  await command('discard', '2', '3');
+  expect(await callsAt(999)).toBe(0);
+});
+
+it('holds an urgent result at once when an outage stops the messages before it', async () => {
+  vi.spyOn(init.repository.account, 'patients').mockRejectedValue(new ClientError('unreachable'));
+  await deliver(potassium(9, 'F', '4'), potassium(10, 'F', '7', { 7: hl7Time(Date.now()) }));
+  expect(init.inbox.heldUrgent()).toEqual([2]);
 });
