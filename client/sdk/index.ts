@@ -43,6 +43,7 @@ export {
 } from './audit/audit-file.ts';
 export {
   auditCsv,
+  auditCsvWithRecipients,
   auditLinesInRange,
   auditRange,
   auditTable,

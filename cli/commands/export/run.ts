@@ -25,6 +25,7 @@ import {
   type Hit,
   type PhrClient,
   type SearchGap,
+  type NumberedAuditLine,
 } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 import { writeBulkFolder } from './bulk-data.ts';
@@ -181,14 +182,28 @@ async function* withLedgerEntries(
   const consents = await consentsOf(run);
   counts.consents = consents.length;
   yield* consents.map((entry) => ({ ...entry, role: 'ledger' as const }));
-  const { client, patient, options } = run;
+  const { client, patient } = run;
   const context = { patient: toHex(patient), chainId: toHex(client.chainId) };
-  for await (const line of client.audit.eachLine(patient, options)) {
+  for await (const line of linesWithRecipients(run)) {
     for (const event of auditEventsOf({ ...line, recordedBy: recordedBy(line.kind) }, context)) {
       counts.auditEvents += 1;
       yield { bytes: encodeResource(event), role: 'ledger' };
     }
   }
+}
+
+/** Audit lines whose recipients are read with one request. */
+const RECIPIENTS_TOGETHER = 256;
+
+async function* linesWithRecipients({ client, patient, options }: ExportRun) {
+  const lines: NumberedAuditLine[] = [];
+  const flush = async () => {
+    const recipients = await client.audit.recipients(patient, lines, options);
+    return lines.splice(0).map((line, i) => ({ ...line, recipient: recipients[i] }));
+  };
+  for await (const line of client.audit.eachLine(patient, options))
+    if (lines.push(line) === RECIPIENTS_TOGETHER) yield* await flush();
+  yield* await flush();
 }
 
 async function* resourcesIn(entries: AsyncIterable<ExportEntry>): AsyncGenerator<Resource> {

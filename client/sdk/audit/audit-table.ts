@@ -1,6 +1,8 @@
 import { toHex } from '#crypto';
+import { csvCell } from '#client/clinical';
 import type { AuditFileSegment, VerifiedAudit } from './audit-file.ts';
 import { recordedBy, type NumberedAuditLine } from './audit.ts';
+import type { DisclosureRecipient } from './recipients.ts';
 import { ClientError } from '#node/api';
 
 /** Blocks `from` to `to`, both included. */
@@ -96,6 +98,21 @@ export const auditNdjson = (range: AuditRange): string => renderTable(TABLES.ndj
 
 /** Formats audit lines as CSV (RFC 4180) with a header. It holds only ids, numbers, times and kinds, so no formulas. */
 export const auditCsv = (range: AuditRange): string => renderTable(TABLES.csv, range);
+
+/** Like `auditCsv`, with four more columns for what `audit.recipients` returns for the range's lines. */
+export function auditCsvWithRecipients(
+  { lines }: AuditRange,
+  recipients: readonly (DisclosureRecipient | undefined)[],
+): string {
+  const fields = ['user', 'userId', 'client', 'purpose'] as const;
+  const rows = lines
+    .map(rowOf)
+    .map((row, i) => [
+      ...COLUMNS.map((column) => cell(row[column])),
+      ...fields.map((field) => csvCell(recipients[i]?.[field] ?? '')),
+    ]);
+  return [[...COLUMNS, ...fields], ...rows].map((row) => `${row.join(',')}\r\n`).join('');
+}
 
 function rowOf(line: NumberedAuditLine): Row {
   const idOrNull = (id: Uint8Array | null): string | null => (id === null ? null : toHex(id));

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { auditCsv, auditRange, ClientError, verifyAudit, type NodeRefusal } from '#client/sdk';
+import { auditCsvWithRecipients, auditRange, ClientError, verifyAudit, type NodeRefusal } from '#client/sdk';
 import { institutionDisplayName, lookUpPeople } from '../directory.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -88,13 +88,14 @@ export async function exportAuditLog(
     const bytes = await client.audit.export(patient, options);
     return { name: 'who-has-seen-my-data.phr-proof', mediaType: 'application/octet-stream', bytes };
   }
-  const list = await client.audit.whoHasSeen(patient, options);
   if (input.format === 'csv') {
     // The file that proves itself, read back as anybody else would read it.
     const proof = await client.audit.export(patient, options);
-    const text = auditCsv(auditRange(verifyAudit(client.backend, encodeGenesis(client.genesis), proof)));
+    const range = auditRange(verifyAudit(client.backend, encodeGenesis(client.genesis), proof));
+    const text = auditCsvWithRecipients(range, await client.audit.recipients(patient, range.lines, options));
     return { name: 'who-has-seen-my-data.csv', mediaType: 'text/csv', bytes: new TextEncoder().encode(text) };
   }
+  const list = await client.audit.whoHasSeen(patient, options);
   const network = { patient: toHex(patient), chainId: toHex(client.chainId) };
   const recipients = await client.audit.recipients(patient, list.lines, options);
   const events = list.lines.flatMap((line, i) =>
