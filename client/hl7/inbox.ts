@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseSync, type SQLInputValue } from 'node:sqlite';
 import { draftKeys, draftSlot, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import { Hl7Error } from '#client/clinical/hl7';
 import { sealFile, unsealFile } from '#client/fhir';
+import { SqliteFile } from '../sqlite-file.ts';
 import type { HoldReason } from './hold.ts';
 
 const LIMITS = { messagesMax: 50_000, bytesMax: 512 * 1024 * 1024 };
@@ -14,10 +14,6 @@ const SEEN_MAX = 1_000_000;
 const SECRET_NAME = 'hl7 inbox';
 
 const SCHEMA = `
-  PRAGMA locking_mode = EXCLUSIVE;
-  PRAGMA journal_mode = WAL;
-  PRAGMA synchronous = FULL;
-  PRAGMA fullfsync = ON;
   PRAGMA secure_delete = ON;
   CREATE TABLE IF NOT EXISTS secret (id INTEGER PRIMARY KEY, box BLOB NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS seen (
@@ -65,7 +61,7 @@ export interface InboxCounts {
 }
 
 export class Inbox {
-  readonly #database: DatabaseSync;
+  readonly #database: SqliteFile;
   readonly #keys: DraftKeys;
   readonly #limits: typeof LIMITS;
 
@@ -73,14 +69,13 @@ export class Inbox {
   constructor(directory: string, person: PersonKeys, limits = LIMITS) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.#limits = limits;
-    this.#database = new DatabaseSync(join(directory, 'inbox.sqlite'));
+    this.#database = new SqliteFile(join(directory, 'inbox.sqlite'), SCHEMA);
     try {
-      this.#database.exec(SCHEMA);
       // The inbox has a secret of its own, so replacing the account's keys means sealing only that again.
       const candidates = [person, ...(person.former ?? [])].map(({ root, id }) => draftKeys(root, id));
-      const [row] = this.#query<{ box: Uint8Array }>('SELECT box FROM secret');
+      const [row] = this.#database.all<{ box: Uint8Array }>('SELECT box FROM secret');
       const secret = row === undefined ? randomBytes(32) : unsealFile(candidates, SECRET_NAME, row.box);
-      this.#query(
+      this.#database.run(
         'INSERT OR REPLACE INTO secret VALUES (1, ?)',
         sealFile(draftKeys(person.root, person.id), SECRET_NAME, secret),
       );
@@ -99,30 +94,30 @@ export class Inbox {
   add(arrivals: readonly Arrival[]): 'new' | 'repeated' | 'control-id-reused' {
     const blind = (text: string): string => toHex(draftSlot(this.#keys, text)).slice(0, 32);
     const isSeen = (column: 'digest' | 'control', text: string): boolean =>
-      this.#query(`SELECT 1 FROM seen WHERE ${column} = ? LIMIT 1`, blind(text)).length > 0;
+      this.#database.all(`SELECT 1 FROM seen WHERE ${column} = ? LIMIT 1`, blind(text)).length > 0;
     if (arrivals.every(({ digest }) => isSeen('digest', digest))) return 'repeated';
     const isReused = arrivals.some(({ control }) => isSeen('control', control));
-    this.#transaction(() => {
+    this.#database.transaction(() => {
       for (const { digest, control, original, isUrgent } of arrivals) {
-        const [row] = this.#query<{ id: number }>(
+        const [row] = this.#database.all<{ id: number }>(
           'INSERT OR IGNORE INTO seen VALUES (NULL, ?, ?) RETURNING id',
           blind(digest),
           blind(control),
         );
         if (row === undefined) continue;
-        this.#query(
+        this.#database.run(
           'INSERT INTO waiting VALUES (?, ?, 0, ?, ?, NULL)',
           row.id,
           Date.now(),
           Number(isUrgent),
           original.length,
         );
-        this.#query(
+        this.#database.run(
           'INSERT INTO bodies VALUES (?, ?)',
           row.id,
           sealFile(this.#keys, String(row.id), original),
         );
-        this.#query('DELETE FROM seen WHERE id <= ?', row.id - SEEN_MAX);
+        this.#database.run('DELETE FROM seen WHERE id <= ?', row.id - SEEN_MAX);
       }
       const { queued, held, bytes } = this.counts();
       if (queued + held > this.#limits.messagesMax || bytes > this.#limits.bytesMax)
@@ -133,13 +128,13 @@ export class Inbox {
 
   /** @throws CryptoError if the message is damaged */
   read(id: number): Uint8Array {
-    const [row] = this.#query<{ box: Uint8Array }>('SELECT box FROM bodies WHERE id = ?', id);
+    const [row] = this.#database.all<{ box: Uint8Array }>('SELECT box FROM bodies WHERE id = ?', id);
     return unsealFile([this.#keys], String(id), row?.box ?? new Uint8Array());
   }
 
   /** New messages in the order of arrival, then the held ones whose next attempt is due. */
   due(limit: number): InboxEntry[] {
-    return this.#query(
+    return this.#database.all(
       'SELECT * FROM waiting WHERE dueMs <= ? ORDER BY dueMs, id LIMIT ?',
       Date.now(),
       limit,
@@ -148,7 +143,7 @@ export class Inbox {
 
   /** Urgent messages first, then the newest. */
   held(offset: number, limit: number): InboxEntry[] {
-    return this.#query(
+    return this.#database.all(
       'SELECT * FROM waiting WHERE reason NOT NULL ORDER BY urgent DESC, id DESC LIMIT ? OFFSET ?',
       limit,
       offset,
@@ -157,57 +152,46 @@ export class Inbox {
 
   /** The ids of the held messages that have an urgent result. */
   heldUrgent(): number[] {
-    return this.#query<InboxEntry>('SELECT id FROM waiting WHERE urgent AND reason NOT NULL').map(
-      ({ id }) => id,
-    );
+    return this.#database
+      .all<InboxEntry>('SELECT id FROM waiting WHERE urgent AND reason NOT NULL')
+      .map(({ id }) => id);
   }
 
   findHeld(id: number): InboxEntry | undefined {
-    return this.#query<InboxEntry>('SELECT * FROM waiting WHERE id = ? AND reason NOT NULL', id)[0];
+    return this.#database.all<InboxEntry>('SELECT * FROM waiting WHERE id = ? AND reason NOT NULL', id)[0];
   }
 
   counts(): InboxCounts {
     const sql = `SELECT count(*) - count(reason) AS queued, count(reason) AS held,
       total(urgent AND reason NOT NULL) AS urgent, total(bytes) AS bytes FROM waiting`;
-    return { ...this.#query(sql)[0] } as InboxCounts;
+    return { ...this.#database.all<InboxCounts>(sql)[0] } as InboxCounts;
   }
 
   hold(entries: readonly { id: number; reason: HoldReason; dueMs: number }[]): void {
-    this.#transaction(() => {
+    this.#database.transaction(() => {
       for (const { id, reason, dueMs } of entries)
-        this.#query('UPDATE waiting SET reason = ?, dueMs = ? WHERE id = ?', reason, dueMs, id);
+        this.#database.run('UPDATE waiting SET reason = ?, dueMs = ? WHERE id = ?', reason, dueMs, id);
     });
   }
 
   /** Makes every held message due, behind the new ones. */
   retryAll(): void {
-    this.#query('UPDATE waiting SET dueMs = 1 WHERE dueMs > 1');
+    this.#database.run('UPDATE waiting SET dueMs = 1 WHERE dueMs > 1');
   }
 
   /** Removes messages that are in a record now. */
   finish(ids: readonly number[]): void {
-    this.#query('DELETE FROM waiting WHERE id IN (SELECT value FROM json_each(?))', JSON.stringify(ids));
+    this.#database.run(
+      'DELETE FROM waiting WHERE id IN (SELECT value FROM json_each(?))',
+      JSON.stringify(ids),
+    );
   }
 
   /** Also forgets the message, so that a mistake can be undone by sending it again. */
   discard(id: number): void {
-    this.#transaction(() => {
+    this.#database.transaction(() => {
       this.finish([id]);
-      this.#query('DELETE FROM seen WHERE id = ?', id);
+      this.#database.run('DELETE FROM seen WHERE id = ?', id);
     });
-  }
-
-  #query<Row extends object>(sql: string, ...values: SQLInputValue[]): Row[] {
-    return this.#database.prepare(sql).all(...values) as Row[];
-  }
-
-  #transaction(work: () => void): void {
-    this.#database.exec('BEGIN IMMEDIATE');
-    try {
-      work();
-      this.#database.exec('COMMIT');
-    } finally {
-      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
-    }
   }
 }

@@ -3,9 +3,9 @@
  * the keys, the file shows how many patients and terms there are, and which patients share a term.
  */
 import { createHmac } from 'node:crypto';
-import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { draftKeys, draftSlot, toHex, utf8, type DraftKeys } from '#crypto';
 import type { PhrClient } from '#client/sdk';
+import { SqliteFile } from '../../sqlite-file.ts';
 import { seal, unseal } from '../account/shared-store.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 
@@ -14,8 +14,6 @@ const FORMAT = 3;
 
 // A power cut may lose the newest commits but keeps their order, so the cursor is never ahead of the rows.
 const SCHEMA = `
-  PRAGMA locking_mode = EXCLUSIVE;
-  PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   PRAGMA secure_delete = ON;
   CREATE TABLE IF NOT EXISTS owner (fingerprint TEXT);
@@ -25,8 +23,7 @@ const SCHEMA = `
 
 /** @template Rows the type of each kind of row */
 export class IndexFile<Rows> {
-  readonly #database: DatabaseSync;
-  readonly #statements = new Map<string, StatementSync>();
+  readonly #database: SqliteFile;
   readonly #keys: DraftKeys;
   readonly #hashKey: Uint8Array;
   /** The name behind each slot that was listed or written. */
@@ -36,25 +33,28 @@ export class IndexFile<Rows> {
   constructor(file: string, { keys, chainId }: Pick<PhrClient, 'keys' | 'chainId'>) {
     this.#keys = draftKeys(keys.root, keys.id);
     this.#hashKey = draftSlot(this.#keys, `fhir index/${FORMAT}/${toHex(chainId)}`);
-    this.#database = new DatabaseSync(file);
-    this.#database.exec(SCHEMA);
+    this.#database = new SqliteFile(file, SCHEMA);
     const fingerprint = this.#hash('owner');
     this.transaction(() => {
-      if (this.#sql('SELECT 1 FROM owner WHERE fingerprint = ?').get(fingerprint) !== undefined) return;
+      if (this.#database.get('SELECT 1 FROM owner WHERE fingerprint = ?', fingerprint) !== undefined) return;
       this.#database.exec('DELETE FROM owner; DELETE FROM boxes; DELETE FROM terms');
-      this.#sql('INSERT INTO owner VALUES (?)').run(fingerprint);
+      this.#database.run('INSERT INTO owner VALUES (?)', fingerprint);
     });
   }
 
   /** @throws CryptoError `open-failed` for a damaged row */
   get<Kind extends keyof Rows & string>(kind: Kind, name: string): Rows[Kind] | undefined {
-    const row = this.#sql('SELECT * FROM boxes WHERE slot = ? AND kind = ?').get(this.#slotOf(name), kind);
+    const row = this.#database.get(
+      'SELECT * FROM boxes WHERE slot = ? AND kind = ?',
+      this.#slotOf(name),
+      kind,
+    );
     return row && this.#open(kind, row)[1];
   }
 
   /** @throws CryptoError `open-failed` for a damaged row */
   list<Kind extends keyof Rows & string>(kind: Kind): [string, Rows[Kind]][] {
-    return Array.from(this.#sql('SELECT * FROM boxes WHERE kind = ?').iterate(kind), (row) =>
+    return Array.from(this.#database.statement('SELECT * FROM boxes WHERE kind = ?').iterate(kind), (row) =>
       this.#open(kind, row),
     );
   }
@@ -62,22 +62,24 @@ export class IndexFile<Rows> {
   put<Kind extends keyof Rows & string>(kind: Kind, name: string, value: Rows[Kind]): void {
     const slot = this.#slotOf(name);
     const box = seal(this.#keys, `index/${kind}/${slot}`, utf8(JSON.stringify([name, value])));
-    this.#sql('REPLACE INTO boxes VALUES (?, ?, ?)').run(slot, kind, box);
+    this.#database.run('REPLACE INTO boxes VALUES (?, ?, ?)', slot, kind, box);
     this.#names.set(slot, name);
   }
 
   setTerms(name: string, terms: Iterable<string>): void {
     const slot = this.#slotOf(name);
     const added = new Set(Array.from(terms, (term) => this.#hash(`term ${term}`)));
-    for (const row of this.#sql('SELECT term FROM terms WHERE slot = ?').all(slot)) {
+    for (const row of this.#database.all('SELECT term FROM terms WHERE slot = ?', slot)) {
       const term = String(row['term']);
-      if (!added.delete(term)) this.#sql('DELETE FROM terms WHERE slot = ? AND term = ?').run(slot, term);
+      if (!added.delete(term))
+        this.#database.run('DELETE FROM terms WHERE slot = ? AND term = ?', slot, term);
     }
-    for (const term of added) this.#sql('INSERT INTO terms VALUES (?, ?)').run(slot, term);
+    for (const term of added) this.#database.run('INSERT INTO terms VALUES (?, ?)', slot, term);
   }
 
   namesWith(term: string): string[] {
-    return this.#sql('SELECT slot FROM terms WHERE term = ?')
+    return this.#database
+      .statement('SELECT slot FROM terms WHERE term = ?')
       .all(this.#hash(`term ${term}`))
       .flatMap((row) => this.#names.get(String(row['slot'])) ?? []);
   }
@@ -85,8 +87,8 @@ export class IndexFile<Rows> {
   /** Deletes every row and term under this name. */
   delete(name: string): void {
     const slot = this.#slotOf(name);
-    this.#sql('DELETE FROM boxes WHERE slot = ?').run(slot);
-    this.#sql('DELETE FROM terms WHERE slot = ?').run(slot);
+    this.#database.run('DELETE FROM boxes WHERE slot = ?', slot);
+    this.#database.run('DELETE FROM terms WHERE slot = ?', slot);
   }
 
   /** Removes deleted rows from the write-ahead log too. */
@@ -95,17 +97,11 @@ export class IndexFile<Rows> {
   }
 
   transaction(change: () => void): void {
-    this.#database.exec('BEGIN IMMEDIATE');
-    try {
-      change();
-      this.#database.exec('COMMIT');
-    } finally {
-      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
-    }
+    this.#database.transaction(change);
   }
 
   close(): void {
-    if (this.#database.isOpen) this.#database.close();
+    this.#database.close();
   }
 
   #open<Kind extends keyof Rows & string>(kind: Kind, row: Record<string, unknown>): [string, Rows[Kind]] {
@@ -122,11 +118,5 @@ export class IndexFile<Rows> {
 
   #hash(text: string): string {
     return createHmac('sha256', this.#hashKey).update(text).digest().toString('base64url', 0, 15);
-  }
-
-  #sql(text: string): StatementSync {
-    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
-    this.#statements.set(text, statement);
-    return statement;
   }
 }

@@ -1,10 +1,8 @@
 /** The memory of a recurring pull. It holds ids, hashes and times, but no names and no clinical content. */
-import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import { SqliteFile } from '../../sqlite-file.ts';
 import { PullError } from './remote-server.ts';
 
 const SCHEMA = `
-  PRAGMA journal_mode = WAL;
-  PRAGMA synchronous = FULL;
   CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS copies (key TEXT PRIMARY KEY, local TEXT, subject TEXT, patient TEXT, digest TEXT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS withdrawals (local TEXT PRIMARY KEY, key TEXT, patient TEXT) WITHOUT ROWID;
@@ -48,14 +46,13 @@ type Setting = 'feed' | 'run' | 'since' | 'full-export' | 'incremental-export';
 
 /** Changes are durable after `commit` or `close`. */
 export class PullState {
-  readonly #database: DatabaseSync;
-  readonly #statements = new Map<string, StatementSync>();
+  readonly #database: SqliteFile;
 
   /** @param feed describes what is pulled, and where to. A state is valid for one feed only. */
   constructor(file: string, feed: string) {
-    this.#database = new DatabaseSync(file);
-    this.#database.exec(`${SCHEMA} BEGIN`);
-    const isUsed = this.get('since') !== undefined || this.#sql('SELECT 1 FROM copies').get() !== undefined;
+    this.#database = new SqliteFile(file, `${SCHEMA} BEGIN`);
+    const isUsed =
+      this.get('since') !== undefined || this.#database.get('SELECT 1 FROM copies') !== undefined;
     const earlier = this.get('feed');
     if (earlier === feed) return;
     if (isUsed) {
@@ -67,40 +64,40 @@ export class PullState {
   }
 
   get(name: Setting): string | undefined {
-    return this.#sql('SELECT value FROM settings WHERE name = ?').get(name)?.['value']?.toString();
+    return this.#database.get('SELECT value FROM settings WHERE name = ?', name)?.['value']?.toString();
   }
 
   set(name: Setting, value: string | undefined): void {
-    this.#sql('REPLACE INTO settings VALUES (?, ?)').run(name, value ?? null);
+    this.#database.run('REPLACE INTO settings VALUES (?, ?)', name, value ?? null);
     this.commit();
   }
 
   copyOf(key: string): Copy | undefined {
-    return this.#sql('SELECT * FROM copies WHERE key = ?').get(key) as Copy | undefined;
+    return this.#database.get('SELECT * FROM copies WHERE key = ?', key) as Copy | undefined;
   }
 
   remember({ key, local, subject, patient, digest }: Copy): void {
-    this.#sql('REPLACE INTO copies VALUES (?, ?, ?, ?, ?)').run(key, local, subject, patient, digest);
+    this.#database.run('REPLACE INTO copies VALUES (?, ?, ?, ?, ?)', key, local, subject, patient, digest);
   }
 
   forget(key: string): void {
-    this.#sql('DELETE FROM copies WHERE key = ?').run(key);
+    this.#database.run('DELETE FROM copies WHERE key = ?', key);
   }
 
   /** The source reports a deletion only once, so it stays queued until our server has taken it. */
   queueWithdrawal({ key, local, patient }: Copy): void {
-    this.#sql('REPLACE INTO withdrawals VALUES (?, ?, ?)').run(local, key, patient);
+    this.#database.run('REPLACE INTO withdrawals VALUES (?, ?, ?)', local, key, patient);
     this.forget(key);
   }
 
   nextWithdrawal(after = ''): Withdrawal | undefined {
-    return this.#sql('SELECT * FROM withdrawals WHERE local > ? ORDER BY local LIMIT 1').get(after) as
+    return this.#database.get('SELECT * FROM withdrawals WHERE local > ? ORDER BY local LIMIT 1', after) as
       | Withdrawal
       | undefined;
   }
 
   endWithdrawal(local: string): void {
-    this.#sql('DELETE FROM withdrawals WHERE local = ?').run(local);
+    this.#database.run('DELETE FROM withdrawals WHERE local = ?', local);
     this.resolve(local);
   }
 
@@ -109,24 +106,34 @@ export class PullState {
   }
 
   report(item: string, reason: PullProblem['reason'], detail = ''): void {
-    this.#sql('REPLACE INTO problems VALUES (?, ?, ?, ?)').run(item, reason, detail, Number(this.get('run')));
+    this.#database.run(
+      'REPLACE INTO problems VALUES (?, ?, ?, ?)',
+      item,
+      reason,
+      detail,
+      Number(this.get('run')),
+    );
   }
 
   resolve(item: string): void {
-    this.#sql('DELETE FROM problems WHERE item = ?').run(item);
+    this.#database.run('DELETE FROM problems WHERE item = ?', item);
   }
 
   /** Drops the problems of earlier runs, for reasons that this run has checked again. */
   resolveEarlier(reasons: readonly string[]): void {
     for (const reason of reasons)
-      this.#sql('DELETE FROM problems WHERE reason = ? AND run < ?').run(reason, Number(this.get('run')));
+      this.#database.run(
+        'DELETE FROM problems WHERE reason = ? AND run < ?',
+        reason,
+        Number(this.get('run')),
+      );
   }
 
   /** Every open problem, including those of earlier runs. */
   problems(): Iterable<PullProblem> {
-    return this.#sql(
-      'SELECT item, reason, detail FROM problems',
-    ).iterate() as Iterable<unknown> as Iterable<PullProblem>;
+    return this.#database
+      .statement('SELECT item, reason, detail FROM problems')
+      .iterate() as Iterable<unknown> as Iterable<PullProblem>;
   }
 
   commit(): void {
@@ -136,11 +143,5 @@ export class PullState {
   close(): void {
     if (this.#database.isTransaction) this.#database.exec('COMMIT');
     this.#database.close();
-  }
-
-  #sql(text: string): StatementSync {
-    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
-    this.#statements.set(text, statement);
-    return statement;
   }
 }

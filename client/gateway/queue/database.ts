@@ -1,16 +1,12 @@
-import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import type { SQLInputValue } from 'node:sqlite';
 import type { MemberTrust } from '#client/sdk';
+import { SqliteFile } from '../../sqlite-file.ts';
 import { GatewayError } from '../gateway-error.ts';
 
 /** In the directory of a gateway. */
 export const QUEUE_FILE = 'queue.sqlite';
 
 const SCHEMA = `
-  PRAGMA journal_mode = WAL;
-  PRAGMA synchronous = FULL;
-  PRAGMA fullfsync = ON;
-  PRAGMA checkpoint_fullfsync = ON;
-  PRAGMA locking_mode = EXCLUSIVE;
   CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS members (
     chain BLOB PRIMARY KEY,
@@ -58,39 +54,23 @@ const SCHEMA = `
 /** Whose lane it is: a lane is called by its enrolment, and by the keys that this had. */
 export const enrolmentOfLane = (lane: string): string => lane.split('/')[0] ?? '';
 
-type Value = string | number | Uint8Array;
-type Row = Record<string, unknown>;
-
 /** The one SQLite file of a gateway, with the queues of all its enrolments: every change one synced transaction. */
-export class QueueDatabase {
-  readonly #database: DatabaseSync;
-  readonly #statements = new Map<string, StatementSync>();
-
+export class QueueDatabase extends SqliteFile {
   /** @throws GatewayError `already-running` when another process has the file open, `queue-failed` */
   constructor(file: string) {
     try {
-      this.#database = new DatabaseSync(file);
-      this.#database.exec(SCHEMA);
-      this.#database.exec("BEGIN IMMEDIATE; INSERT OR IGNORE INTO meta VALUES ('opened', 1); COMMIT");
+      super(file, `${SCHEMA} BEGIN IMMEDIATE; INSERT OR IGNORE INTO meta VALUES ('opened', 1); COMMIT`);
     } catch (cause) {
       const isLocked = cause instanceof Error && /locked|busy/i.test(cause.message);
       throw new GatewayError(isLocked ? 'already-running' : 'queue-failed', {}, { cause });
     }
   }
 
-  close(): void {
-    this.#database.close();
-  }
-
   /** All or nothing, on the disk when it returns. @throws GatewayError `queue-failed` */
-  transaction<T>(work: () => T): T {
+  override transaction<T>(work: () => T): T {
     try {
-      this.#database.exec('BEGIN IMMEDIATE');
-      const result = work();
-      this.#database.exec('COMMIT');
-      return result;
+      return super.transaction(work);
     } catch (cause) {
-      if (this.#database.isTransaction) this.#database.exec('ROLLBACK');
       if (cause instanceof GatewayError) throw cause;
       throw new GatewayError('queue-failed', {}, { cause });
     }
@@ -167,25 +147,7 @@ export class QueueDatabase {
   }
 
   /** The number in the column `n` of a query's first row; 0 if there is none. */
-  count(sql: string, ...values: Value[]): number {
+  count(sql: string, ...values: SQLInputValue[]): number {
     return Number(this.get(sql, ...values)?.['n'] ?? 0);
-  }
-
-  run(sql: string, ...values: Value[]) {
-    return this.#statement(sql).run(...values);
-  }
-
-  get(sql: string, ...values: Value[]): Row | undefined {
-    return this.#statement(sql).get(...values);
-  }
-
-  all(sql: string, ...values: Value[]): Row[] {
-    return this.#statement(sql).all(...values);
-  }
-
-  #statement(sql: string): StatementSync {
-    const known = this.#statements.get(sql) ?? this.#database.prepare(sql);
-    this.#statements.set(sql, known);
-    return known;
   }
 }
