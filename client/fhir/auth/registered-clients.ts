@@ -37,7 +37,7 @@ const clientSchema = z
     scope: z.string().min(1).max(4096),
     jwks: z.object({ keys: z.array(keySchema).min(1).max(16) }).optional(),
     jwks_uri: secureUrlSchema.optional(),
-    /** For programs that can not sign: of a random secret, so that this file gives it to nobody. */
+    /** Hash of the random secret of a client that cannot sign. The file never holds the secret itself. */
     client_secret_sha256: z
       .string()
       .regex(/^[0-9a-f]{64}$/)

@@ -1,4 +1,4 @@
-/** Who received what a server disclosed. The ledger holds it encrypted under the patient's keys. */
+/** The recipient of a server's disclosure. The ledger stores it encrypted under the patient's keys. */
 import { concatBytes, openRecipient, sealRecipient, utf8 } from '#crypto';
 import { RULES, rulesAt, STATE, stateKeys, type AuditLine } from '#consensus/ledger';
 import { ClientError } from '#node/api';

@@ -19,7 +19,7 @@ export const AUDIT_STATE = {
     grant: idOrNull,
     request: idOrNull,
     records: listShape(idShape, 0, 64),
-    /** What a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
+    /** The action that a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
     action: orNull(oneOf([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
   auditCount: LIST.audit.count,

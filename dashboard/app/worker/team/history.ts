@@ -1,4 +1,4 @@
-/** Who got a patient's keys and who used her card, from the lines that the ledger enforces. */
+/** A patient's history of key releases and card uses, from the audit lines that the ledger enforces. */
 import { equalBytes, toHex } from '#crypto';
 import { readAudit, readCare } from '#consensus/ledger';
 import { followState, type NumberedAuditLine } from '#client/sdk';
