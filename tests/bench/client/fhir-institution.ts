@@ -10,13 +10,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { buffer } from 'node:stream/consumers';
 import { wrapRoot } from '#crypto';
+import { serveNode } from '../../unit/fhir/serve-node.ts';
 import type { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { saveHospital, seedHospital } from './hospital-seed.ts';
 
@@ -27,21 +25,6 @@ const REQUESTS = 20;
 const MS_PER_TICK = 10;
 const [root, ...sizes] = process.argv.slice(2);
 assert(root, 'name a directory for the hospitals');
-
-async function serveNode(network: FakeNetwork) {
-  const forward = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const [bytes, headers] = [await buffer(request), request.headers as Record<string, string>];
-    const body = headers['content-type']?.includes('json') ? bytes.toString() : new Uint8Array(bytes);
-    const url = `http://node.test${request.url?.replace(/\/status$/, '/status/details')}`;
-    const answer = await network.fetchOf()(url, { method: request.method!, headers, body });
-    network.requests.length = 0;
-    response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(await answer.bytes());
-  };
-  const server = createServer((request, response) => void forward(request, response));
-  server.keepAliveTimeout = 0;
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, server };
-}
 
 async function startServer(directory: string, node: string) {
   const flags = `--node ${node} --genesis genesis --keystore keystore --passphrase-file passphrase --index running --port 0`;
