@@ -7,7 +7,7 @@ import type { ChartDraft } from './chart-draft.ts';
 import { compact, concept, conceptText, derivedId, TERMINOLOGY } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { HL7_SYSTEM } from './names.ts';
-import type { Segment } from './segments.ts';
+import type { Field, Segment } from './segments.ts';
 
 /** The extension with a digest of what the sender last said about an allergy. */
 const SENT_URL = `${HL7_SYSTEM}:sent`;
@@ -46,7 +46,7 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
       return [
         key,
         compact({
-          code: first && concept(first.field(3), facility),
+          code: first && allergenOf(first.field(3), facility),
           category: [...new Set(group.map((al1) => lookupOwn(CATEGORIES, al1.at(2).toUpperCase())))],
           criticality: reaction.some(({ severity }) => severity === 'severe') ? 'high' : undefined,
           reaction,
@@ -54,6 +54,12 @@ export function readAllergies(segments: readonly Segment[], facility: string): R
       ];
     }),
   );
+}
+
+/** Senders put plain text, such as `LATEX` or `NKA`, where the code belongs. */
+function allergenOf(field: Field, facility: string): JsonObject {
+  const text = conceptText(field);
+  return text === field.at(1) && !/\d/.test(text) ? { text } : concept(field, facility);
 }
 
 function reactionOf(al1: Segment): JsonObject {

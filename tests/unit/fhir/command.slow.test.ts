@@ -126,7 +126,7 @@ it("files a result that follows a discharge, and pages staff for a stranger's wi
     expect(String(await once(socket, 'data'))).toContain('MSA|AA');
     socket.destroy();
   };
-  const found = (search: string) => expect.poll(() => server.call(search), { timeout: 30_000 });
+  const found = (search: string) => expect.poll(() => server.call(search));
   await send(potassium(8, 'F', '7', { 7: hl7Time(Date.now()) }, pid('Zed')));
   await send(adt(1, 'A03'));
   await found('Encounter?patient.identifier=Ann&status=finished').toMatchObject({ total: 1 });

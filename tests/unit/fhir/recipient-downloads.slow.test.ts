@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { exportAuditLog } from '../../../dashboard/app/worker/patient/audit-log.ts';
 import { runExportIn } from '../cli/run-export.ts';
-import { contextOf } from '../dashboard-app/worker/helpers.ts';
+import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { fhirUploadRecord, openFhirFixture } from './router-fixture.ts';
 import { person } from './ward.ts';
 
@@ -17,7 +17,7 @@ it("names a disclosure's recipient in the patient's CSV and in her export", asyn
   const user = { id: 'u', issuer: 'https://idp.test', subject: '=1+1', name: 'Haddad, Nadia' };
   await call('GET', `Patient/${patient}`, { principal: { client: 'ward-app', user, purpose: 'TREAT' } });
 
-  const { bytes } = await exportAuditLog(contextOf(maria), { format: 'csv' });
+  const { bytes } = await exportAuditLog(fakeWorkerContext(maria), { format: 'csv' });
   const [head, ...rows] = Buffer.from(bytes).toString().trim().split('\r\n');
   expect(head).toMatch(/,records,user,userId,client,purpose$/);
   expect(rows.filter((row) => !row.endsWith(',,,,'))).toEqual([
