@@ -5,6 +5,7 @@ import { fhirError, notFound } from '../fhir-error.ts';
 import type { FhirCaller, FhirRequest } from '../request-response.ts';
 import type { FhirSearchFilter, FhirSearchQuery } from '../search/query-parser.ts';
 import { findCandidates } from '../institution/candidates.ts';
+import { historyTest } from '../institution/outline.ts';
 import { findMatches } from '../search/search.ts';
 import { filterTerms, TERMS } from '../institution/terms.ts';
 import type { FhirAccount, PatientDirectory, TeamPatients } from './account.ts';
@@ -70,6 +71,16 @@ export class RecordSet {
   async changedSince(timeMs: number): Promise<readonly string[]> {
     const directory = await this.#directory();
     return (await this.patients()).filter((patient) => (directory?.changedMs(patient) ?? timeMs) >= timeMs);
+  }
+
+  /** The records that the history of these types, or of all, is made from. */
+  async withHistory(types: readonly string[] | undefined, sinceMs: number): Promise<readonly string[]> {
+    const directory = await this.#directory();
+    if (directory === undefined || this.caller.access.patient !== undefined) return await this.patients();
+    const { height } = directory.coverage('all');
+    const patients = await directory.narrow(await this.patients(), historyTest(types, sinceMs));
+    this.#loaded.all.set(RULED_OUT, { ...directory.coverage('all'), height });
+    return [...patients, RULED_OUT];
   }
 
   /** The care teams that the caller may see. */

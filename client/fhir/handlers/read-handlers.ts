@@ -90,7 +90,7 @@ export async function history(
   for (const one of types ?? ['*']) request.access.require(one, 's');
   const query = parsePagingQuery(request.query, type === undefined ? ['_since', '_type'] : ['_since']);
   const sinceMs = parseSince(request.query);
-  const searchable = await records.searchable([...(await records.patients()), NO_PATIENT]);
+  const searchable = await records.searchable([...(await records.withHistory(types, sinceMs)), NO_PATIENT]);
   const { resource } = await discloseAmong(records, searchable, (charts) => {
     const untilMs = query.untilMs ?? latestUpdateMs(charts);
     const views = [...charts.values()]

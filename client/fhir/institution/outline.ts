@@ -28,9 +28,9 @@ const isCode = ({ kind, name }: SearchParameter): boolean =>
   kind === 'token' && /(?:^|-)(?:category|class|code|intent|priority|status|type)$/.test(name);
 
 /** Covers earlier versions, from which later pages are cut, and contained resources, to which a chain can lead. */
-export function outlineOf({ byKey }: Pick<ChartView, 'byKey'>): Outline {
+export function outlineOf({ byKey, erased = [] }: ChartView): Outline {
   const groups = new Map<string, OutlineGroup>();
-  for (const { resource, timeMs } of [...byKey.values()].flatMap(({ kept }) => kept.versions))
+  for (const { resource, timeMs } of [...byKey.values(), ...erased].flatMap(({ kept }) => kept.versions))
     for (const one of [resource, ...objectsOf(resource['contained'])]) {
       const { type, codes, dates } = describe(one);
       const key = JSON.stringify([type, codes]);
@@ -81,6 +81,14 @@ export function outlineTest(
   if (tests.length === 0) return undefined;
   return (outline) => outline.some((group) => group.type === type && tests.every((test) => test(group)));
 }
+
+/** A test that a record passes if a resource of these types, or of any, was written or erased at this time or later. */
+export const historyTest =
+  (types: readonly string[] | undefined, sinceMs: number) =>
+  (outline: Outline): boolean =>
+    outline.some(
+      ({ type, dates }) => (types?.includes(type) ?? true) && (dates['_lastUpdated']?.toMs ?? 0) > sinceMs,
+    );
 
 function groupTest({ parameter, modifier, chained, values }: FhirSearchFilter): GroupTest | undefined {
   if (chained !== undefined) return undefined;

@@ -79,7 +79,7 @@ describe("an institution's FHIR server", () => {
       );
     expect(entryStatuses(await send('Benedict'))).toEqual([201, 201, 201, 201]);
     await restart();
-    const restarted = new Date(hospital.network.timeMs).toISOString();
+    const restarted = new Date(hospital.network.timeMs + 1).toISOString();
     const before = lineCount(ben);
     expect(entryStatuses(await send('Annabel'))).toEqual([200, 200, 201, 201]);
     expect(entryStatuses(await send('Annabel'))).toEqual([200, 200, 200, 200]);
@@ -97,6 +97,7 @@ describe("an institution's FHIR server", () => {
       'Observation?date=gt2024-05-01',
       `Observation?_lastUpdated=gt${restarted}`,
       'Patient?_has:Observation:patient:code=Annabel',
+      `Observation/_history?_since=${restarted}`,
       'Encounter?_id=Annabel',
       'Practitioner?name=okafor',
     ])
