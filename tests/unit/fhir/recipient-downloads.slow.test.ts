@@ -27,7 +27,7 @@ it("names a disclosure's recipient in the patient's CSV and in her export", asyn
   const parts: Uint8Array[] = [];
   await runExportIn(folder, {
     client: maria,
-    format: 'bundle',
+    format: 'everything',
     patient: maria.keys.id,
     months: ['all'],
     timeMs: network.timeMs,
