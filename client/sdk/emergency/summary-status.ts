@@ -45,6 +45,16 @@ export interface DepositState {
 
 export type RecordCounts = Pick<SummaryCoverage, 'byPeople' | 'byDevices'>;
 
+export const depositStateKeys = (patient: Uint8Array, knownSerial: number): Uint8Array[] => [
+  stateKeys.sharing(patient),
+  stateKeys.care(patient),
+  stateKeys.kits(patient),
+  stateKeys.kitSince(patient, knownSerial),
+  stateKeys.rules(),
+  stateKeys.summaryCoverage(patient),
+  stateKeys.writers(patient),
+];
+
 /** Undefined when emergency access is off. One request, unless `knownSerial` is not the newest. */
 export async function readDepositState(
   connection: Connection,
@@ -52,18 +62,7 @@ export async function readDepositState(
   knownSerial: number,
   options: CallOptions,
 ): Promise<DepositState | undefined> {
-  const { get, height } = await connection.state.read(
-    [
-      stateKeys.sharing(patient),
-      stateKeys.care(patient),
-      stateKeys.kits(patient),
-      stateKeys.kitSince(patient, knownSerial),
-      stateKeys.rules(),
-      stateKeys.summaryCoverage(patient),
-      stateKeys.writers(patient),
-    ],
-    options,
-  );
+  const { get, height } = await connection.state.read(depositStateKeys(patient, knownSerial), options);
   const held = [readSharing(get, patient)].find((one) => one?.endedHeight === null);
   const id = readCare(get, patient).emergency ?? held?.id;
   if (id === undefined) return undefined;

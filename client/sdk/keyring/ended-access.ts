@@ -25,6 +25,7 @@ import {
 } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
+import { withSnapshot } from '../ledger/state-snapshot.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** Lines that are looked through for one generation. Above that a new one costs less than the look. */
@@ -50,14 +51,31 @@ const KEY_GRANTING_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind
   'grant.extend',
 ]);
 
+/** All kinds that are examined here. */
+const RELEVANT_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+  ...ACCESS_END_KINDS,
+  ...SEALING_KINDS,
+  ...KEY_GRANTING_KINDS,
+  'emergency.countersign',
+]);
+
 /** The newest generation of a patient's keys: when it began, and what her list says since. */
 interface Generation {
   readonly sinceHeight: number;
   /** Block time at which it began; 0 for the first. */
   readonly sinceMs: number;
-  /** Newest first. */
+  /** Its lines of the relevant kinds, newest first. */
   readonly lines: readonly AuditLine[];
+  /** Number of its lines of any kind. */
+  readonly lineCount: number;
+  readonly serial: number;
+  /** Length of the whole list when it was read. */
+  readonly auditCount: number;
 }
+
+const CACHED_PATIENTS_MAX = 1_000;
+/** By patient (hex). Audit lines never change, so a later write reads only the new ones. */
+const generations = new WeakMap<Connection, Map<string, Generation>>();
 
 /**
  * Whether somebody holds keys of the newest generation who has no right to what is written from now on: his assignment,
@@ -98,31 +116,44 @@ export async function hasEndedAccess(
 
 /** Undefined when its lines are too many to look through. */
 async function newestGeneration(
-  { state }: Connection,
+  connection: Connection,
   patient: Uint8Array,
   get: Get,
   options: CallOptions,
 ): Promise<Generation | undefined> {
   const serial = readKitSerial(get, patient);
+  const auditCount = readAuditCount(get, patient);
+  const cache = generations.get(connection) ?? new Map<string, Generation>();
+  generations.set(connection, cache);
+  const cached = cache.get(toHex(patient));
+  const known = cached?.serial === serial && cached.auditCount <= auditCount ? cached : undefined;
+  const first = known?.auditCount ?? 0;
   const lines: AuditLine[] = [];
-  let sinceHeight = 0;
-  let [next, page] = [readAuditCount(get, patient), LINES_FIRST];
-  while (next > 0) {
-    const from = Math.max(0, next - page);
+  let { sinceHeight = 0, lineCount = 0 } = known ?? {};
+  let [next, page] = [auditCount, LINES_FIRST];
+  while (next > first) {
+    const from = Math.max(first, next - page);
     const positions = Array.from({ length: next - from }, (_, i) => next - 1 - i);
-    const proven = await state.read(
+    const proven = await connection.state.read(
       [stateKeys.kitSince(patient, serial), ...positions.map((i) => stateKeys.audit(patient, i))],
-      options,
+      // The next write's snapshot should not ask for these lines again.
+      withSnapshot(options, undefined),
     );
     sinceHeight = readKitSince(proven.get, patient, serial) ?? 0;
     const read = positions.flatMap((i) => readAudit(proven.get, patient, i) ?? []);
-    lines.push(...read.filter(({ height }) => height >= sinceHeight));
+    const since = read.filter(({ height }) => height >= sinceHeight);
+    lines.push(...since.filter(({ kind }) => RELEVANT_KINDS.has(kind)));
+    lineCount += since.length;
     if (read.some(({ height }) => height < sinceHeight)) break;
-    if (lines.length > LINES_MAX) return undefined;
+    if (lineCount > LINES_MAX) return undefined;
     [next, page] = [from, STATE_KEYS_MAX - 1];
   }
+  lines.push(...(known?.lines ?? []));
   const begin = lines.find(({ kind, height }) => SEALING_KINDS.has(kind) && height === sinceHeight);
-  return { sinceHeight, sinceMs: begin?.timeMs ?? 0, lines };
+  const generation = { sinceHeight, sinceMs: begin?.timeMs ?? 0, lines, lineCount, serial, auditCount };
+  if (cache.size >= CACHED_PATIENTS_MAX) cache.clear();
+  cache.set(toHex(patient), generation);
+  return generation;
 }
 
 /** Covers and guardianships that ran out. Who names a new cover has looked first: that drops those which are over. */

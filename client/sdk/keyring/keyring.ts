@@ -39,6 +39,7 @@ import { hasEndedAccess } from './ended-access.ts';
 import { keyringKeys, KeyringLoader, type KeyringStatus } from './loader.ts';
 import { findFirstKeyringBox } from './recipients.ts';
 import { NOT_A_READER, sealKeyring } from './seal-keyring.ts';
+import { snapshotOf } from '../ledger/state-snapshot.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { BoxUnlocker } from '../teams/box-unlocker.ts';
 import { sealLockedBoxes, type LockedSealing } from '../teams/locked-boxes.ts';
@@ -158,15 +159,17 @@ export class Keyrings {
     const self = this.#isDevice === undefined ? [stateKeys.person(keys.id)] : [];
     const hinted = [...(this.#committed.get(mine)?.accessHints ?? [])].map((name) => fromHex(name));
     const before = this.#loads.get(mine);
-    const loaded = state
-      .read([...keyringKeys(patient, keys.id), ...self, ...hinted], options)
-      .then(async (proven) => {
+    const read = () => state.read([...keyringKeys(patient, keys.id), ...self, ...hinted], options);
+    // An earlier load may still get a newer answer than the snapshot, which then closes.
+    const loaded = (before && snapshotOf(options)?.isOpen ? before.then(read) : read()).then(
+      async (proven) => {
         await before;
         const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
         if (role !== undefined) this.#isDevice = role === 'device';
         this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
         this.#statuses.set(toHex(patient), await this.#merge(mine, proven, seal, options));
-      });
+      },
+    );
     this.#loads.set(
       mine,
       Promise.allSettled([before, loaded]).then(() => undefined),

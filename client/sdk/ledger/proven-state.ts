@@ -34,6 +34,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
+import { snapshotOf, StateSnapshot } from './state-snapshot.ts';
 import { isAbandoned } from './position.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
 import type { Vault } from '../account/vault.ts';
@@ -89,6 +90,7 @@ export class ProvenState {
   /** The one that was verified last, or is being verified. */
   #last: (EncodedHead & { readonly verified: Promise<Header> }) | undefined;
   readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
+  readonly #snapshots = new Set<StateSnapshot>();
   #newestHeight: number;
   #forkedAt: number | undefined;
   #term: number;
@@ -322,7 +324,33 @@ export class ProvenState {
     const header = await this.acceptHead(evidence.header, evidence.certificate, options, askedAtHeight);
     if (this.#term > 0 && (await this.#parts.afterRestart(this.#term, options)))
       return await this.readWithEvidence(keys, options);
-    return { header, values: checkProof(header, evidence.proof, keys), evidence };
+    const values = checkProof(header, evidence.proof, keys);
+    for (const snapshot of this.#snapshots) snapshot.closeIfContradicted(values);
+    return { header, values, evidence };
+  }
+
+  /** Proves the keys now, and keeps the answer as a snapshot while `run` lasts. */
+  async usingSnapshot<T>(
+    keys: readonly Uint8Array[],
+    options: CallOptions,
+    run: (snapshot: StateSnapshot) => Promise<T>,
+  ): Promise<T> {
+    const snapshot = new StateSnapshot();
+    this.#snapshots.add(snapshot);
+    try {
+      const answer = await this.#reads.read(keys.map(toHex), options);
+      // A newer answer that overtook this one has not been compared with it.
+      if (answer.height === this.#newestHeight) snapshot.fill(answer);
+      return await run(snapshot);
+    } finally {
+      snapshot.close();
+      this.#snapshots.delete(snapshot);
+    }
+  }
+
+  closeSnapshots(): void {
+    for (const snapshot of this.#snapshots) snapshot.close();
+    this.#snapshots.clear();
   }
 
   /**
@@ -334,7 +362,9 @@ export class ProvenState {
     const names = keys.map(toHex);
     const { known } = options;
     if (known !== undefined) return await this.#readOnce(names, known, options);
-    const { values: all, ...head } = await this.#reads.read(names, options);
+    if (this.isOutlived || this.#forkedAt !== undefined) this.closeSnapshots();
+    const { values: all, ...head } =
+      snapshotOf(options)?.covering(names) ?? (await this.#reads.read(names, options));
     const values = new Map(names.map((name) => [name, all.get(name)]));
     return { ...head, values, get: getter(values) };
   }

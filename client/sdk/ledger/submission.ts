@@ -122,7 +122,7 @@ export class TransactionSubmitter {
     options: CallOptions,
   ): Promise<Submitted[]> {
     const contested = wires.map((wire, i) => this.#noteSigned(firstNonce + i, wire));
-    this.#sentCount += wires.length;
+    this.#noteSent(wires.length);
     const json = { transactions: wires.map(toBase64Url) };
     const { heights } = await this.#connection.api.post('/reports', json, reportedSchema, options);
     return await mapConcurrently(wires, async (wire, i) => {
@@ -177,6 +177,11 @@ export class TransactionSubmitter {
     const submitted = await this.send(wire, options);
     if (isProven || isContested) await this.#proveIncluded(submitted, options);
     return submitted;
+  }
+
+  #noteSent(count: number): void {
+    this.#sentCount += count;
+    this.#connection.state.closeSnapshots();
   }
 
   /** Returns whether another transaction was signed under this nonce before. */
@@ -245,7 +250,7 @@ export class TransactionSubmitter {
       if (attempts++ > 0) await headHeight(state, once);
       return await api.post('/transactions', json, submittedSchema, once, init.use);
     };
-    this.#sentCount += 1;
+    this.#noteSent(1);
     const answer = await withRetry(options, post, (error) => isTransientError(error) || isStaleHead(error));
     const hash = hashTransaction(wire);
     if (!equalBytes(hash, fromHex(answer.hash)))

@@ -1,4 +1,4 @@
-import { keywordKey, normaliseKeyword, searchTag, toHex, type WriterKit } from '#crypto';
+import { searchTag, toHex } from '#crypto';
 import {
   readIndex,
   readNextSequence,
@@ -14,7 +14,7 @@ import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { isLogUnavailable, patientLogCacheFor } from '../search/record-log.ts';
 import type { LaneLog } from '../search/lane-log.ts';
-import { LISTING_KEYWORD } from '../search/tag-match.ts';
+import type { LaneKeyword, LaneKeywords } from './lane-keywords.ts';
 import {
   newLengthProbe,
   nextProbePositions,
@@ -29,15 +29,7 @@ const PROBES_MAX = 8;
 const COUNTERS_MAX = 100_000;
 
 /** A counter that is being found. */
-interface CounterProbe extends LengthProbe {
-  readonly name: string;
-  readonly key: Uint8Array;
-}
-
-export interface CounterRequest {
-  readonly kit: WriterKit;
-  readonly keywords: readonly string[];
-}
+type CounterProbe = LengthProbe & LaneKeyword;
 
 /** The next free positions of a lane, after the anchored records and all batches in flight. */
 export interface LanePositions {
@@ -48,13 +40,13 @@ export interface LanePositions {
   readonly isIndexed: boolean;
   sequence: number;
   sealed: number;
-  /** By keyword key as hex. */
+  /** By `LaneKeyword.name`. */
   readonly next: Map<string, number>;
 }
 
 interface LanePositionsInit {
   readonly patient: Uint8Array;
-  readonly wanted: readonly CounterRequest[];
+  readonly wanted: LaneKeywords;
   readonly isProvisional: boolean;
   readonly isReplacing: boolean;
 }
@@ -71,9 +63,6 @@ export async function readAnchorProvisional(
   return records.slice(provisionalFrom).flatMap(({ id, tag }) => (tag ? [{ record: id, tag }] : []));
 }
 
-const counterKey = (kit: WriterKit, keyword: string): string =>
-  `${toHex(kit.ixLane)}:${normaliseKeyword(keyword)}`;
-
 /**
  * The next free place of every (compartment, keyword) in this writer's own lanes: counted in what she anchored, so that no
  * node hears of a keyword, and here from then on.
@@ -84,6 +73,11 @@ const counterKey = (kit: WriterKit, keyword: string): string =>
 export class LaneCounters {
   readonly #connection: Connection;
   readonly #next = new Map<string, number>();
+  /**
+   * By patient (hex): a log that was complete when it was read, and the lane's length after this client's writes since. While
+   * the ledger shows that length, every keyword used since is in `#next`, and the log still answers for all others.
+   */
+  readonly #logs = new Map<string, { readonly log: WeakRef<LaneLog>; length: number }>();
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -91,31 +85,32 @@ export class LaneCounters {
 
   /**
    * Finds every counter that is not known yet; afterwards `peek` answers for all of them. `isIndexed`: the index has every
-   * word of this writer. `end`: what is there from this sequence on is about to be replaced.
+   * word of this writer. `length`: the lane's proven length. `end`: what is there from this sequence on is about to be replaced.
    */
   async discover(
     patient: Uint8Array,
     {
       wanted,
       isIndexed,
+      length,
       end,
-    }: { wanted: readonly CounterRequest[]; isIndexed: boolean; end?: number | undefined },
+    }: { wanted: LaneKeywords; isIndexed: boolean; length: number; end: number | undefined },
     options: CallOptions,
   ): Promise<void> {
     if (this.#next.size > COUNTERS_MAX) this.forget();
-    const hunts = new Map<string, CounterProbe>();
-    for (const { kit, keywords } of wanted) {
-      for (const keyword of keywords) {
-        const name = counterKey(kit, keyword);
-        if (this.#next.has(name) || hunts.has(name)) continue;
-        hunts.set(name, { name, key: keywordKey(kit.ixLane, keyword), ...newLengthProbe() });
-      }
+    const unknown = wanted.used.filter(({ name }) => !this.#next.has(name));
+    if (unknown.length === 0) return;
+    const kept = this.#logs.get(toHex(patient));
+    let lane = kept?.length === length ? kept.log.deref() : undefined;
+    if (lane === undefined) {
+      lane = await this.#lane(patient, { wanted, isIndexed }, options);
+      if (lane?.length === length && lane.known === length && end === undefined)
+        this.#logs.set(toHex(patient), { log: new WeakRef(lane), length });
     }
-    if (hunts.size === 0) return;
-    const lane = await this.#lane(patient, { wanted, isIndexed }, options);
-    for (const { name, key } of lane ? hunts.values() : [])
-      this.#next.set(name, lane?.placesOf(key, end) ?? 0);
-    let open = lane ? [] : [...hunts.values()];
+    if (lane)
+      for (const { name, key } of unknown)
+        this.#next.set(name, lane.length === 0 ? 0 : lane.placesOf(key, end));
+    let open = lane ? [] : unknown.map((keyword) => ({ ...keyword, ...newLengthProbe() }));
     while (open.length > 0) {
       throwIfAborted(options);
       await this.#round(patient, open, options);
@@ -126,7 +121,7 @@ export class LaneCounters {
 
   async #lane(
     patient: Uint8Array,
-    { wanted, isIndexed }: { wanted: readonly CounterRequest[]; isIndexed: boolean },
+    { wanted, isIndexed }: { wanted: LaneKeywords; isIndexed: boolean },
     options: CallOptions,
   ): Promise<LaneLog | undefined> {
     if (isIndexed && this.#connection.matching === 'questions') return undefined;
@@ -143,21 +138,9 @@ export class LaneCounters {
    * The sequence of the first record in these compartments that has what is wanted: the index has it, by what lists it or,
    * of what nothing lists, by its words.
    */
-  async #firstOf(
-    patient: Uint8Array,
-    wanted: readonly CounterRequest[],
-    options: CallOptions,
-  ): Promise<number> {
+  async #firstOf(patient: Uint8Array, wanted: LaneKeywords, options: CallOptions): Promise<number> {
     const { keys, state } = this.#connection;
-    const rows = new Map(
-      wanted.flatMap(({ kit, keywords }) =>
-        [LISTING_KEYWORD, ...keywords].map((keyword) => [
-          counterKey(kit, keyword),
-          keywordKey(kit.ixLane, keyword),
-        ]),
-      ),
-    );
-    const tags = [...rows.values()].map((key) => searchTag(key, 0));
+    const tags = wanted.withListings().map(({ key }) => searchTag(key, 0));
     const index = await state.read(
       tags.map((tag) => stateKeys.index(patient, keys.id, tag)),
       options,
@@ -169,18 +152,21 @@ export class LaneCounters {
   }
 
   /** The next place; `discover` must have run for it. */
-  peek(kit: WriterKit, keyword: string): number {
-    return this.#next.get(counterKey(kit, keyword)) ?? 0;
+  peek(name: string): number {
+    return this.#next.get(name) ?? 0;
   }
 
-  /** After a commit: `n` and everything below it is taken. */
-  take(kit: WriterKit, keyword: string, n: number): void {
-    this.#next.set(counterKey(kit, keyword), n + 1);
+  /** Notes a committed record, and the place `n` that it took for each keyword. */
+  take(patient: Uint8Array, sequence: number, places: readonly { name: string; n: number }[]): void {
+    for (const { name, n } of places) this.#next.set(name, n + 1);
+    const kept = this.#logs.get(toHex(patient));
+    if (kept?.length === sequence) kept.length += 1;
   }
 
   /** Forgets everything: another process of the same writer has moved the lanes. */
   forget(): void {
     this.#next.clear();
+    this.#logs.clear();
   }
 
   async #round(patient: Uint8Array, hunts: readonly CounterProbe[], options: CallOptions): Promise<void> {
@@ -219,12 +205,13 @@ export async function nextLanePositions(
   if (isReplacing) counters.forget();
   const isIndexed = rules < RULES.wordsInAnchors;
   const end = isReplacing ? from : undefined;
-  await counters.discover(patient, { wanted, isIndexed, end }, options);
+  const sequence = readNextSequence(get, patient, keys.id);
+  await counters.discover(patient, { wanted, isIndexed, length: sequence, end }, options);
   return {
     isProvisional: isProvisional && rules >= RULES.provisionalRecords,
     replaces: isReplacing ? await readAnchorProvisional(connection, patient, options) : [],
     isIndexed,
-    sequence: readNextSequence(get, patient, keys.id),
+    sequence,
     sealed: 0,
     next: new Map(),
   };

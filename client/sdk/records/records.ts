@@ -36,6 +36,7 @@ import { isWrittenSince, withGap } from '../search/search-gaps.ts';
 import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
+import { WritePrefetcher } from './write-prefetcher.ts';
 import { laneStateKeys, listWriters, patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
@@ -56,12 +57,14 @@ export class Records {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #uploader: Pick<Uploader, 'upload'>;
+  readonly #prefetcher: WritePrefetcher;
   readonly #reports: AccessReports;
 
   constructor(connection: Connection, keyrings: Keyrings, uploader: Pick<Uploader, 'upload'>) {
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#uploader = uploader;
+    this.#prefetcher = new WritePrefetcher(connection, keyrings);
     this.#reports = new AccessReports(connection, keyrings);
   }
 
@@ -76,13 +79,14 @@ export class Records {
    * await client.records.upload({ patient, records: resources.map((resource) => resourceRecord(resource)) });
    */
   async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
-    const mine = await this.#keyrings.loadToSeal(init.patient, options);
-    if (equalBytes(init.patient, this.#connection.keys.id)) {
-      const names = init.records.flatMap(({ category, labels = [] }) => [category, ...labels]);
-      this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
-    }
-    if (!mine.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, options);
-    return await this.#uploader.upload(init, options);
+    return await this.#prefetcher.run(init.patient, options, async (mine, prefetched) => {
+      if (equalBytes(init.patient, this.#connection.keys.id)) {
+        const names = init.records.flatMap(({ category, labels = [] }) => [category, ...labels]);
+        this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
+      }
+      if (!mine.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, prefetched);
+      return await this.#uploader.upload(init, prefetched);
+    });
   }
 
   /**
@@ -145,12 +149,17 @@ export class Records {
    * @throws ClientError as `upload` does. Records that were committed before the error stay committed.
    */
   async uploadOnce(
-    init: UnanchoredInit,
+    init: UnanchoredInit & Pick<UploadInit, 'onUploaded'>,
     options: CallOptions = {},
   ): Promise<{ uploaded: UploadedRecord[]; anchored: number }> {
     return await retryOnRefusal(['record-exists'], IMPORT_ATTEMPTS_MAX, async () => {
       const { fresh, anchored } = await this.withoutAnchored(init, options);
-      return { uploaded: await this.upload({ patient: init.patient, records: fresh }, options), anchored };
+      const { patient, onUploaded } = init;
+      const uploaded = await this.upload(
+        { patient, records: fresh, ...(onUploaded && { onUploaded }) },
+        options,
+      );
+      return { uploaded, anchored };
     });
   }
 

@@ -2,7 +2,6 @@
 import {
   BODY_BLOCK_BYTES_MAX,
   isLink,
-  keywordKey,
   normaliseKeyword,
   RECORD_NONCE_BYTES,
   RECORD_SLOTS_MAX,
@@ -10,7 +9,6 @@ import {
   sealRecordStream,
   SEARCH_TAG_BYTES,
   searchTag,
-  toHex,
   type BodyBlock,
   type CID,
   type WriterKit,
@@ -32,6 +30,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { journalRecords, type JournalRecord } from '../restart/journal-entry.ts';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import { LaneCounters, nextLanePositions, type LanePositions } from './lane-counters.ts';
+import { LaneKeywords, type LaneKeyword } from './lane-keywords.ts';
 import { padAndSortTags, TAG_PADDING } from './tag-padding.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 
@@ -119,6 +118,9 @@ export interface UploadedRecord {
 
 interface UploadPlan {
   readonly batches: readonly (readonly PreparedRecord[])[];
+  readonly wanted: LaneKeywords;
+  /** The serial of the kits. An overlapping call may load a newer one before the anchor is signed. */
+  readonly kitSerial: number;
   readonly isProvisional: boolean;
   readonly isReplacing: boolean;
   readonly onUploaded: UploadInit['onUploaded'];
@@ -128,7 +130,8 @@ interface PreparedRecord {
   readonly record: QueuedRecord;
   /** Of the category first, then of the labels. */
   readonly kits: readonly WriterKit[];
-  readonly keywords: readonly string[];
+  /** The same keywords for each of the kits in turn. */
+  readonly keywords: readonly LaneKeyword[];
 }
 
 interface SealedUpload {
@@ -137,7 +140,7 @@ interface SealedUpload {
   readonly journalled: readonly JournalRecord[];
   readonly raisesNotice: boolean;
   readonly blocks: readonly StoredBlock[];
-  readonly taken: readonly { kit: WriterKit; keyword: string; n: number }[];
+  readonly taken: readonly { name: string; n: number }[];
 }
 
 /** Seals records on this side, stores them, collects receipts and anchors them, in batches. */
@@ -169,15 +172,17 @@ export class Uploader {
     await this.#keyrings.load(patient, options);
     // No seed is looked at after the end of a session has been heard of.
     throwIfAborted(options);
-    const prepared = records.map((record) => this.#prepare(patient, record));
+    const kitSerial = this.#keyrings.kitSerial(patient);
+    const wanted = new LaneKeywords((category, month) => this.#keyrings.kit(patient, category, month));
+    const prepared = records.map((record) => this.#prepare(wanted, record));
     const batches = [...batchesOf(prepared)];
     const uploaded: UploadedRecord[] = [];
     let [anchored, attempts] = [0, 0];
     while (anchored < batches.length) {
       try {
         const left = batches.slice(anchored);
-        const wanted = { batches: left, isProvisional, isReplacing, onUploaded };
-        for await (const records of this.#anchorAll(patient, wanted, options)) {
+        const plan = { batches: left, wanted, kitSerial, isProvisional, isReplacing, onUploaded };
+        for await (const records of this.#anchorAll(patient, plan, options)) {
           uploaded.push(...records);
           [anchored, attempts] = [anchored + 1, 0];
           options.onProgress?.({ what: 'anchored', done: uploaded.length, total: prepared.length });
@@ -193,7 +198,7 @@ export class Uploader {
     return uploaded;
   }
 
-  #prepare(patient: Uint8Array, record: QueuedRecord): PreparedRecord {
+  #prepare(wanted: LaneKeywords, record: QueuedRecord): PreparedRecord {
     const { category, month, labels = [] } = record;
     const names = [category, ...new Set(labels)];
     if (names.length > RECORD_SLOTS_MAX || !labels.every(isLabel))
@@ -204,11 +209,8 @@ export class Uploader {
       throw new ClientError('input-invalid', { what: 'number of keywords' });
     // Every lane has the same keywords, so that a search in any of them is complete; the last ones give way.
     const kept = keywords.slice(0, Math.floor(RECORD_TAGS_MAX / names.length));
-    return {
-      record,
-      keywords: kept,
-      kits: names.map((name) => this.#keyrings.kit(patient, name, month)),
-    };
+    const lanes = names.map((name) => wanted.add(name, month, kept));
+    return { record, kits: lanes.map(({ kit }) => kit), keywords: lanes.flatMap((lane) => lane.keywords) };
   }
 
   /**
@@ -217,11 +219,10 @@ export class Uploader {
    */
   async *#anchorAll(
     patient: Uint8Array,
-    { batches, onUploaded, ...how }: UploadPlan,
+    { batches, kitSerial, onUploaded, ...how }: UploadPlan,
     options: CallOptions,
   ): AsyncGenerator<UploadedRecord[]> {
-    const wanted = batches.flat().flatMap(({ kits, keywords }) => kits.map((kit) => ({ kit, keywords })));
-    const about = { patient, wanted, ...how };
+    const about = { patient, ...how };
     const positions = await nextLanePositions(this.#connection, this.#counters, about, options);
     const total = batches.reduce((sum, { length }) => sum + length, 0);
     const onSealed = (done: number): void => options.onProgress?.({ what: 'sealed', done, total });
@@ -234,7 +235,8 @@ export class Uploader {
         // Who fails first is heard when its turn comes; nobody is listening before that.
         stored.catch(() => undefined);
         const anchored = last.then(async () => {
-          const records = await this.#anchor(patient, sealed, { positions, receipts: await stored }, options);
+          const receipts = await stored;
+          const records = await this.#anchor(patient, sealed, { positions, kitSerial, receipts }, options);
           for (const record of records) onUploaded?.(record);
           return records;
         });
@@ -272,20 +274,16 @@ export class Uploader {
     options: CallOptions,
   ): Promise<SealedUpload> {
     const { backend, chainId, keys } = this.#connection;
-    const taken = kits.flatMap((kit) =>
-      keywords.map((keyword) => {
-        const key = keywordKey(kit.ixLane, keyword);
-        const name = toHex(key);
-        const n = positions.next.get(name) ?? this.#counters.peek(kit, keyword);
-        positions.next.set(name, n + 1);
-        return { kit, keyword, n, tag: searchTag(key, n) };
-      }),
-    );
+    const taken = keywords.map(({ keyword, key, name }) => {
+      const n = positions.next.get(name) ?? this.#counters.peek(name);
+      positions.next.set(name, n + 1);
+      return { name, keyword, n, tag: searchTag(key, n) };
+    });
     const { resource } = record;
     const pieces = encodeContentPieces({
       mediaType: record.mediaType ?? 'application/fhir+json',
       resource: resource instanceof Uint8Array ? resource : await resource.read(),
-      keywords: taken.slice(0, keywords.length).map(({ keyword, n }) => ({ keyword, n })),
+      keywords: taken.slice(0, taken.length / kits.length).map(({ keyword, n }) => ({ keyword, n })),
       ...(record.origin && { origin: record.origin }),
     });
     const { sequence } = positions;
@@ -352,11 +350,14 @@ export class Uploader {
   async #anchor(
     patient: Uint8Array,
     sealed: readonly SealedUpload[],
-    { positions, receipts }: { positions: LanePositions; receipts: readonly Receipt[] },
+    {
+      positions,
+      kitSerial,
+      receipts,
+    }: { positions: LanePositions; kitSerial: number; receipts: readonly Receipt[] },
     options: CallOptions,
   ): Promise<UploadedRecord[]> {
     const records = sealed.map(({ anchored }) => anchored);
-    const kitSerial = this.#keyrings.kitSerial(patient);
     const { isProvisional, replaces } = positions;
     const urgent = sealed.flatMap(({ raisesNotice }, i) => (raisesNotice ? [i] : []));
     const body: AnchorBody = {
@@ -371,8 +372,7 @@ export class Uploader {
     const journalled = sealed.flatMap((one) => one.journalled);
     const { height } = await this.#connection.submission.submit('record.anchor', body, options, journalled);
     positions.replaces = [];
-    for (const { taken } of sealed)
-      for (const { kit, keyword, n } of taken) this.#counters.take(kit, keyword, n);
+    for (const { anchored, taken } of sealed) this.#counters.take(patient, anchored.sequence, taken);
     const holders = new Set(receipts.map(({ node }) => node.join())).size;
     return sealed.map(({ recordId, anchored: { header, sequence } }) => {
       return { recordId, header, sequence, height, holders, ...(isProvisional ? { isProvisional } : {}) };
@@ -398,7 +398,7 @@ function* batchesOf(prepared: readonly PreparedRecord[]): Generator<PreparedReco
   let anchorBytes = 0;
   let bodyBytes = 0;
   for (const one of prepared) {
-    const tags = one.keywords.length * one.kits.length + TAG_PADDING;
+    const tags = one.keywords.length + TAG_PADDING;
     const size = ANCHOR_RECORD_BYTES + tags * (SEARCH_TAG_BYTES + 1);
     const isFull =
       batch.length === ANCHOR_RECORDS_MAX ||

@@ -1,4 +1,4 @@
-import { SEARCH_TAG_BYTES, SHORT_TAG_BYTES } from '#crypto';
+import { compareBytes, SEARCH_TAG_BYTES, SHORT_TAG_BYTES } from '#crypto';
 import { RECORD_TAGS_MAX } from '#consensus/ledger';
 import { LISTING_KEYWORD } from '../search/tag-match.ts';
 
@@ -17,12 +17,11 @@ export function padAndSortTags(
 ): Uint8Array[] {
   const isWhole = isIndexed || !tags.some(({ keyword }) => keyword === LISTING_KEYWORD);
   const shown = tags.map(({ keyword, tag }) =>
-    isWhole || keyword === LISTING_KEYWORD ? tag : tag.subarray(0, SHORT_TAG_BYTES),
+    isWhole || keyword === LISTING_KEYWORD ? tag : tag.slice(0, SHORT_TAG_BYTES),
   );
   const count = Math.min(RECORD_TAGS_MAX, Math.ceil(tags.length / TAG_PADDING) * TAG_PADDING);
-  while (shown.length < count) shown.push(random(isIndexed ? SEARCH_TAG_BYTES : SHORT_TAG_BYTES));
-  return shown
-    .map((tag) => ({ tag, text: tag.join() }))
-    .toSorted((a, b) => (a.text < b.text ? -1 : 1))
-    .map(({ tag }) => tag);
+  const size = isIndexed ? SEARCH_TAG_BYTES : SHORT_TAG_BYTES;
+  const filler = random(Math.max(0, count - shown.length) * size);
+  for (let at = 0; at < filler.length; at += size) shown.push(filler.slice(at, at + size));
+  return shown.toSorted(compareBytes);
 }

@@ -1,0 +1,64 @@
+/** Predicts the state that a write will read, so that one request proves it all. A wrong prediction only costs requests. */
+import { fromHex } from '#crypto';
+import { listCountKey, readerKeys, stateKeys } from '#consensus/ledger';
+import { STATE_KEYS_MAX } from '#node/api';
+import type { VaultKeyring } from '../account/vault.ts';
+import type { Connection } from '../connection.ts';
+import { depositStateKeys } from '../emergency/summary-status.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import { keyringKeys } from '../keyring/loader.ts';
+import { withSnapshot } from '../ledger/state-snapshot.ts';
+import { laneStateKeys } from '../search/record-log.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+export class WritePrefetcher {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  /** State keys (hex) that checking each keyring needed last time. Only their names are reused, never their values. */
+  readonly #hints = new WeakMap<VaultKeyring, readonly string[]>();
+
+  constructor(connection: Connection, keyrings: Keyrings) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+  }
+
+  /** Runs `Keyrings.loadToSeal` and then `write`, on one snapshot. */
+  async run<T>(
+    patient: Uint8Array,
+    given: CallOptions,
+    write: (keyring: VaultKeyring, options: CallOptions) => Promise<T>,
+  ): Promise<T> {
+    // Values that the caller has cached may be from before a revocation.
+    const { known: _, ...fresh } = given;
+    return await this.#connection.state.usingSnapshot(this.#predict(patient), fresh, async (snapshot) => {
+      const options = withSnapshot(fresh, snapshot);
+      const keyring = await this.#keyrings.loadToSeal(patient, options);
+      if (snapshot.isOpen) this.#hints.set(keyring, [...snapshot.asked]);
+      return await write(keyring, options);
+    });
+  }
+
+  #predict(patient: Uint8Array): Uint8Array[] {
+    const { keys, nodeId } = this.#connection;
+    // For a first write, assume that only the patient and this writer hold her keys.
+    const hinted = this.#hints.get(this.#keyrings.remembered(patient))?.map((name) => fromHex(name)) ?? [
+      ...depositStateKeys(patient, this.#keyrings.kitSerial(patient)),
+      ...[patient, keys.id].flatMap((id) => [
+        stateKeys.person(id),
+        stateKeys.keyHistory(id),
+        ...readerKeys(patient, id),
+      ]),
+      listCountKey('devices-of', patient),
+      stateKeys.auditCount(patient),
+      stateKeys.institution(fromHex(nodeId)),
+    ];
+    return [
+      ...keyringKeys(patient, keys.id),
+      ...laneStateKeys(patient, keys.id),
+      stateKeys.nonce(keys.id),
+      stateKeys.limits(patient),
+      stateKeys.notices(patient),
+      ...hinted,
+    ].slice(0, STATE_KEYS_MAX);
+  }
+}
