@@ -156,11 +156,20 @@ describe('adding', () => {
       .setInputFiles({ name: 'pulse.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
     // What is in it comes first, and nothing is stored by looking.
     await page.getByText(`We found ${CSV_ROWS} records in this file. Nothing has been saved yet.`).waitFor();
+    // The second anchor waits, so that the pause comes in the middle however fast the import is.
+    const paused = Promise.withResolvers<void>();
+    await page.context().route('**/receipts', async (route) => {
+      const { headers } = route.request().postDataJSON() as { headers: string[] };
+      if (headers.length === CSV_ROWS - 64) await paused.promise;
+      await route.continue().catch(() => undefined);
+    });
     await button(uiText('patient.import.start')).click();
     const read = page.getByText(/bytes imported$/);
     await read.first().waitFor();
     await button(uiText('patient.import.pause')).click();
     await page.getByText(uiText('patient.import.paused')).waitFor();
+    paused.resolve();
+    await page.context().unroute('**/receipts');
     expect(Number(await page.locator('.summary dd').first().innerText())).toBeLessThan(CSV_ROWS);
     await button(uiText('patient.import.resume')).click();
     await page.getByText(uiText('patient.import.done.partly')).waitFor();

@@ -21,9 +21,11 @@ import {
   restoreWithdrawn,
   withdrawImported,
   writeOwnerOnce,
+  type Progress,
   type UploadedRecord,
   type UploadRecord,
 } from '#client/sdk';
+import { loadFastGroup } from '../account/worker-backend.ts';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
@@ -50,6 +52,8 @@ export interface BrowserImportReport {
   withdrawn: string[];
   /** In the record before, byte for byte: also what a paused batch brought in whose answer nobody waited for. */
   known: number;
+  /** Records after the checkpoint that `taken` includes. A resumed import finds them, and must not count them as known. */
+  takenAhead?: number;
   /** Twice in the file. */
   duplicates: number;
   rejects: { line: number; code: string; about?: RejectDetails }[];
@@ -153,7 +157,11 @@ export async function undoBrowserImport(
 }
 
 const FILES_MAX = 100_000;
-const BATCH_RECORDS = 32;
+/** Several anchors, so that the SDK seals one while it commits another. */
+const BATCH_RECORDS = 256;
+const BATCH_BYTES = 8 * 1024 * 1024;
+/** From this many records on, WebAssembly saves more time than its download takes. */
+const FAST_GROUP_RECORDS_MIN = 64;
 const LISTED_MAX = 200;
 
 /**
@@ -203,20 +211,32 @@ async function storeFile(
   let report: BrowserImportReport =
     input.resume ?? emptyReport(currentInstitutions(client).length, { size: input.file.size, format });
   let batch: UploadRecord[] = [];
+  let batchBytes = 0;
   /** What the file has beside records since the last batch: it counts when that batch is stored. */
   let others: ImportItem[] = [];
   let pending: ImportItem | undefined;
   let withdrawing: ImportItem[] = [];
   let failure: BrowserImportReport['failure'];
   const flush = async (): Promise<void> => {
-    const init = { patient, records: batch, isRestoring: input.isAgain ?? false };
-    // No progress is passed on: the page shows that of the whole file, not of a batch.
-    const stored =
-      batch.length === 0 ? undefined : await client.records.uploadOnce(init, { signal, summary: 'later' });
-    report = counted(report, { others, pending, ...stored });
+    const uploaded: UploadedRecord[] = [];
+    const onUploaded = (record: UploadedRecord): void => void uploaded.push(record);
+    const onProgress = ({ what, done, total }: Progress): void => {
+      if (what !== 'anchored' || pending === undefined) return;
+      const bytes = Math.floor(((pending.bytesRead - report.bytesRead) * done) / total);
+      context.progress({ what: 'imported', done: report.bytesRead + bytes, total: report.bytesTotal });
+    };
+    const init = { patient, records: batch, isRestoring: input.isAgain ?? false, onUploaded };
+    try {
+      if (batch.length >= FAST_GROUP_RECORDS_MIN) void loadFastGroup();
+      if (batch.length > 0) await client.records.uploadOnce(init, { signal, onProgress, summary: 'later' });
+    } finally {
+      // A pause can come between two anchors of a batch. What is committed must be counted, and possible to undo.
+      report = withUploaded(report, uploaded);
+    }
+    report = counted(report, { others, pending, records: batch.length });
     const withdrawn = await withdrawImported(client, patient, withdrawing, { signal });
     report = { ...report, withdrawn: [...report.withdrawn, ...withdrawn.map(toHex)] };
-    [batch, others, withdrawing] = [[], [], []];
+    [batch, others, withdrawing, batchBytes] = [[], [], [], 0];
     context.progress({ what: 'imported', done: report.bytesRead, total: report.bytesTotal });
   };
   try {
@@ -229,10 +249,11 @@ async function storeFile(
         if (!(await restoreFile(client, { patient, item, record, onPart }, { signal, summary: 'later' })))
           others.push({ ...item, kind: 'reject', code: 'file-missing' });
         batch.push(record);
+        batchBytes += record.resource.length;
       } else others.push(item);
       if (retractionIn(item) !== undefined) withdrawing.push(item);
       pending = item;
-      if (batch.length >= BATCH_RECORDS || batch.length === 0) await flush();
+      if (batch.length >= BATCH_RECORDS || batchBytes >= BATCH_BYTES || batch.length === 0) await flush();
       // Between two batches everything is either stored or not begun.
       if (signal.aborted && batch.length === 0) return report;
     }
@@ -312,12 +333,24 @@ interface Batch {
   others: readonly ImportItem[];
   /** The last item that is settled with it. */
   pending: ImportItem | undefined;
-  uploaded?: readonly UploadedRecord[];
-  anchored?: number;
+  /** Number of its records, each of which was either stored or known. */
+  records: number;
+}
+
+function withUploaded(report: BrowserImportReport, uploaded: readonly UploadedRecord[]): BrowserImportReport {
+  return {
+    ...report,
+    taken: report.taken + uploaded.length,
+    takenAhead: (report.takenAhead ?? 0) + uploaded.length,
+    ids: [...report.ids, ...uploaded.map(({ recordId }) => toHex(recordId))],
+    holders: Math.min(report.holders, ...uploaded.map(({ holders }) => holders)),
+    height: Math.max(report.height, ...uploaded.map(({ height }) => height)),
+  };
 }
 
 function counted(report: BrowserImportReport, batch: Batch): BrowserImportReport {
-  const { others, pending, uploaded = [], anchored = 0 } = batch;
+  const { others, pending, records } = batch;
+  const { takenAhead = 0 } = report;
   const rejects = others.flatMap((item) =>
     item.kind === 'reject'
       ? [{ line: item.line, code: item.code, ...(item.about ? { about: item.about } : {}) }]
@@ -326,14 +359,11 @@ function counted(report: BrowserImportReport, batch: Batch): BrowserImportReport
   const lost = rejects.filter(({ code }) => !NOT_LOST.has(code));
   return {
     ...report,
-    taken: report.taken + uploaded.length,
-    ids: [...report.ids, ...uploaded.map(({ recordId }) => toHex(recordId))],
-    known: report.known + anchored,
+    known: report.known + Math.max(0, records - takenAhead),
+    takenAhead: Math.max(0, takenAhead - records),
     duplicates: report.duplicates + others.length - rejects.length,
     rejected: report.rejected + lost.reduce((sum, { about }) => sum + (about?.count ?? 1), 0),
     rejects: [...report.rejects, ...rejects].slice(0, LISTED_MAX),
-    holders: Math.min(report.holders, ...uploaded.map(({ holders }) => holders)),
-    height: Math.max(report.height, ...uploaded.map(({ height }) => height)),
     ...(pending === undefined ? {} : { checkpoint: pending.checkpoint, bytesRead: pending.bytesRead }),
   };
 }

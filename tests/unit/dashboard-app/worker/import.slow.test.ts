@@ -200,3 +200,30 @@ it('the page imports a folder with a pause, finds the text of its PDFs, and undo
   expect(await patientCalls['patient.add-document'](context, input)).toMatchObject({ text: 'all' });
   expect(await found('gout')).toBe(1);
 });
+
+it('the page imports in full anchors, and counts each record once after a pause between two of them', async () => {
+  const { maria: client, network } = await openClinic();
+  const entry = Array.from({ length: 300 }, (_, i) => ({
+    resource: { resourceType: 'Condition', id: `c${i}`, code: { text: `Illness ${i}` } },
+  }));
+  const file = new File(
+    [JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })],
+    'record.json',
+  );
+  const pause = new AbortController();
+  const pausing = {
+    ...contextOf(client),
+    signal: pause.signal,
+    progress: ({ what }) => what === 'imported' && pause.abort(),
+  };
+  const resume = await patientCalls['patient.import'](pausing, { file });
+  expect(resume).toMatchObject({ isDone: false, checkpoint: null, known: 0 });
+  expect(resume.taken).toBeGreaterThanOrEqual(64);
+  expect(resume.ids).toHaveLength(resume.taken);
+
+  network.requests.length = 0;
+  const report = await patientCalls['patient.import'](contextOf(client), { file, resume });
+  expect(report.taken + report.known).toBe(300);
+  expect(new Set(report.ids).size).toBe(report.taken);
+  expect(network.requests.length).toBeLessThanOrEqual(35);
+});
