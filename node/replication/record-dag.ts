@@ -8,6 +8,7 @@ import {
   expectLink,
   expectList,
   isLink,
+  toHex,
   type CID,
 } from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
@@ -63,7 +64,7 @@ export async function walkRecords(
   const visit = async (cid: CID): Promise<Uint8Array | undefined> => {
     const bytes = await read(cid);
     if (bytes === undefined) missing.push(cid);
-    else present.set(cid.toString(), cid);
+    else present.set(toHex(cid.bytes), cid);
     return bytes;
   };
   for (const header of headers) {

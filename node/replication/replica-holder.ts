@@ -7,6 +7,7 @@ import {
   decodeReplicaRequest,
   encodeReplicaResponse,
   REPLICA_LINKS_MAX,
+  type ReplicaBlock,
   type ReplicaResponse,
 } from './replica-messages.ts';
 
@@ -57,12 +58,12 @@ export class ReplicaHolder {
       case 'have':
         return encodeReplicaResponse({ kind: 'missing', cids: await this.#lacking(request.cids) });
       case 'store':
-        await this.#init.pendingBlocks?.take(request.blocks);
-        // The store hashes every block against its CID and returns after the disk has it.
-        await this.#init.network.blocks.putMany(request.blocks);
+        await this.#store(request.blocks);
         return encodeReplicaResponse({ kind: 'missing', cids: [] });
+      case 'hold':
       case 'receipt':
         if (!equalBytes(request.chainId, this.#init.chainId)) throw new NetworkError('refused');
+        if (request.kind === 'hold') await this.#store(request.blocks);
         return encodeReplicaResponse(await this.receipt(request.patient, request.headers));
     }
   }
@@ -87,6 +88,12 @@ export class ReplicaHolder {
     const signature = signReceipt(storedHashOf(chainId, patient, records));
     pendingBlocks?.signed(records);
     return { kind: 'receipt', signature };
+  }
+
+  async #store(blocks: readonly ReplicaBlock[]): Promise<void> {
+    await this.#init.pendingBlocks?.take(blocks);
+    // The store hashes every block against its CID and returns after the disk has it.
+    await this.#init.network.blocks.putMany(blocks);
   }
 
   async #lacking(cids: readonly CID[]): Promise<CID[]> {

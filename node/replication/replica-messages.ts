@@ -28,17 +28,20 @@ export interface ReplicaBlock {
   readonly bytes: Uint8Array;
 }
 
+interface ReceiptRequest {
+  readonly chainId: Uint8Array;
+  readonly patient: Uint8Array;
+  readonly headers: readonly CID[];
+}
+
+/** `hold` is `store` and `receipt` in one. Earlier releases answer it with `malformed`. */
 export type ReplicaRequest =
   | { readonly kind: 'have'; readonly cids: readonly CID[] }
   | { readonly kind: 'store'; readonly blocks: readonly ReplicaBlock[] }
-  | {
-      readonly kind: 'receipt';
-      readonly chainId: Uint8Array;
-      readonly patient: Uint8Array;
-      readonly headers: readonly CID[];
-    };
+  | ({ readonly kind: 'receipt' } & ReceiptRequest)
+  | ({ readonly kind: 'hold'; readonly blocks: readonly ReplicaBlock[] } & ReceiptRequest);
 
-/** To `have` and `receipt`: what the holder lacks, else (to `receipt`) its signature. */
+/** The blocks that the holder lacks, or its signature if it was asked for one and has them all. */
 export type ReplicaResponse =
   | { readonly kind: 'missing'; readonly cids: readonly CID[] }
   | { readonly kind: 'receipt'; readonly signature: Uint8Array };
@@ -58,23 +61,13 @@ export function decodeReplicaRequest(bytes: Uint8Array): ReplicaRequest {
       }
       case 'store': {
         const { blocks } = expectMap(value, ['kind', 'blocks'], 'store');
-        return {
-          kind: 'store',
-          blocks: expectList(blocks, 0, REPLICA_STORE_BLOCKS_MAX, 'blocks').map(block),
-        };
+        return { kind: 'store', blocks: blockList(blocks) };
       }
-      case 'receipt': {
-        const { chainId, patient, headers } = expectMap(
-          value,
-          ['kind', 'chainId', 'patient', 'headers'],
-          'receipt',
-        );
-        return {
-          kind: 'receipt',
-          chainId: expectBytes(chainId, 32, 'chain'),
-          patient: expectBytes(patient, 32, 'patient'),
-          headers: links(headers, RECEIPT_HEADERS_MAX),
-        };
+      case 'receipt':
+        return { kind: 'receipt', ...receiptRequest(expectMap(value, RECEIPT_FIELDS, 'receipt')) };
+      case 'hold': {
+        const fields = expectMap(value, [...RECEIPT_FIELDS, 'blocks'], 'hold');
+        return { kind: 'hold', ...receiptRequest(fields), blocks: blockList(fields.blocks) };
       }
       default:
         throw new NetworkError('malformed');
@@ -98,6 +91,24 @@ export function decodeReplicaResponse(bytes: Uint8Array): ReplicaResponse {
     if (kind !== 'receipt') throw new NetworkError('malformed');
     return { kind, signature: expectBytes(signature, 64, 'signature') };
   });
+}
+
+const RECEIPT_FIELDS = ['kind', 'chainId', 'patient', 'headers'] as const;
+
+function receiptRequest({
+  chainId,
+  patient,
+  headers,
+}: Record<keyof ReceiptRequest, unknown>): ReceiptRequest {
+  return {
+    chainId: expectBytes(chainId, 32, 'chain'),
+    patient: expectBytes(patient, 32, 'patient'),
+    headers: links(headers, RECEIPT_HEADERS_MAX),
+  };
+}
+
+function blockList(value: unknown): ReplicaBlock[] {
+  return expectList(value, 0, REPLICA_STORE_BLOCKS_MAX, 'blocks').map(block);
 }
 
 function block(value: unknown): ReplicaBlock {

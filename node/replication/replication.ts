@@ -40,6 +40,18 @@ const CONCURRENT_MAX = 32;
 /** A holder whose copy turns out damaged is given the missing blocks this many times. */
 const STORE_ROUNDS_MAX = 3;
 
+/** New records up to this size go to a holder without asking first what it has. */
+const HOLD_BYTES_MAX = 1 << 20;
+
+interface ReplicationJob {
+  readonly patient: Uint8Array;
+  readonly headers: readonly CID[];
+  readonly cids: readonly CID[];
+  readonly storedHash: Uint8Array;
+  /** All blocks, if they go in the first request. */
+  readonly blocks?: readonly ReplicaBlock[] | undefined;
+}
+
 export interface ReplicationInit extends ReplicaHolderInit {
   readonly network: Network;
   readonly self: NodeId;
@@ -85,7 +97,7 @@ export class Replication {
     const { headers, patient } = args;
     if (headers.length === 0 || headers.length > RECEIPT_HEADERS_MAX) throw new NetworkError('malformed');
     const nodes = this.#init.nodes();
-    const { cids, records } = await this.#gatherBlocks(patient, headers, options.signal);
+    const { cids, records, blocks } = await this.#gatherBlocks(patient, headers, options.signal);
     const storedHash = this.#init.storedHashOf(this.#init.chainId, patient, records);
     return collectReplicaReceipts({
       candidates: this.#candidates(storedHash, nodes),
@@ -97,7 +109,7 @@ export class Replication {
       ask: async (node) => {
         // Not tied to the caller: a copy under way is finished even when the caller has enough receipts or gave up.
         const own = AbortSignal.timeout(HOLDER_MS_MAX);
-        return (await this.#receiptOf(node, { patient, headers, cids, storedHash }, own)).receipt;
+        return (await this.#receiptOf(node, { patient, headers, cids, storedHash, blocks }, own)).receipt;
       },
     });
   }
@@ -176,22 +188,28 @@ export class Replication {
     patient: Uint8Array,
     headers: readonly CID[],
     signal: AbortSignal,
-  ): Promise<Pick<RecordDag, 'records'> & { cids: CID[] }> {
+  ): Promise<Pick<RecordDag, 'records'> & Pick<ReplicationJob, 'cids' | 'blocks'>> {
     const { parseHeader, network } = this.#init;
-    const { present, records } = await walkRecords(headers, patient, parseHeader, async (cid) =>
-      network.blocks.get(cid, { signal }),
-    );
+    let blocks: ReplicaBlock[] | undefined = [];
+    let size = 0;
+    const { present, records } = await walkRecords(headers, patient, parseHeader, async (cid) => {
+      const bytes = await network.blocks.get(cid, { signal });
+      size += bytes.length;
+      if (size > HOLD_BYTES_MAX || blocks?.length === REPLICA_STORE_BLOCKS_MAX) blocks = undefined;
+      blocks?.push({ cid, bytes });
+      return bytes;
+    });
     if (present.size > REPLICA_LINKS_MAX) {
       throw new NetworkError('frame-too-large', {
         facts: { blocks: present.size, blocksMax: REPLICA_LINKS_MAX },
       });
     }
-    return { cids: [...present.values()], records };
+    return { cids: [...present.values()], records, blocks };
   }
 
   async #receiptOf(
     node: NodeId,
-    job: { patient: Uint8Array; headers: readonly CID[]; cids: readonly CID[]; storedHash: Uint8Array },
+    job: ReplicationJob,
     signal: AbortSignal,
   ): Promise<{ receipt: ReplicaReceipt; sent: number }> {
     const { chainId, self, verifyReceipt } = this.#init;
@@ -200,7 +218,7 @@ export class Replication {
     const isSelf = toHex(node) === toHex(self);
     let answer: ReplicaResponse = isSelf
       ? await this.#holder.receipt(patient, headers)
-      : await this.#ask(node, { kind: 'have', cids: job.cids }, signal);
+      : await this.#offer(node, job, signal);
     for (let round = 0; !isSelf && answer.kind === 'missing' && round < STORE_ROUNDS_MAX; round += 1) {
       sent += await this.#push(node, answer.cids, new Set(job.cids.map(String)), signal);
       answer = await this.#ask(node, { kind: 'receipt', chainId, patient, headers }, signal);
@@ -209,6 +227,22 @@ export class Replication {
       throw new NetworkError('receipt-refused', { facts: { missing: answer.cids.length } });
     if (!verifyReceipt(node, job.storedHash, answer.signature)) throw new NetworkError('receipt-refused');
     return { receipt: { node, signature: answer.signature }, sent };
+  }
+
+  /** The first request to a holder. For small new records it is usually the only one. */
+  async #offer(
+    node: NodeId,
+    { patient, headers, cids, blocks }: ReplicationJob,
+    signal: AbortSignal,
+  ): Promise<ReplicaResponse> {
+    const { chainId } = this.#init;
+    try {
+      if (blocks) return await this.#ask(node, { kind: 'hold', chainId, patient, headers, blocks }, signal);
+    } catch (error) {
+      const isEarlierRelease = error instanceof NetworkError && error.remoteCode === 'malformed';
+      if (!isEarlierRelease) throw error;
+    }
+    return await this.#ask(node, { kind: 'have', cids }, signal);
   }
 
   /**

@@ -89,6 +89,7 @@ export class PendingUploads {
       const { digest } = cid.multihash;
       const known = store.get(UNFINISHED, digest);
       if (known === undefined && references.isLinked(digest)) continue;
+      this.#noteChange(digest, known === undefined);
       if (known === undefined) added += bytes.length;
       // Who sent it first answers for it; that it came again makes it young.
       const owner = known?.subarray(0, ID_BYTES) ?? person;
@@ -99,7 +100,6 @@ export class PendingUploads {
       this.#settle(person);
       if (this.#of(person) + added > this.#bytesMax) return false;
     }
-    this.#look(rows.map(([, digest]) => digest));
     // What a power cut takes of this is a block that stays without a reason.
     store.writeSoon(rows);
     this.#count(person, added);
@@ -119,7 +119,8 @@ export class PendingUploads {
     const { store, references } = this.#init;
     const digests = cids
       .map(({ multihash }) => multihash.digest)
-      .filter((digest) => !references.isLinked(digest));
+      // The first lookup is in memory for a new block, and the second is not.
+      .filter((digest) => store.get(UNFINISHED, digest) !== undefined || !references.isLinked(digest));
     if (digests.length === 0) return;
     const unwritten = this.#sinceWritten();
     const isLate = !digests.every((digest) => unwritten.get(toHex(digest)) === true);
@@ -168,13 +169,10 @@ export class PendingUploads {
     return deleted;
   }
 
-  /** Before rows about these digests change. */
-  #look(digests: readonly Uint8Array[]): void {
-    const unwritten = this.#sinceWritten();
-    for (const digest of digests) {
-      const name = toHex(digest);
-      if (!unwritten.has(name)) unwritten.set(name, this.#init.store.get(UNFINISHED, digest) === undefined);
-    }
+  /** Call before the rows of a block change. */
+  #noteChange(digest: Uint8Array, isNew: boolean): void {
+    const [unwritten, name] = [this.#sinceWritten(), toHex(digest)];
+    if (!unwritten.has(name)) unwritten.set(name, isNew);
   }
 
   #sinceWritten(): Map<string, boolean> {
@@ -194,7 +192,7 @@ export class PendingUploads {
 
   #drop(rows: readonly Row[]): void {
     if (rows.length === 0) return;
-    this.#look(rows.map(({ digest }) => digest));
+    for (const { digest } of rows) this.#noteChange(digest, false);
     // Lost with a power cut, they are found again by the next sweep.
     this.#init.store.writeSoon(
       rows.flatMap(({ digest }): PrivateRow[] => [

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
   decode,
   DOMAIN,
@@ -161,6 +161,41 @@ describe('replication', () => {
         expect(Buffer.compare(await mesh.node(holder).blockstore.read(cid), bytes)).toBe(0);
       }
     }
+  });
+
+  it.each([
+    ['this release', ['hold']],
+    ['an earlier release', ['hold', 'have', 'store', 'receipt']],
+  ])('asks a holder of %s with the requests %j', async (release, expected) => {
+    await start(2);
+    const { network } = mesh.node(0);
+    const request = network.request.bind(network);
+    const kinds: string[] = [];
+    vi.spyOn(network, 'request').mockImplementation((to, protocol, bytes, options) => {
+      const { kind } = decode(bytes, 1 << 20) as { kind: string };
+      kinds.push(kind);
+      const isUnknown = kind === 'hold' && release !== 'this release';
+      return request(to, protocol, isUnknown ? encode({ kind: 'unknown' }) : bytes, options);
+    });
+    const headers = await upload(0, sealed(1), sealed(3));
+    expect(signers(await replications[0]!.collectReceipts({ patient, headers }, { signal }))).toEqual([0, 1]);
+    expect(kinds).toEqual(expected);
+  });
+
+  it('signs for blocks that come with the request only if they are complete, true and for this chain', async () => {
+    await start(2);
+    const { header, body, blocks } = sealed(1);
+    const hold = { kind: 'hold', chainId, patient, headers: [header], blocks };
+    const refusal = async (change: object) => await captureRejection(ask(1, { ...hold, ...change }));
+    expect(await refusal({ chainId: somebodyElse })).toMatchObject({ remoteCode: 'refused' });
+    expect(await refusal({ blocks: [{ cid: body, bytes: text('other') }] })).toMatchObject({
+      remoteCode: 'block-mismatch',
+    });
+    expect(await refusal({ blocks: Array.from({ length: 257 }, () => blocks[0]) })).toMatchObject({
+      remoteCode: 'malformed',
+    });
+    expect(await ask(1, { ...hold, blocks: blocks.slice(0, 1) })).toMatchObject({ kind: 'missing' });
+    expect(await ask(1, hold)).toMatchObject({ kind: 'receipt' });
   });
 
   it('carries a body that is larger than one request', async () => {
