@@ -50,6 +50,7 @@ export class WritePrefetcher {
       ]),
       listCountKey('devices-of', patient),
       stateKeys.auditCount(patient),
+      stateKeys.runningGrants(patient),
       stateKeys.institution(fromHex(nodeId)),
     ];
     return [
