@@ -228,6 +228,7 @@ class RunningNode implements PhrNode {
     repair.start();
     this.#parts.charts.start();
     scrub.start();
+    this.#parts.compactor.start();
     this.#ledgerScrub.start();
     resharer.start();
     versions.start();
@@ -255,6 +256,7 @@ class RunningNode implements PhrNode {
     await driver.stop();
     await this.#parts.charts.stop();
     await scrub.stop();
+    await this.#parts.compactor.stop();
     await this.#ledgerScrub.stop();
     await peerBackup.stop();
     await repair.stop();

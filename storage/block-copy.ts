@@ -1,9 +1,10 @@
 /** Copies between block stores through their interface, whatever their layout on the disk. */
 import type { CID } from 'multiformats/cid';
-import type { DurableBlockstore } from './durable-blockstore.ts';
+import type { Block, DurableBlockstore } from './durable-blockstore.ts';
 
-/** The disk takes many syncs in the time of one. */
+/** Concurrent puts share a sync. */
 const CONCURRENCY = 32;
+const DELETIONS_AT_ONCE = 4096;
 
 export interface BlockCount {
   readonly count: number;
@@ -30,16 +31,12 @@ export async function forEachBlock<T>(
     if (result.status === 'rejected') throw result.reason;
 }
 
-/** Copies every intact block, and skips what an interrupted copy has done. Blocks of `earlier` take no space again. */
-export function copyBlocks(
+/** Copies every intact block that `to` lacks, so an interrupted copy resumes. */
+export const copyBlocks = (
   from: DurableBlockstore,
   to: DurableBlockstore,
-  { earlier, ...options }: CopyOptions & { readonly earlier?: DurableBlockstore | undefined } = {},
-): Promise<BlockCount> {
-  return visitIntact(from, options, async (cid, bytes) => {
-    if (earlier === undefined || !(await to.share(cid, earlier))) await to.put(cid, bytes);
-  });
-}
+  options: CopyOptions = {},
+): Promise<BlockCount> => visitIntact(from, options, (blocks) => to.putBatch(blocks));
 
 /** Counts the blocks that match their hashes. */
 export const countBlocks = (store: DurableBlockstore, options: CopyOptions = {}): Promise<BlockCount> =>
@@ -47,25 +44,32 @@ export const countBlocks = (store: DurableBlockstore, options: CopyOptions = {})
 
 export async function deleteBlocks(
   store: DurableBlockstore,
-  isUnwanted: (cid: CID) => boolean,
+  isUnwanted: (cid: CID) => boolean | Promise<boolean>,
+  signal?: AbortSignal,
 ): Promise<void> {
-  for await (const { cid } of store.getAll()) if (isUnwanted(cid)) await store.delete(cid);
+  const unwanted: CID[] = [];
+  for await (const { cid } of store.getAll({ signal })) {
+    if (await isUnwanted(cid)) unwanted.push(cid);
+    if (unwanted.length === DELETIONS_AT_ONCE) await store.deleteBatch(unwanted.splice(0));
+  }
+  await store.deleteBatch(unwanted);
 }
 
 async function visitIntact(
   store: DurableBlockstore,
   { signal, onBlock }: CopyOptions,
-  visit?: (cid: CID, bytes: Uint8Array) => Promise<void>,
+  visit?: (blocks: Block[]) => Promise<void>,
 ): Promise<BlockCount> {
   let [count, bytes] = [0, 0];
-  await forEachBlock(store.getAll({ signal }), async ({ cid }) => {
-    const block = await store.find(cid);
-    if (block === undefined) return;
-    await visit?.(cid, block);
-    count += 1;
-    bytes += block.length;
-    onBlock?.({ count, bytes });
-  });
+  for await (const blocks of store.scan()) {
+    signal?.throwIfAborted();
+    await visit?.(blocks);
+    for (const block of blocks) {
+      count += 1;
+      bytes += block.bytes.length;
+      onBlock?.({ count, bytes });
+    }
+  }
   signal?.throwIfAborted();
   return { count, bytes };
 }

@@ -1,5 +1,4 @@
 /** #storage: everything that must survive a crash. One process per data directory (`lockDirectory`). */
-export { hasBlockFile } from './block-file.ts';
 export { checkDatabaseIntegrity, copyDatabase, copyLedger, hashFile, readLedgerHead } from './backup.ts';
 export {
   copyBlocks,
@@ -9,7 +8,6 @@ export {
   type BlockCount,
   type CopyOptions,
 } from './block-copy.ts';
-export { findBlockLogDamage } from './block-log.ts';
 export { findChainFile } from './chain-file.ts';
 export {
   damageBehind,
@@ -26,8 +24,8 @@ export { replaceFile, syncDirectoryNow } from './durable-file.ts';
 export { lockDirectory, lockHolderPid } from './directory-lock.ts';
 export { DISK_RESERVE_BYTES, DiskSpace } from './disk-space.ts';
 export {
-  BLOCK_BYTES_MAX,
   DurableBlockstore,
+  isBlockstoreEmpty,
   openBlockstore,
   type DurableBlockstore as BlockStore,
 } from './durable-blockstore.ts';
@@ -39,6 +37,8 @@ export {
   LEDGER_SCHEMA_VERSION,
 } from './ledger-schema.ts';
 export { openLedgerStore, type LedgerCommit, type LedgerStore, type StoredBlock } from './ledger-store.ts';
+export { BLOCK_BYTES_MAX } from './pack-format.ts';
+export { PACK_INDEX_FILE } from './pack-index.ts';
 export { placement } from './placement.ts';
 export { isCopyComplete } from './row-copy.ts';
 export type { PrivateRow } from './row-log.ts';

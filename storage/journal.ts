@@ -59,8 +59,6 @@ export interface Journal {
 
 export interface JournalOptions {
   readonly disk?: JournalDisk;
-  /** Many write at a time: they gather while another thread syncs, and no byte is written twice to save a moment. */
-  readonly isBulk?: boolean;
 }
 
 interface Group {
@@ -71,7 +69,6 @@ interface Group {
 class GroupJournal implements Journal {
   readonly #directory: string;
   readonly #disk: JournalDisk;
-  readonly #isBulk: boolean;
   /** Undefined while the file is replaced, and for good when that failed. */
   #fd: number | undefined;
   #bytes: number;
@@ -85,8 +82,7 @@ class GroupJournal implements Journal {
 
   constructor(directory: string, options: JournalOptions, fd: number, bytes: number, groups: number) {
     this.#directory = directory;
-    this.#isBulk = options.isBulk === true;
-    this.#disk = options.disk ?? nodeDisk(this.#isBulk ? undefined : new InlineSyncBudget());
+    this.#disk = options.disk ?? nodeDisk(new InlineSyncBudget());
     this.#fd = fd;
     this.#bytes = bytes;
     this.#size = bytes;
@@ -164,7 +160,7 @@ class GroupJournal implements Journal {
   async #writeGroup(records: readonly Uint8Array[]): Promise<void> {
     if (this.#fd === undefined) throw new StorageError('journal-closed');
     const bytes = encodeGroup(this.#sequence, records, this.#bytes);
-    const written = this.#isBulk ? bytes : withPreallocation(bytes, this.#bytes, this.#size);
+    const written = withPreallocation(bytes, this.#bytes, this.#size);
     await this.#disk.write(this.#fd, written, this.#bytes);
     await this.#disk.datasync(this.#fd);
     this.#size = Math.max(this.#size, this.#bytes + written.byteLength);

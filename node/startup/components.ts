@@ -63,6 +63,7 @@ import {
 import { PeerBackup } from '../backup/peer-backup.ts';
 import { RecordNumbering } from '../replication/record-numbering.ts';
 import { ReplicaRepair } from '../replication/replica-repair.ts';
+import { PackCompactor } from '../retention/pack-compactor.ts';
 import { Scrub } from '../replication/scrub.ts';
 import { BlockRetention } from '../retention/block-retention.ts';
 
@@ -83,6 +84,7 @@ export interface NodeComponents extends SyncComponents {
   readonly repair: ReplicaRepair;
   readonly charts: ChartFetcher;
   readonly scrub: Scrub;
+  readonly compactor: PackCompactor;
   readonly peerBackup: PeerBackup;
   readonly disk: DiskSpace;
   readonly proxy: ReencryptionProxy;
@@ -112,10 +114,11 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const references = new BlockReferences(store);
   const isErased = (digest: Uint8Array, offered?: Uint8Array): boolean =>
     references.isErased(digest, offered);
-  const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased, onDamage });
+  const { clock, logger } = context;
+  const onMigration = (blocks: number): void => logger.info({ blocks }, 'blocks-migrating');
+  const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased, onDamage, onMigration });
   files.defer(() => blockstore.close());
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
-  const { clock, logger } = context;
   const rulesKnownBy = (node: Uint8Array): number | undefined => versions.heard(node)?.rules;
   const application = new LedgerApplication({ ...context, store, now: () => clock.now(), rulesKnownBy });
   const roster = new PeerRoster(context, application);
@@ -174,6 +177,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     repair,
     charts: openChartFetcher(core, { repair, retention }),
     scrub,
+    compactor: new PackCompactor({ blockstore, clock, logger, isSettled }),
     peerBackup,
     proxy,
     oracle,

@@ -1,8 +1,14 @@
-import { existsSync, readdirSync, renameSync, statSync } from 'node:fs';
+import { renameSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { LostPart } from '#node/api';
 import { BlockReferences } from '../retention/block-references.ts';
-import { checkDatabaseIntegrity, hasBlockFile, openLedgerStore, type DamageListener } from '#storage';
+import {
+  checkDatabaseIntegrity,
+  isBlockstoreEmpty,
+  openBlockstore,
+  openLedgerStore,
+  type DamageListener,
+} from '#storage';
 import { dataLayout } from '../config.ts';
 
 /** Attachments are among the first blocks that a network has, and every node keeps all of them. */
@@ -26,7 +32,7 @@ export function detectDataLoss(dataDir: string): LostPart[] {
     return [
       ...(hasJournal ? [] : ['journal' as const]),
       ...(isFilled(accounts) ? [] : ['accounts' as const]),
-      ...(isLinked && !hasEntries(join(blocks, 'blocks')) ? ['blocks' as const] : []),
+      ...(isLinked && isBlockstoreEmpty(blocks) ? ['blocks' as const] : []),
     ];
   } finally {
     store.close();
@@ -37,13 +43,15 @@ export function detectDataLoss(dataDir: string): LostPart[] {
  * What share of the sealed blocks that lay here is gone, judged by those that every node keeps. A few can be on their way
  * when a node stops.
  */
-export function estimateLostBlockFraction(dataDir: string): number {
+export async function estimateLostBlockFraction(dataDir: string): Promise<number> {
   const { ledger, blocks } = dataLayout(dataDir);
   if (!isFilled(join(ledger, 'ledger.sqlite'))) return 0;
   const store = openLedgerStore(ledger);
   try {
     const { cids } = new BlockReferences(store).attachments(new Uint8Array(0), LINK_SAMPLE_SIZE);
-    const gone = cids.filter((cid) => !hasBlockFile(blocks, cid)).length;
+    await using blockstore = await openBlockstore(blocks, { mode: 'read' });
+    let gone = 0;
+    for (const cid of cids) if (!(await blockstore.has(cid))) gone += 1;
     return cids.length === 0 ? 0 : gone / cids.length;
   } finally {
     store.close();
@@ -62,5 +70,3 @@ export function quarantineDamagedAccounts(dataDir: string, nowMs: number, onDama
 }
 
 const isFilled = (file: string): boolean => (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 0;
-
-const hasEntries = (directory: string): boolean => existsSync(directory) && readdirSync(directory).length > 0;

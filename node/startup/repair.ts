@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import {
   damageBehind,
   DATABASE_FILE,
-  findBlockLogDamage,
   findChainFile,
   openLedgerStore,
   openStatePages,
@@ -19,10 +18,10 @@ import { backfillStartRow } from '../sync/backfill.ts';
 
 /** Finds the damage that opening the stores would mend without a trace. */
 export function findDamagedFiles(dataDir: string): Damage[] {
-  const { ledger, blocks } = dataLayout(dataDir);
-  // Every release that writes a chain file also writes state pages and a block log.
+  const { ledger } = dataLayout(dataDir);
+  // Every release that writes a chain file also writes state pages.
   if (findChainFile(ledger) === undefined) return [];
-  const found = findBlockLogDamage(blocks);
+  const found: Damage[] = [];
   for (const [part, name, bytesMin] of [
     ['indexes', DATABASE_FILE, 1],
     ['state', PAGES_FILE, PAGES_BYTES_MIN],

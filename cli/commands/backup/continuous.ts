@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { compareBytes, concatBytes, equalBytes, linkOfDigest, type CID } from '#crypto';
+import { compareBytes, concatBytes, equalBytes, linkOfDigest } from '#crypto';
 import { decodeBlock } from '#consensus';
 import { hashTransaction, type Genesis } from '#consensus/ledger';
 import { dataLayout } from '#node/config';
@@ -14,7 +14,6 @@ import {
   copyDatabase,
   copyLedger,
   DATABASE_FILE,
-  forEachBlock,
   lockDirectory,
   openBlockstore,
   openLedgerReader,
@@ -35,7 +34,7 @@ import {
   writeBackupManifest,
   type ContinuousManifest,
 } from './manifest.ts';
-import { collectRecords, dropErased, heightsAfter, type BlockSupplier } from './records.ts';
+import { collectRecords, dropErased, heightsAfter, localFirst, type BlockSupplier } from './records.ts';
 
 /** Marks the directory as ours before it has a manifest, and holds its lock. */
 export const LOCK_DIRECTORY = 'continuous';
@@ -85,6 +84,7 @@ export async function updateContinuousBackup(
   if (copiedHeight === 0 || copiedHeight < ledger.stateRows.baseHeight)
     await replaceLedger(from.ledger, to.ledger, store, work);
   else await extendLedger(ledger, to.ledger, store, work);
+  await store.compact({ signal: work.signal });
   const accountsStamp = await copyAccounts(from.accounts, to.accounts, last?.accountsStamp ?? '');
 
   const manifest = { ...head, version: 2, createdAtMs: init.nowMs, ...coverage, accountsStamp } as const;
@@ -117,18 +117,6 @@ function commonHeight(ledger: LedgerReader, directory: string): number {
     copy.close();
   }
 }
-
-const localFirst =
-  (local: BlockStore, supply: BlockSupplier | undefined): BlockSupplier =>
-  async (cids, store) => {
-    const elsewhere: CID[] = [];
-    await forEachBlock(cids, async (cid) => {
-      const bytes = await local.find(cid);
-      if (bytes === undefined) elsewhere.push(cid);
-      else await store.put(cid, bytes);
-    });
-    await supply?.(elsewhere, store);
-  };
 
 async function replaceLedger(
   from: string,

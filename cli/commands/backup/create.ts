@@ -7,7 +7,7 @@ import {
   copyDatabase,
   copyLedger,
   countBlocks,
-  forEachBlock,
+  deleteBlocks,
   hashFile,
   isCopyComplete,
   openBlockstore,
@@ -16,12 +16,12 @@ import {
   type BlockCount,
   type CopyOptions,
 } from '#storage';
-import type { CID } from '#crypto';
 import { dataLayout } from '#node/config';
 import { UsageError } from '../../command.ts';
 import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
+import { BlockSet } from './block-set.ts';
 import { manifestHead, writeBackupManifest, type Missing, type SnapshotManifest } from './manifest.ts';
-import { collectAllRecords, dropErased, type BlockSupplier } from './records.ts';
+import { collectAllRecords, dropErased, localFirst, type BlockSupplier } from './records.ts';
 
 /** In a backup that is not whole yet: of which ledger, and since when. */
 const RESUME_FILE = 'begun.json';
@@ -141,19 +141,22 @@ async function collectBlocks(init: SnapshotInit, part: string, work: ProgressCon
     init.earlier === undefined
       ? undefined
       : await openBlockstore(dataLayout(init.earlier).blocks, { mode: 'read' });
-  await copyBlocks(local, store, { ...blockCopyOptions(work), earlier });
-  const supply: BlockSupplier = async (cids) => {
-    const elsewhere: CID[] = [];
-    await forEachBlock(cids, async (cid) => {
-      if (earlier === undefined || !(await store.share(cid, earlier))) elsewhere.push(cid);
-    });
-    await init.supply?.(elsewhere, store);
-  };
+  if (earlier) {
+    work.show?.(() => 'verifying the packs of the previous backup');
+    await store.sharePacks(earlier, work.signal);
+  }
+  await copyBlocks(local, store, blockCopyOptions(work));
+  using needed = earlier && new BlockSet();
+  const supply = earlier ? localFirst(earlier, init.supply) : init.supply;
   const { missing } = await collectAllRecords(
-    { copy: to.ledger, original: from.ledger, store, supply },
+    { copy: to.ledger, original: from.ledger, store, supply, needed },
     work,
   );
+  // Shared packs also bring blocks that have been deleted since.
+  if (needed)
+    await deleteBlocks(store, async (cid) => !needed.has(cid) && !(await local.has(cid)), work.signal);
   // An interrupted run may have copied what has been erased since.
   await dropErased(store, from.ledger);
+  await store.compact({ signal: work.signal });
   return { blocks: await countBlocks(store, blockCopyOptions(work)), missing };
 }

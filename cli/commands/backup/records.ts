@@ -5,14 +5,35 @@ import { anchoredIn, attachmentsOf, decodeTransaction } from '#consensus/ledger'
 import { bodyBlocks } from '#node/replication/record-dag.ts';
 import { BlockReferences } from '#node/retention/block-references.ts';
 import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
-import { deleteBlocks, openLedgerReader, StorageError, type BlockStore, type LedgerReader } from '#storage';
+import {
+  deleteBlocks,
+  forEachBlock,
+  openLedgerReader,
+  StorageError,
+  type BlockStore,
+  type LedgerReader,
+} from '#storage';
 import type { ProgressContext } from '../../terminal/progress.ts';
+import type { BlockSet } from './block-set.ts';
 import type { Missing } from './manifest.ts';
 
 const BATCH_LINKS = 128;
 
 /** Puts those of the blocks that it can get into the store. */
 export type BlockSupplier = (cids: readonly CID[], store: BlockStore) => Promise<void>;
+
+/** Takes blocks from `local`, and asks `supply` for the rest. */
+export const localFirst =
+  (local: BlockStore, supply: BlockSupplier | undefined): BlockSupplier =>
+  async (cids, store) => {
+    const elsewhere: CID[] = [];
+    await forEachBlock(cids, async (cid) => {
+      const bytes = await local.find(cid);
+      if (bytes === undefined) elsewhere.push(cid);
+      else await store.put(cid, bytes);
+    });
+    await supply?.(elsewhere, store);
+  };
 
 export interface Coverage {
   readonly missing: Missing;
@@ -25,6 +46,8 @@ interface Collection {
   readonly store: BlockStore;
   /** Without it, blocks are only counted. */
   readonly supply?: BlockSupplier | undefined;
+  /** Collects every block that the ledger needs. */
+  readonly needed?: BlockSet | undefined;
 }
 
 /** A record's header, or an attachment such as a keyring. */
@@ -141,10 +164,13 @@ function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
 }
 
 /** Fetches level by level, since a header names a body and a body may name its parts. Returns the links that stay incomplete. */
-async function complete(links: readonly Link[], { store, supply }: Collection): Promise<readonly Link[]> {
+async function complete(
+  links: readonly Link[],
+  { store, supply, needed }: Collection,
+): Promise<readonly Link[]> {
   const asked = new Set<string>();
   for (let open = links; ;) {
-    const lacking = await Promise.all(open.map((link) => lackingBlocks(link, store)));
+    const lacking = await Promise.all(open.map((link) => lackingBlocks(link, store, needed)));
     open = open.filter((_, i) => lacking[i]?.length !== 0);
     const wanted = lacking.flat().filter((cid) => !asked.has(String(cid)));
     if (supply === undefined || wanted.length === 0) return open;
@@ -153,15 +179,20 @@ async function complete(links: readonly Link[], { store, supply }: Collection): 
   }
 }
 
-async function lackingBlocks({ kind, cid }: Link, store: BlockStore): Promise<CID[]> {
+async function lackingBlocks({ kind, cid }: Link, store: BlockStore, needed?: BlockSet): Promise<CID[]> {
+  needed?.add(cid);
   if (kind === 'attachments') return (await store.has(cid)) ? [] : [cid];
   const lacking: CID[] = [];
   const body = await bodyBlocks(cid, async (link) => {
+    needed?.add(link);
     const bytes = await store.find(link);
     if (bytes === undefined) lacking.push(link);
     return bytes;
   });
-  for (const part of body ?? []) if (isLink(part, 'raw') && !(await store.has(part))) lacking.push(part);
+  for (const part of body ?? []) {
+    needed?.add(part);
+    if (isLink(part, 'raw') && !(await store.has(part))) lacking.push(part);
+  }
   return lacking;
 }
 

@@ -15,6 +15,7 @@ import {
   hashFile,
   lockDirectory,
   openLedgerStore,
+  PACK_INDEX_FILE,
   syncDirectoryNow,
 } from '#storage';
 import { BACKUP_BLOCKS_DIRECTORY, BACKUP_DATABASES, blockCopyOptions } from './create.ts';
@@ -285,7 +286,8 @@ async function verifyBlocks(
   let damaged = 0;
   await using source = await openBlockstore(backup.blocks, {
     mode: 'read',
-    onDamage: () => void (damaged += 1),
+    // A restore builds a new index from the packs.
+    onDamage: ({ file }) => void (damaged += file.endsWith(PACK_INDEX_FILE) ? 0 : 1),
   });
   const written = isContinuous(list) ? undefined : list.blocks;
   const options = blockCopyOptions(work, written?.bytes);

@@ -20,7 +20,7 @@ import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-lo
 import { DamageLog } from '#node/monitoring/damage-log.ts';
 import { repairDerivedData } from '#node/startup/repair.ts';
 import { checkChain } from './chain.ts';
-import { DAMAGE_REMEDIES, findDamage } from './damage.ts';
+import { DAMAGE_REMEDIES, findDamage, repairBlocks } from './damage.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -75,7 +75,7 @@ Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is
 certificate needs attention.`,
   options: {
     ...CONFIG_OPTION,
-    '--repair': 'discard damaged indexes and state pages, which the node then rebuilds from the chain',
+    '--repair': 'discard damaged indexes, state pages and blocks, which the node then rebuilds or fetches',
     ...JSON_OPTION,
   },
   async run({ options, io }) {
@@ -103,8 +103,10 @@ async function repair(dataDir: string, work: ProgressContext): Promise<void> {
   const release = lockDirectory(dataDir);
   try {
     const log = new DamageLog(dataDir);
-    for (const damage of await findDamage(dataDir, work)) if (damage.part !== 'records') log.report(damage);
+    const found = await findDamage(dataDir, work);
+    for (const damage of found) if (damage.part !== 'records') log.report(damage);
     if (log.isPending('indexes') || log.isPending('state')) repairDerivedData(dataDir, log);
+    if (found.some(({ part }) => part === 'records')) await repairBlocks(dataDir, log.report, work);
   } finally {
     release();
   }
@@ -167,7 +169,7 @@ async function checkFiles(
   const gone = lost.map((part): CheckFinding => {
     return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: DATA_LOSS_MESSAGES[part] };
   });
-  const share = isReadable && !lost.includes('blocks') ? estimateLostBlockFraction(dataDir) : 0;
+  const share = isReadable && !lost.includes('blocks') ? await estimateLostBlockFraction(dataDir) : 0;
   if (share > MISSING_FRACTION_MAX) {
     const text = lostBlocksMessage(`some ${Math.ceil(share * 100)} % of the sealed records`);
     gone.push({ part: 'records', state: 'failed', text });

@@ -14,6 +14,7 @@ import {
   openStatePages,
   PAGES_FILE,
   verifyLedgerFiles,
+  type BlockStore,
   type Damage,
   type DamageListener,
 } from '#storage';
@@ -26,7 +27,7 @@ export const DAMAGE_REMEDIES: Readonly<Record<Damage['part'], string>> = {
     'With the node stopped, restore a backup or move the ledger directory aside, and keep the journal. The node then fetches the chain from the other members.',
   indexes: REBUILD,
   state: REBUILD,
-  records: 'Start the node, which replaces the file and fetches what it lacks from the other members.',
+  records: 'Run "phr check --repair" and start the node, which fetches what it lacks from the other members.',
   accounts: 'Start the node, which gets the accounts back from the other members.',
 };
 
@@ -37,10 +38,11 @@ export async function findDamage(dataDir: string, work: ProgressContext): Promis
   const onDamage: DamageListener = (damage) => void found.push(damage);
   const isUnchecked = (name: string): boolean =>
     existsSync(join(ledger, name)) && !found.some(({ file }) => file === join(ledger, name));
+  await using store = await openBlockstore(blocks, { mode: 'read', onDamage });
   for (const steps of [
     isUnchecked(DATABASE_FILE) ? ledgerSteps(ledger) : [],
     isUnchecked(PAGES_FILE) ? pageSteps(ledger) : [],
-    blockSteps(blocks, onDamage),
+    blockSteps(store),
   ]) {
     const damage = await runSteps(steps, work);
     if (damage) onDamage(damage);
@@ -88,11 +90,19 @@ function* pageSteps(directory: string): Generator<string> {
   }
 }
 
-async function* blockSteps(directory: string, onDamage: DamageListener): AsyncGenerator<string> {
-  await using store = await openBlockstore(directory, { mode: 'read', onDamage });
+async function* blockSteps(store: BlockStore): AsyncGenerator<string> {
   let count = 0;
-  for await (const { cid } of store.getAll()) {
-    await store.find(cid);
-    yield `${(count += 1)} encrypted blocks`;
-  }
+  for await (const blocks of store.scan({ withIndex: true }))
+    yield `${(count += blocks.length)} encrypted blocks`;
+}
+
+/** Rebuilds a damaged block index, and rewrites damaged packs with their intact blocks. */
+export async function repairBlocks(
+  dataDir: string,
+  onDamage: DamageListener,
+  work: ProgressContext,
+): Promise<void> {
+  await using store = await openBlockstore(dataLayout(dataDir).blocks, { onDamage });
+  await runSteps(blockSteps(store), work);
+  await store.compact({ signal: work.signal, localOnly: true });
 }

@@ -1,0 +1,79 @@
+import { randomInt } from 'node:crypto';
+import type { DurableBlockstore } from '#storage';
+import { BackgroundTask } from '../runtime/background-task.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+
+/** Deletions gather for this long, since each compaction rewrites whole packs. It leaves most of a day for retries. */
+const INTERVAL_MS = 6 * 3_600_000;
+const RETRY_MS = 10 * 60_000;
+const VERIFY_PAUSE_MS = 60_000;
+
+export interface PackCompactorInit {
+  readonly blockstore: DurableBlockstore;
+  readonly clock: Pick<Clock, 'setTimeout'>;
+  readonly logger: Logger;
+  /** Whether retention has deleted everything that the ledger has erased. */
+  readonly isSettled: () => boolean;
+}
+
+/**
+ * Removes deleted bytes from the disk, at every start and then every six hours. It also verifies one local pack a minute,
+ * to find what reading block by block cannot: damage between blocks, rows that the index has lost, and erased blocks
+ * that such damage has hidden from deletion.
+ */
+export class PackCompactor {
+  readonly #init: PackCompactorInit;
+  readonly #compaction: BackgroundTask;
+  readonly #verification: BackgroundTask;
+  readonly #stopping = new AbortController();
+  #unverified: string[] = [];
+
+  constructor(init: PackCompactorInit) {
+    this.#init = init;
+    this.#compaction = new BackgroundTask(init.clock);
+    this.#verification = new BackgroundTask(init.clock);
+  }
+
+  start(): void {
+    this.#compaction.schedule(0, () => this.#compact());
+    this.#verification.schedule(RETRY_MS, () => this.#verifyNext());
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await Promise.all([this.#compaction.stop(), this.#verification.stop()]);
+  }
+
+  async #compact(): Promise<void> {
+    const { blockstore, logger } = this.#init;
+    const { signal } = this.#stopping;
+    try {
+      await blockstore.compact({ signal });
+      this.#compaction.schedule(INTERVAL_MS, () => this.#compact());
+    } catch (error) {
+      if (!signal.aborted) logger.warn({ code: errorCode(error) }, 'compaction-failed');
+      this.#compaction.schedule(RETRY_MS, () => this.#compact());
+    }
+  }
+
+  async #verifyNext(): Promise<void> {
+    const { blockstore, logger, isSettled } = this.#init;
+    try {
+      const local = blockstore.packs().flatMap(({ name, place }) => (place === 'remote' ? [] : name));
+      this.#unverified = [...new Set(this.#unverified).intersection(new Set(local))];
+      if (this.#unverified.length === 0) this.#unverified = local;
+      // A random order needs no saved position: restarts favour no pack.
+      for (const name of this.#unverified.splice(randomInt(this.#unverified.length || 1), 1)) {
+        for await (const blocks of blockstore.scanPack(name)) {
+          const erased = blocks.map(({ cid }) => cid).filter((cid) => blockstore.isErased(cid));
+          if (erased.length > 0 && isSettled()) await blockstore.deleteBatch(erased);
+        }
+      }
+    } catch (error) {
+      logger.warn({ code: errorCode(error) }, 'scrub-waits');
+    }
+    const pauseMs = this.#unverified.length > 0 ? VERIFY_PAUSE_MS : INTERVAL_MS;
+    this.#verification.schedule(pauseMs, () => this.#verifyNext());
+  }
+}

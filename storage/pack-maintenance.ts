@@ -1,0 +1,99 @@
+/** Work on whole packs. It reads without a lock and goes batch by batch, so that the store keeps serving. */
+import { link } from 'node:fs/promises';
+import { setImmediate } from 'node:timers/promises';
+import { inBatches, scanPack, type Range, type Section } from './pack-format.ts';
+import { IndexDamage } from './pack-index.ts';
+import { isAt, type PackSet } from './pack-set.ts';
+import type { PackStore } from './pack-store.ts';
+import { Pack } from './pack.ts';
+
+/** Yields the intact sections that have no tombstone, whatever the index says, and reports damage. */
+export async function* readLiveSections(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
+  const durableBytes = await store.exclusive((set) => set.packs.get(pack.id)?.bytes ?? 0);
+  const { dead, isDamaged } = await pack.tombstones();
+  if (isDamaged) store.report(pack.tombstoneFile, 'an entry');
+  const data = await pack.read();
+  if (data === undefined) return await store.forget(pack);
+  // A reader goes on to the end, where the writer may have moved older blocks.
+  const readable = store.options.mode === 'read' ? data : data.subarray(0, durableBytes);
+  const gaps: Range[] = [];
+  for (const batch of inBatches(scanPack(readable, 0, (gap) => gaps.push(gap)))) {
+    yield batch.filter(({ offset }) => !dead.has(offset));
+    await setImmediate();
+  }
+  if (data.length < durableBytes) gaps.push({ offset: data.length, length: durableBytes - data.length });
+  const damaged = gaps.filter(({ offset }) => offset < durableBytes);
+  await store.exclusive(async (set) => {
+    if (set.packs.has(pack.id)) await set.markDamaged(pack, damaged);
+  });
+}
+
+/** As `readLiveSections`, and rebuilds the index if it lacks any of them: no checksum can reveal a vanished row. */
+export async function* verifyPack(store: PackStore, pack: Pack): AsyncGenerator<Section[]> {
+  for await (const batch of readLiveSections(store, pack)) {
+    await store.exclusive(async (set) => {
+      if (!set.packs.has(pack.id)) return;
+      const { unindexed } = await compareWithIndex(set, pack, batch);
+      // A crash can leave two copies, and only a writer gives one of them a tombstone.
+      if (unindexed.some(({ key }) => store.options.mode !== 'read' || !set.locate(key)))
+        throw new IndexDamage('a block is missing');
+    });
+    yield batch;
+  }
+}
+
+/** Moves the live blocks of a pack to the active one, and removes it. */
+export async function compactPack(store: PackStore, pack: Pack, signal?: AbortSignal): Promise<void> {
+  const isIndexed = await store.exclusive((set) => {
+    if (set.active?.id === pack.id) set.active = undefined;
+    return set.packs.get(pack.id)?.bytes !== 0 || !pack.hasRemoteCopy();
+  });
+  if (!isIndexed) return;
+  for await (const batch of readLiveSections(store, pack)) {
+    signal?.throwIfAborted();
+    await store.exclusive(async (set) => {
+      const { indexed, unindexed } = await compareWithIndex(set, pack, batch);
+      if (unindexed.length > 0) throw new IndexDamage('a block is missing');
+      await set.append(indexed.map((block) => ({ block, replaces: set.locate(block.key) })));
+    });
+  }
+  await pack.removeRemoteCopy();
+  await store.exclusive((set) => set.remove(pack));
+}
+
+/** Takes over another store's packs by hard links, which need no space. Skips any that cannot be linked. */
+export async function linkPacks(store: PackStore, from: string, signal?: AbortSignal): Promise<void> {
+  for (const source of Pack.list(from)) {
+    signal?.throwIfAborted();
+    if (source.dirtySinceMs() !== undefined) continue;
+    const pack = new Pack(store.directory, source.name, store.options);
+    if (
+      !(await link(source.file, pack.file).then(
+        () => true,
+        () => false,
+      ))
+    )
+      continue;
+    await store.exclusive(async (set) => {
+      const data = await pack.read();
+      if (data === undefined || set.packs.has(pack.id)) return;
+      await pack.settle(data.length);
+      set.packs.set(pack.id, pack);
+      await set.replay(pack, data, () => false);
+    });
+  }
+}
+
+/** Leaves out the sections that have been deleted since they were read. If the tombstones are damaged, the index decides. */
+async function compareWithIndex(
+  set: PackSet,
+  pack: Pack,
+  sections: readonly Section[],
+): Promise<{ indexed: Section[]; unindexed: Section[] }> {
+  const { indexed = [], others = [] } = Object.groupBy(sections, ({ key, offset }) =>
+    isAt(set.locate(key), pack, offset) ? 'indexed' : 'others',
+  );
+  if (others.length === 0) return { indexed, unindexed: [] };
+  const { dead, isDamaged } = await pack.tombstones();
+  return { indexed, unindexed: isDamaged ? [] : others.filter(({ offset }) => !dead.has(offset)) };
+}
