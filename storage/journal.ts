@@ -212,11 +212,11 @@ export function openJournal(directory: string, options: JournalOptions = {}): Jo
   }
 }
 
-function nodeDisk(wait: InlineSyncBudget | undefined): JournalDisk {
+function nodeDisk(wait: InlineSyncBudget): JournalDisk {
   return {
     async write(fd, bytes, position) {
       let done = 0;
-      wait?.tryInline(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
+      wait.tryInline(() => (done = writeSync(fd, bytes, 0, bytes.byteLength, position)));
       while (done < bytes.byteLength) done += await writeSome(fd, bytes, done, position + done);
     },
     datasync: DSYNC === 0 ? promisify(fdatasync) : () => Promise.resolve(),

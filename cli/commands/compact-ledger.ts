@@ -25,7 +25,7 @@ const STATE_STEP_BYTES = 2 * 1024 * 1024;
 
 /** Bytes of a part of the ledger. */
 export interface CompactionResult {
-  readonly part: 'state' | 'database';
+  readonly part: 'state' | 'database' | 'records';
   readonly before: number;
   readonly after: number;
 }

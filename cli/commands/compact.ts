@@ -1,8 +1,9 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
-import { DATABASE_FILE, DiskSpace, lockDirectory } from '#storage';
+import { DATABASE_FILE, DiskSpace, isBlockstoreEmpty, lockDirectory, openBlockstore } from '#storage';
 import { dataLayout, loadConfig } from '#node/config';
+import { DamageLog } from '#node/monitoring/damage-log.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -14,7 +15,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { compactLedger, ledgerSizes, partialCopyBytes, type CompactionResult } from './compact-ledger.ts';
-import { formatMegabytes, withProgress } from '../terminal/progress.ts';
+import { formatMegabytes, withProgress, type ProgressContext } from '../terminal/progress.ts';
 
 /** What other commands and the node have put aside in a data directory: only a person knows whether it is needed. */
 const LEFTOVER_FILES = /^(?:before-restore-\d+|accounts-damaged-\d+|restore-[0-9a-f]{16})$/;
@@ -25,7 +26,8 @@ export const compactCommand: Command = {
   description: `
 Ledger files reuse the space of deleted data but never shrink. This command rewrites each file, so the disk needs room for
 a second copy of the largest one. The node must be stopped, and no backup may be running. Leftover files in the data
-directory are listed but not deleted.
+directory are listed but not deleted. It also removes erased records from the packs on this disk, which a running node
+does every six hours.
 
 It is safe to interrupt: run the same command again to resume, unless the node has run in between.`,
   options: { ...CONFIG_OPTION, ...JSON_OPTION },
@@ -42,18 +44,21 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
   const isJson = options.flag('json');
   const release = lockDirectory(lock);
   try {
+    // First, because it needs little space and may free some.
+    const records = await withProgress(io, isJson, (work) => compactRecords(dataDir, work));
     const needed = Math.max(...Object.values(ledgerSizes(ledger))) - partialCopyBytes(ledger);
     const free = await new DiskSpace(ledger).freeBytes();
     if (free < needed)
       throw new Error(
-        `Nothing was changed: this may take ${formatMegabytes(needed)} for a while, and the disk has ${formatMegabytes(free)}. Make room first.`,
+        `The ledger was not changed: this may take ${formatMegabytes(needed)} for a while, and the disk has ${formatMegabytes(free)}. Make room first.`,
       );
-    const parts = await withProgress(io, isJson, (work) => compactLedger(ledger, work)).catch(
-      (error: unknown) => {
-        io.err('Not finished, and nothing is lost: start the node, or go on with the same command.\n');
-        throw error;
-      },
-    );
+    const parts = await withProgress(io, isJson, async (work) => [
+      ...(await compactLedger(ledger, work)),
+      ...records,
+    ]).catch((error: unknown) => {
+      io.err('Not finished, and nothing is lost: start the node, or go on with the same command.\n');
+      throw error;
+    });
     const aside = readdirSync(dataDir).flatMap((name) =>
       LEFTOVER_FILES.test(name) ? join(dataDir, name) : [],
     );
@@ -62,6 +67,21 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
   } finally {
     release();
   }
+}
+
+async function compactRecords(
+  dataDir: string,
+  { signal, show }: ProgressContext,
+): Promise<CompactionResult[]> {
+  const { blocks } = dataLayout(dataDir);
+  if (isBlockstoreEmpty(blocks)) return [];
+  show?.(() => 'packs of encrypted blocks');
+  await using store = await openBlockstore(blocks, { onDamage: new DamageLog(dataDir).report });
+  const localBytes = (): number =>
+    store.packs().reduce((sum, { bytes, place }) => sum + (place === 'remote' ? 0 : bytes), 0);
+  const before = localBytes();
+  await store.compact({ signal, localOnly: true });
+  return [{ part: 'records', before, after: localBytes() }];
 }
 
 function reportText(parts: readonly CompactionResult[], aside: readonly string[]): string {

@@ -27,6 +27,7 @@ import { wrapsSchema } from '../../node/api/schemas/accounts.ts';
 import type { Connection } from '../../client/sdk/connection.ts';
 import { phr } from '../unit/cli/run-phr.ts';
 import { admitPatients, backend } from './support/transaction-sender.ts';
+import { packFiles } from '../support/packs.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-backup-'));
 const dataDir = join(scratch, 'data');
@@ -149,10 +150,7 @@ describe('a backup', () => {
     // The next one shares what has not changed, and is whole without it.
     const next = join(scratch, 'next');
     expect(await run('create', next, '--since', backup)).toMatchObject({ code: 0, json: { name: 'north' } });
-    const block = readdirSync(next, { recursive: true })
-      .map(String)
-      .find((file) => /\/[0-9a-f]{64}$/.test(file));
-    expect(statSync(join(next, block ?? '')).nlink).toBe(2);
+    expect(packFiles(join(next, 'blocks')).map((file) => statSync(file).nlink)).toContain(2);
     expect((await run('create', join(scratch, 'none'), '--since', scratch)).code).toBe(2);
     expect((await run('verify', next)).json).toMatchObject({ isWhole: true });
     rmSync(next, { recursive: true });
@@ -161,7 +159,7 @@ describe('a backup', () => {
   it('is found out when one byte of it is not what was written', async () => {
     const files = readdirSync(backup, { recursive: true, withFileTypes: true });
     const wanted = files.filter(
-      (entry) => entry.isFile() && (entry.name === 'ledger.sqlite' || /^[0-9a-f]{64}$/.test(entry.name)),
+      (entry) => entry.isFile() && (entry.name === 'ledger.sqlite' || entry.name.endsWith('.car')),
     );
     expect(wanted.some(({ name }) => name !== 'ledger.sqlite')).toBe(true);
     for (const { parentPath, name } of [

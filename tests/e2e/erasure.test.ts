@@ -1,4 +1,3 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CID, decodeRecordHeader, matchesLink, toHex, utf8 } from '#crypto';
@@ -7,6 +6,7 @@ import { ClientError, emptyProfile, type PhrClient } from '#client/sdk';
 import { encodedNeedles, generateCanaries, type Needle } from '../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory } from '../../scripts/devnet/canary/scan-files.ts';
 import { FourNodes, NODE_NAMES, pollUntilDefined, type NodeName } from './support/four-nodes.ts';
+import { storedBlocks } from '../support/packs.ts';
 
 const SLICE_BYTES = 40;
 const canaries = generateCanaries('er');
@@ -21,22 +21,18 @@ const must = <T>(value: T | undefined): T => {
   if (value === undefined) throw new Error('absent');
   return value;
 };
-const fileOf = (name: NodeName, digest: string): string =>
-  join(nodes.directoryOf(name), 'data', 'blocks', 'blocks', digest.slice(0, 2), digest);
+const storeOf = (name: NodeName) => storedBlocks(join(nodes.directoryOf(name), 'data', 'blocks'));
 const digestOf = (cid: CID): string => toHex(cid.multihash.digest);
 
-function blocksOn(name: NodeName): string[] {
-  const root = join(nodes.directoryOf(name), 'data', 'blocks', 'blocks');
-  return readdirSync(root).flatMap((shard) => readdirSync(join(root, shard)));
-}
+const blocksOn = (name: NodeName): string[] => [...storeOf(name).keys()];
 
 const holdersOf = (digest: string, among: readonly NodeName[] = NODE_NAMES): NodeName[] =>
-  among.filter((name) => existsSync(fileOf(name, digest)));
+  among.filter((name) => storeOf(name).has(digest));
 
 /** Something out of the middle of a block, as it would stand in a page, a log, a free list. */
 function sliceOf(digest: string): Needle {
   const [name] = holdersOf(digest);
-  const bytes = readFileSync(fileOf(must(name), digest));
+  const { bytes } = must(storeOf(must(name)).get(digest));
   const at = Math.floor((bytes.length - SLICE_BYTES) / 2);
   return { encoding: digest, bytes: Buffer.from(bytes.subarray(at, at + SLICE_BYTES)) };
 }
@@ -210,6 +206,11 @@ describe('erasure over four nodes', () => {
       () => hers.every((digest) => holdersOf(digest).length === 0) || undefined,
       'all gone',
     );
+    // A node compacts its packs every few hours, and when it starts.
+    for (const name of NODE_NAMES) {
+      await nodes.stop(name);
+      await nodes.start(name);
+    }
     const after = await pollUntilDefined(async () => {
       const found = await scan([...slices, ...encodedNeedles(canaries.stem)]);
       return found.hits.length === 0 ? found : undefined;

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createCipheriv, createHash } from 'node:crypto';
-import { createReadStream, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +17,7 @@ import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { admitPatients, type TransactionSender } from './support/transaction-sender.ts';
+import { packFiles } from '../support/packs.ts';
 
 /** A file of PHR_FILE_MB megabytes; 500 takes some minutes on two cores. */
 const SIZE = Number(process.env['PHR_FILE_MB'] ?? 128) * 1_000_000;
@@ -112,14 +113,16 @@ function phr(node: string, words: readonly string[]) {
   return { child, done: promise };
 }
 
-/** Block files of a full body block that lie at a node. */
+/** Bytes in the packs of a node. */
 function storedAt(node: string): number {
-  const blocks = join(nodeFiles(dataDir, node).data, 'blocks', 'blocks');
-  return readdirSync(blocks, { recursive: true, withFileTypes: true }).filter((each) => each.isFile()).length;
+  return packFiles(join(nodeFiles(dataDir, node).data, 'blocks')).reduce(
+    (sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0),
+    0,
+  );
 }
 
 async function reached(node: string, bytes: number): Promise<void> {
-  const found = await poll(async () => (storedAt(node) * 983_280 >= bytes ? true : undefined), {
+  const found = await poll(async () => (storedAt(node) >= bytes ? true : undefined), {
     timeoutMs: TIMEOUT_MS,
   });
   expect(found, `${bytes} bytes at ${node}`).toBe(true);
@@ -165,7 +168,7 @@ describe('a large file', () => {
       expect(uploaded.holders).toBeGreaterThanOrEqual(2);
       expect(uploaded.rssBytes).toBeLessThan(CLIENT_RSS_MAX);
       // Nothing but the part that Ctrl-C cut off was stored twice.
-      expect(storedAt('north') * 983_280).toBeLessThan(SIZE * 1.06 + 3 * FILE_PART_BYTES + 40_000_000);
+      expect(storedAt('north')).toBeLessThan(SIZE * 1.06 + 3 * FILE_PART_BYTES + 40_000_000);
     },
     TIMEOUT_MS,
   );

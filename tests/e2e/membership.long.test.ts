@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -29,6 +29,7 @@ import { seededPersonRoot } from '../../scripts/devnet/seeded-keys.ts';
 import { readDevnetState } from '../../scripts/devnet/state-file.ts';
 import { startDevnet } from '../../scripts/devnet/commands/up.ts';
 import { heartRateRecords, openRaceFixture, type RaceFixture } from './support/revocation-race-fixture.ts';
+import { holdsBlock } from '../support/packs.ts';
 
 /** Real processes: a fifth institution joins a running network, a first one leaves, and work goes on. */
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-members-'));
@@ -139,11 +140,8 @@ async function readInEmergency(): Promise<{ texts: string[]; nodes: number; liar
 
 const boxesOf = ({ shares }: Pick<Grant, 'shares'>): CID[] => shares.flatMap(({ boxes }) => boxes);
 
-function isOnDisk(name: string, cid: CID): boolean {
-  const digest = toHex(cid.multihash.digest);
-  const blocks = join(nodeFiles(dataDir, name).directory, 'data', 'blocks', 'blocks');
-  return existsSync(join(blocks, digest.slice(0, 2), digest));
-}
+const isOnDisk = (name: string, cid: CID): boolean =>
+  holdsBlock(join(nodeFiles(dataDir, name).data, 'blocks'), cid);
 
 async function opened(client: PhrClient, grant: Uint8Array): Promise<Uint8Array[]> {
   const { hits } = await client.sharing.search({ grant, keywords: '*' });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { derivePersonKeys, fromHex, linkOf, nobleBackend, sha256, utf8 } from '#crypto';
 import { createClient, type NodeStatus } from '#client/sdk';
-import { hasBlockFile, openBlockstore } from '#storage';
+import { openBlockstore } from '#storage';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
 import { signalNode, startDevnetNode, stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -14,6 +14,7 @@ import { genesisFile } from '../../scripts/devnet/prepare.ts';
 import { inspectNodes } from '../../scripts/devnet/processes/readiness.ts';
 import { FIRST_HEADERS, prepareJoin } from '../bench/ledger/long-chain.ts';
 import { phr } from '../unit/cli/run-phr.ts';
+import { holdsBlock } from '../support/packs.ts';
 
 /** More than a node takes block by block. */
 const LEDGER = { records: 20_480, together: 16, absence: { records: 16_384, idleBlocks: 1_500 } };
@@ -45,7 +46,7 @@ it('an institution without a ledger, and one that was away for long, decide with
   for (const header of FIRST_HEADERS) await held.put(linkOf('dag-cbor', header), header);
   await held.close();
   const onDisk = (): boolean[] =>
-    FIRST_HEADERS.map((header) => hasBlockFile(blocks, linkOf('dag-cbor', header)));
+    FIRST_HEADERS.map((header) => holdsBlock(blocks, linkOf('dag-cbor', header)));
   expect(onDisk()).toEqual([true, true]);
 
   for (const name of others) startDevnetNode(dataDir, name);

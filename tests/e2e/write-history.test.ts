@@ -1,4 +1,4 @@
-import { existsSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,7 +7,6 @@ import {
   nobleBackend as backend,
   recordIdOf,
   sha256,
-  toHex,
   utf8,
   type CID,
   type PersonKeys,
@@ -18,6 +17,7 @@ import { restoreBackup } from '../../cli/commands/backup/verify-and-restore.ts';
 import { FourNodes, LONG_RETRY, NODE_NAMES, pollUntilDefined, type NodeName } from './support/four-nodes.ts';
 import { HistoryChecker } from './support/history-checker.ts';
 import { NetworkPartition } from './support/network-partition.ts';
+import { damageBlock, holdsBlock } from '../support/packs.ts';
 
 /** Minutes of further faults of all kinds, in an order that `HISTORY_SEED` draws. */
 const MINUTES = Number(process.env['HISTORY_MINUTES'] ?? 0);
@@ -131,10 +131,7 @@ async function blocksOf(client: PhrClient, header: CID): Promise<CID[]> {
   return [header, decodeRecordHeader(await client.get(header)).bodyCid];
 }
 
-function fileOf(name: NodeName, cid: CID): string {
-  const digest = toHex(cid.multihash.digest);
-  return join(dataOf(name), 'blocks', 'blocks', digest.slice(0, 2), digest);
-}
+const storeOf = (name: NodeName): string => join(dataOf(name), 'blocks');
 
 /** What an operator waits for before the next disk may fail: every node says that all copies are there. */
 async function repaired(): Promise<void> {
@@ -289,7 +286,7 @@ describe('a history of writes', () => {
         history.written(`${patient.name}-apart-${i}`, height);
         const blocks = await blocksOf(client, header);
         const disks = (): NodeName[] =>
-          NODE_NAMES.filter((name) => blocks.every((cid) => existsSync(fileOf(name, cid))));
+          NODE_NAMES.filter((name) => blocks.every((cid) => holdsBlock(storeOf(name), cid)));
         return { blocks, disks };
       }),
     );
@@ -317,7 +314,7 @@ describe('a history of writes', () => {
     const [patient] = patients as [Patient];
     const [record] = await written(patient);
     for (const cid of record?.blocks ?? [])
-      for (const name of NODE_NAMES) rmSync(fileOf(name, cid), { force: true });
+      for (const name of NODE_NAMES) if (holdsBlock(storeOf(name), cid)) damageBlock(storeOf(name), cid);
     const fresh = new Patient(patient.name);
     expect(await fresh.read('east')).toEqual(['not everything opens: block-unavailable']);
   });

@@ -1,11 +1,10 @@
-import { truncateSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { StorageError } from '#storage';
 import { toHex, type CID } from '#crypto';
 import { BLOCK_PROTOCOL } from '../../node/network/block-exchange.ts';
 import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
 import { untilTrue } from '../until.ts';
+import { damageBlock } from '../support/packs.ts';
 
 describe('blocks over the net', () => {
   let mesh: Mesh;
@@ -24,11 +23,7 @@ describe('blocks over the net', () => {
     }));
   });
   afterAll(async () => mesh.stop());
-  const fileOf = (index: number, cid: CID): string => {
-    const name = toHex(cid.multihash.digest);
-    return join(mesh.node(index).blockDirectory, 'blocks', name.slice(0, 2), name);
-  };
-  const damagedAt = (index: number, cid: CID): void => truncateSync(fileOf(index, cid), 7);
+  const damagedAt = (index: number, cid: CID): void => damageBlock(mesh.node(index).blockDirectory, cid);
 
   it('come from a member that holds them, and are kept', async () => {
     for (const length of [0, 1, 2 << 20]) {

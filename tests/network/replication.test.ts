@@ -1,6 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { truncateSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import {
   decode,
@@ -10,7 +8,6 @@ import {
   nobleBackend,
   sha256,
   signTagged,
-  toHex,
   verifyTagged,
   type CID,
 } from '#crypto';
@@ -22,6 +19,7 @@ import type { ReplicaReceipt } from '../../node/replication/receipt-collection.t
 import { placement } from '#storage';
 import { captureRejection, Mesh, randomBlock, text } from './mesh.ts';
 import { untilTrue } from '../until.ts';
+import { damageBlock } from '../support/packs.ts';
 
 const chainId = new Uint8Array(32).fill(1);
 const patient = new Uint8Array(32).fill(2);
@@ -265,8 +263,7 @@ describe('replication', () => {
     }
     for (const { cid, bytes } of record.blocks) await mesh.node(1).blockstore.put(cid, bytes);
     expect(await ask(1, request)).toMatchObject({ kind: 'receipt' });
-    const name = toHex(record.leaves[2]!.multihash.digest);
-    truncateSync(join(mesh.node(1).blockDirectory, 'blocks', name.slice(0, 2), name), 11);
+    damageBlock(mesh.node(1).blockDirectory, record.leaves[2]!);
     expect(await ask(1, request)).toMatchObject({ kind: 'missing' });
   });
 
@@ -275,8 +272,7 @@ describe('replication', () => {
     const record = sealed(3);
     const headers = await upload(0, record);
     await replications[0]!.collectReceipts({ patient, headers }, { signal });
-    const name = toHex(record.leaves[1]!.multihash.digest);
-    truncateSync(join(mesh.node(1).blockDirectory, 'blocks', name.slice(0, 2), name), 11);
+    damageBlock(mesh.node(1).blockDirectory, record.leaves[1]!);
     const receipts = await replications[0]!.collectReceipts({ patient, headers }, { signal });
     expect(signers(receipts)).toEqual([0, 1]);
     expect(await mesh.node(1).blockstore.read(record.leaves[1]!)).toHaveLength(3000);

@@ -83,7 +83,7 @@ function diskOf(name: string): { written: number; ledger: number; blocks: number
   return {
     written: Number(written),
     ledger: bytesOfLedger(join(data, 'ledger')),
-    blocks: bytesIn(join(data, 'blocks', 'blocks')),
+    blocks: bytesIn(join(data, 'blocks', 'packs')),
   };
 }
 

@@ -15,7 +15,7 @@ blockstoreContract(
 );
 
 blockstoreContract(
-  'durable files',
+  'packs',
   async () => {
     directory = await mkdtemp(join(tmpdir(), 'phr-blocks-'));
     durable = await openBlockstore(directory);

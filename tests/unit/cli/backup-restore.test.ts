@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
 import { StateStore } from '../../../node/ledger/state-store.ts';
-import { hasBlockFile, openBlockstore, openStatePages } from '#storage';
+import { openBlockstore, openStatePages } from '#storage';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
 import {
   restoreBackup,
@@ -16,6 +16,7 @@ import { backend } from '../ledger/consortium.ts';
 import { TestChain } from '../node/test-chain.ts';
 import { register } from '../node/sync/sync-fixture.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { holdsBlock } from '../../support/packs.ts';
 
 const HEIGHT = 4;
 const SEALED = ['one', 'two', 'three'].map((text) => utf8(text));
@@ -68,15 +69,14 @@ describe('a restore', () => {
     expect(pages.saved.height).toBe(HEIGHT);
     pages.close();
     expect(heightNow()).toBe(HEIGHT);
-    for (const bytes of SEALED)
-      expect(hasBlockFile(join(dataDir, 'blocks'), linkOf('raw', bytes))).toBe(true);
+    for (const bytes of SEALED) expect(holdsBlock(join(dataDir, 'blocks'), linkOf('raw', bytes))).toBe(true);
     expect(readdirSync(aside ?? '')).toEqual(['blocks', 'ledger']);
     expect(existsSync(join(dataDir, staged))).toBe(false);
   });
 
   it.each([
     ['files', /ledger\.sqlite$/],
-    ['records', /[0-9a-f]{64}$/],
+    ['records', /\.car$/],
   ])('of a backup with damaged %s leaves the data directory as it was', async (part, name) => {
     const names = readdirSync(trial.directory, { recursive: true }).map(String);
     const file = join(trial.directory, names.find((one) => name.test(one)) ?? '');

@@ -1,10 +1,10 @@
 import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, sha256, toHex, uint32 } from '#crypto';
 import { findChainFile, openBlockstore, openLedgerStore, type Damage } from '#storage';
-import { findDamage } from '../../../cli/commands/check/damage.ts';
+import { findDamage, repairBlocks } from '../../../cli/commands/check/damage.ts';
 import { DirectoryLists } from '../../../node/indexes/directory-lists.ts';
 import { StateStore } from '../../../node/ledger/state-store.ts';
 import { DamageLog } from '../../../node/monitoring/damage-log.ts';
@@ -15,12 +15,9 @@ import { byTier } from '../../tier.ts';
 import { register } from '../node/sync/sync-fixture.ts';
 import { silentLogger, TestChain } from '../node/test-chain.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { packFiles, storedBlocks } from '../../support/packs.ts';
 
-const [DATABASE, PAGES, BLOCK_LOG] = [
-  'ledger/ledger.sqlite',
-  'ledger/state.pages',
-  'blocks/log/0/journal.log',
-];
+const [DATABASE, PAGES, BLOCK_INDEX] = ['ledger/ledger.sqlite', 'ledger/state.pages', 'blocks/index.sqlite'];
 const HEIGHT = 6;
 let original: string;
 let expected: ReturnType<typeof contentsOf>;
@@ -100,7 +97,7 @@ async function checkAndRepair(dataDir: string): Promise<Damage[]> {
   const log = new DamageLog(dataDir);
   found.forEach(log.report);
   repairDerivedData(dataDir, log);
-  await (await openBlockstore(join(dataDir, 'blocks'))).close();
+  await repairBlocks(dataDir, log.report, {});
   return found;
 }
 
@@ -108,7 +105,7 @@ describe('one flipped bit', () => {
   it.each([
     [DATABASE, byTier(30, 400)],
     [PAGES, byTier(8, 100)],
-    [BLOCK_LOG, byTier(4, 50)],
+    [BLOCK_INDEX, byTier(4, 50)],
   ])('in %s is named and repaired, or changes nothing', { timeout: 900_000 }, async (name, numRuns) => {
     let repairs = 0;
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
@@ -133,6 +130,17 @@ describe('one flipped bit', () => {
     expect(repairs).toBeGreaterThan(0);
   });
 
+  it('in a pack is named, and the repair keeps the other blocks', async () => {
+    const name = relative(original, packFiles(join(original, 'blocks'))[0]!);
+    const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
+      const dataDir = damagedCopy(name, flip(at, bit));
+      expect(await checkAndRepair(dataDir)).toMatchObject([{ part: 'records', file: join(dataDir, name) }]);
+      expect(await findDamage(dataDir, {})).toEqual([]);
+      expect(storedBlocks(join(dataDir, 'blocks')).size).toBeGreaterThanOrEqual(HEIGHT - 1);
+    });
+    await fc.assert(property, { numRuns: byTier(3, 50) });
+  });
+
   it('in the chain is named with its block, and a rebuild never shortens the chain', async () => {
     const name = join('ledger', basename(findChainFile(join(original, 'ledger'))!));
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
@@ -149,9 +157,9 @@ describe('one flipped bit', () => {
 
 it('names and repairs files that were cut, deleted or emptied', async () => {
   expect(await findDamage(original, {})).toEqual([]);
-  const cut = (file: string): void => truncateSync(file, 9000);
+  const cut = (file: string): void => truncateSync(file, file.endsWith(BLOCK_INDEX) ? 1500 : 9000);
   for (const [name, spoil] of [
-    ...[DATABASE, PAGES, BLOCK_LOG].flatMap((file) => [[file, cut] as const, [file, rmSync] as const]),
+    ...[DATABASE, PAGES, BLOCK_INDEX].flatMap((file) => [[file, cut] as const, [file, rmSync] as const]),
     [DATABASE, execute('DELETE FROM recent')],
     [DATABASE, execute("DELETE FROM private WHERE room = 'directory-lines'")],
     [DATABASE, execute('DELETE FROM positions WHERE height = 2')],

@@ -12,6 +12,7 @@ import {
   copyLedger,
   hashFile,
   lockDirectory,
+  openBlockstore,
   openLedgerStore,
   openStatePages,
   readLedgerHead,
@@ -20,9 +21,11 @@ import { createBackup } from '../../../cli/commands/backup/create.ts';
 import { compactLedger } from '../../../cli/commands/compact-ledger.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import { FakeNetwork } from '../sdk/support/fake-network.ts';
+import { blockOf } from '../storage/pack-fixture.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { writeLedgerFiles, writeNodeFiles } from './node-files.ts';
 import { phr } from './run-phr.ts';
+import { holdsBytes } from '../../support/packs.ts';
 
 const [HEIGHT, KEPT, GONE] = [100, 4_000, 12_000];
 const STEP_BYTES = 16 * 1024;
@@ -137,13 +140,19 @@ describe('phr compact', () => {
     const asAnother = vi.spyOn(process, 'getuid').mockReturnValue(statSync(ledger).uid + 1);
     expect((await phr(['compact', '--config', config])).err).toContain('as the user of the node');
     asAnother.mockRestore();
+    const deleted = blockOf(0);
+    const blocks = await openBlockstore(join(dataDir, 'blocks'));
+    await blocks.putBatch([deleted]);
+    await blocks.delete(deleted.cid);
+    await blocks.close();
     const { code, out } = await phr(['compact', '--config', config, '--json']);
     const { parts, aside } = JSON.parse(out) as {
       parts: { before: number; after: number }[];
       aside: string[];
     };
     expect([code, aside]).toEqual([0, [join(dataDir, 'before-restore-1')]]);
-    expect(parts.map(({ before, after }) => after < before / 2)).toEqual([true, true]);
+    expect(parts.map(({ before, after }) => after < before / 2)).toEqual([true, true, true]);
+    expect(holdsBytes(join(dataDir, 'blocks'), deleted.bytes)).toBe(false);
     expect(readdirSync(ledger)).toEqual(readdirSync(aged));
     expect(contentsOf(ledger)).toEqual(contentsOf(aged));
     const pages = openStatePages(ledger);

@@ -1,11 +1,10 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { linkOf, parseLink, toHex, utf8, type CID } from '#crypto';
+import { decodeRecordHeader, linkOf, parseLink, toHex, utf8, type CID } from '#crypto';
 import { readRecord } from '#consensus/ledger';
 import {
   DurableBlockstore,
-  hasBlockFile,
   openBlockstore,
   openLedgerReader,
   openLedgerStore,
@@ -26,6 +25,7 @@ import { NOVEMBER, openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { writeLedgerFiles, writeNodeFiles } from './node-files.ts';
 import { phr } from './run-phr.ts';
+import { holdsBlock, holdsBytes } from '../../support/packs.ts';
 
 const NOTHING = { records: 0, attachments: 0, ledgerBlocks: 0 };
 let clinic: Clinic;
@@ -44,7 +44,7 @@ const init = () => ({ ...files, directory, name: 'old', genesis: clinic.network.
 const update = (work?: ProgressContext) => updateContinuousBackup(init(), work);
 const run = (...words: string[]) =>
   phr(['backup', ...words, '--config', files.config, '--backup', directory]);
-const holds = (cid: CID, place = directory): boolean => hasBlockFile(join(place, 'blocks'), cid);
+const holds = (cid: CID, place = directory): boolean => holdsBlock(join(place, 'blocks'), cid);
 
 /** Saves a record, commits its block at the node, and returns its header. */
 async function write(bytes = 10): Promise<CID> {
@@ -99,6 +99,23 @@ describe('a backup', () => {
     expect([...clinic.network.blocks.keys()].filter((cid) => !holds(parseLink(cid), dataDir))).toEqual([]);
   });
 
+  it('takes from an earlier one what the ledger still needs, and no part of an erased record', async () => {
+    const [kept, erased] = [await write(), await write()];
+    await createBackup(init());
+    erase(erased);
+    const later = join(scratchDirectory(), 'later');
+    const made = await createBackup({
+      ...init(),
+      directory: later,
+      earlier: directory,
+      supply: () => Promise.resolve(),
+    });
+    expect([made.missing, holds(kept, later), (await restore(later)).problems]).toEqual([NOTHING, true, []]);
+    const header = clinic.network.blocks.get(String(erased))!;
+    for (const bytes of [header, clinic.network.blocks.get(String(decodeRecordHeader(header).bodyCid))!])
+      expect([holdsBytes(directory, bytes), holdsBytes(later, bytes)]).toEqual([true, false]);
+  });
+
   it('says what it lacks when it is made, verified and restored, and does not count what was erased', async () => {
     await write();
     erase(await write());
@@ -148,6 +165,7 @@ describe('a continuous backup', () => {
       expect((await restore(copy)).problems).toEqual([]);
       await updateContinuousBackup({ ...init(), directory: copy });
       expect([erased, ...added].map((cid) => holds(cid, copy))).toEqual([false, true, true]);
+      expect(holdsBytes(copy, clinic.network.blocks.get(String(erased))!)).toBe(false);
       using ledger = openLedgerReader(join(copy, 'ledger'));
       expect(ledger.height).toBe(clinic.network.height);
       expect(ledger.range('advice-boxes', new Uint8Array(0), 9)).toEqual([[utf8('new'), utf8('note')]]);

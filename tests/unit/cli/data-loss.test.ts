@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
@@ -12,6 +12,8 @@ import {
 import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
+const PACK = 'blocks/packs/0000000001-0123456789abcdef.car';
+
 /** What a node has on its disk that has worked for a while. */
 function dataOf(): string {
   const directory = scratchDirectory();
@@ -21,7 +23,7 @@ function dataOf(): string {
   const [owner, person] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
   store.write(new BlockReferences(store).link(owner, person, [linkOf('raw', block)], 3));
   store.close();
-  for (const file of ['journal/journal.log', 'accounts/accounts.sqlite', 'blocks/blocks/00/00']) {
+  for (const file of ['journal/journal.log', 'accounts/accounts.sqlite', PACK]) {
     mkdirSync(dirname(join(directory, file)), { recursive: true });
     writeFileSync(join(directory, file), 'something');
   }
@@ -33,7 +35,7 @@ it.each([
   [['accounts'], ['accounts']],
   [['accounts/accounts.sqlite'], ['accounts']],
   [['blocks'], ['blocks']],
-  [['blocks/blocks/00'], ['blocks']],
+  [[PACK], ['blocks']],
   [['journal'], ['journal']],
   [['ledger'], ['ledger']],
   [
@@ -57,12 +59,10 @@ it('tells which share of the sealed blocks is gone', async () => {
   store.close();
   const blocks = await openBlockstore(join(directory, 'blocks'));
   for (const [i, cid] of cids.entries()) await blocks.put(cid, utf8(`block ${i}`));
+  expect(await estimateLostBlockFraction(directory)).toBe(0);
+  await blocks.deleteBatch(cids.slice(0, 4));
   await blocks.close();
-  expect(estimateLostBlockFraction(directory)).toBe(0);
-  const files = readdirSync(join(directory, 'blocks', 'blocks'), { recursive: true, withFileTypes: true });
-  for (const { parentPath, name } of files.filter((one) => one.isFile()).slice(0, 4))
-    rmSync(join(parentPath, name));
-  expect(estimateLostBlockFraction(directory)).toBe(0.5);
+  expect(await estimateLostBlockFraction(directory)).toBe(0.5);
 });
 
 it('puts accounts aside that can not be read, and leaves those that can', () => {

@@ -1,29 +1,18 @@
 import { randomBytes } from 'node:crypto';
-import fs, {
-  appendFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
+import fs, { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CID } from 'multiformats/cid';
 import { create as createDigest } from 'multiformats/hashes/digest';
-import { describe, expect, it } from 'vitest';
-import { linkOf, toHex } from '#crypto';
+import { describe, expect, it, vi } from 'vitest';
+import { linkOf } from '#crypto';
 import { BLOCK_BYTES_MAX, openBlockstore, StorageError, type DurableBlockstore } from '#storage';
+import { PACK_HEADER } from '../../../storage/pack-format.ts';
 import { scratchDirectory } from './scratch-directory.ts';
+import { damageBlock, packFiles } from '../../support/packs.ts';
 
 function block(length = 5000): { cid: CID; bytes: Uint8Array } {
   const bytes = new Uint8Array(randomBytes(length));
   return { cid: linkOf('raw', bytes), bytes };
-}
-
-function fileOf(directory: string, cid: CID): string {
-  const name = toHex(cid.multihash.digest);
-  return join(directory, 'blocks', name.slice(0, 2), name);
 }
 
 const notFound = { name: 'NotFoundError' };
@@ -36,26 +25,24 @@ describe('durable block store', () => {
     await Promise.all(blocks.map(({ cid, bytes }) => first.put(cid, bytes)));
     const second = await openBlockstore(directory);
     for (const { cid, bytes } of blocks) expect(await second.read(cid)).toEqual(bytes);
-    expect(readdirSync(join(directory, 'temporary'))).toEqual([]);
   });
 
   const damages: [string, (file: string) => void][] = [
     ['one flipped bit', (file) => writeFileSync(file, flip(readFileSync(file), 1234))],
     ['a missing tail', (file) => truncateSync(file, 4999)],
     ['no bytes at all', (file) => truncateSync(file, 0)],
-    ['bytes behind the end', (file) => appendFileSync(file, 'x')],
-    ['more bytes than any block has', (file) => truncateSync(file, BLOCK_BYTES_MAX * 4)],
+    ['a wrong length', (file) => writeFileSync(file, flip(readFileSync(file), PACK_HEADER.length))],
+    ['no file', (file) => rmSync(file)],
   ];
   it.each(damages)('sets a block with %s aside, and is repaired by a put', async (_name, damage) => {
     const directory = scratchDirectory();
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
     await store.put(cid, bytes);
-    damage(fileOf(directory, cid));
+    damage(packFiles(directory)[0]!);
     await expect(store.read(cid)).rejects.toMatchObject(notFound);
     expect(await store.has(cid)).toBe(false);
     expect(store.quarantined).toBe(1);
-    expect(readdirSync(join(directory, 'quarantine'))).toEqual([toHex(cid.multihash.digest)]);
     await store.put(cid, bytes);
     expect(await store.read(cid)).toEqual(bytes);
   });
@@ -65,18 +52,14 @@ describe('durable block store', () => {
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
     await store.put(cid, bytes);
-    const whole = fs.readFileSync;
-    fs.readFileSync = ((path: string, ...more: []) => {
-      if (path === fileOf(directory, cid)) throw Object.assign(new Error('bad sector'), { code: 'EIO' });
-      return whole(path, ...more);
-    }) as typeof whole;
-    syncBuiltinESMExports();
+    const bad = vi.spyOn(fs, 'readSync').mockImplementation(() => {
+      throw Object.assign(new Error('bad sector'), { code: 'EIO' });
+    });
     try {
       await expect(store.read(cid)).rejects.toMatchObject(notFound);
       expect(await store.has(cid)).toBe(false);
     } finally {
-      fs.readFileSync = whole;
-      syncBuiltinESMExports();
+      bad.mockRestore();
     }
   });
 
@@ -85,7 +68,7 @@ describe('durable block store', () => {
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
     await store.put(cid, bytes);
-    truncateSync(fileOf(directory, cid), 10);
+    damageBlock(directory, cid);
     await store.put(cid, bytes);
     expect(await store.read(cid)).toEqual(bytes);
   });
@@ -96,25 +79,11 @@ describe('durable block store', () => {
     const { cid, bytes } = block();
     for (let round = 0; round < 25; round += 1) {
       await store.put(cid, bytes);
-      truncateSync(fileOf(directory, cid), 10);
+      damageBlock(directory, cid);
       const readers = Array.from({ length: 8 }, () => store.read(cid).catch(() => undefined));
       await Promise.all([...readers, store.put(cid, bytes)]);
       expect(await store.read(cid)).toEqual(bytes);
     }
-  });
-
-  it('removes what an interrupted put left, and never shows it as a block', async () => {
-    const directory = scratchDirectory();
-    await openBlockstore(directory);
-    const { cid, bytes } = block();
-    writeFileSync(
-      join(directory, 'temporary', `${toHex(cid.multihash.digest)}.half`),
-      bytes.subarray(0, 100),
-    );
-    const store = await openBlockstore(directory);
-    expect(readdirSync(join(directory, 'temporary'))).toEqual([]);
-    expect(await store.has(cid)).toBe(false);
-    expect(await listed(store)).toEqual([]);
   });
 
   it('passes over files that are not blocks when listing', async () => {
@@ -122,10 +91,10 @@ describe('durable block store', () => {
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
     await store.put(cid, bytes);
-    mkdirSync(join(directory, 'blocks', 'zz'));
-    writeFileSync(join(directory, 'blocks', 'zz', 'notes.txt'), 'x');
-    writeFileSync(join(directory, 'blocks', 'stray'), 'x');
-    expect(await listed(store)).toEqual([cid.toString()]);
+    await store.close();
+    mkdirSync(join(directory, 'packs', 'zz'));
+    writeFileSync(join(directory, 'packs', 'stray.car'), 'x');
+    expect(await listed(await openBlockstore(directory))).toEqual([cid.toString()]);
   });
 
   it('refuses bytes that do not hash to their CID, and writes nothing', async () => {
@@ -161,13 +130,14 @@ describe('durable block store', () => {
     const directory = scratchDirectory();
     const store = await openBlockstore(directory);
     const { cid, bytes } = block();
-    const shard = join(directory, 'blocks', toHex(cid.multihash.digest).slice(0, 2));
-    writeFileSync(shard, 'a file where a directory must go');
+    const packs = join(directory, 'packs');
+    rmSync(packs, { recursive: true });
+    writeFileSync(packs, 'a file where a directory must go');
     const failure = await store.put(cid, bytes).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(StorageError);
     expect(failure).toMatchObject({ code: 'write-failed' });
-    const { unlinkSync } = await import('node:fs');
-    unlinkSync(shard);
+    rmSync(packs);
+    mkdirSync(packs);
     await store.put(cid, bytes);
     expect(await store.read(cid)).toEqual(bytes);
   });

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Browser, BrowserContext, BrowserContextOptions, Page } from 'playwright-core';
@@ -20,6 +20,7 @@ import { startDevnet } from '../../../../scripts/devnet/commands/up.ts';
 import { launchChromium } from './chromium.ts';
 import { uiText } from './ui-text.ts';
 import { WAIT_MS } from '../../../tier.ts';
+import { storedBlocks } from '../../../support/packs.ts';
 
 async function startNetwork(dataDir: string, seed: string, fromPort: number, rules?: number): Promise<void> {
   await ensureBuilt();
@@ -90,9 +91,7 @@ export class DashboardFixture {
 
   /** Number of blocks that lie at a node. */
   blocksAt(name = 'north'): number {
-    const blocks = join(nodeFiles(this.dataDir, name).data, 'blocks', 'blocks');
-    const found = readdirSync(blocks, { recursive: true, withFileTypes: true });
-    return found.filter((each) => each.isFile()).length;
+    return storedBlocks(join(nodeFiles(this.dataDir, name).data, 'blocks')).size;
   }
 
   /** A client of the seeded keys of a name, outside of any browser. */

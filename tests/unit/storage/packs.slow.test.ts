@@ -1,0 +1,313 @@
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { describe, expect, it } from 'vitest';
+import { equalBytes } from '#crypto';
+import { countBlocks, openBlockstore, openJournal, PACK_INDEX_FILE } from '#storage';
+import { PackCompactor } from '../../../node/retention/pack-compactor.ts';
+import type { BlockstoreOptions } from '../../../storage/durable-blockstore.ts';
+import { fc } from '../../seeded.ts';
+import { damageBlock, flipBit, holdsBytes, packFiles } from '../../support/packs.ts';
+import { byTier } from '../../tier.ts';
+import {
+  blockOf,
+  blocksOf,
+  missingFrom,
+  seeds,
+  snapshotOf,
+  steppedDisk,
+  writeLegacyBlock,
+} from './pack-fixture.ts';
+import { scratchDirectory } from './scratch-directory.ts';
+
+/** Five blocks fill a pack. */
+const open = (directory: string, options: BlockstoreOptions = {}) =>
+  openBlockstore(directory, { packBytesMax: 1000, disk: steppedDisk(), ...options });
+const cidsOf = (numbers: readonly number[]) => numbers.map((seed) => blockOf(seed).cid);
+const onDisk = (directory: string, count = 12): number[] =>
+  seeds(count).filter((seed) => holdsBytes(directory, blockOf(seed).bytes.subarray(0, 32)));
+const failure = (code: string): Error => Object.assign(new Error(code), { code });
+
+async function filled(count = 12, deleted: number[] = []): Promise<string> {
+  const directory = scratchDirectory();
+  await using store = await open(directory);
+  await store.putBatch(blocksOf(count));
+  await store.deleteBatch(cidsOf(deleted));
+  return directory;
+}
+
+function loseRow(directory: string, seed: number): void {
+  using database = new DatabaseSync(join(directory, PACK_INDEX_FILE));
+  database.prepare('DELETE FROM blocks WHERE digest = ?').run(blockOf(seed).cid.multihash.digest);
+}
+
+describe('writing', () => {
+  it('shares one sync among concurrent puts, and neither shows nor acknowledges a block before it', async () => {
+    let acknowledged = 0;
+    const atSync: number[][] = [];
+    const disk = steppedDisk(async (step) => {
+      if (step === 'sync') atSync.push([acknowledged, (await missingFrom(store, 50)).length]);
+    });
+    await using store = await openBlockstore(scratchDirectory(), { disk });
+    await Promise.all(
+      blocksOf(50).map(({ cid, bytes }) => store.put(cid, bytes).then(() => (acknowledged += 1))),
+    );
+    expect(atSync).toEqual([[0, 50]]);
+    expect(await missingFrom(store, 50)).toEqual([]);
+  });
+
+  it.each([
+    ['torn', 'ENOSPC', 'disk-full'],
+    ['sync', 'EIO', 'write-failed'],
+  ])('keeps nothing of a write that fails (%s, %s), and goes on afterwards', async (failing, cause, code) => {
+    for (const before of [0, 2]) {
+      const directory = await filled(before);
+      let isBroken = true;
+      const disk = steppedDisk((step) => isBroken && step === failing && Promise.reject(failure(cause)));
+      await using store = await open(directory, { disk });
+      for (const _ of seeds(3)) await expect(store.putBatch(blocksOf(4))).rejects.toMatchObject({ code });
+      expect([onDisk(directory), packFiles(directory).length]).toEqual([seeds(before), 1]);
+      expect(await missingFrom(store, 4)).toEqual(seeds(4).slice(before));
+      isBroken = false;
+      await store.putBatch(blocksOf(4));
+      await using again = await open(snapshotOf(directory));
+      expect([await missingFrom(again, 4), again.quarantined]).toEqual([[], 0]);
+    }
+  });
+
+  it('cuts off the zeros that a power cut leaves behind the last block', async () => {
+    const directory = await filled(2);
+    const file = packFiles(directory)[0]!;
+    const before = readFileSync(file);
+    appendFileSync(file, Buffer.alloc(4096));
+    await using store = await open(directory);
+    expect([readFileSync(file), store.quarantined]).toEqual([before, 0]);
+  });
+
+  it('keeps what was acknowledged after a kill at any step of a put, a deletion or a compaction', async () => {
+    const directory = scratchDirectory();
+    let promised = { kept: [] as number[], gone: [] as number[] };
+    const kills: (typeof promised & { copy: string })[] = [];
+    const disk = steppedDisk(() => kills.push({ ...promised, copy: snapshotOf(directory) }));
+    await using store = await open(directory, { disk });
+    await store.putBatch(blocksOf(7));
+    promised = { kept: [0, 2, 3, 4, 5, 6], gone: [] };
+    await store.deleteBatch(cidsOf([1]));
+    promised = { ...promised, gone: [1] };
+    await store.compact();
+    expect(kills.length).toBeGreaterThan(15);
+    for (const { copy, kept, gone } of kills) {
+      await using again = await open(copy);
+      const missing = await missingFrom(again, 7);
+      expect([...kept, ...gone].filter((seed) => missing.includes(seed))).toEqual(gone);
+      // No duplicate may outlive a deletion.
+      await again.deleteBatch(cidsOf(seeds(7)));
+      await again.compact();
+      expect([onDisk(copy, 7), again.quarantined]).toEqual([[], 0]);
+    }
+  });
+
+  it('behaves like a set under concurrent puts, deletions, compactions and disk failures', async () => {
+    const step = fc.tuple(fc.constantFrom('put', 'delete', 'compact'), fc.nat(11), fc.boolean());
+    const steps = fc.array(step, { minLength: 25, maxLength: 40 });
+    const property = fc.asyncProperty(steps, fc.nat(60), async (plan, failAt) => {
+      const directory = await filled();
+      let count = 0;
+      const disk = steppedDisk(() => (count += 1) === failAt && Promise.reject(failure('EIO')));
+      await using store = await open(directory, { disk });
+      const absent = new Set<number>();
+      const compactions: Promise<void>[] = [];
+      for (const [action, seed, isChecked] of plan) {
+        const run = () =>
+          action === 'compact'
+            ? store.compact()
+            : action === 'put'
+              ? store.putBatch([blockOf(seed)])
+              : store.deleteBatch(cidsOf([seed]));
+        if (action === 'compact') compactions.push(run().catch(run));
+        else await run().catch(run);
+        if (action === 'put') absent.delete(seed);
+        if (action === 'delete') absent.add(seed);
+        if (isChecked) expect(new Set(await missingFrom(store, 12))).toEqual(absent);
+      }
+      await Promise.all(compactions);
+      const copy = snapshotOf(directory);
+      rmSync(join(copy, PACK_INDEX_FILE));
+      await using rebuilt = await open(copy);
+      expect(new Set(await missingFrom(rebuilt, 12))).toEqual(absent);
+      await rebuilt.compact();
+      expect([onDisk(copy), store.quarantined]).toEqual([seeds(12).filter((seed) => !absent.has(seed)), 0]);
+    });
+    await fc.assert(property, { numRuns: byTier(10, 200), endOnFailure: true });
+  });
+});
+
+describe('compaction', () => {
+  it('keeps nothing of a deleted block in any file', async () => {
+    const directory = await filled();
+    await using first = await open(directory);
+    damageBlock(directory, blockOf(6).cid);
+    await first.putBatch([blockOf(6)]);
+    await first.deleteBatch(cidsOf([0, 6, 11]));
+    expect(onDisk(directory)).toEqual(seeds(12));
+    const copy = snapshotOf(directory);
+    await using restarted = await open(copy);
+    for (const [store, place] of [
+      [first, directory],
+      [restarted, copy],
+    ] as const) {
+      expect(store.compactionPendingSinceMs).toBeDefined();
+      await store.compact();
+      expect(onDisk(place)).toEqual([1, 2, 3, 4, 5, 7, 8, 9, 10]);
+      expect([await missingFrom(store, 12), store.compactionPendingSinceMs]).toEqual([[0, 6, 11], undefined]);
+    }
+  });
+
+  it('hides no block from a reader beside it', async () => {
+    const directory = await filled(7);
+    await using writer = await open(directory);
+    await writer.putBatch(blocksOf(12));
+    await using reader = await open(directory, { mode: 'read' });
+    await using scanner = await open(directory, { mode: 'read' });
+    const scanned = new Set<string>();
+    for await (const blocks of scanner.scan()) {
+      for (const { cid } of blocks) scanned.add(String(cid));
+      await writer.deleteBatch(cidsOf([6, 11]));
+      await writer.compact();
+    }
+    expect(seeds(12).filter((seed) => !scanned.has(String(blockOf(seed).cid)))).toEqual([6, 11]);
+    expect([await missingFrom(reader, 12), reader.quarantined, scanner.quarantined]).toEqual([[6, 11], 0, 0]);
+  });
+
+  it('on a node removes within a day an erased block that a damaged index hid from deletion', async () => {
+    const directory = await filled();
+    loseRow(directory, 3);
+    const { cid } = blockOf(3);
+    await using blockstore = await open(directory, {
+      isErased: (digest) => equalBytes(digest, cid.multihash.digest),
+    });
+    await blockstore.delete(cid);
+    expect(blockstore.compactionPendingSinceMs).toBeUndefined();
+    let [nowMs, scheduled] = [0, Promise.withResolvers<void>()];
+    const timers: { atMs: number; run: () => void }[] = [];
+    const setTimeout = (run: () => void, ms: number) => {
+      timers.push({ atMs: nowMs + ms, run });
+      timers.sort((a, b) => a.atMs - b.atMs);
+      scheduled.resolve();
+      return () => undefined;
+    };
+    const logger = { debug() {}, info() {}, warn() {}, error() {} };
+    const compactor = new PackCompactor({ blockstore, clock: { setTimeout }, logger, isSettled: () => true });
+    compactor.start();
+    for (let next = timers.shift(); next && next.atMs < 86_400_000; next = timers.shift()) {
+      [nowMs, scheduled] = [next.atMs, Promise.withResolvers<void>()];
+      next.run();
+      await scheduled.promise;
+    }
+    await compactor.stop();
+    expect(onDisk(directory)).toEqual(seeds(12).toSpliced(3, 1));
+  });
+});
+
+describe('damage', () => {
+  it('to any bit of the index neither loses a block nor brings a deleted one back', async () => {
+    const original = await filled(40, [3]);
+    const bytes = readFileSync(join(original, PACK_INDEX_FILE));
+    const used = [...bytes.keys()].filter((at) => bytes[at] !== 0 || bytes[at + 1] !== 0);
+    let rebuilds = 0;
+    const property = fc.asyncProperty(fc.nat(used.length - 1), fc.nat(7), async (i, bit) => {
+      const directory = snapshotOf(original);
+      flipBit(join(directory, PACK_INDEX_FILE), used[i]!, bit);
+      for (const mode of ['read', 'live'] as const) {
+        await using store = await open(directory, { mode });
+        expect((await Array.fromAsync(store.scan({ withIndex: true }))).flat()).toHaveLength(39);
+        expect(await missingFrom(store, 40)).toEqual([3]);
+        rebuilds += store.quarantined;
+      }
+    });
+    await fc.assert(property, { numRuns: byTier(15, 400), endOnFailure: true });
+    expect(rebuilds).toBeGreaterThan(0);
+  });
+
+  it.each([
+    ['a row that vanished', (directory: string) => loseRow(directory, 2), [3]],
+    ['a tombstone', (directory: string) => flipBit(`${packFiles(directory)[0]}.deleted`, 35), [3]],
+    ['a header', (directory: string) => flipBit(packFiles(directory)[0]!, 0), [3]],
+    ['a length prefix', (directory: string) => damageBlock(directory, blockOf(1).cid, 1), [1, 3]],
+    ['a pack that was cut', (directory: string) => truncateSync(packFiles(directory)[1]!, 900), [3, 8, 9]],
+    ['a pack that is gone', (directory: string) => rmSync(packFiles(directory)[2]!), [3, 10, 11]],
+  ])('is reported, and compaction keeps everything else: %s', async (_name, spoil, missing) => {
+    const directory = await filled(12, [3]);
+    spoil(directory);
+    await using store = await open(directory);
+    await store.compact();
+    expect(store.quarantined).toBeGreaterThan(0);
+    expect(await missingFrom(store, 12)).toEqual(missing);
+    await store.putBatch(blocksOf(12));
+    await using reader = await open(directory, { mode: 'read' });
+    expect([(await countBlocks(reader)).count, reader.quarantined]).toEqual([12, 0]);
+  });
+});
+
+describe('the store of an earlier release', () => {
+  /** Block 5 has a torn file and block 6 none: the log has both. Block 7 is in the quarantine. */
+  async function legacyStore(): Promise<string> {
+    const directory = scratchDirectory();
+    for (const block of blocksOf(5)) writeLegacyBlock(directory, block);
+    writeLegacyBlock(directory, { ...blockOf(5), bytes: new Uint8Array(3) });
+    for (const slot of [0, 1]) {
+      const log = openJournal(join(directory, 'log', String(slot)));
+      log.append(blockOf(5 + slot).bytes);
+      await log.sync();
+      await log.close();
+    }
+    mkdirSync(join(directory, 'quarantine'));
+    writeFileSync(join(directory, 'quarantine', 'damaged'), blockOf(7).bytes);
+    return directory;
+  }
+
+  it('is read as it is, with its log', async () => {
+    const directory = await legacyStore();
+    await using store = await open(directory, { mode: 'read' });
+    expect([await missingFrom(store, 8), (await countBlocks(store)).count]).toEqual([[7], 7]);
+    expect(readdirSync(directory)).toEqual(['blocks', 'log', 'quarantine']);
+  });
+
+  it('migrates after a kill at any step, and earlier releases cannot open it any more', async () => {
+    const directory = await legacyStore();
+    const kills: string[] = [];
+    const kill = (): void => void kills.push(snapshotOf(directory));
+    await (await open(directory, { disk: steppedDisk(kill), onMigration: kill })).close();
+    expect(kills).toHaveLength(7);
+    for (const copy of [...kills, directory]) {
+      // Both releases do this when they open the store.
+      expect(() => mkdirSync(join(copy, 'blocks'), { recursive: true })).toThrow('EEXIST');
+      for (const mode of ['read', 'live'] as const) {
+        await using store = await open(copy, { mode });
+        expect([await missingFrom(store, 8), store.quarantined]).toEqual([[7], 0]);
+      }
+      expect([readdirSync(copy), onDisk(copy)]).toEqual([['blocks', PACK_INDEX_FILE, 'packs'], seeds(7)]);
+    }
+  });
+
+  it('frees its files as it goes, and resumes after a full disk', async () => {
+    const directory = scratchDirectory();
+    for (const seed of seeds(3)) writeLegacyBlock(directory, blockOf(seed, 2 << 20));
+    let writes = 0;
+    const disk = steppedDisk(
+      (step) => step === 'torn' && (writes += 1) === 3 && Promise.reject(failure('ENOSPC')),
+    );
+    await expect(open(directory, { disk })).rejects.toMatchObject({ code: 'disk-full' });
+    expect(onDisk(join(directory, 'unpacked'), 3)).toHaveLength(1);
+    await using store = await open(directory);
+    expect((await countBlocks(store)).count).toBe(3);
+  });
+});
