@@ -316,10 +316,12 @@ function storeHandlers({ services }: HandlerDeps) {
       kind: 'bytes',
       bytes: await services.getBlock(linkFrom(parameters['cid'] ?? ''), { signal }),
     }),
-    'POST /store/read': async ({ body }) => {
+    'POST /store/read': async ({ body, signal }) => {
+      const cids = body.cids.map(linkFrom);
+      await services.prefetchBlocks(cids, { signal });
       const blocks: (Uint8Array | null)[] = [];
       let bytes = 0;
-      for (const cid of body.cids.map(linkFrom)) {
+      for (const cid of cids) {
         const block = bytes < STORE_READ_BYTES_MAX ? await services.getBlockHere(cid) : undefined;
         bytes += block?.length ?? 0;
         blocks.push(block ?? null);

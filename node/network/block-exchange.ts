@@ -1,6 +1,8 @@
 import type { BlockBroker, BlockRetrievalOptions } from '@helia/interface';
 import { CID } from 'multiformats/cid';
+import { decode, encode, expectLink, expectList, matchesLink } from '#crypto';
 import { BLOCK_BYTES_MAX } from '#storage';
+import { Deadline } from './deadline.ts';
 import { holderOrder } from './member-routing.ts';
 import type { KnownMember, NetworkContext } from './membership.ts';
 import { NetworkError } from './network-error.ts';
@@ -11,6 +13,19 @@ import { errorName } from '../runtime/logger.ts';
 export const BLOCK_PROTOCOL = '/phr/block/1.0.0';
 /** Longest CID accepted in a request, in bytes: version, codec and a SHA-256 multihash need 36. */
 const CID_BYTES_MAX = 64;
+
+/** The request is a DAG-CBOR list of links. The answer lists, in the same order, each block or null. */
+export const BLOCK_BATCH_PROTOCOL = '/phr/block-batch/1.0.0';
+export const BATCH_LINKS_MAX = 128;
+/** Once a batch has this many bytes, no further block is added. */
+const BATCH_BYTES_MAX = 1024 * 1024;
+const BATCH_REQUEST_BYTES_MAX = BATCH_LINKS_MAX * CID_BYTES_MAX;
+const BATCH_ANSWER_BYTES_MAX = BATCH_BYTES_MAX + BLOCK_BYTES_MAX + 1024;
+
+interface Block {
+  readonly cid: CID;
+  readonly bytes: Uint8Array;
+}
 
 export interface BlockExchangeInit extends NetworkContext {
   readonly requests: RequestResponse;
@@ -46,6 +61,16 @@ export class BlockExchange implements BlockBroker {
       concurrentMax: init.limits.blocksServedMax,
       timeoutMs: init.limits.blockTimeoutMs,
     });
+    init.requests.handle(
+      BLOCK_BATCH_PROTOCOL,
+      (from, bytes, signal) => this.#serveBatch(from, bytes, signal),
+      {
+        requestBytesMax: BATCH_REQUEST_BYTES_MAX,
+        responseBytesMax: BATCH_ANSWER_BYTES_MAX,
+        concurrentMax: init.limits.blocksServedMax,
+        timeoutMs: init.limits.blockTimeoutMs,
+      },
+    );
   }
 
   /** @throws NetworkError `block-unavailable` (cause: one error a holder) | `aborted` | `timeout` */
@@ -76,6 +101,46 @@ export class BlockExchange implements BlockBroker {
     });
   }
 
+  /**
+   * Fetches one batch of small blocks, asking each connected member for those that are still missing. It returns what it
+   * got, verified, and leaves the rest to `retrieve`: members of earlier releases do not know the protocol.
+   */
+  async retrieveBatch(cids: readonly CID[], signal: AbortSignal): Promise<Block[]> {
+    const { isConnected, limits, logger } = this.#init;
+    const missing = new Set(cids.slice(0, BATCH_LINKS_MAX));
+    const [first] = missing;
+    if (first === undefined) return [];
+    // Long enough to get past one member that hangs, however many members there are.
+    const deadline = new Deadline(2 * limits.blockTimeoutMs, [signal]);
+    const found: Block[] = [];
+    let size = 0;
+    for (const member of this.#holders(first, []).filter(isConnected)) {
+      if (missing.size === 0 || size >= BATCH_BYTES_MAX || deadline.signal.aborted) break;
+      try {
+        for (const block of await this.#requestBatch(member, [...missing], deadline.signal)) {
+          found.push(block);
+          missing.delete(block.cid);
+          size += block.bytes.length;
+        }
+      } catch (error) {
+        logger.debug({ peer: member.key, error: errorName(error) }, 'holder-failed');
+      }
+    }
+    deadline.clear();
+    return found;
+  }
+
+  async #requestBatch({ node }: KnownMember, cids: readonly CID[], signal: AbortSignal): Promise<Block[]> {
+    const { requests, limits } = this.#init;
+    const options = { bytesMax: BATCH_ANSWER_BYTES_MAX, timeoutMs: limits.blockTimeoutMs, signal };
+    const answer = await requests.request(node, BLOCK_BATCH_PROTOCOL, encode(cids), options);
+    const blocks = expectList(decode(answer, BATCH_ANSWER_BYTES_MAX), cids.length, cids.length, 'blocks');
+    return cids.flatMap((cid, i) => {
+      const bytes = blocks[i];
+      return bytes instanceof Uint8Array && matchesLink(cid, bytes) ? { cid, bytes } : [];
+    });
+  }
+
   /** Hinted holders, then connected members, then the rest, the latter two in rendezvous order. */
   #holders(cid: CID, providers: BlockRetrievalOptions['providers']): KnownMember[] {
     const { membership, isConnected } = this.#init;
@@ -97,6 +162,20 @@ export class BlockExchange implements BlockBroker {
     return block;
   }
 
+  /** A block that is refused looks like one that is absent. */
+  async #serveBatch(from: NodeId, request: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const blocks: (Uint8Array | null)[] = [];
+    let size = 0;
+    for (const cid of decodeLinks(request)) {
+      signal.throwIfAborted();
+      const isServed = size < BATCH_BYTES_MAX && (await this.#isAuthorized(from, cid));
+      const block = isServed ? await this.#init.read(cid) : undefined;
+      size += block?.length ?? 0;
+      blocks.push(block ?? null);
+    }
+    return encode(blocks);
+  }
+
   async #isAuthorized(from: NodeId, cid: CID): Promise<boolean> {
     try {
       return (await this.#init.authorizeBlock(from, cid)) === true;
@@ -104,6 +183,15 @@ export class BlockExchange implements BlockBroker {
       this.#init.logger.warn({ cid: cid.toString(), error: errorName(error) }, 'authorize-failed');
       return false;
     }
+  }
+}
+
+function decodeLinks(request: Uint8Array): CID[] {
+  try {
+    const links = expectList(decode(request, BATCH_REQUEST_BYTES_MAX), 1, BATCH_LINKS_MAX, 'links');
+    return links.map((link) => expectLink(link, 'link'));
+  } catch {
+    throw new BlockRefusal('malformed');
   }
 }
 

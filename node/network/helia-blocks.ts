@@ -28,6 +28,7 @@ export class HeliaBlocks implements NetworkBlocks {
   readonly #helia: Helia;
   readonly #session: SessionBlockstore;
   readonly #membership: Membership;
+  readonly #exchange: BlockExchange;
 
   constructor({
     helia,
@@ -51,6 +52,7 @@ export class HeliaBlocks implements NetworkBlocks {
     // The root only names the session in Helia's debug log.
     this.#session = helia.blockstore.createSession(linkOf('raw', new Uint8Array(0)));
     this.#membership = membership;
+    this.#exchange = exchange;
   }
 
   async get(
@@ -79,6 +81,15 @@ export class HeliaBlocks implements NetworkBlocks {
       if (signal.aborted) throw new NetworkError(limit.aborted ? 'timeout' : 'aborted', { cause: error });
       throw unavailable(error);
     }
+  }
+
+  /** Helia's brokers fetch one block at a time, so the batch comes from the exchange and is then put. */
+  async prefetch(cids: readonly CID[], { signal }: { signal: AbortSignal }): Promise<void> {
+    const missing: CID[] = [];
+    for (const cid of cids) if (!(await this.has(cid))) missing.push(cid);
+    const blocks = await this.#exchange.retrieveBatch(missing, signal);
+    // The store refuses erased blocks, and all blocks when the disk is full.
+    await Promise.allSettled(blocks.map(({ cid, bytes }) => this.put(cid, bytes)));
   }
 
   async getHere(cid: CID, { evenErased = false } = {}): Promise<Uint8Array | undefined> {

@@ -57,6 +57,8 @@ export interface NetworkBlocks {
     cid: CID,
     options?: { signal?: AbortSignal; holders?: readonly NodeId[]; keep?: boolean },
   ): Promise<Uint8Array>;
+  /** Fetches and stores, in one bounded batch, the small blocks that are not here. Whatever it misses is left to `get`. */
+  prefetch(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
   /** The block from the local store, if it is there and whole. `evenErased` finds one that awaits deletion. @throws StorageError */
   getHere(cid: CID, options?: { evenErased?: boolean }): Promise<Uint8Array | undefined>;
   /** Stores durably; returns after the disk has it. @throws StorageError `block-mismatch` | `block-too-large` | `write-failed` */

@@ -18,6 +18,8 @@ export interface HeaderSource {
   chainId: Uint8Array;
   head(): { state: LedgerState };
   fetchBlock(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
+  /** A hint that `fetchBlock` is about to be called for each of these. */
+  prefetchBlocks?(cids: readonly CID[], signal: AbortSignal): Promise<void>;
 }
 
 /** Headers that are remembered as verified: some 1 MB of names, and every record that anybody reads these hours. */
@@ -41,6 +43,22 @@ export class VerifiedHeaderCache {
     if (this.#names.size > this.#max && oldest !== undefined) this.#names.delete(oldest);
     return true;
   }
+}
+
+/** Fetches in one batch the headers that `loadAnchoredHeader` will need for the items of a request. */
+export async function prefetchHeaders(
+  source: HeaderSource,
+  items: readonly { readonly record: Uint8Array }[],
+  patient: Uint8Array,
+  signal: AbortSignal,
+): Promise<void> {
+  if (items.length < 2) return;
+  const { state } = source.head();
+  const links = items.flatMap((item) => {
+    const record = readRecord((key) => state.get(key), item.record);
+    return record?.erasedHeight === null && equalBytes(record.patient, patient) ? record.header : [];
+  });
+  await source.prefetchBlocks?.(links, signal);
 }
 
 /**

@@ -1,7 +1,12 @@
 import { DOMAIN, sealRelease, signTagged, toHex, type NodeKeys, type ReleaseCapsule } from '#crypto';
 import { readEmergency, readRecoverySharing } from '#consensus/ledger';
 import { encodeReleaseAnswer, type ReleaseItem, type ReleaseRequest } from '#node/api';
-import { loadAnchoredHeader, type HeaderSource, type VerifiedHeaderCache } from './anchored-header.ts';
+import {
+  loadAnchoredHeader,
+  prefetchHeaders,
+  type HeaderSource,
+  type VerifiedHeaderCache,
+} from './anchored-header.ts';
 import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import {
@@ -36,6 +41,7 @@ export class DepositReleaser {
     const before = this.#ground(request);
     const part = await this.#shareStore.partOf(before.sharing, signal);
     const sealed = await this.#init.fetchBlock(before.sharing.sealed, signal);
+    await prefetchHeaders(this.#init, request.items, before.patient, signal);
     const capsules: ReleaseCapsule[] = [];
     for (const item of request.items) {
       signal.throwIfAborted();

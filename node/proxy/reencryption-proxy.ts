@@ -20,7 +20,12 @@ import {
   type ProxyAnswerItem,
   type ReleaseRequest,
 } from '#node/api';
-import { loadAnchoredHeader, VerifiedHeaderCache, type HeaderSource } from './anchored-header.ts';
+import {
+  loadAnchoredHeader,
+  prefetchHeaders,
+  VerifiedHeaderCache,
+  type HeaderSource,
+} from './anchored-header.ts';
 import { waitForFreshView, type CommittedView } from './ledger-freshness.ts';
 import { ProxyRefusal } from './proxy-refusal.ts';
 import { RefusalLog, type RecordedRefusal, type RefusalStore } from './refusal-log.ts';
@@ -135,6 +140,7 @@ export class ReencryptionProxy {
     await waitForFreshView(this.#init, signal);
     const { access, grant } = this.#authorize(accessId);
     const { shares } = await this.#shareStore.partOf(grant, signal);
+    await prefetchHeaders(this.#init, access.items, grant.patient, signal);
     const items: ProxyAnswerItem[] = [];
     for (const [item] of access.items.entries()) {
       signal.throwIfAborted();

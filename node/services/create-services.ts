@@ -169,7 +169,10 @@ const isCutOff = ({ validators }: NodeStatus): boolean =>
 
 const lacksVotes = ({ quorum, voting = quorum }: NodeStatus): boolean => voting < quorum;
 
-type StoreCalls = Pick<NodeServices, 'putBlocks' | 'getBlock' | 'getBlockHere' | 'backupBlocks' | 'receipts'>;
+type StoreCalls = Pick<
+  NodeServices,
+  'putBlocks' | 'getBlock' | 'getBlockHere' | 'prefetchBlocks' | 'backupBlocks' | 'receipts'
+>;
 
 const storeCalls = (init: NodeServicesInit): StoreCalls => {
   const { network } = init;
@@ -201,6 +204,10 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
       }
     },
     backupBlocks: (request, { signal }) => answerBlockRequest(init.signer, network.blocks, request, signal),
+    prefetchBlocks: async (cids, options) => {
+      if (!isCutOff(init.status()) && (await init.disk.hasRoom()))
+        await network.blocks.prefetch(cids, options);
+    },
     getBlockHere: async (cid) => {
       const bytes = await network.blocks.getHere(cid);
       if (bytes !== undefined) await init.retention.seen(cid);

@@ -78,6 +78,8 @@ export interface NodeServices {
   getBlock(cid: CID, options: { signal: AbortSignal }): Promise<Uint8Array>;
   /** Undefined when it does not lie here, or is damaged. */
   getBlockHere(cid: CID): Promise<Uint8Array | undefined>;
+  /** Fetches one batch of small blocks from other members, as far as they answer, so that `getBlockHere` finds them. */
+  prefetchBlocks(cids: readonly CID[], options: { signal: AbortSignal }): Promise<void>;
   /** Blocks of any member, for `phr backup`. @throws ServiceError `forbidden` unless this node's key sealed the request */
   backupBlocks(request: Uint8Array, options: { signal: AbortSignal }): Promise<(Uint8Array | null)[]>;
   receipts(

@@ -324,6 +324,7 @@ function openProxy(core: Core, evidence: EvidenceRelay): ReencryptionProxy {
     fresh: () => driver.freshness().statements >= quorum(roster.members().length),
     accessWindowHeights: genesis.parameters.accessWindowHeights,
     fetchBlock: (cid, signal) => network.blocks.get(cid, { signal }),
+    prefetchBlocks: (cids, signal) => network.blocks.prefetch(cids, { signal }),
     refusalStore: store,
   });
 }

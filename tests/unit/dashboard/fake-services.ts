@@ -215,6 +215,11 @@ export class FakeServices implements NodeServices {
     return Promise.resolve([null]);
   }
 
+  prefetchBlocks(cids: readonly CID[]): Promise<void> {
+    this.#note('prefetchBlocks', cids.map(String));
+    return Promise.resolve();
+  }
+
   getBlockHere(cid: CID): Promise<Uint8Array | undefined> {
     this.#note('getBlockHere', String(cid));
     return Promise.resolve(this.blocks.get(String(cid)));

@@ -74,6 +74,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'POST /identity/evaluations': 'nothing',
   '/phr/advice/1.0.0': 'nothing',
   '/phr/block/1.0.0': 'sealed',
+  '/phr/block-batch/1.0.0': 'sealed',
   '/phr/changes/1.0.0': 'pseudonyms',
   '/phr/past/1.0.0': 'pseudonyms',
   '/phr/state/1.0.0': 'pseudonyms',

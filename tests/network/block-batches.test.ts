@@ -1,0 +1,78 @@
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { decode, encode, type CID } from '#crypto';
+import { BATCH_LINKS_MAX, BLOCK_BATCH_PROTOCOL } from '../../node/network/block-exchange.ts';
+import { NetworkError } from '../../node/network/network-error.ts';
+import { RequestResponse } from '../../node/network/request-response.ts';
+import { fc } from '../seeded.ts';
+import { Mesh, randomBlock } from './mesh.ts';
+
+const { signal } = new AbortController();
+const refused = new Set<string>();
+let mesh: Mesh;
+
+beforeAll(async () => {
+  mesh = await Mesh.start(3, () => ({ authorizeBlock: (_, cid) => !refused.has(String(cid)) }));
+});
+beforeEach(() => refused.clear());
+afterAll(() => mesh.stop());
+
+async function storedAt(holders: number[], count: number, length = 100): Promise<CID[]> {
+  const blocks = Array.from({ length: count }, () => randomBlock(length));
+  for (const holder of holders) await mesh.node(holder).network.blocks.putMany(blocks);
+  return blocks.map(({ cid }) => cid);
+}
+
+/** Which of the blocks node 0 has after one prefetch. */
+async function prefetched(cids: CID[]): Promise<boolean[]> {
+  const { blocks } = mesh.node(0).network;
+  await blocks.prefetch(cids, { signal });
+  return await Promise.all(cids.map((cid) => blocks.has(cid)));
+}
+
+const ask = (request: Uint8Array): Promise<Uint8Array> =>
+  mesh.node(0).network.request(mesh.node(1).id, BLOCK_BATCH_PROTOCOL, request, { bytesMax: 8 << 20 });
+
+it('fetches a batch with one request to each holder, and with none once it is stored', async () => {
+  const cids = [...(await storedAt([1], 64)), ...(await storedAt([2], 64))];
+  using request = vi.spyOn(RequestResponse.prototype, 'request');
+  expect(await prefetched(cids)).not.toContain(false);
+  await prefetched(cids);
+  expect(request).toHaveBeenCalledTimes(2);
+});
+
+it('authorizes each block, and answers for a refused one as for an absent one', async () => {
+  const cids = [...(await storedAt([1], 2)), randomBlock().cid];
+  refused.add(String(cids[1]));
+  expect(decode(await ask(encode(cids)), 1024)).toEqual([expect.any(Uint8Array), null, null]);
+});
+
+it('adds no block after a megabyte', async () => {
+  expect(await prefetched(await storedAt([1, 2], 4, 600_000))).toEqual([true, true, false, false]);
+});
+
+it.each([
+  ['wrong blocks', encode([Uint8Array.of(1), Uint8Array.of(2)])],
+  ['too few blocks', encode([null])],
+  ['no CBOR', Uint8Array.of(0xff)],
+])('asks the next member after an answer with %s', async (_, answer) => {
+  const cids = await storedAt([1, 2], 2);
+  using request = vi.spyOn(RequestResponse.prototype, 'request').mockResolvedValueOnce(answer);
+  expect(await prefetched(cids)).toEqual([true, true]);
+  expect(request).toHaveBeenCalledTimes(2);
+});
+
+it('leaves the blocks of members without the protocol to single requests', async () => {
+  const cids = await storedAt([1], 2);
+  {
+    using _ = vi.spyOn(RequestResponse.prototype, 'request').mockRejectedValue(new NetworkError('refused'));
+    expect(await prefetched(cids)).toEqual([false, false]);
+  }
+  expect(await mesh.node(0).network.blocks.get(cids[0]!)).toHaveLength(100);
+});
+
+it('refuses malformed and oversized requests', async () => {
+  const tooMany = Array.from({ length: BATCH_LINKS_MAX + 1 }, () => randomBlock(1).cid);
+  const noise = fc.sample(fc.uint8Array({ minLength: 1, maxLength: 80 }), 20);
+  for (const request of [encode([]), encode(['link']), encode(tooMany), ...noise])
+    await expect(ask(request)).rejects.toMatchObject({ remoteCode: 'malformed' });
+});
