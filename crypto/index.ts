@@ -50,6 +50,8 @@ export {
 } from './compartment.ts';
 export {
   combine,
+  combiner,
+  conversionVerifier,
   convert,
   verifyConversion,
   type CombineInit,

@@ -11,4 +11,13 @@ export const uniqueBy = <T>(items: readonly T[], keyOf: (item: T) => string): T[
   ...new Map(items.map((item) => [keyOf(item), item])).values(),
 ];
 
+/** Calls `compute` once for each key. */
+export function memoize<Key, T>(compute: (key: Key) => T): (key: Key) => T {
+  const known = new Map<Key, T>();
+  return (key) => {
+    if (!known.has(key)) known.set(key, compute(key));
+    return known.get(key) as T;
+  };
+}
+
 export const uniqueIds = (ids: readonly Uint8Array[]): Uint8Array[] => uniqueBy(ids, toHex);

@@ -84,19 +84,29 @@ export interface VerifyConversionInit {
  * 32 and a proof of 64 bytes. Never throws.
  */
 export function verifyConversion(backend: Backend, init: VerifyConversionInit): boolean {
-  const { rekey, E, conversion, context } = init;
-  try {
-    // A capsule or point that is no element is refused by the sums of the proof.
-    const image = sharePublic(backend, rekey.commitments, conversion.index);
-    return verifyProof(
-      backend,
-      proofContext(context, conversion.index),
-      [{ pairs: [{ image }, { base: E, image: conversion.point }] }],
-      conversion.proof,
-    );
-  } catch {
-    return false;
-  }
+  return conversionVerifier(backend, init.rekey)(init);
+}
+
+/**
+ * `verifyConversion` for many records under one rekey (SCHEME 5): each proxy's public share of 32 bytes is computed once.
+ * Never throws.
+ */
+export function conversionVerifier(
+  backend: Backend,
+  { commitments }: Pick<Rekey, 'commitments'>,
+): (init: Omit<VerifyConversionInit, 'rekey'>) => boolean {
+  const images = new Map<number, Uint8Array>();
+  return ({ E, conversion: { index, point, proof }, context }) => {
+    try {
+      const image = images.get(index) ?? sharePublic(backend, commitments, index);
+      images.set(index, image);
+      // A capsule or point that is no element is refused by the sums of the proof.
+      const claim = { pairs: [{ image }, { base: E, image: point }] };
+      return verifyProof(backend, proofContext(context, index), [claim], proof);
+    } catch {
+      return false;
+    }
+  };
 }
 
 export interface CombineInit extends DelegateRekeyInit {
@@ -111,9 +121,19 @@ export interface CombineInit extends DelegateRekeyInit {
  * CryptoError('point-invalid') for a bad X.
  */
 export function combine(backend: Backend, init: CombineInit): Uint8Array {
-  const { rekey, conversions } = init;
-  requireThreshold(conversions, rekey.commitments.length);
-  return interpolate(backend, delegateScalar(backend, init), conversions);
+  return combiner(backend, init)(init.conversions);
+}
+
+/**
+ * `combine` for many records under one rekey (SCHEME 5): d_j, 32 bytes, is computed once. Throws
+ * CryptoError('point-invalid') for a bad X; the result throws CryptoError('conversion-invalid').
+ */
+export function combiner(
+  backend: Backend,
+  init: DelegateRekeyInit,
+): (conversions: readonly Conversion[]) => Uint8Array {
+  const d = delegateScalar(backend, init);
+  return (conversions) => combineMasked(backend, conversions, init.rekey.commitments.length, d);
 }
 
 /**

@@ -1,10 +1,9 @@
 import {
-  canOpen,
   combineReleases,
+  openSlot,
   slotFor,
   toHex,
   type DelegateCompartment,
-  type OpeningKey,
   type RecordHeader,
 } from '#crypto';
 import { ACCESS_ITEMS_MAX, STATE, type Emergency, type EmergencySharing } from '#consensus/ledger';
@@ -146,12 +145,11 @@ async function openBatch(
   const { releases, receipt } = await release(connection, scene, wanted, options);
   const parts = releases.honest.map(releaseOf);
   const { elements } = combineReleases(backend, parts, compartment.name);
-  const records = await mapConcurrently(anchored, async ({ hit, header, isByStaff }, i) => {
+  const records = await mapConcurrently(anchored, async (one, i) => {
     const Y = elements[i];
-    const key: OpeningKey | undefined = Y && { kind: 'converted', compartment, Y };
-    if (!key || !canOpen(backend, header, key))
-      throw new ClientError('record-invalid', { what: 'does not open' });
-    return await openUnlessErased(connection, { hit, header, isByStaff }, key, options);
+    const key = Y && openSlot(backend, one.header, { kind: 'converted', compartment, Y });
+    if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
+    return await openUnlessErased(connection, one, key, options);
   });
   return { records: records.filter((one) => one !== undefined), receipt, releases };
 }

@@ -1,6 +1,11 @@
 import { decode, encode, expectList, expectMap, toHex, type Backend } from '#crypto';
 import { INSTITUTIONS_MAX, type Genesis } from '#consensus/ledger';
-import { authenticateProxyAnswer, judgeProxyAnswer } from '../threshold/verify-conversion.ts';
+import {
+  authenticateProxyAnswer,
+  isSameAccess,
+  judgeProxyAnswer,
+  type ConvertedAccess,
+} from '../threshold/verify-conversion.ts';
 import {
   assertProof,
   assertThresholdAnswers,
@@ -41,16 +46,22 @@ export interface VerifiedReceipt {
 /**
  * The receipt of one access: request, certificate, path to the block's root, grant, record headers, and the signed
  * answers of at least as many proxies as the grant demands, in the order of their share indices.
+ * @param honest answers whose conversions the caller has verified under `access`. They are not verified again if the proof
+ * shows that very access.
  * @throws ClientError `proof-invalid` when what is given does not make a good receipt.
  */
 export function encodeAccessReceipt(
   backend: Backend,
   genesis: Genesis,
   access: AccessProof,
-  answers: readonly Uint8Array[],
+  honest: { readonly access: ConvertedAccess; readonly answers: readonly Uint8Array[] },
 ): Uint8Array {
-  const proof = encode({ access: accessProofToCbor(access), answers: [...answers] });
-  return encodeProofEnvelope('phr-mesh-receipt', checkReceipt(backend, genesis, proof).facts, proof);
+  const proof = encode({ access: accessProofToCbor(access), answers: [...honest.answers] });
+  return encodeProofEnvelope(
+    'phr-mesh-receipt',
+    checkReceipt(backend, genesis, proof, honest.access).facts,
+    proof,
+  );
 }
 
 /**
@@ -67,13 +78,18 @@ function checkReceipt(
   backend: Backend,
   genesis: Genesis,
   proof: Uint8Array,
+  judgedUnder?: ConvertedAccess,
 ): { value: VerifiedReceipt; facts: ProofFacts; proof: Uint8Array } {
   const map = expectMap(decode(proof, PROOF_FILE_BYTES_MAX), ['access', 'answers'], 'receipt');
   const { access, block, provenAtHeight } = verifyAccessProof(backend, genesis, parseAccessProof(map.access));
+  const isJudged = judgedUnder !== undefined && isSameAccess(judgedUnder, access);
   const answers = expectList(map.answers, 1, INSTITUTIONS_MAX, 'answers').map((value) => {
     const answer = authenticateProxyAnswer(backend, access, expectProofBytes(value));
     assertProof(answer !== undefined, 'an answer that its proxy did not sign');
-    assertProof(judgeProxyAnswer(backend, access, answer).kind === 'honest', 'a conversion that is none');
+    assertProof(
+      isJudged || judgeProxyAnswer(backend, access, answer).kind === 'honest',
+      'a conversion that is none',
+    );
     return answer;
   });
   assertThresholdAnswers(answers, access.grant);

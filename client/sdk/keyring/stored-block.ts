@@ -1,6 +1,6 @@
 import type { CID } from '#crypto';
 import { ClientError } from '#node/api';
-import type { Connection } from '../connection.ts';
+import type { BlockReader } from '../transport/block-client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 export const isUnavailable = (error: unknown): error is ClientError =>
@@ -8,7 +8,7 @@ export const isUnavailable = (error: unknown): error is ClientError =>
 
 /** A block, or the error that says that no node in reach has it. A sender can link a block that was never stored. */
 export const fetchIfStored = (
-  { blocks }: Connection,
+  { blocks }: { readonly blocks: BlockReader },
   link: CID,
   options: CallOptions,
 ): Promise<Uint8Array | ClientError> =>

@@ -31,6 +31,7 @@ import {
   type StateEvidence,
 } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
 import { ReadBatcher } from '../transport/read-batcher.ts';
 import type { ClientEvidenceStore } from '../evidence/evidence-store.ts';
 import type { MemberHistory } from './member-history.ts';
@@ -413,12 +414,12 @@ export class ProvenState {
     const values = new Map<string, Uint8Array | undefined>();
     let height = Number.POSITIVE_INFINITY;
     let header: Header | null = null;
-    for (const part of chunks(unique, STATE_KEYS_MAX)) {
+    await mapConcurrently(chunks(unique, STATE_KEYS_MAX), async (part) => {
       try {
         const answer = await this.readWithEvidence(part, options);
         for (const [key, value] of answer.values) values.set(key, value);
         height = Math.min(height, answer.header.height);
-        header = answer.header;
+        if (header === null || answer.header.height > header.height) header = answer.header;
       } catch (error) {
         if (!this.#isBeforeFirstBlock(error)) throw error;
         // Before the first block, the state follows from the genesis alone.
@@ -426,7 +427,7 @@ export class ProvenState {
         for (const key of part) values.set(toHex(key), state.get(key));
         height = 0;
       }
-    }
+    });
     return { height: Number.isFinite(height) ? height : this.#newestHeight, header, values };
   }
 

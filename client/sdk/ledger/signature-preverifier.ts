@@ -10,24 +10,27 @@ const REMEMBERED_MAX = 65_536;
  */
 export class SignaturePreverifier {
   readonly backend: Backend;
+  /** False for a backend whose own verification is fast. */
+  readonly isEnabled: boolean;
   /** Names of signatures, the newest last. */
   readonly #good = new Set<string>();
 
   constructor(backend: Backend) {
     const { signatures } = backend;
+    this.isEnabled = backend.name === 'noble';
     this.backend = {
       ...backend,
       signatures: {
         ...signatures,
         verify: (signature, message, publicKey) =>
-          this.#good.has(cacheKey({ signature, message, publicKey })) ||
+          (this.isEnabled && this.#good.has(cacheKey({ signature, message, publicKey }))) ||
           signatures.verify(signature, message, publicKey),
       },
     };
   }
 
   async expect(checks: readonly SignatureCheck[]): Promise<void> {
-    if (this.backend.name !== 'noble') return;
+    if (!this.isEnabled) return;
     const open = new Map(checks.map((check) => [cacheKey(check), check]));
     for (const name of open.keys()) if (this.#good.has(name)) open.delete(name);
     for (const one of await goodSignatures([...open.values()])) this.#good.add(cacheKey(one));

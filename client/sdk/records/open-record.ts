@@ -12,9 +12,18 @@ import {
   type OpeningKey,
   type RecordHeader,
 } from '#crypto';
-import { readPerson, readRecord, readSignKeysAt, stateKeys, type Get } from '#consensus/ledger';
+import {
+  readPerson,
+  readRecord,
+  readSignKeysAt,
+  stateKeys,
+  type Person,
+  type RecordEntry,
+} from '#consensus/ledger';
 import { markStaffEntry } from '#client/clinical';
 import { ClientError } from '#node/api';
+import { memoize } from '../collections.ts';
+import type { BlockReader } from '../transport/block-client.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { CONTENT_BYTES_MAX, decodeContent, type RecordContent } from './content.ts';
@@ -39,6 +48,17 @@ export interface AnchoredHeader {
   readonly opened: OpenedSlot | undefined;
   /** The writer's role on the ledger is `staff`. */
   readonly isByStaff: boolean;
+  /** Reads the body, in a batch with the other small bodies of the same list. */
+  readonly blocks: BlockReader;
+}
+
+/** A hit with what the proven state says about its record and its writer. */
+interface ProvenHit {
+  readonly hit: Hit;
+  readonly record: RecordEntry;
+  /** The writer's keys at the anchor's height. She may have others by now. */
+  readonly signKeys: readonly Uint8Array[];
+  readonly isByStaff: boolean;
 }
 
 /** A decrypted record, with the search hit that led to it. */
@@ -60,38 +80,73 @@ export async function fetchVerifiedHeaders(
   options: OpenOptions,
   keyOf: (hit: Hit) => OpeningKey | undefined = () => undefined,
 ): Promise<AnchoredHeader[]> {
-  const keys = hits.flatMap(({ recordId, writer, patient }) => [
-    stateKeys.record(recordId),
-    stateKeys.person(writer),
-    stateKeys.person(patient),
-    stateKeys.keyHistory(writer),
-  ]);
-  const proven = await connection.state.read(keys, options);
-  const present = hits.filter((hit) => {
-    if (!isErased(hit, proven.get)) return true;
-    connection.erased.add(toHex(hit.recordId));
-    return false;
-  });
-  const { blocks } = connection;
-  blocks.expect(present.map(({ header }) => header));
-  const headers = await mapConcurrently(present, (hit) =>
-    unlessErased(connection, hit, options, () =>
-      fetchVerifiedHeader(connection, hit, { get: proven.get, key: keyOf(hit) }, options),
-    ),
+  const present = await proveHits(connection, hits, options);
+  const headerBlocks = connection.blocks.readAhead(present.map(({ hit }) => hit.header));
+  const headers = await mapConcurrently(present, (proven) =>
+    unlessErased(connection, proven.hit, options, async () => {
+      throwIfAborted(options);
+      const bytes = await headerBlocks.get(proven.hit.header, options);
+      return await verifyHeader(connection, proven, bytes, keyOf(proven.hit));
+    }),
   );
   const found = headers.filter((one) => one !== undefined);
-  blocks.expect(found.flatMap(({ header }) => (header.bodyLength <= SHORT_BYTES ? header.bodyCid : [])));
-  return found;
+  const blocks = connection.blocks.readAhead(
+    found.flatMap(({ header }) => (header.bodyLength <= SHORT_BYTES ? header.bodyCid : [])),
+  );
+  return found.map((one) => ({ ...one, blocks }));
+}
+
+/** Compares the hits with the proven state, and leaves out the erased ones. */
+async function proveHits(
+  { state, erased }: Connection,
+  hits: readonly Hit[],
+  options: CallOptions,
+): Promise<ProvenHit[]> {
+  // Hits of one search share the arrays of their patient and writers, so identity finds nearly all repeats.
+  const [patients, writers] = [
+    new Set(hits.map((hit) => hit.patient)),
+    new Set(hits.map((hit) => hit.writer)),
+  ];
+  const keys = [
+    ...hits.map(({ recordId }) => stateKeys.record(recordId)),
+    ...[...patients, ...writers].map((id) => stateKeys.person(id)),
+    ...[...writers].map((id) => stateKeys.keyHistory(id)),
+  ];
+  const { get } = await state.read(keys, options);
+  const personOf = memoize((id: Uint8Array) => readPerson(get, id));
+  const signKeysOf = memoize((id: Uint8Array) =>
+    memoize((height: number) => readSignKeysAt(get, id, height)),
+  );
+  return hits.flatMap((hit) => {
+    const [record, writer] = [readRecord(get, hit.recordId), personOf(hit.writer)];
+    if (!isPresent(record, personOf(hit.patient))) {
+      erased.add(toHex(hit.recordId));
+      return [];
+    }
+    if (!writer) throw new ClientError('not-found', { what: 'record', id: toHex(hit.recordId) });
+    const isAnchored =
+      record.header.equals(hit.header) &&
+      equalBytes(record.writer, hit.writer) &&
+      equalBytes(record.patient, hit.patient);
+    if (!isAnchored) throw new ClientError('record-invalid', { what: 'another record' });
+    return {
+      hit,
+      record,
+      signKeys: signKeysOf(hit.writer)(record.height),
+      isByStaff: writer.role === 'staff',
+    };
+  });
 }
 
 /** Opens a record by its verified header; undefined when it was erased meanwhile. @throws ClientError */
 export async function openUnlessErased(
   connection: Connection,
-  { hit, header, isByStaff }: Omit<AnchoredHeader, 'opened'>,
+  { hit, header, isByStaff, blocks }: Omit<AnchoredHeader, 'opened'>,
   key: OpeningKey | OpenedSlot,
   options: OpenOptions,
 ): Promise<OpenedRecord | undefined> {
-  const open = (): Promise<RecordContent> => openContent(connection, header, key, options);
+  const open = (): Promise<RecordContent> =>
+    openContent({ backend: connection.backend, blocks }, header, key, options);
   const content = await unlessErased(connection, hit, options, open);
   return content && { ...content, hit, ...(isByStaff && { resource: markStaffEntry(content.resource) }) };
 }
@@ -114,34 +169,25 @@ async function unlessErased<T>(
       [stateKeys.record(hit.recordId), stateKeys.person(hit.patient)],
       options,
     );
-    if (isErased(hit, get)) connection.erased.add(toHex(hit.recordId));
+    if (!isPresent(readRecord(get, hit.recordId), readPerson(get, hit.patient)))
+      connection.erased.add(toHex(hit.recordId));
     else if (options.onUnavailable === undefined) throw error;
     else options.onUnavailable(hit);
     return undefined;
   }
 }
 
-/** Or replaced: it was found in the ledger, and only its device takes it out of there, see `UploadInit.isProvisional`. */
-function isErased({ recordId, patient }: Hit, get: Get): boolean {
-  return readRecord(get, recordId)?.erasedHeight !== null || readPerson(get, patient)?.status === 'revoked';
+/** Neither erased nor replaced. A replaced record leaves the state, see `UploadInit.isProvisional`. */
+function isPresent(record: RecordEntry | undefined, patient: Person | undefined): record is RecordEntry {
+  return record?.erasedHeight === null && patient?.status !== 'revoked';
 }
 
-async function fetchVerifiedHeader(
-  { blocks, backend, chainId, signatures }: Connection,
-  hit: Hit,
-  { get, key }: { readonly get: Get; readonly key: OpeningKey | undefined },
-  options: CallOptions,
-): Promise<AnchoredHeader> {
-  throwIfAborted(options);
-  const record = readRecord(get, hit.recordId);
-  const writer = readPerson(get, hit.writer);
-  if (!record || !writer) throw new ClientError('not-found', { what: 'record', id: toHex(hit.recordId) });
-  const isAnchored =
-    record.header.equals(hit.header) &&
-    equalBytes(record.writer, hit.writer) &&
-    equalBytes(record.patient, hit.patient);
-  if (!isAnchored) throw new ClientError('record-invalid', { what: 'another record' });
-  const bytes = await blocks.get(record.header, options);
+async function verifyHeader(
+  { backend, chainId, signatures }: Connection,
+  { hit, record, signKeys, isByStaff }: ProvenHit,
+  bytes: Uint8Array,
+  key: OpeningKey | undefined,
+): Promise<Omit<AnchoredHeader, 'blocks'>> {
   let header: RecordHeader;
   try {
     header = decodeRecordHeader(bytes);
@@ -155,19 +201,18 @@ async function fetchVerifiedHeader(
     equalBytes(header.writer, record.writer) &&
     header.sequence === record.sequence &&
     (header.previous === null) === (record.previous === null);
-  // The writer may have other keys by now: what counts is the one that signed the anchor's block.
-  const signKeys = readSignKeysAt(get, record.writer, record.height);
-  await signatures.expect(signKeys.map((publicKey) => ({ ...headerSignature(header), publicKey })));
+  if (signatures.isEnabled)
+    await signatures.expect(signKeys.map((publicKey) => ({ ...headerSignature(header), publicKey })));
   const opened = key && openSlot(backend, header, key);
   if (!isItsOwn || !signKeys.some((signKey) => verifyRecordHeader(backend, header, signKey, opened))) {
     throw new ClientError('record-invalid', { what: 'header' });
   }
-  return { hit, header, opened, isByStaff: writer.role === 'staff' };
+  return { hit, header, opened, isByStaff };
 }
 
 /** Opens a verified header with a key, fetching body blocks by their links. @throws ClientError */
 export async function openContent(
-  connection: Connection,
+  { backend, blocks }: Pick<Connection, 'backend'> & { readonly blocks: BlockReader },
   header: RecordHeader,
   key: OpeningKey | OpenedSlot,
   options: CallOptions,
@@ -179,13 +224,13 @@ export async function openContent(
     // A block is used before the next is asked for: its memory is given back at once, not when the collector comes.
     if (before !== undefined && before.length > SHORT_BYTES) release(before);
     before = undefined;
-    const block = await connection.blocks.get(cid, options);
+    const block = await blocks.get(cid, options);
     before = block;
     return block;
   };
   let plaintext: Uint8Array;
   try {
-    plaintext = await openRecord(connection.backend, { header, fetch, key });
+    plaintext = await openRecord(backend, { header, fetch, key });
   } catch (cause) {
     throw cause instanceof ClientError
       ? cause

@@ -1,23 +1,26 @@
 import {
-  canOpen,
-  combine,
+  combiner,
   CryptoError,
   equalBytes,
+  openSlot,
   slotFor,
   toHex,
-  type Conversion,
   type GrantTerms,
-  type OpeningKey,
-  type RecordHeader,
+  type OpenedSlot,
 } from '#crypto';
 import { ACCESS_ITEMS_MAX, STATE, type AccessRequestBody, type Grant } from '#consensus/ledger';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
-import { fetchVerifiedHeaders, openUnlessErased, type OpenedRecord } from '../records/open-record.ts';
+import {
+  fetchVerifiedHeaders,
+  openUnlessErased,
+  type AnchoredHeader,
+  type OpenedRecord,
+} from '../records/open-record.ts';
 import { collectProxyAnswers, type ProxyAnswers } from '../threshold/collect-conversions.ts';
-import type { ConvertedAccess, SignedProxyAnswer } from '../threshold/verify-conversion.ts';
+import type { ConvertedAccess } from '../threshold/verify-conversion.ts';
 import { assertThresholdMet, readHolders } from '../threshold/collect-shares.ts';
 import { encodeFalseConversion } from '../evidence/false-conversion.ts';
 import { fetchAccessProof } from '../evidence/access-proof.ts';
@@ -25,8 +28,11 @@ import { encodeAccessReceipt } from '../evidence/access-receipt.ts';
 import { purposeCommitment } from './sealed-note.ts';
 import type { Hit } from '../search/search.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { chunks } from '../collections.ts';
+import { chunks, memoize } from '../collections.ts';
 import { compartmentText } from '../search/search-compartments.ts';
+
+/** Access requests of one `openShared` that are in flight together. */
+const ACCESSES_CONCURRENT = 3;
 
 /** A node that signed a conversion whose proof is invalid. */
 export interface FaultyProxy {
@@ -67,10 +73,7 @@ interface SharedInit {
 }
 
 /** One record of the request, ready to be converted. */
-interface ConversionItem {
-  readonly hit: Hit;
-  readonly header: RecordHeader;
-  readonly isByStaff: boolean;
+interface ConversionItem extends AnchoredHeader {
   readonly slot: number;
   readonly rekey: number;
   readonly compartment: GrantTerms['compartments'][number]['compartment'];
@@ -86,13 +89,23 @@ export async function openSharedHits(
   const records: OpenedRecord[] = [];
   const batches: ConversionResult[] = [];
   const total = init.batches.reduce((sum, { hits }) => sum + hits.length, 0);
-  for await (const batch of convertedBatches(connection, init, salt, options)) {
-    batches.push(batch.converted);
-    const opened = await mapConcurrently(batch.wanted, (one, item) =>
-      openConverted(connection, one, batch.keys[item], options),
-    );
-    records.push(...opened.filter((one) => one !== undefined));
-    options.onProgress?.({ what: 'opened', done: records.length, total });
+  const open = async (request: SharedHits) => {
+    const batch = await convertBatch(connection, request, { ...init, salt }, options);
+    if (batch === undefined) return undefined;
+    const opened = await mapConcurrently(batch.items, (one) => openConverted(connection, one, options));
+    return { converted: batch.converted, opened };
+  };
+  const requests = accessRequests(init);
+  // The first goes alone, so that proxies that are down or refuse cost the patient's audit list only one line.
+  for (const group of [requests.slice(0, 1), ...chunks(requests.slice(1), ACCESSES_CONCURRENT)]) {
+    // All settle first: no access is committed after the call has failed.
+    for (const outcome of await Promise.allSettled(group.map(open))) {
+      if (outcome.status === 'rejected') throw outcome.reason;
+      if (outcome.value === undefined) continue;
+      batches.push(outcome.value.converted);
+      records.push(...outcome.value.opened.filter((one) => one !== undefined));
+      options.onProgress?.({ what: 'opened', done: records.length, total });
+    }
   }
   return {
     records,
@@ -104,58 +117,53 @@ export async function openSharedHits(
   };
 }
 
-/** The same, one record after the other, for records too large to be held together; each access is one audit entry. */
+/** The same, one record after the other, for records too large to be held together. An access is requested only when its first record is. */
 export async function* openSharedEach(
   connection: Connection,
   init: SharedInit,
   options: CallOptions,
 ): AsyncGenerator<OpenedRecord> {
   const salt = connection.backend.random(32);
-  for await (const { wanted, keys } of convertedBatches(connection, init, salt, options)) {
-    for (const [item, one] of wanted.entries()) {
-      const record = await openConverted(connection, one, keys[item], options);
+  for (const request of accessRequests(init)) {
+    const batch = await convertBatch(connection, request, { ...init, salt }, options);
+    for (const one of batch?.items ?? []) {
+      const record = await openConverted(connection, one, options);
       if (record !== undefined) yield record;
     }
   }
 }
 
-interface ConvertedBatch {
-  readonly wanted: readonly ConversionItem[];
-  readonly converted: ConversionResult;
-  readonly keys: readonly OpeningKey[];
-}
-
-/** Access request after access request, each of as many hits as one takes. */
-async function* convertedBatches(
-  connection: Connection,
-  init: SharedInit,
-  salt: Uint8Array,
-  options: CallOptions,
-): AsyncGenerator<ConvertedBatch> {
-  const purpose = purposeCommitment(salt, init.purpose);
-  const requests = init.batches.flatMap(({ hits, ...part }) =>
+const accessRequests = ({ batches }: SharedInit): SharedHits[] =>
+  batches.flatMap(({ hits, ...part }) =>
     chunks(hits, ACCESS_ITEMS_MAX).map((some) => ({ ...part, hits: some })),
   );
-  for (const request of requests) {
-    const wanted = await prepareConversionItems(connection, request, init.access !== undefined, options);
-    if (wanted.length === 0) continue;
-    const items = wanted.map(({ hit, slot, rekey }) => ({ record: hit.recordId, slot, rekey }));
-    const body = { grant: request.grant.id, items, purpose };
-    const converted = await convertItems(connection, wanted, body, init.access, options);
-    const keys = wanted.map((one, item) => keyFor(connection, converted.grant, converted.honest, item, one));
-    yield { wanted, converted, keys };
-  }
+
+interface ConvertedItem extends AnchoredHeader {
+  readonly opened: OpenedSlot;
+}
+
+/** Commits and converts one access request; undefined if all of its records are erased. */
+async function convertBatch(
+  connection: Connection,
+  request: SharedHits,
+  { purpose, salt, access }: SharedInit & { readonly salt: Uint8Array },
+  options: CallOptions,
+): Promise<{ converted: ConversionResult; items: ConvertedItem[] } | undefined> {
+  const wanted = await prepareConversionItems(connection, request, access !== undefined, options);
+  if (wanted.length === 0) return undefined;
+  const items = wanted.map(({ hit, slot, rekey }) => ({ record: hit.recordId, slot, rekey }));
+  const body = { grant: request.grant.id, items, purpose: purposeCommitment(salt, purpose) };
+  const converted = await convertItems(connection, wanted, body, access, options);
+  return { converted, items: openSlots(connection, converted, wanted) };
 }
 
 async function openConverted(
   connection: Connection,
-  { header, hit, isByStaff }: ConversionItem,
-  key: OpeningKey | undefined,
+  item: ConvertedItem,
   options: CallOptions,
 ): Promise<OpenedRecord | undefined> {
   throwIfAborted(options);
-  if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
-  return await openUnlessErased(connection, { hit, header, isByStaff }, key, options);
+  return await openUnlessErased(connection, item, item.opened, options);
 }
 
 interface ConversionResult extends Pick<ProxyAnswers, 'honest' | 'refusals'> {
@@ -244,7 +252,7 @@ async function convertOnce(
   await reportFalseConversions(connection, lies, options);
   assertThresholdMet(grant, gathered);
   const answers = honest.map(({ bytes }) => bytes);
-  const receipt = encodeAccessReceipt(backend, genesis, proof, answers);
+  const receipt = encodeAccessReceipt(backend, genesis, proof, { access: asked, answers });
   return { access: access.hash, receipt, grant, honest, liars, refusals };
 }
 
@@ -280,12 +288,12 @@ async function prepareConversionItems(
   // An access that was asked for before names all of them.
   if (isAskedFor && anchored.length < hits.length)
     throw new ClientError('not-found', { what: 'erased record' });
-  return anchored.map(({ hit, header, isByStaff }) => {
-    const found = granted.get(hit);
-    const slot = found ? slotFor(header, found.compartment) : -1;
+  return anchored.map((one) => {
+    const found = granted.get(one.hit);
+    const slot = found ? slotFor(one.header, found.compartment) : -1;
     if (!found || slot < 0)
       throw new ClientError('no-access', { what: 'the record has no slot of this compartment' });
-    return { hit, header, isByStaff, slot, rekey: found.rekey, compartment: found.compartment };
+    return { ...one, slot, rekey: found.rekey, compartment: found.compartment };
   });
 }
 
@@ -298,44 +306,29 @@ function grantedFor({ grant, terms }: SharedHits, hit: Hit): GrantTerms['compart
   return found;
 }
 
-/** The key out of conversions whose proofs hold: that it does not open is the record's fault, not a proxy's. */
-function keyFor(
-  connection: Connection,
-  grant: Grant,
-  honest: readonly SignedProxyAnswer[],
-  item: number,
-  wanted: ConversionItem,
-): OpeningKey {
-  const conversions = honest.flatMap((answer) => {
-    const found = answer.items.find((one) => one.item === item);
-    return found ? [{ index: answer.index, point: found.point, proof: found.proof }] : [];
+/** Combines verified conversions. If a slot does not open, the record is at fault and not a proxy. */
+function openSlots(
+  { backend, keys }: Connection,
+  { grant, honest }: ConversionResult,
+  wanted: readonly ConversionItem[],
+): ConvertedItem[] {
+  const combinerOf = memoize((rekeyIndex: number) => {
+    const rekey = grant.rekeys[rekeyIndex];
+    return rekey && combiner(backend, { delegate: keys, grantId: grant.id, rekeyIndex, rekey });
   });
-  const key = combineConversions(connection, grant, wanted, conversions.slice(0, grant.threshold));
-  if (!key) throw new ClientError('record-invalid', { what: 'does not open' });
-  return key;
-}
-
-function combineConversions(
-  connection: Connection,
-  grant: Grant,
-  wanted: ConversionItem,
-  conversions: readonly Conversion[],
-): OpeningKey | undefined {
-  const { backend, keys } = connection;
-  const rekey = grant.rekeys[wanted.rekey];
-  if (!rekey) return undefined;
-  try {
-    const Y = combine(backend, {
-      delegate: keys,
-      grantId: grant.id,
-      rekeyIndex: wanted.rekey,
-      rekey,
-      conversions,
+  return wanted.map((one, item) => {
+    const conversions = honest.flatMap(({ index, items }) => {
+      const found = items.find((converted) => converted.item === item);
+      return found ? [{ index, point: found.point, proof: found.proof }] : [];
     });
-    const key: OpeningKey = { kind: 'converted', compartment: wanted.compartment, Y };
-    return canOpen(backend, wanted.header, key) ? key : undefined;
-  } catch (error) {
-    if (error instanceof CryptoError) return undefined;
-    throw error;
-  }
+    try {
+      const Y = combinerOf(one.rekey)?.(conversions.slice(0, grant.threshold));
+      const opened =
+        Y && openSlot(backend, one.header, { kind: 'converted', compartment: one.compartment, Y });
+      if (opened) return { ...one, opened };
+    } catch (error) {
+      if (!(error instanceof CryptoError)) throw error;
+    }
+    throw new ClientError('record-invalid', { what: 'does not open' });
+  });
 }

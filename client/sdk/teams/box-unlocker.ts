@@ -112,11 +112,11 @@ export class BoxUnlocker {
       serial,
       position,
     }));
-    this.#connection.blocks.expect(asked.map(({ entry }) => entry.box));
+    const blocks = this.#connection.blocks.readAhead(asked.map(({ entry }) => entry.box));
     const [{ hash }, boxes] = await Promise.all([
       this.#connection.submission.submit('key.request', { networkKey, items }, options),
       mapConcurrently(asked, async (one) => {
-        const box = await fetchIfStored(this.#connection, one.entry.box, options);
+        const box = await fetchIfStored({ blocks }, one.entry.box, options);
         return box instanceof Uint8Array ? { ...one, box, key: keys.get(keyName(one)) } : undefined;
       }),
     ]);

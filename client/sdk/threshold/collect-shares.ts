@@ -16,6 +16,7 @@ const TRANSIENT_REASONS = new Set([
   'not-countersigned',
   'unavailable',
   'timeout',
+  'busy',
 ]);
 
 /** A grant or deposit, as far as its shares are asked for. */

@@ -1,5 +1,12 @@
 /** Checks the signature and the proofs in one proxy's answer. */
-import { CryptoError, equalBytes, verifyConversion, type Backend, type ConversionContext } from '#crypto';
+import {
+  conversionVerifier,
+  CryptoError,
+  encode,
+  equalBytes,
+  type Backend,
+  type ConversionContext,
+} from '#crypto';
 import {
   nodesOf,
   readInstitution,
@@ -93,10 +100,11 @@ export function judgeProxyAnswer(
   answer: SignedProxyAnswer,
 ): ConversionVerdict {
   const { grant } = access;
+  const verifiers = grant.rekeys.map((rekey) => conversionVerifier(backend, rekey));
   for (const { item, E, point, proof } of answer.items) {
     const wanted = access.items[item];
-    const rekey = wanted === undefined ? undefined : grant.rekeys[wanted.rekey];
-    if (wanted === undefined || rekey === undefined) continue;
+    const verify = wanted === undefined ? undefined : verifiers[wanted.rekey];
+    if (wanted === undefined || verify === undefined) continue;
     const context: ConversionContext = {
       chainId: access.chainId,
       grantId: grant.id,
@@ -108,13 +116,20 @@ export function judgeProxyAnswer(
       height: access.height,
     };
     const conversion = { index: answer.index, point, proof };
-    const holds = equalBytes(E, wanted.E) && verifyConversion(backend, { rekey, E, conversion, context });
+    const holds = equalBytes(E, wanted.E) && verify({ E, conversion, context });
     if (!holds) return { kind: 'false', item };
   }
   const converted = new Set(answer.items.map(({ item }) => item));
   const isComplete =
     converted.size === access.items.length && access.items.every((_, item) => converted.has(item));
   return isComplete ? { kind: 'honest' } : { kind: 'incomplete' };
+}
+
+/** Whether `judgeProxyAnswer` gives every answer the same verdict under both. */
+export function isSameAccess(one: ConvertedAccess, other: ConvertedAccess): boolean {
+  const statementOf = ({ chainId, grant, id, height, items }: ConvertedAccess): Uint8Array =>
+    encode([chainId, grant.id, grant.delegate, grant.rekeys, id, height, items]);
+  return equalBytes(statementOf(one), statementOf(other));
 }
 
 /** A grant or deposit, as far as it names holders. */

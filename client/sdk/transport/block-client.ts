@@ -30,25 +30,31 @@ export interface StoredBlock {
   readonly cid?: CID;
 }
 
+export type BlockReader = Pick<BlockClient, 'get'>;
+
 /** Blocks to and from the node. What comes is checked against its own address, so the node can only withhold. */
 export class BlockClient {
   readonly #api: NodeHttpClient;
   readonly #sha256: (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
-  #ahead: BlockPrefetcher | undefined;
+  readonly #prefetcher: BlockPrefetcher;
+  /** Set once this client has read many blocks at a time. Until then, a read does not wait for others to join it. */
+  #isBatching = false;
   #inFlight = 0;
 
   constructor(api: NodeHttpClient, backend: Backend) {
     this.#api = api;
+    this.#prefetcher = new BlockPrefetcher(api);
     this.#sha256 = (backend.bodies ?? webBodies).sha256;
   }
 
-  /** Has these come together when they are asked for, if they are many, see `BlockPrefetcher.expect`. */
-  expect(links: readonly CID[]): void {
-    if (links.length >= BATCH_READ_MIN) this.#together().expect(links);
-  }
-
-  #together(): BlockPrefetcher {
-    return (this.#ahead ??= new BlockPrefetcher(this.#api));
+  /** A reader that fetches these small blocks in batches, as they are read in about this order. It reads any other block too. */
+  readAhead(links: readonly CID[]): BlockReader {
+    if (links.length < BATCH_READ_MIN) return this;
+    this.#isBatching = true;
+    const take = this.#prefetcher.list(links.map(String));
+    return {
+      get: async (cid, options = {}) => await this.#verified(cid, await take(String(cid), options), options),
+    };
   }
 
   /** Stores blocks, many small ones in one request; the links come back in the order of the blocks. */
@@ -78,17 +84,18 @@ export class BlockClient {
   /** One block. @throws ClientError `proof-invalid` when the bytes are not those of the link. */
   async get(cid: CID, options: CallOptions = {}): Promise<Uint8Array> {
     this.#inFlight += 1;
+    this.#isBatching ||= this.#inFlight > BATCH_READ_MIN;
     try {
-      return await this.#get(cid, options);
+      const batched = this.#isBatching ? await this.#prefetcher.take(String(cid), options) : undefined;
+      return await this.#verified(cid, batched, options);
     } finally {
       this.#inFlight -= 1;
     }
   }
 
-  async #get(cid: CID, options: CallOptions): Promise<Uint8Array> {
-    const ahead = this.#inFlight > BATCH_READ_MIN ? this.#together() : this.#ahead;
+  async #verified(cid: CID, batched: Uint8Array | undefined, options: CallOptions): Promise<Uint8Array> {
     const bytes =
-      (await ahead?.take(cid, options)) ??
+      batched ??
       (await this.#api.bytes(
         { method: 'GET', path: `/store/${cid.toString()}`, lineBytes: FETCHED_BLOCK_BYTES_MAX },
         FETCHED_BLOCK_BYTES_MAX,
