@@ -24,6 +24,8 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records } from '../records/records.ts';
 import type { Sharing } from '../sharing/sharing.ts';
 import type { QueuedRecord, UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
+import { TAG_PADDING } from '../records/tag-padding.ts';
+import { FILE_PART_KEYWORD } from '../search/tag-match.ts';
 import { chunks } from '../collections.ts';
 
 /** Parts in one go; between two goes other records of this client get their turn. */
@@ -288,7 +290,10 @@ export class FileUploadTask {
   /** What lies in the compartments of the shown record without being listed there. */
   #beside({ category, month, labels }: UploadRecord, mediaType: string, keyword: string) {
     const used = labels === undefined ? {} : { labels };
-    return { category, month, mediaType, keywords: [keyword], isUnlisted: true, ...used };
+    // The marker must fit into the padding: readers take a record with more tags for a listed one.
+    const lanes = 1 + (labels?.length ?? 0);
+    const keywords = 2 * lanes <= TAG_PADDING ? [keyword, FILE_PART_KEYWORD] : [keyword];
+    return { category, month, mediaType, keywords, isUnlisted: true, ...used };
   }
 
   async #send(

@@ -14,6 +14,7 @@ import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import { isLogUnavailable, patientLogCacheFor } from '../search/record-log.ts';
 import type { LaneLog } from '../search/lane-log.ts';
+import { FILE_PART_KEYWORD } from '../search/tag-match.ts';
 import type { LaneKeyword, LaneKeywords } from './lane-keywords.ts';
 import {
   newLengthProbe,
@@ -97,7 +98,11 @@ export class LaneCounters {
     }: { wanted: LaneKeywords; isIndexed: boolean; length: number; end: number | undefined },
     options: CallOptions,
   ): Promise<void> {
-    if (this.#next.size > COUNTERS_MAX) this.forget();
+    // The ledger notices an outdated counter by the repeated listing tag, which the parts of a file do not have.
+    const mayRepeat = wanted.used.some(
+      ({ keyword, name }) => keyword === FILE_PART_KEYWORD && this.#next.has(name),
+    );
+    if (mayRepeat || this.#next.size > COUNTERS_MAX) this.forget();
     const unknown = wanted.used.filter(({ name }) => !this.#next.has(name));
     if (unknown.length === 0) return;
     const kept = this.#logs.get(toHex(patient));

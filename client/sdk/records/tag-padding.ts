@@ -1,6 +1,6 @@
 import { compareBytes, SEARCH_TAG_BYTES, SHORT_TAG_BYTES } from '#crypto';
 import { RECORD_TAGS_MAX } from '#consensus/ledger';
-import { LISTING_KEYWORD } from '../search/tag-match.ts';
+import { FILE_PART_KEYWORD, LISTING_KEYWORD } from '../search/tag-match.ts';
 
 /** Tags of a record come in multiples of this: how many keywords it has is only roughly visible (SCHEME 6). */
 export const TAG_PADDING = 8;
@@ -15,10 +15,11 @@ export function padAndSortTags(
   isIndexed: boolean,
   random: (length: number) => Uint8Array,
 ): Uint8Array[] {
-  const isWhole = isIndexed || !tags.some(({ keyword }) => keyword === LISTING_KEYWORD);
-  const shown = tags.map(({ keyword, tag }) =>
-    isWhole || keyword === LISTING_KEYWORD ? tag : tag.slice(0, SHORT_TAG_BYTES),
-  );
+  const isListed = tags.some(({ keyword }) => keyword === LISTING_KEYWORD);
+  // A part's marker stays short, so that it looks like the padding that it replaces.
+  const isWhole = (keyword: string): boolean =>
+    isIndexed || (isListed ? keyword === LISTING_KEYWORD : keyword !== FILE_PART_KEYWORD);
+  const shown = tags.map(({ keyword, tag }) => (isWhole(keyword) ? tag : tag.slice(0, SHORT_TAG_BYTES)));
   const count = Math.min(RECORD_TAGS_MAX, Math.ceil(tags.length / TAG_PADDING) * TAG_PADDING);
   const size = isIndexed ? SEARCH_TAG_BYTES : SHORT_TAG_BYTES;
   const filler = random(Math.max(0, count - shown.length) * size);

@@ -3,6 +3,7 @@ import type { CompartmentName } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
 import { CATEGORIES } from '#client/clinical';
 import {
+  FILE_PART_KEYWORD,
   findLaneMatches,
   LISTING_KEYWORD,
   lookUpTagRows,
@@ -110,6 +111,14 @@ export class WrittenCompartments {
       open.has(sequence),
     );
     const serialOf = (sequence: number): number => records[sequence]?.kitSerial ?? 0;
+    const tried = new Map<number, Set<SearchSeed>>();
+    const lookInYear = (seeds: readonly SearchSeed[], year: number): void => {
+      const before = tried.get(year) ?? new Set<SearchSeed>();
+      const untried = seeds.filter((seed) => !before.has(seed));
+      if (untried.length === 0) return;
+      tried.set(year, new Set([...before, ...untried]));
+      this.#look(lane, written, untried, periodsOf(year), open);
+    };
     for (const [serial, sequences] of Map.groupBy([...open], serialOf)) {
       const seeds = this.#seedsOf(new Set([serial]));
       const group = sequences.flatMap((sequence) => records[sequence] ?? []);
@@ -120,10 +129,10 @@ export class WrittenCompartments {
       for (const { sequence } of found) open.delete(sequence);
       for (const year of yearsToTry(group)) {
         if (!sequences.some((sequence) => open.has(sequence))) break;
-        this.#look(lane, written, seeds, periodsOf(year), open);
+        lookInYear(seeds, year);
       }
     }
-    this.#lookElsewhere(lane, written, open);
+    this.#lookElsewhere(lane, open, lookInYear);
     written.through = records.length;
     return written;
   }
@@ -200,8 +209,12 @@ export class WrittenCompartments {
     );
   }
 
-  /** What is left: parts of files, which nothing lists, and what was sealed when a renewal was not one of all categories. */
-  #lookElsewhere(lane: LaneHistory, written: LaneCompartments, open: Set<number>): void {
+  /** Tries other generations for the rest: records from a renewal that left out some categories, and unmarked parts of files. */
+  #lookElsewhere(
+    lane: LaneHistory,
+    open: ReadonlySet<number>,
+    lookInYear: (seeds: readonly SearchSeed[], year: number) => void,
+  ): void {
     const left = [...open].flatMap((sequence) => lane.records[sequence] ?? []);
     const serial = left.reduce(
       (least, { kitSerial }) => Math.min(least, kitSerial),
@@ -213,7 +226,7 @@ export class WrittenCompartments {
     });
     for (const year of yearsToTry(left)) {
       if (open.size === 0 || seeds.length === 0) break;
-      this.#look(lane, written, seeds, periodsOf(year), open);
+      lookInYear(seeds, year);
     }
   }
 
@@ -227,6 +240,12 @@ export class WrittenCompartments {
     const { names, keys: indexKeys } = this.#periods.of(seeds, periods);
     const keys = laneIndexKeysOf(indexKeys, writer);
     const rows = lookUpTagRows(keywordKeysOf(keys, LISTING_KEYWORD), tags);
+    if (rows.size === 0) return;
+    // A file's parts are in the compartment of the record that lists it.
+    const markers = keywordKeysOf(selectLaneKeys(keys, [...rows.keys()]), FILE_PART_KEYWORD);
+    const listed = new Set([...rows.values()].flat());
+    for (const sequence of [...lookUpTagRows(markers, tags).values()].flat())
+      if (!listed.has(sequence)) open.delete(sequence);
     const isKnown = new Set(written.names.map(compartmentText));
     const fresh = [...rows.keys()].filter((lane) => {
       const seed = seeds[Math.floor(lane / periods.length)];

@@ -4,6 +4,8 @@ import type { TagTable } from '#node/api';
 
 /** The keyword that every listed record has. */
 export const LISTING_KEYWORD = '*';
+/** Marks the parts and the manifest of a file, so that a search can tell them from listed records that it has not found yet. */
+export const FILE_PART_KEYWORD = '*part';
 
 /** Lanes of one writer in some compartments: a name and a search key (8 words) for each. */
 export interface SearchLanes {
