@@ -42,6 +42,7 @@ const program = new Command('npm run bench:jobs --')
   write           a patient writes one record at a time
   import          she imports her history in one call
   import-batched  the same in calls of 256, as "phr import" does
+  import-pages    the same as a FHIR bundle on the pages, in Chromium
   open            her doctor lists and opens it at her node
   open-remote     a doctor does so at another node
   delegate        a delegate opens a part of it under a grant
@@ -87,12 +88,15 @@ async function withCleanup(task: (cleanup: AsyncDisposableStack) => Promise<void
 
 async function benchmark(
   system: System,
-  run: (sizes: Sizes, measure: Measure) => Promise<void>,
+  run: (jobs: readonly Job[], sizes: Sizes, measure: Measure) => Promise<void>,
 ): Promise<void> {
   if (options.warmUp > 0) {
     const few = Math.ceil(options.warmUp / 8);
-    await run({ records: Math.max(10, options.warmUp), writes: few, shared: few }, (_job, _count, task) =>
-      task(),
+    const withoutBrowser = jobs.map((job) => (job === 'import-pages' ? 'import' : job));
+    await run(
+      withoutBrowser,
+      { records: Math.max(10, options.warmUp), writes: few, shared: few },
+      (_job, _count, task) => task(),
     );
   }
   using sampler = new UnitSampler();
@@ -102,7 +106,7 @@ async function benchmark(
     if (options.json !== undefined)
       writeFileSync(options.json, JSON.stringify({ options, results }, undefined, 2));
   });
-  await run(options, measure);
+  await run(jobs, options, measure);
 }
 
 say(`Node ${process.version}, ${options.backend} backend, ${options.rtt} ms added to each round trip`);
@@ -112,7 +116,7 @@ await withCleanup(async (cleanup) => {
     network,
     options.backend === 'native' ? await createNativeBackend() : nobleBackend,
   );
-  await benchmark(network, (sizes, measure) => mesh.run(jobs, sizes, measure));
+  await benchmark(network, (...args) => mesh.run(...args));
 });
 if (options.postgres) {
   await withCleanup(async (cleanup) => {
@@ -122,6 +126,6 @@ if (options.postgres) {
         'PostgreSQL was not measured: initdb is not in /usr/lib/postgresql/*/bin or on the PATH. Install the server to compare.',
       );
     const cluster = await startPostgres(cleanup, programs, options.rtt);
-    await benchmark(cluster, (sizes, measure) => runPostgresJobs(cluster, jobs, sizes, measure));
+    await benchmark(cluster, (...args) => runPostgresJobs(cluster, ...args));
   });
 }

@@ -56,6 +56,11 @@ export class MeshJobs {
       const patient = await this.#patientOf(doctor);
       await measure('import-batched', records.length, () => importAll(patient, records, BATCH_RECORDS));
     }
+    if (jobs.includes('import-pages')) {
+      // Loaded late, so that the browser's driver does not weigh on the other jobs' heap.
+      const { importInBrowser } = await import('./browser-import.ts');
+      await importInBrowser(this.#network, (await this.#patientOf(doctor)).client, records, measure);
+    }
   }
 
   async #connect(home: string, root: Uint8Array): Promise<Person> {

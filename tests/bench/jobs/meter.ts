@@ -5,7 +5,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Traffic, TrafficCounts } from './traffic.ts';
 import type { UnitSampler } from './unit-sampler.ts';
 
-export const JOBS = ['write', 'import', 'import-batched', 'open', 'open-remote', 'delegate'] as const;
+export const JOBS = [
+  'write',
+  'import',
+  'import-batched',
+  'import-pages',
+  'open',
+  'open-remote',
+  'delegate',
+] as const;
 export type Job = (typeof JOBS)[number];
 
 /** Runs the measured part of a job that handles `count` records. */
@@ -100,8 +108,12 @@ export function formatResult(result: Result): string {
   const each = (total: number, digits: number): string => (total / count).toFixed(digits);
   const units = (ms: number): string => each(ms / unitMs, 1);
   const routes = Object.entries(result.byRoute).map(([route, requests]) => `${requests} ${route}`);
+  const title = `${result.job}, ${result.system}: ${count} records in ${(result.wallMs / 1000).toFixed(2)} s at load ${result.load.toFixed(1)}`;
+  // The browser's processor time and requests are not measured.
+  if (result.job === 'import-pages')
+    return `${title}\n  units a record: servers ${units(serversMs)}; a unit is ${unitMs.toFixed(3)} ms`;
   return [
-    `${result.job}, ${result.system}: ${count} records in ${(result.wallMs / 1000).toFixed(2)} s at load ${result.load.toFixed(1)}`,
+    title,
     `units a record: ${units(clientMs + serversMs)} (client ${units(clientMs)}, servers ${units(serversMs)}); a unit is ${unitMs.toFixed(3)} ms`,
     `requests: ${result.requests}, ${result.inSequence} in sequence, ${each(result.requests, 2)} a record (${routes.join(', ')})`,
     ...(result.downBytes > 0
