@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, createSecretKey, type KeyObject } from 'node:crypto';
 import { release } from '../../bytes.ts';
 import { CryptoError } from '../../crypto-error.ts';
 import { chunkNonce } from '../../record/chunk-cipher.ts';
@@ -6,10 +6,10 @@ import type { Bodies, ChunkCipher } from '../backend.ts';
 
 const TAG_BYTES = 16;
 
-function openChunk(dek: Uint8Array, sealed: Uint8Array, index: number, isLast: boolean): Uint8Array {
+function openChunk(key: KeyObject, sealed: Uint8Array, index: number, isLast: boolean): Uint8Array {
   if (sealed.length < TAG_BYTES) throw new CryptoError('open-failed');
   const end = sealed.length - TAG_BYTES;
-  const decipher = createDecipheriv('aes-256-gcm', dek, chunkNonce(index, isLast));
+  const decipher = createDecipheriv('aes-256-gcm', key, chunkNonce(index, isLast));
   decipher.setAuthTag(sealed.subarray(end));
   const chunk = decipher.update(sealed.subarray(0, end));
   // Throws when the tag does not fit: nothing leaves before.
@@ -23,9 +23,11 @@ function openChunk(dek: Uint8Array, sealed: Uint8Array, index: number, isLast: b
  */
 export const nodeBodies: Bodies = {
   chunkCipher(dek): ChunkCipher {
+    // Node 24 sets up a cipher about four times faster from a key object than from bytes.
+    const key = createSecretKey(dek);
     return {
       seal(chunk, index, isLast, sealed = new Uint8Array(chunk.length + TAG_BYTES)) {
-        const cipher = createCipheriv('aes-256-gcm', dek, chunkNonce(index, isLast));
+        const cipher = createCipheriv('aes-256-gcm', key, chunkNonce(index, isLast));
         const encrypted = cipher.update(chunk);
         sealed.set(encrypted);
         release(encrypted);
@@ -33,7 +35,7 @@ export const nodeBodies: Bodies = {
         sealed.set(cipher.getAuthTag(), chunk.length);
         return sealed;
       },
-      open: (sealed, index, isLast) => openChunk(dek, sealed, index, isLast),
+      open: (sealed, index, isLast) => openChunk(key, sealed, index, isLast),
     };
   },
   sha256: (bytes) => new Uint8Array(createHash('sha256').update(bytes).digest()),
