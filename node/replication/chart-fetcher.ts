@@ -24,6 +24,8 @@ const RETRY_MS = 30_000;
 const SWEEP_RETRY_MS = 300_000;
 const FETCH_TIMEOUT_MS = 30_000;
 const CONCURRENCY = 4;
+/** Records whose headers, and then whose bodies, are fetched in one request. */
+const BATCH_RECORDS = 128;
 /** Records that one round takes from each source, so that a long history does not hold up new records. */
 const ROUND_RECORDS = 256;
 /** With more waiting patients than this, a sweep finds their records instead. */
@@ -32,6 +34,13 @@ const PATIENTS_MAX = 10_000;
 /** Transactions after which another institution may be caring for the patient. */
 const CARE_CHANGE = /^(?:assignment\.|care\.open|cover\.|guardianship\.|person\.receive)/;
 const changesCare = (kind: TransactionKind): boolean => CARE_CHANGE.test(kind);
+
+interface WantedRecord {
+  readonly id: Uint8Array;
+  readonly header: CID;
+  /** Blocks that may have been stored for it in this round. */
+  readonly fetched: CID[];
+}
 
 export interface ChartFetcherInit {
   readonly self: Uint8Array;
@@ -48,6 +57,8 @@ export interface ChartFetcherInit {
   read(cid: CID): Promise<Uint8Array | undefined>;
   /** Fetches a block from any member and stores it durably. */
   fetch(cid: CID, signal: AbortSignal): Promise<Uint8Array>;
+  /** Fetches and stores as many of these blocks as a few requests bring. */
+  prefetch(cids: readonly CID[], signal: AbortSignal): Promise<void>;
   /** Deletes a block unless something on the ledger keeps it. */
   discard(cid: CID): Promise<void>;
   /** Tells retention and the inventory that blocks of a record have arrived. */
@@ -179,46 +190,87 @@ export class ChartFetcher {
     return isKept ? record : undefined;
   }
 
+  async #wanted(ids: readonly Uint8Array[]): Promise<WantedRecord[]> {
+    const step = createTimeSlicer(this.#init.clock);
+    const isCaredFor = new Map<string, boolean>();
+    const wanted = new Map<string, WantedRecord>();
+    for (const id of ids) {
+      await step();
+      const record = this.#retained(id);
+      if (record === undefined) continue;
+      const patient = toHex(record.patient);
+      if (!isCaredFor.has(patient)) isCaredFor.set(patient, this.#isCaredFor(record.patient));
+      if (isCaredFor.get(patient)) wanted.set(toHex(id), { id, header: record.header, fetched: [] });
+    }
+    return [...wanted.values()];
+  }
+
   /** One record that fails holds up no other. */
   async #fetchAll(ids: readonly Uint8Array[], budget: BandwidthLimiter): Promise<void> {
     const step = createTimeSlicer(this.#init.clock);
     const failures: unknown[] = [];
-    const open = new Map(ids.map((id) => [toHex(id), id])).values();
-    const worker = async (): Promise<void> => {
-      for (const id of open) {
+    const worker = async (open: Iterable<WantedRecord>): Promise<void> => {
+      for (const record of open) {
         await step();
-        if (this.#task.isStopped) return;
-        await this.#fetchRecord(id, budget).catch((error: unknown) => {
+        await this.#complete(record, budget).catch((error: unknown) => {
           failures.push(error);
-          if (this.#failed.length < ROUND_RECORDS) this.#failed.push(id);
+          if (this.#failed.length < ROUND_RECORDS) this.#failed.push(record.id);
           else this.#sweepWithin(SWEEP_RETRY_MS);
         });
       }
     };
-    await Promise.all(Array.from({ length: CONCURRENCY }, worker));
+    const wanted = await this.#wanted(ids);
+    while (wanted.length > 0 && !this.#task.isStopped) {
+      const batch = wanted.splice(0, BATCH_RECORDS);
+      // Whatever this leaves out is fetched block by block, which also reports a failure.
+      await this.#prefetch(batch, budget).catch(() => undefined);
+      const open = batch.values();
+      await Promise.all(Array.from({ length: CONCURRENCY }, () => worker(open)));
+    }
     if (failures.length > 0 && !this.#task.isStopped)
       this.#init.logger.warn({ code: errorCode(failures[0]), records: failures.length }, 'copies-wait');
   }
 
-  async #fetchRecord(id: Uint8Array, budget: BandwidthLimiter): Promise<void> {
+  /** Fetches the headers, then the first block of each body. Most records have no other. */
+  async #prefetch(batch: readonly WantedRecord[], budget: BandwidthLimiter): Promise<void> {
+    const { has, prefetch, read } = this.#init;
+    for (const part of ['header', 'body']) {
+      const missing = new Map<CID, WantedRecord>();
+      for (const record of batch) {
+        const cid = part === 'header' ? record.header : (await bodyBlocks(record.header, read))?.[0];
+        if (cid !== undefined && !(await has(cid))) missing.set(cid, record);
+      }
+      if (missing.size === 0) continue;
+      await prefetch([...missing.keys()], this.#task.deadline(FETCH_TIMEOUT_MS));
+      for (const [cid, { fetched }] of missing) fetched.push(cid);
+      let bytes = 0;
+      for (const cid of missing.keys()) bytes += (await read(cid))?.length ?? 0;
+      await this.#spend(budget, bytes);
+    }
+  }
+
+  /** Fetches what is still missing. Blocks that have arrived are accounted for even when the node is stopping. */
+  async #complete({ id, header, fetched }: WantedRecord, budget: BandwidthLimiter): Promise<void> {
     const { discard, fetch, has, read, stored } = this.#init;
-    const record = this.#retained(id);
-    if (record === undefined || !this.#isCaredFor(record.patient)) return;
-    const fetched: CID[] = [];
     const bring = async (cid: CID): Promise<Uint8Array> => {
       const bytes = await fetch(cid, this.#task.deadline(FETCH_TIMEOUT_MS));
       fetched.push(cid);
-      const pauseMs = budget.spend(bytes.length);
-      if (pauseMs > 0) await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, pauseMs));
+      await this.#spend(budget, bytes.length);
       return bytes;
     };
     try {
-      const body = await bodyBlocks(record.header, async (cid) => (await read(cid)) ?? (await bring(cid)));
+      if (this.#task.isStopped || this.#retained(id) === undefined) return;
+      const body = await bodyBlocks(header, async (cid) => (await read(cid)) ?? (await bring(cid)));
       for (const cid of body ?? []) if (!(await has(cid))) await bring(cid);
     } finally {
-      if (fetched.length > 0) await stored(id, record.header);
+      if (fetched.length > 0) await stored(id, header);
       // An erasure during the fetch cannot have found the blocks that were still on their way.
       if (this.#retained(id) === undefined) for (const cid of fetched) await discard(cid);
     }
+  }
+
+  async #spend(budget: BandwidthLimiter, bytes: number): Promise<void> {
+    const pauseMs = budget.spend(bytes);
+    if (pauseMs > 0) await new Promise<void>((resolve) => this.#init.clock.setTimeout(resolve, pauseMs));
   }
 }

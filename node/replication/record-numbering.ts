@@ -41,6 +41,8 @@ export interface RetainedRecord {
 export class RecordNumbering {
   readonly #init: RecordNumberingInit;
   #through: number;
+  /** The last result of `numberOf`. Callers usually ask for the records of an anchor in order. */
+  #lastFound = -1;
   #count: number;
 
   constructor(init: RecordNumberingInit) {
@@ -105,6 +107,8 @@ export class RecordNumbering {
   numberOf(id: Uint8Array): number | undefined {
     const height = readRecord(this.#get, id)?.height;
     if (height === undefined) return this.#replaced(id);
+    const next = this.#lastFound + 1;
+    if (next < this.#count && equalBytes(this.idOf(next), id)) return (this.#lastFound = next);
     let [low, high] = [0, this.#count];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
@@ -112,7 +116,7 @@ export class RecordNumbering {
       else high = middle;
     }
     for (let number = low; number < this.#count && this.#heightOf(number) === height; number += 1) {
-      if (equalBytes(this.idOf(number), id)) return number;
+      if (equalBytes(this.idOf(number), id)) return (this.#lastFound = number);
     }
     return undefined;
   }

@@ -474,6 +474,10 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
       if (!(await network.blocks.has(cid))) await network.blocks.put(cid, bytes);
       return bytes;
     },
+    prefetch: async (cids, signal) => {
+      await disk.require(0);
+      await network.blocks.prefetch(cids, { signal });
+    },
     discard: (cid) => parts.retention.discard(cid),
     stored: (recordId, header) => recordSignedReceipt(parts, [{ recordId, header }], clock),
   });

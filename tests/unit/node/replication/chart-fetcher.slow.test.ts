@@ -3,15 +3,21 @@ import { ChartFetcher, type ChartFetcherInit } from '../../../../node/replicatio
 import { openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
 import { WAIT_MS } from '../../../tier.ts';
 
-it('fetches a record again after a failure, and keeps nothing of one that is erased on its way', async () => {
+/** Fetches `count` records, of which the second is erased while its header is on the way. */
+async function fetchChart(count: number, hasBatches: boolean) {
   const { network, maria } = await openClinic();
   const patient = maria.keys.id;
-  const records = await maria.records.upload({ patient, records: wearableReadings(2) });
+  const records = await maria.records.upload({ patient, records: wearableReadings(count) });
   const [kept, erased] = records.map(({ header }) => String(header));
   const elsewhere = new Map(network.blocks);
   const disk = new Map<string, Uint8Array>();
   const warn = vi.fn<() => void>();
   const stored = vi.fn<ChartFetcherInit['stored']>();
+  const requests: number[] = [];
+  const receive = async (name: string): Promise<Uint8Array> => {
+    if (name === erased) await maria.erasure.erase(patient, [records[1]!.recordId]);
+    return disk.set(name, elsewhere.get(name)!).get(name)!;
+  };
   let nowMs = network.timeMs;
   const fetcher = new ChartFetcher({
     self: (await maria.people.myself())!.home,
@@ -33,14 +39,28 @@ it('fetches a record again after a failure, and keeps nothing of one that is era
     fetch: async (cid) => {
       const name = String(cid);
       if (name === kept && warn.mock.calls.length < 2) throw new Error('nobody answers');
-      if (name === erased) await maria.erasure.erase(patient, [records[1]!.recordId]);
-      return disk.set(name, elsewhere.get(name)!).get(name)!;
+      requests.push(1);
+      return await receive(name);
+    },
+    prefetch: async (cids) => {
+      if (!hasBatches) throw new Error('nobody answers');
+      requests.push(cids.length);
+      for (const cid of cids) await receive(String(cid));
     },
     discard: async (cid) => void disk.delete(String(cid)),
     stored,
   });
   onTestFinished(() => fetcher.stop());
   fetcher.start();
-  await expect.poll(() => stored.mock.calls.length, { timeout: WAIT_MS }).toBe(2);
-  expect([disk.size, disk.has(kept!), warn.mock.calls.length]).toEqual([2, true, 2]);
+  await expect.poll(() => stored.mock.calls.length, { timeout: WAIT_MS }).toBe(count);
+  await fetcher.stop();
+  return { blocks: disk.size, hasFirst: disk.has(kept!), warnings: warn.mock.calls.length, requests };
+}
+
+it('fetches a record again after a failure, and keeps nothing of one that is erased on its way', async () => {
+  expect(await fetchChart(2, false)).toMatchObject({ blocks: 2, hasFirst: true, warnings: 2 });
+});
+
+it('fetches many records in two requests, and keeps nothing of one that is erased meanwhile', async () => {
+  expect(await fetchChart(20, true)).toEqual({ blocks: 38, hasFirst: true, warnings: 0, requests: [20, 20] });
 });
