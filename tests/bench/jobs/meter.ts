@@ -63,9 +63,10 @@ export async function createMeter(
     for (let i = 0; i < 30; i += 1) if ((await utilisation(700)) <= 1.5 * idle + 0.05) return;
   };
   return async (job, count, run) => {
-    const stopProfile = await system.profile?.(job);
     await settle();
     const diskBefore = system.disk();
+    const stopProfile = await system.profile?.(job);
+    if (stopProfile) await settle();
     system.traffic.take();
     const [serversBefore, clientBefore, begunMs] = [system.cpuMs(), process.cpuUsage(), Date.now()];
     const value = await run();
