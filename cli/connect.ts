@@ -154,11 +154,11 @@ export async function openPersonClient(
     return await open({ unlock: { kind: 'recovery-code', code: client.account.recoveryCode() } });
   } catch (error) {
     if (error instanceof ClientError && error.code === 'not-found')
-      throw new UsageError('--node is no institution of this network');
+      throw new UsageError('--node is not a member of this network');
     if ('unlock' in opened && error instanceof CryptoError && error.code === 'open-failed')
       throw new CryptoError(
         'open-failed',
-        'no account at this node opens with this name and passphrase, or code',
+        'the account name and passphrase, or the recovery code, are incorrect for this node',
         {
           cause: error,
         },
@@ -230,7 +230,8 @@ export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promi
   const answer = await fetchNodeStatus(baseUrl, STATUS_TIMEOUT_MS, signal);
   if (answer.ok) return answer.status.node;
   signal.throwIfAborted();
-  if (answer.reason === 'not-a-node') throw new UsageError(`what answers at ${baseUrl} is no node`);
+  if (answer.reason === 'not-a-node')
+    throw new UsageError(`what answers at ${baseUrl} is not a PHR Mesh node`);
   throw new ClientError('unreachable', { node: baseUrl, reason: answer.reason });
 }
 
@@ -246,6 +247,6 @@ function parseVault(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));
   } catch {
-    throw new UsageError('--vault is no vault');
+    throw new UsageError('--vault is not a vault file');
   }
 }

@@ -18,7 +18,7 @@ export const SELECTION_OPTIONS = {
 /** What the selection options say. @throws UsageError */
 export function readSelection(options: Options, nowMs: number) {
   const [patient, grant] = [options.id('patient'), options.id('grant')];
-  if (patient && grant) throw new UsageError('--patient and --grant exclude each other');
+  if (patient && grant) throw new UsageError('--patient and --grant cannot be used together');
   return { patient, grant, when: monthRangeOption(options, nowMs) };
 }
 
@@ -44,7 +44,7 @@ export const LABEL_OPTION = { '--label <studies>': 'also share with these studie
 export function labelsOption(options: Options): string[] {
   const labels = options.text('label')?.split(',') ?? [];
   if (!labels.every(isLabel))
-    throw new UsageError('--label takes names such as study-heart: small letters, digits and hyphens');
+    throw new UsageError('--label takes names such as study-heart: lowercase letters, digits and hyphens');
   return labels;
 }
 

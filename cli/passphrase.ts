@@ -4,7 +4,7 @@ import { readSmallFile } from './files/small-file.ts';
 const PASSPHRASE_FILE_BYTES_MAX = 1024;
 export const PASSPHRASE_CHARACTERS_MIN = 12;
 const NEW_PASSPHRASE_ATTEMPTS_MAX = 3;
-const TOO_SHORT = `a passphrase has at least ${PASSPHRASE_CHARACTERS_MIN} characters`;
+const TOO_SHORT = `a passphrase needs at least ${PASSPHRASE_CHARACTERS_MIN} characters`;
 
 interface PassphraseRequest {
   /** What the prompt calls it, such as "Passphrase for anna". */

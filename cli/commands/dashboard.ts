@@ -37,14 +37,14 @@ function readManifest({ options }: CommandArgs): Manifest {
     if (statSync(file).size > MANIFEST_BYTES_MAX) throw new RangeError('too long');
     value = JSON.parse(readFileSync(file, 'utf8'));
   } catch {
-    throw new UsageError(`no list of a release at ${file}: run "npm run build" in a checkout of it`);
+    throw new UsageError(`no release manifest at ${file}: run "npm run build" in a checkout of it`);
   }
   const parsed = manifestSchema.safeParse(value);
-  if (!parsed.success) throw new UsageError(`${file} is no list of a release`);
+  if (!parsed.success) throw new UsageError(`${file} is not a release manifest`);
   const { hash, files } = parsed.data;
   const sorted = Object.entries(files).toSorted(([a], [b]) => (a < b ? -1 : 1));
   if (hash !== sha256(sorted.map(([path, digest]) => `${path}\0${digest}\n`).join('')))
-    throw new UsageError(`${file} contradicts itself: its hash is not that of its list`);
+    throw new UsageError(`${file} contradicts itself: its hash does not match its list of files`);
   return parsed.data;
 }
 

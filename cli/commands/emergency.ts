@@ -44,7 +44,7 @@ const list: Subcommand = async (client, { options, io }) => {
     signal,
     ...(limit ? { limit } : {}),
   });
-  if (older > 0) io.err(`${older} older ones were not looked at: leave --limit out to see all\n`);
+  if (older > 0) io.err(`${older} older ones were not checked: omit --limit to see all\n`);
   // One block each; a reason that is damaged or out of reach hides no emergency.
   const texts = await mapConcurrently(notices, async ({ emergency }) => {
     if (emergency.text === null) return null;
@@ -107,7 +107,7 @@ const review: Subcommand = async (client, args) => {
 const open: Subcommand = async (client, { options, io }) => {
   const emergency = options.requiredId('emergency');
   const directory = options.requiredPath('out');
-  if (existsSync(directory)) throw new UsageError('--out is there already: name a new directory');
+  if (existsSync(directory)) throw new UsageError('--out already exists: name a new directory');
   const given = options.list('keyword');
   const keywords = given.length === 0 ? '*' : given;
   const opened = await client.emergencies.open(emergency, { signal: io.signal, keywords });
@@ -118,7 +118,7 @@ const open: Subcommand = async (client, { options, io }) => {
     write(`${toHex(hit.recordId).slice(0, 16)}.${mediaType.includes('json') ? 'json' : 'bin'}`, resource);
   for (const [i, receipt] of opened.receipts.entries()) write(`receipt-${i + 1}.json`, receipt);
   for (const { node, code } of opened.refusals) io.err(`${node.slice(0, 16)} did not release: ${code}\n`);
-  for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released something false\n`);
+  for (const { node } of opened.liars) io.err(`${toHex(node).slice(0, 16)} released an invalid key share\n`);
   const { complete, summary } = opened;
   if (!complete) io.err(`warning: ${GAPS[summary]}\n`);
   const report = {

@@ -54,7 +54,7 @@ async function enrol(args: CommandArgs): Promise<ExitCode> {
   });
   writeNewPrivateFile(options.requiredPath('answer'), `${answer}\n`);
   io.out(
-    `enrolled here as ${name ?? DEFAULT_ENROLMENT}; give the answer to the patient’s client\na gateway that runs takes the enrolment up by itself\n`,
+    `enrolled here as ${name ?? DEFAULT_ENROLMENT}; give the answer to the patient’s client\na running gateway picks up the enrolment automatically\n`,
   );
   return EXIT.ok;
 }
@@ -63,7 +63,7 @@ async function list({ options, io }: CommandArgs): Promise<ExitCode> {
   const { listEnrolments } = await loadGateway();
   const directory = options.requiredPath('data');
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
-    throw new UsageError('--data names no folder of a gateway');
+    throw new UsageError('--data is not a gateway directory');
   const enrolments = listEnrolments(directory);
   if (enrolments.length === 0) io.out('nobody is enrolled here\n');
   const width = Math.max(0, ...enrolments.map(({ name }) => name.length));
@@ -162,9 +162,7 @@ async function withdraw(args: CommandArgs): Promise<ExitCode> {
   const name = sourceName(args);
   const { epochs, address } = await openSecrets(args);
   epochs.withdraw(name);
-  io.out(
-    `the secret of ${address(name)} is worth nothing from now on; "phr gateway source" prints its new one\n`,
-  );
+  io.out(`the secret of ${address(name)} is revoked; "phr gateway source" prints its new one\n`);
   return EXIT.ok;
 }
 
@@ -173,12 +171,12 @@ async function withdrawWhole({ options, io }: CommandArgs, enrolment: string): P
   const isGivenUp = options.flag('give-up');
   const directory = options.requiredPath('data');
   const result = withdrawEnrolment(directory, enrolment, isGivenUp ? 'give-up' : 'send-first');
-  io.out(`${enrolment} is withdrawn: from now on nothing is taken for it\n`);
+  io.out(`${enrolment} is withdrawn: no more readings are accepted for it\n`);
   if (result.kind === 'running')
     io.out(
       isGivenUp
-        ? 'the gateway that runs destroys its keys, and says in its log how many readings were lost by that\n'
-        : 'the gateway that runs sends what it has, then destroys the keys and says so in its log\n',
+        ? 'the running gateway destroys its keys, and says in its log how many readings were lost\n'
+        : 'the running gateway sends what it has, then destroys the keys and says so in its log\n',
     );
   else if (result.kind === 'waits')
     io.out(

@@ -46,7 +46,7 @@ configuration names it as genesisFile.`,
         `a network needs the entries of ${INSTITUTIONS_MIN} to ${INSTITUTIONS_MAX} institutions, not ${positionals.length}`,
       );
     const outFile = options.requiredPath('out');
-    if (existsSync(outFile)) throw new Error(`${outFile} is there already, and is not overwritten`);
+    if (existsSync(outFile)) throw new Error(`${outFile} already exists, and is not overwritten`);
     const timeMs = options.time('time') ?? 0;
     if (timeMs < 0) throw new UsageError('--time takes a time after 1970');
     const entries = positionals.map((file) => readJsonFile(resolve(io.cwd, file), institutionEntrySchema));
@@ -95,7 +95,7 @@ function requireCompatible(network: string, entries: readonly InstitutionEntry[]
       throw new EntryError(
         'entries-conflict',
         entry.devnet
-          ? `${entry.name} has the key of a development network, and ${network} is none`
+          ? `${entry.name} has the key of a development network, and ${network} is not one`
           : `names that begin with "devnet-" are for development networks, and ${entry.name} is not of one`,
       );
     }

@@ -69,7 +69,7 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
   ]);
   const addresses = orDefault(options.list('announce'), listen);
   if (addresses.some((address) => /^0\.0\.0\.0$|^::$/.test(parseListenAddress(address)?.host ?? ''))) {
-    throw new UsageError('--announce is missing: others cannot reach a node under the address it listens on');
+    throw new UsageError('--announce is missing: other nodes cannot connect to the listen address');
   }
   const apiPort = options.integer('api-port', { min: 1, max: 65_534 }) ?? API_PORT_DEFAULT;
   const monitorPort = options.integer('monitor-port', { min: 0, max: 65_535 }) ?? apiPort + 1;
@@ -85,7 +85,7 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
     .list('administrator')
     .map((file) => readJsonFile(resolve(io.cwd, file), publicKeysTextSchema));
   const configFile = join(directory, 'config.json');
-  if (existsSync(configFile)) throw new UsageError(`${configFile} is there already`);
+  if (existsSync(configFile)) throw new UsageError(`${configFile} already exists`);
 
   const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
   const root = new Uint8Array(randomBytes(ROOT_BYTES));
@@ -117,10 +117,10 @@ function tlsOptions(options: Options, cwd: string): Partial<ConfigInput['api']> 
   const files = [options.text('certificate'), options.text('certificate-key')];
   const [certificate, key] = files.map((file) => file && resolve(cwd, file));
   if (publicOrigin === undefined && certificate === undefined && key === undefined) return {};
-  if (publicOrigin === undefined) throw new UsageError('a certificate needs --public-origin, its name');
+  if (publicOrigin === undefined) throw new UsageError('--certificate needs --public-origin');
   if (certificate === undefined && key === undefined) return { behindProxy: true, publicOrigin };
   if (certificate === undefined || key === undefined)
-    throw new UsageError('--certificate and --certificate-key belong together');
+    throw new UsageError('--certificate and --certificate-key must be given together');
   readCertificate({ certificate, key });
   return { publicOrigin, tls: { certificate, key } };
 }

@@ -42,7 +42,7 @@ take over an account with a code that someone gave you, use "phr replace-keys" i
   async run(args) {
     // Checked first, so that nobody types a passphrase in vain.
     if (existsSync(args.options.requiredPath('out')))
-      throw new UsageError('--out names a file that is there already: choose another name');
+      throw new UsageError('--out names a file that already exists: choose another name');
     await createKeys(args, await obtainPassphrase(args, { label: 'New passphrase', isNew: true }));
     return EXIT.ok;
   },

@@ -23,7 +23,7 @@ export const runMoveRequest: MoveSubcommand = async (client, args) => {
   if (move === undefined)
     return printResult(args, { height, home: null }, 'taken back: you stay where you are\n');
   const from = new Date(move.receiveFromMs).toISOString();
-  const text = `asked; it can receive you from ${from} on, or at once when your home belongs no more\n`;
+  const text = `asked; it can receive you from ${from} on, or at once if your institution has left the network\n`;
   return printResult(args, { height, home: toHex(home), receiveFrom: from }, text);
 };
 
@@ -60,7 +60,7 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
         );
   const matches = (checked?.matches ?? []).map((one) => toHex(one.person));
   if (matches.length > 0 && !options.flag('yes'))
-    throw new UsageError(`registered already as ${matches.join(', ')}: look at it, then say --yes`);
+    throw new UsageError(`registered already as ${matches.join(', ')}: check this, then pass --yes`);
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
   const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
   const result = { height, person: toHex(person), matches };

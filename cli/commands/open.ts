@@ -54,7 +54,7 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const out = wanted === undefined ? undefined : options.requiredPath('out');
   if (out === undefined && options.text('out') !== undefined)
     throw new UsageError('--out needs the id of a file');
-  if (out !== undefined && existsSync(out)) throw new UsageError('--out is there already');
+  if (out !== undefined && existsSync(out)) throw new UsageError('--out already exists');
   const { patient, grant, when } = readSelection(options, Date.now());
   const isJson = options.flag('json');
   const client = await connectPerson(args);

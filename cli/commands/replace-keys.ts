@@ -113,7 +113,7 @@ async function writeKeystore(file: string, recoveryCode: string, passphrase: str
   if (!existsSync(file)) return writeNewPrivateFile(file, await wrapRoot({ root, passphrase }));
   const found = await unwrapRoot({ wrapped: readFileSync(file), passphrase }).catch(() => undefined);
   if (found === undefined || !equalBytes(found, root))
-    throw new UsageError('--out names a file that is there already: choose another name');
+    throw new UsageError('--out names a file that already exists: choose another name');
 }
 
 const resultOf = (

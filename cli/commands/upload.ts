@@ -119,8 +119,8 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
 /** What of an upload outlives its end: whole parts alone, and of the last one this side may not have heard. */
 const resumeStore = ({ committed, size }: FileProgress): string =>
   committed === 0
-    ? 'Perhaps no part of it is stored yet;\nthe same command finds out, and goes on from there'
-    : `What is stored stays, at least ${(committed / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB;\nthe same command goes on behind it`;
+    ? 'Perhaps no part of it is stored yet;\nrun the same command to check and resume'
+    : `What is stored stays, at least ${(committed / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB;\nrun the same command to resume`;
 
 function statReadable(path: string): Stats {
   const stat = statSync(path, { throwIfNoEntry: false });

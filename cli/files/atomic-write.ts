@@ -13,7 +13,7 @@ import { UsageError } from '../command.ts';
 
 /** @throws UsageError when there is something of that name, or no place for it */
 export function requireUnusedPath(path: string): void {
-  if (existsSync(path)) throw new UsageError(`${basename(path)} is there already, and is not overwritten`);
+  if (existsSync(path)) throw new UsageError(`${basename(path)} already exists, and is not overwritten`);
   if (!existsSync(dirname(path))) throw new UsageError(`there is no folder ${dirname(path)}`);
 }
 

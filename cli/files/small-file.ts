@@ -28,6 +28,6 @@ export function writeNewPrivateFile(file: string, contents: string | Uint8Array)
   try {
     writeFileSync(file, contents, { flag: 'wx', mode: 0o600, flush: true });
   } catch {
-    throw new UsageError(`${basename(file)} cannot be written, or is there already`);
+    throw new UsageError(`${basename(file)} cannot be written, or already exists`);
   }
 }

@@ -63,7 +63,7 @@ export function createMemberApplication(
   const expiresAtMs = init.nowMs + APPLICATION_LIFETIME_MS;
   const applicant = applicantFrom(backend, entry, expiresAtMs);
   if (toHex(applicantId(applicant)) !== toHex(keys.id))
-    throw new EntryError('entries-conflict', `the entry of ${entry.name} is of another node key`);
+    throw new EntryError('entries-conflict', `the entry of ${entry.name} has a different node key`);
   const signature = signAdmission(backend, chainIdOf(genesis), applicant, keys.validator.secretKey);
   return {
     format: APPLICATION_FORMAT,

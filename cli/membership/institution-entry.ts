@@ -83,7 +83,10 @@ export function createInstitutionEntry(init: {
 export function institutionFromEntry(backend: Backend, entry: InstitutionEntry): Institution {
   const institution = decodeEntry(entry);
   if (!institution.administrators.every((keys) => verifyPublicKeys(backend, keys))) {
-    throw new EntryError('entry-keys-invalid', `the keys of an administrator of ${entry.name} prove nothing`);
+    throw new EntryError(
+      'entry-keys-invalid',
+      `the keys of an administrator of ${entry.name} have an invalid proof of possession`,
+    );
   }
   return institution;
 }

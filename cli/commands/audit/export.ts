@@ -20,7 +20,7 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
   const { options, io } = args;
   const out = options.path('out');
   if (out !== undefined && existsSync(out))
-    throw new Error(`${basename(out)} is there already, and is not overwritten`);
+    throw new Error(`${basename(out)} already exists, and is not overwritten`);
   const { audit, pieces } = await rendering(file, args);
   if (out === undefined) {
     // No line of progress between those of the table.
@@ -34,7 +34,7 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
       }),
     );
   } catch (error) {
-    if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
+    if (!(error instanceof UsageError)) io.err('Nothing was written; run the same command again.\n');
     throw error;
   }
   io.out(wholeText(audit));

@@ -27,7 +27,7 @@ export async function saveAudit(args: CommandArgs): Promise<ExitCode> {
 /** Goes on with what an earlier run left, as far as that proves itself. Gives the number of lines. */
 async function writeAudit(client: PhrClient, patient: Uint8Array, out: string, io: CliIo): Promise<number> {
   const begun = readInterruptedAudit(partialFilePath(out), client, patient);
-  if (begun !== undefined) io.err(`Going on after line ${begun.lines} of ${begun.total}.\n`);
+  if (begun !== undefined) io.err(`Resuming after line ${begun.lines} of ${begun.total}.\n`);
   let [lines, bytes] = [begun?.lines ?? 0, begun?.bytes ?? 0];
   try {
     await withProgress(io, false, ({ show }) => {
@@ -54,7 +54,7 @@ async function writeAudit(client: PhrClient, patient: Uint8Array, out: string, i
       return await writeAudit(client, patient, out, io);
     }
     const kept = lines === 0 ? 'Nothing was written' : `${lines} lines are kept in ${partialFilePath(out)}`;
-    io.err(`${kept}; give the same command again.\n`);
+    io.err(`${kept}; run the same command again.\n`);
     throw error;
   }
 }

@@ -36,7 +36,7 @@ export function diagnoseCertificate({ api }: Config): Diagnostic[] {
   try {
     const { expiresAtMs, covers } = readCertificate(api.tls);
     if (!covers(host))
-      return [failed(`is for another name than ${host}`, 'Get one for the name in api.publicOrigin.')];
+      return [failed(`does not cover the name ${host}`, 'Get one for the name in api.publicOrigin.')];
     const { isGood, text, mend } = describeCertificateExpiry(expiresAtMs);
     return [isGood ? okDiagnostic('tls', `certificate for ${host}, ${text}`) : failed(text, mend)];
   } catch (error) {
@@ -48,6 +48,6 @@ const failed = (text: string, mend: string): Diagnostic => ({
   part: 'tls',
   state: 'failed',
   text: `the certificate ${text}`,
-  safe: 'The node works on with the other institutions; browsers warn or refuse.',
+  safe: 'The node keeps working with the other institutions, but browsers warn or refuse to connect.',
   mend,
 });

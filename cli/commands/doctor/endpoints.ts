@@ -26,12 +26,12 @@ export async function diagnoseApi(
   if (!answer.ok && holder !== undefined)
     return unanswered(
       `the node runs as process ${holder}, and does not answer on port ${port} (${answer.reason})`,
-      'Wait a minute if it has just started. If the configuration was changed since, start it again; else see its log.',
+      'Wait a minute if it has just started. If the configuration has changed, restart it; otherwise check its log.',
     );
   if (!answer.ok)
     return unanswered(
       `no node answers on port ${port} (${answer.reason})`,
-      'Start it once the other points are well. If it ends again, the last line of its log says why.',
+      'Fix the other problems, then start it. If it stops again, the last line of its log says why.',
     );
   const { status } = answer;
   if (status.node === self)
@@ -53,7 +53,7 @@ export async function diagnosePorts(config: Config, isRunning: boolean): Promise
   if (isRunning)
     return [okDiagnostic('ports', `${wanted.map(({ port }) => port).join(', ')} held by this node`)];
   if (lockHolderPid(config.dataDir) !== undefined)
-    return [{ part: 'ports', state: 'skipped', text: 'a node runs already, and has its ports' }];
+    return [{ part: 'ports', state: 'skipped', text: 'a running node holds its ports' }];
   return Promise.all(
     wanted.map(async ({ host, port }): Promise<Diagnostic> => {
       const code = await bindFault(host, port);
@@ -73,10 +73,10 @@ const PORT_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]
     '"ss -ltnp" names the program. End it, or choose another port; a node that is just starting holds it too.',
   ],
   EADDRNOTAVAIL: [
-    'is no address of this machine',
+    'is not an address of this machine',
     'Listen on 0.0.0.0 or on an address that "ip address" shows.',
   ],
-  EACCES: ['is for the administrator of the machine only', 'Choose a port above 1023.'],
+  EACCES: ['needs root privileges', 'Choose a port above 1023.'],
 };
 
 function bindFault(host: string, port: number): Promise<string | undefined> {
@@ -114,7 +114,7 @@ export async function diagnoseDashboard(config: Config, self: string): Promise<D
 function hostNameDiagnostic(name: string, found: string, self: string): Diagnostic {
   if (found === self) return okDiagnostic('pages', `${name} leads to this node`);
   const [text, mend] = /^[0-9a-f]{64}$/.test(found)
-    ? ['leads to another node', 'Let the proxy pass requests on to the port of this one.']
+    ? ['leads to another node', 'Point the proxy at this node’s API port.']
     : (PAGE_FAULTS[found] ?? [`does not lead to this node (${found})`, 'Look at the proxy and its log.']);
   return failed('pages', `${name} ${text}`, mend);
 }
@@ -124,16 +124,10 @@ const CERTIFICATE = [
   'Serve the whole chain of a public authority; for one of your own set NODE_EXTRA_CA_CERTS.',
 ] as const;
 const PAGE_FAULTS: Readonly<Record<string, readonly [text: string, mend: string]>> = {
-  '421': [
-    'is refused by the node (421)',
-    'The proxy must pass on the name that was asked for: the header Host.',
-  ],
-  '502': [
-    'reaches the proxy, but not the node (502)',
-    'Let the proxy pass requests on to the port of the API.',
-  ],
+  '421': ['is refused by the node (421)', 'The proxy must forward the Host header.'],
+  '502': ['reaches the proxy, but not the node (502)', 'Point the proxy at the API port.'],
   ENOTFOUND: ['does not resolve', 'Enter the name into your DNS.'],
-  ECONNREFUSED: ['is refused: nothing listens there', 'Start the proxy, or let the name lead to it.'],
+  ECONNREFUSED: ['is refused: nothing listens there', 'Start the proxy, or point the name at it.'],
   CERT_HAS_EXPIRED: ['has a certificate that has expired', 'Renew it; a proxy has to load it again.'],
   ERR_TLS_CERT_ALTNAME_INVALID: ['has a certificate for another name', 'Get one for this name.'],
   DEPTH_ZERO_SELF_SIGNED_CERT: CERTIFICATE,
@@ -157,7 +151,7 @@ function fetchNodeId(origin: URL, host: string): Promise<string> {
           text += part;
           if (text.length > RESPONSE_BYTES_MAX) asked.destroy(new Error('too long'));
         });
-        answer.once('error', () => done('no whole answer'));
+        answer.once('error', () => done('an incomplete response'));
         answer.once('end', () =>
           done(answer.statusCode === 200 ? parseNodeId(text) : String(answer.statusCode)),
         );

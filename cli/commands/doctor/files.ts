@@ -68,7 +68,7 @@ async function keyDiagnostic(
     part: 'key',
     state,
     text,
-    safe: 'A node with a key that does not belong starts nothing and signs nothing.',
+    safe: 'A node with the wrong key does not start, and signs nothing.',
     mend:
       'Put key, configuration and genesis of one institution side by side; one that joins a running network names ' +
       'its members as "peers" in the configuration.',
@@ -81,7 +81,7 @@ async function keyDiagnostic(
  */
 function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
   if (process.platform === 'win32')
-    return { part: 'rights', state: 'skipped', text: 'not looked at on Windows' };
+    return { part: 'rights', state: 'skipped', text: 'not checked on Windows' };
   const owner = statSync(existsSync(config.nodeKeyFile) ? config.nodeKeyFile : configFile).uid;
   const foreign = filesBelow(config.dataDir).find((file) => (statOf(file)?.uid ?? owner) !== owner);
   if (foreign !== undefined)
@@ -89,7 +89,7 @@ function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
       part: 'rights',
       state: 'failed',
       text: `${foreign} belongs to another user than the node's key`,
-      safe: 'What is in the files is whole.',
+      safe: 'The files’ contents are intact.',
       mend: `Stop the node, then "sudo chown -R --reference=${config.nodeKeyFile} ${config.dataDir}".`,
     };
   const open = [configFile, config.genesisFile].find(
@@ -101,7 +101,7 @@ function permissionsDiagnostic(configFile: string, config: Config): Diagnostic {
       state: 'failed',
       text: `other users of this machine can change ${open}`,
       safe: 'The key is readable by its owner only.',
-      mend: `See that it is as you wrote it, then "chmod o-w ${open}".`,
+      mend: `Check that nobody has changed it, then run "chmod o-w ${open}".`,
     };
   return okDiagnostic('rights', 'the files belong to one user, and nobody else can change them');
 }
@@ -135,7 +135,7 @@ async function diskDiagnostic({ dataDir }: Config): Promise<Diagnostic> {
     part: 'disk',
     state: 'failed',
     text,
-    safe: 'What was agreed is kept; the node takes no uploads until there is room.',
+    safe: 'Committed data is safe; the node refuses uploads until there is space.',
     mend: 'Make room or enlarge the volume. Delete nothing in the data directory.',
   };
 }

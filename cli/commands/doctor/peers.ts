@@ -19,12 +19,12 @@ const FAILURE_TEXTS: Readonly<
     'its name does not resolve',
     'Ask that institution whether the name is right, and look at the DNS server of this machine.',
   ],
-  refused: ['nothing listens there', 'Its node does not run, or listens elsewhere: call its operator.'],
+  refused: ['nothing listens there', 'Its node is not running, or listens elsewhere: call its operator.'],
   silent: [
     'no answer',
-    'A firewall is between: theirs must let your address in, yours must let the node out. It may also be off.',
+    'Check that their firewall admits your address and yours lets the node out. Their machine may also be off.',
   ],
-  'no-address': ['no TCP address', 'Name its address of today under "peers" in the configuration.'],
+  'no-address': ['no TCP address', 'Put its current address under "peers" in the configuration.'],
 };
 
 interface PeerTarget {
@@ -73,7 +73,7 @@ export function diagnosePeers(
 }
 
 function failed(text: string, mend: string): Diagnostic {
-  const safe = 'The network goes on while more than two thirds of the institutions vote.';
+  const safe = 'The network keeps working while more than two thirds of the institutions vote.';
   return { part: 'member', state: 'failed', text, safe, mend };
 }
 

@@ -47,8 +47,8 @@ function clockDiagnostic({ othersAheadMs, validators }: NodeStatus): Diagnostic 
     part: 'clock',
     state: 'failed',
     text,
-    safe: 'Nothing wrong is agreed on: this node and the others refuse each other’s blocks for their time.',
-    mend: 'Let NTP keep the clock: "timedatectl set-ntp true".',
+    safe: 'No wrong data is committed: this node and the others reject each other’s blocks because of their timestamps.',
+    mend: 'Turn on NTP: "timedatectl set-ntp true".',
   };
 }
 
@@ -72,7 +72,7 @@ function rulesDiagnostic({ rules }: NodeStatus): Diagnostic {
     part: 'rules',
     state: 'failed',
     text: `${text}, version ${coming ?? inForce} needed`,
-    safe: 'The disk is whole, and what is here can be read.',
+    safe: 'The data is intact and can still be read.',
     mend: 'Install the newest release and start the node again.',
   };
 }

@@ -50,7 +50,7 @@ export async function writeBundleWithAttachments(
     if (counts.fileBytes > INLINE_BYTES_MAX) {
       const megabytes = Math.ceil(counts.fileBytes / 1e6);
       throw new UsageError(
-        `the attached files have ${megabytes} MB, too much for one JSON file: take --format archive`,
+        `the attached files have ${megabytes} MB, too much for one JSON file: use --format archive`,
       );
     }
     for (const one of attached.found)

@@ -55,7 +55,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   const timeMs = Date.now();
   const { patient: named, grant, when } = readSelection(options, timeMs);
   if (grant && (format === 'everything' || format === 'archive'))
-    throw new UsageError('everything is for one’s own patient, not for a grant');
+    throw new UsageError('--format everything cannot be used with --grant');
   requireUnusedPath(file);
   const client = await connectPerson(args);
   const isJson = options.flag('json');
@@ -82,9 +82,9 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
     spool.close({ isKept });
     if (isKept)
       io.err(
-        `Not written yet. What was opened lies sealed in ${exportSpoolPath(file)}: the same command goes on with it, or delete it.\n`,
+        `Not written yet. Progress is saved, encrypted, in ${exportSpoolPath(file)}: run the same command to resume, or delete that file.\n`,
       );
-    else if (!(error instanceof UsageError)) io.err('Nothing was written; give the same command again.\n');
+    else if (!(error instanceof UsageError)) io.err('Nothing was written; run the same command again.\n');
     throw error;
   }
   display.end();

@@ -25,7 +25,7 @@ export async function findRecordsToExport(run: ExportRun): Promise<Pick<SearchRe
     ? await client.sharing.search({ grant, ...wanted }, options)
     : await client.records.search({ patient, categories: CATEGORIES, ...wanted }, options);
   if (!found.complete && found.gap === undefined)
-    throw new UsageError('more records than one export takes; name fewer months');
+    throw new UsageError('too many records for one export; choose fewer months');
   // A version that was amended is history; the newest one is the record.
   return grant ? found : { ...found, hits: found.hits.filter(({ amendedBy }) => amendedBy === null) };
 }

@@ -158,7 +158,7 @@ async function writeWholeRecord(
     return { attached: await write(run, linked(withLedgerEntries(run, entries(), counts)), () => naming) };
   }
   if (run.format === 'bulk') {
-    if (run.folder === undefined) throw new UsageError('bulk data go into a folder');
+    if (run.folder === undefined) throw new UsageError('a bulk export needs a folder');
     await writeBulkFolder(run.folder, run.timeMs, lines());
   } else {
     const parts =

@@ -51,7 +51,7 @@ export class ExportSpool {
     } catch (error) {
       this.#database.close();
       const isBusy = error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY;
-      throw isBusy ? new UsageError('another export to this place is under way') : this.#damaged();
+      throw isBusy ? new UsageError('another export to this path is running') : this.#damaged();
     }
     this.#get = this.#database.prepare('SELECT box FROM boxes WHERE slot = ?');
     this.#put = this.#database.prepare('INSERT OR REPLACE INTO boxes VALUES (?, ?)');
@@ -104,6 +104,6 @@ export class ExportSpool {
   }
 
   #damaged(): UsageError {
-    return new UsageError(`${basename(this.#file)} is damaged: delete it, and the export begins anew`);
+    return new UsageError(`${basename(this.#file)} is damaged: delete it, and run the export again`);
   }
 }

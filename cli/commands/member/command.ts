@@ -143,7 +143,7 @@ async function checkRemovalImpact(
   if (needingAll > 0)
     io.err(
       `${pluralize(needingAll)} made so that every institution is needed, and ends when any of them leaves: ` +
-        'who made it has to make it again.\n',
+        'its owner must create it again.\n',
     );
   if (waiting === 0) return;
   const what = `${pluralize(waiting)} still on the way to the present members and would be lost if this one left now.`;

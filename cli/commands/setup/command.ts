@@ -50,7 +50,7 @@ Founding a network takes at least four institutions, each with two administrator
     const taken = [UNIT, SITE, 'config.json', 'node.key', 'institution.json', ...keyFiles(answers).flat()]
       .map((name) => join(directory, name))
       .find(existsSync);
-    if (taken !== undefined) throw new UsageError(`${taken} is there already: choose another folder`);
+    if (taken !== undefined) throw new UsageError(`${taken} already exists: choose another folder`);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const made = await makeAdministrators(io, answers);
     const forInit = initArguments(answers, plan, [...answers.administrators, ...made]);
@@ -83,10 +83,12 @@ function setupPlan(options: Options): Plan {
     user: options.text('user') ?? (self === 'root' ? 'phr' : self),
   };
   if (![plan.certificate, plan.certificateKey, plan.user].every((text) => /^[\w./@-]+$/.test(text)))
-    throw new UsageError('certificate files and user are names of letters, digits, and . / @ _ -');
+    throw new UsageError(
+      'certificate paths and the user name may contain only letters, digits and . / @ _ -',
+    );
   // The port after the API's is for monitoring.
   if ([plan.apiPort, plan.apiPort + 1].includes(plan.port))
-    throw new UsageError(`--port ${plan.port} is also one of the API or of monitoring`);
+    throw new UsageError(`--port ${plan.port} is also the API or monitoring port`);
   return plan;
 }
 
@@ -151,7 +153,7 @@ function nextSteps(answers: SetupAnswers, { port, user, isTls, certificateKey }:
     ...(publicOrigin === undefined || isTls
       ? []
       : [`Give ${join(directory, SITE)} to nginx: it serves ${publicOrigin}.`]),
-    `See that all is well: "phr doctor --config ${join(directory, 'config.json')}".`,
+    `Check the setup: "phr doctor --config ${join(directory, 'config.json')}".`,
     `Start: copy ${join(directory, UNIT)} to /etc/systemd/system/, then "systemctl enable --now phr-node".`,
   ];
   return `\nNext:\n${steps.map((step, index) => `  ${index + 1}. ${step}\n`).join('')}`;

@@ -49,7 +49,7 @@ export async function promptForSetup(io: CliIo, options: Options): Promise<Setup
     text: 'Folder for the key, the configuration and the data; a new one',
     otherwise: 'node',
     faultOf: (text) =>
-      existsSync(resolve(io.cwd, text, 'config.json')) ? `${text} has a node already` : undefined,
+      existsSync(resolve(io.cwd, text, 'config.json')) ? `${text} already contains a node` : undefined,
   });
   const announce = await answer({
     option: 'announce',

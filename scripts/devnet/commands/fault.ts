@@ -51,7 +51,7 @@ export const downCommand: Command = {
   async run({ options, io }) {
     const { ended, forced } = await stopNodes(dataDirOption(options, io));
     io.out(ended.length === 0 ? 'nothing was running\n' : `ended ${ended.join(', ')}\n`);
-    if (forced.length > 0) io.out(`${forced.join(', ')} had to be made to\n`);
+    if (forced.length > 0) io.out(`${forced.join(', ')} had to be killed\n`);
     return EXIT.ok;
   },
 };

@@ -160,7 +160,7 @@ async function watch(dataDir: string, io: CliIo): Promise<ExitCode> {
   const { forced } = await stopNodes(dataDir);
   const heard = requireDevnetState(dataDir).plan.nodes.length;
   io.out(
-    forced.length === 0 ? `all ${heard} nodes ended\n` : `ended; ${forced.join(', ')} had to be made to\n`,
+    forced.length === 0 ? `all ${heard} nodes ended\n` : `ended; ${forced.join(', ')} had to be killed\n`,
   );
   return EXIT.ok;
 }

@@ -61,10 +61,10 @@ describe('words', () => {
     writeFileSync(join(cwd, 'pass'), 'correct horse battery staple');
     const person = '--node http://127.0.0.1:9 --genesis pass --keystore pass --passphrase-file pass';
     for (const [line, said] of [
-      ['keys --passphrase-file pass --out pass --public new', '--out names a file that is there already'],
+      ['keys --passphrase-file pass --out pass --public new', '--out names a file that already exists'],
       ['keys --passphrase-file . --out new --public newer', '--passphrase-file is a folder'],
       ['genesis --network n --time nonsense --out new pass pass pass pass', '--time'],
-      ['gateway list --data pass', '--data names no folder'],
+      ['gateway list --data pass', '--data is not a gateway directory'],
       [`import ${person} --patience 1e99 pass`, '--patience'],
     ] as const) {
       const { code, out, err } = await phr(line.split(' '), { cwd });

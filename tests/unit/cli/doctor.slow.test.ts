@@ -223,7 +223,7 @@ describe('phr doctor', () => {
     expect(code).toBe(4);
     expect(of('api')[0]).toMatchObject({
       text: expect.stringContaining(`runs as process ${process.pid}`),
-      mend: expect.stringContaining('start it again'),
+      mend: expect.stringContaining('restart it'),
     });
     expect(of('ports').map(({ state }) => state)).toEqual(['skipped']);
     expect((await doctor()).of('api')[0]?.text).toContain('no node answers');
@@ -289,7 +289,7 @@ describe('phr doctor', () => {
   it('looks at the certificate that the node itself serves', async () => {
     const pairs = [
       ['sound', 'sound', 'phr.hospital.example', /good for/],
-      ['sound', 'sound', 'phr.clinic.example', /another name/],
+      ['sound', 'sound', 'phr.clinic.example', /does not cover the name/],
       ['expired', 'expired', 'phr.hospital.example', /expired/],
       ['sound', 'expired', 'phr.hospital.example', /certificate-key-differs/],
       ['absent', 'sound', 'phr.hospital.example', /certificate-unreadable: \S+absent\.pem/],

@@ -269,7 +269,7 @@ describe('an export out of the network', () => {
     await writeFileAtomically(file, (write) => Promise.resolve(write(Buffer.from('whole'))));
     expect(readFileSync(file, 'utf8')).toBe('whole');
     expect(statSync(file).mode & 0o077).toBe(0);
-    await expect(writeFileAtomically(file, () => Promise.resolve())).rejects.toThrow(/there already/);
+    await expect(writeFileAtomically(file, () => Promise.resolve())).rejects.toThrow(/already exists/);
   });
 });
 

@@ -150,7 +150,7 @@ describe('the passphrase prompt', () => {
   it('asks twice for a new one, and gives up after three attempts', async () => {
     expect(await type(['short', GOOD, `${GOOD}!`, GOOD, GOOD], true)).toEqual({
       passphrase: GOOD,
-      said: ['a passphrase has at least 12 characters', 'the passphrases do not match'],
+      said: ['a passphrase needs at least 12 characters', 'the passphrases do not match'],
     });
     await expect(type(['a', 'b', 'c', GOOD, GOOD], true)).rejects.toThrow('after 3 attempts');
   });

@@ -125,7 +125,7 @@ describe('phr setup', () => {
     ['one administrator twice', [...FLAGS.slice(0, -2), '--administrator', 'anna.json'], /named twice/],
     ['one port for two things', [...FLAGS, '--port', '7402'], /--port 7402 is also/],
     ['an origin without TLS', [...FLAGS, '--public-origin', 'http://x.example'], /--public-origin: .*https/],
-    ['a certificate that would end the line', [...FLAGS, '--certificate', 'x; }'], /certificate files/],
+    ['a certificate that would end the line', [...FLAGS, '--certificate', 'x; }'], /certificate paths/],
   ])('makes nothing with %s', async (_, words, issue) => {
     expect(await phr(words, { cwd })).toMatchObject({ code: 2, err: expect.stringMatching(issue) as string });
     expect(existsSync(join(cwd, 'node'))).toBe(false);

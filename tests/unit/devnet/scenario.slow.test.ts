@@ -34,7 +34,7 @@ const monthOf = (seed: string): UploadRecord[] =>
   });
 
 describe('the scenario clinic', () => {
-  it('has who the issue asks for: 8 patients, 5 doctors, 2 researchers of 2 studies, an auditor', () => {
+  it('has 8 patients, 5 doctors, 2 researchers of 2 studies, an auditor', () => {
     const count = (role: string) =>
       CLINIC_PEOPLE.filter((one) => one.role === role && one.outcome === 'active').length;
     expect([count('patient'), count('doctor'), count('researcher'), count('auditor')]).toEqual([8, 5, 2, 1]);
