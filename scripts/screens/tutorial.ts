@@ -32,6 +32,7 @@ export async function followTutorial({ signIn, capture }: TutorialDriver): Promi
   const elena = await signIn('elena-petrova');
   await select(elena, 'Sharing');
   await openPatient(elena, 'Shared with me');
+  await select(elena, 'Timeline');
   await elena.getByLabel('Search this record').fill('ferritin');
   await elena.keyboard.press('Enter');
   await elena.getByText('1 record with “ferritin”').first().waitFor();
