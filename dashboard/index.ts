@@ -3,6 +3,7 @@
  *
  * It sees the node through NodeServices alone and holds no key of a person and no plaintext.
  */
+export { openApiDocument } from './api/openapi.ts';
 export { ROUTE_SUMMARIES } from './api/route-summaries.ts';
 export { createDashboard } from './server.ts';
 export { createMetricsServer } from './metrics-server.ts';

@@ -56,7 +56,7 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
       ...(await compactLedger(ledger, work)),
       ...records,
     ]).catch((error: unknown) => {
-      io.err('Not finished, and nothing is lost: start the node, or go on with the same command.\n');
+      io.err('Not finished, and nothing is lost: start the node, or run the same command to resume.\n');
       throw error;
     });
     const aside = readdirSync(dataDir).flatMap((name) =>

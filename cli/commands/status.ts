@@ -161,7 +161,7 @@ function statusRows(status: NodeStatus): Row[] {
     ...(copies?.lost
       ? alarm(
           'LOST',
-          `${copies.lost} records: every institution was asked and none has them. Put back a backup of one that did`,
+          `${copies.lost} records: every institution was asked and none has them. Restore a backup that has them`,
         )
       : []),
     ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),

@@ -1,4 +1,4 @@
-import { openApiDocument } from '../../dashboard/api/openapi.ts';
+import { openApiDocument } from '#dashboard';
 import manifest from '../../package.json' with { type: 'json' };
 import { errorTables } from './error-tables.ts';
 import { commandReference } from './command-reference.ts';

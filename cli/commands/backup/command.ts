@@ -51,7 +51,7 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   const list = await withProgress(io, isJson, (work) => createBackup(init, work)).catch((error: unknown) => {
     const part = partialBackupPath(directory);
     if (existsSync(part))
-      io.err(`not whole: what was copied lies in ${part}, and the same command goes on with it\n`);
+      io.err(`not finished: the partial copy is in ${part}; run the same command to resume\n`);
     throw error;
   });
   recordBackup(dataDir, logEntryOf(list, list.missing));
@@ -87,8 +87,7 @@ async function verify(args: CommandArgs): Promise<ExitCode> {
 
 async function restore(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  if (!options.flag('yes'))
-    throw new UsageError('restore puts a backup in the place of what the node has: say --yes');
+  if (!options.flag('yes')) throw new UsageError('restoring replaces the node’s data: confirm with --yes');
   const { config } = placeOf(args);
   const release = lockDirectory(config.dataDir);
   try {
@@ -106,12 +105,12 @@ async function restore(args: CommandArgs): Promise<ExitCode> {
     if (bad !== undefined) throw new Error(`nothing was changed: ${bad.part}: ${bad.text}${hint}`);
     if (options.flag('json')) io.out(jsonLine({ ...summaryOf(list, findings.at(-1)?.missing), aside }));
     else {
-      io.out(`restored at height ${list.height}; the node fetches what came since from the others\n`);
+      io.out(`restored at height ${list.height}; the node fetches newer blocks from the others\n`);
       io.out(`the backup is from ${new Date(list.createdAtMs).toISOString()}\n`);
       for (const finding of findings) if (finding.part === 'records') printFinding(io, finding);
       if (!withAccounts) io.out(`it is a backup of ${list.name}, whose accounts were left out\n`);
       io.out('if other members have lost their data too, "phr status" will ask for "phr recover"\n');
-      if (aside !== null) io.out(`what was there lies in ${aside}\n`);
+      if (aside !== null) io.out(`the previous data is in ${aside}\n`);
     }
     return EXIT.ok;
   } finally {

@@ -76,7 +76,7 @@ export async function createBackup(
   const { directory } = init;
   const layout = dataLayout(init.dataDir);
   if (existsSync(directory))
-    throw new UsageError(`${directory} is there already: a backup is written into a new directory`);
+    throw new UsageError(`${directory} already exists: a backup needs a new directory`);
   if (!existsSync(join(layout.ledger, 'ledger.sqlite'))) throw new UsageError('the node has no ledger yet');
   const part = partialBackupPath(directory);
   mkdirSync(part, { recursive: true, mode: 0o700 });

@@ -78,7 +78,7 @@ export const hasManifest = (directory: string): boolean => existsSync(join(direc
 
 /** @throws UsageError for what is no backup */
 export function readBackupManifest(directory: string): BackupManifest {
-  if (!hasManifest(directory)) throw new UsageError(`${directory} is no backup`);
+  if (!hasManifest(directory)) throw new UsageError(`${directory} is not a backup`);
   const file = join(directory, MANIFEST_FILE);
   const manifest = tryReadJson(file, z.union([snapshotSchema, continuousSchema]));
   if (manifest === undefined) throw new UsageError(`${file} cannot be read as the manifest of a backup`);

@@ -175,7 +175,7 @@ async function verifyDatabases(
     {
       part: 'chain',
       state: isChain ? 'ok' : 'failed',
-      text: isChain ? genesis.name : 'the backup is of another network',
+      text: isChain ? genesis.name : 'the backup belongs to another network',
     },
   ];
   return isGood(findings) ? [...findings, ...(await verifyLedger(verification, place, work))] : findings;
@@ -261,7 +261,7 @@ async function verifyLedger(
     const named = store.blockAt(list.height);
     const header = named && decodeBlock(named.block).header;
     if (header === undefined || head === undefined || toHex(hashHeader(header)) !== list.hash)
-      return [{ part: 'ledger', state: 'failed', text: 'it ends at another block than it says' }];
+      return [{ part: 'ledger', state: 'failed', text: 'its last block does not match its manifest' }];
     const isRoot = toHex(header.stateRoot) === list.stateRoot;
     return [
       { part: 'ledger', state: isRoot ? 'ok' : 'failed', text: `height ${head.height}` },

@@ -213,7 +213,7 @@ function checkAccounts(file: string): CheckFinding {
         part: 'accounts',
         state: 'failed',
         text:
-          `${file} is damaged (${damage}). Start the node: it puts them aside, and the others give back the sealed copies that they keep. ` +
+          `${file} is damaged (${damage}). Start the node: it moves the file aside and restores the accounts from the other members. ` +
           'Records and recovery codes are safe.',
       };
 }

@@ -310,7 +310,7 @@ async function importOne(
     );
     for (const line of readabilityLines(readability)) io.err(`${file.name}: ${line}\n`);
     if (!isDone && !isJson && taken.length === people.length)
-      io.out(`Not finished. What is uploaded stays; the same command goes on behind it.\n`);
+      io.out(`Not finished. Uploaded records are kept; run the same command to resume.\n`);
   }
   if (checkpoint === undefined && foundIn(report) === 0 && !file.rest)
     throw new RecordsError('nothing-found');

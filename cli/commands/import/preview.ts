@@ -239,7 +239,7 @@ export const formatFilePerson = ({ id, name, born }: FilePerson): string =>
 /** Whom records were about, and what became of them. */
 export function formatPersonOutcome(person: FilePerson): string {
   const { id, records, isOther, isTaken } = person;
-  const why = isOther === true ? 'is not the patient of this record' : 'may be another one than the patient';
+  const why = isOther === true ? 'is not the patient of this record' : 'may not be the patient';
   if (!isTaken)
     return `${formatFilePerson(person)}, who ${why}: ${records} left out; if they belong here, say --about "${id}"`;
   return isOther === true

@@ -110,9 +110,10 @@ export function readImportCheckpoint(
     if (isObject(value) && value['version'] === 1) return undefined;
     parsed = checkpointSchema.parse(value);
   } catch {
-    throw new UsageError('the checkpoint is no checkpoint; remove it to start again');
+    throw new UsageError('the checkpoint is not valid; remove it to start again');
   }
-  if (parsed.patient !== patient) throw new UsageError('the checkpoint is of an import for another patient');
+  if (parsed.patient !== patient)
+    throw new UsageError('the checkpoint belongs to an import for another patient');
   const { checkpoint, answers } = parsed;
   return answers === undefined ? checkpoint : { ...checkpoint, answers: answers as ImportAnswers };
 }

@@ -93,9 +93,7 @@ export async function undoImport(
 ): Promise<{ readonly erased: number; readonly restored: number }> {
   const note = readJournal(file);
   if (note === undefined || !canUndoImport(file, patientId))
-    throw new UsageError(
-      `there is nothing to take back: no note of an import of ${file.name} lies beside it`,
-    );
+    throw new UsageError(`there is nothing to undo: no import journal of ${file.name} was found beside it`);
   const patient = fromHex(patientId);
   const { length: restored } = await restoreWithdrawn(client, patient, note.withdrawn.map(fromHex), {
     signal,

@@ -182,7 +182,7 @@ describe('an import into the network', () => {
     expect(readImportCheckpoint(file, '11'.repeat(32))).toEqual(checkpoint);
     expect(() => readImportCheckpoint(file, '22'.repeat(32))).toThrow(/another patient/);
     writeFileSync(file, '{');
-    expect(() => readImportCheckpoint(file, '11'.repeat(32))).toThrow(/no checkpoint/);
+    expect(() => readImportCheckpoint(file, '11'.repeat(32))).toThrow(/checkpoint is not valid/);
     expect(readImportCheckpoint(join(folder, 'absent'), '11'.repeat(32))).toBeUndefined();
   });
 });

@@ -125,7 +125,7 @@ describe('an import', () => {
     const undo = () => undoImport(ida, toHex(patient), file, new AbortController().signal);
     expect(await undo()).toEqual({ erased: 1, restored: 1 });
     expect(await shown()).toEqual(['Peanut', 'Penicillin']);
-    await expect(undo()).rejects.toThrow('nothing to take back');
+    await expect(undo()).rejects.toThrow('nothing to undo');
   });
 
   it('stores what came before a break', async () => {
