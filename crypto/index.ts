@@ -53,6 +53,7 @@ export {
   combiner,
   conversionVerifier,
   convert,
+  converter,
   verifyConversion,
   type CombineInit,
   type Conversion,

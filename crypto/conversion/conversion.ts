@@ -62,13 +62,25 @@ export interface ConvertInit {
  * CryptoError('point-invalid' | 'scalar-invalid').
  */
 export function convert(backend: Backend, init: ConvertInit): Conversion {
-  const { share, E, index, context } = init;
-  const point = backend.group.multiply(share, E);
+  return converter(backend, init)(init);
+}
+
+/**
+ * `convert` for many records under one share of 32 bytes (SCHEME 5): f(i)*G is computed once. Throws
+ * CryptoError('scalar-invalid'); the result throws as `convert` does.
+ */
+export function converter(
+  backend: Backend,
+  { share, index }: Pick<ConvertInit, 'share' | 'index'>,
+): (init: Pick<ConvertInit, 'E' | 'context'>) => Conversion {
   const image = backend.group.multiplyBase(share);
-  const proof = prove(backend, proofContext(context, index), [
-    { witness: share, pairs: [{ image }, { base: E, image: point }] },
-  ]);
-  return { index, point, proof };
+  return ({ E, context }) => {
+    const point = backend.group.multiply(share, E);
+    const proof = prove(backend, proofContext(context, index), [
+      { witness: share, pairs: [{ image }, { base: E, image: point }] },
+    ]);
+    return { index, point, proof };
+  };
 }
 
 export interface VerifyConversionInit {

@@ -52,7 +52,7 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'GET /chain/:height': 'Get consecutive ledger blocks, starting at this height.',
   'POST /store': 'Store encrypted blocks.',
   'GET /store/:cid': 'Fetch an encrypted block.',
-  'POST /store/read': 'Fetch several small encrypted blocks that this node holds.',
+  'POST /store/read': 'Fetch several small encrypted blocks, including those that other members hold.',
   'POST /receipts': 'Have other institutions store records, and get their signed receipts.',
   'POST /conversions': 'Ask the institutions to help open shared records.',
   'POST /releases': 'Ask the institutions for their parts of a key: emergency or recovery.',

@@ -1,5 +1,5 @@
 import {
-  convert,
+  converter,
   CryptoError,
   decode,
   DOMAIN,
@@ -140,12 +140,7 @@ export class ReencryptionProxy {
     await waitForFreshView(this.#init, signal);
     const { access, grant } = this.#authorize(accessId);
     const { shares } = await this.#shareStore.partOf(grant, signal);
-    await prefetchHeaders(this.#init, access.items, grant.patient, signal);
-    const items: ProxyAnswerItem[] = [];
-    for (const [item] of access.items.entries()) {
-      signal.throwIfAborted();
-      items.push(await this.#convert(access, grant, shares, item, signal));
-    }
+    const items = await this.#convert(access, grant, shares, signal);
     // The chain went on while blocks were fetched: a revocation committed meanwhile counts.
     await waitForFreshView(this.#init, signal);
     this.#authorize(accessId);
@@ -187,32 +182,32 @@ export class ReencryptionProxy {
     access: Access,
     grant: Grant,
     shares: readonly Uint8Array[],
-    item: number,
     signal: AbortSignal,
-  ): Promise<ProxyAnswerItem> {
+  ): Promise<ProxyAnswerItem[]> {
     const { backend, chainId } = this.#init;
-    const wanted = access.items[item];
-    const share = wanted === undefined ? undefined : shares[wanted.rekey];
-    if (wanted === undefined || share === undefined) throw new ProxyRefusal('rekey-unknown');
-    const header = await loadAnchoredHeader(this.#init, wanted.record, grant.patient, signal);
-    const slot = header.slots[wanted.slot];
-    if (slot === undefined) throw new ProxyRefusal('slot-unknown');
-    const conversion = convert(backend, {
-      share,
-      E: slot.E,
-      index: this.#shareStore.index(),
-      context: {
-        chainId,
-        grantId: grant.id,
-        rekey: wanted.rekey,
-        recordId: wanted.record,
-        slot: wanted.slot,
-        delegate: access.delegate,
-        accessId: access.id,
-        height: access.height,
-      },
-    });
-    return { item, E: slot.E, point: conversion.point, proof: conversion.proof };
+    const index = this.#shareStore.index();
+    const request = {
+      chainId,
+      grantId: grant.id,
+      delegate: access.delegate,
+      accessId: access.id,
+      height: access.height,
+    };
+    const converters: ReturnType<typeof converter>[] = [];
+    const items: ProxyAnswerItem[] = [];
+    await prefetchHeaders(this.#init, access.items, grant.patient, signal);
+    for (const [item, { record, slot, rekey }] of access.items.entries()) {
+      signal.throwIfAborted();
+      const share = shares[rekey];
+      if (share === undefined) throw new ProxyRefusal('rekey-unknown');
+      const header = await loadAnchoredHeader(this.#init, record, grant.patient, signal);
+      const E = header.slots[slot]?.E;
+      if (E === undefined) throw new ProxyRefusal('slot-unknown');
+      const convert = (converters[rekey] ??= converter(backend, { share, index }));
+      const { point, proof } = convert({ E, context: { ...request, rekey, recordId: record, slot } });
+      items.push({ item, E, point, proof });
+    }
+    return items;
   }
 }
 
