@@ -21,6 +21,8 @@ const SHA2_256 = 0x12;
 const DIGEST_BYTES = 32;
 const CID_BYTES = 4 + DIGEST_BYTES;
 const PREFIX_BYTES_MAX = 4;
+/** A damaged block may be full of imitation sections. Once a scan has hashed this much in vain, it trusts their lengths. */
+const WASTED_BYTES_MAX = 64 * 1024 * 1024;
 const BATCH_BLOCKS_MAX = 1024;
 const BATCH_BYTES = 4 * 1024 * 1024;
 
@@ -75,8 +77,15 @@ export function encodeSections(blocks: readonly PackBlock[], position: number): 
   return encoded;
 }
 
-/** The section at `at`, if it is well-formed and matches its hash. `data` begins at byte `base` of its pack. */
-export function decodeSection(data: Buffer, at = 0, base = 0): Section | undefined {
+/** The section that `data` begins with, if it is well-formed and matches its hash. */
+export function decodeSection(data: Buffer): Section | undefined {
+  const section = parseSection(data, 0, 0);
+  return section && isIntact(section) ? section : undefined;
+}
+
+const isIntact = ({ key, bytes }: Section): boolean => sha256Hex(bytes) === key;
+
+function parseSection(data: Buffer, at: number, base: number): Section | undefined {
   let [start, size] = [at, 0];
   for (let byte = 0x80; byte >= 0x80; start += 1) {
     byte = data[start] ?? 0;
@@ -89,16 +98,24 @@ export function decodeSection(data: Buffer, at = 0, base = 0): Section | undefin
     return undefined;
   const key = data.toString('hex', start + 4, start + CID_BYTES);
   const bytes = new Uint8Array(data.buffer, data.byteOffset + start + CID_BYTES, size - CID_BYTES);
-  if (sha256Hex(bytes) !== key) return undefined;
   return { key, codec, bytes, offset: base + at, length: start + size - at };
 }
 
-/** Yields every intact section, and reports the ranges between them. After damage it searches byte by byte. */
+/**
+ * Yields every intact section, and reports the ranges between them. After damage it searches byte by byte.
+ * @param base the offset of `data` in its pack
+ */
 export function* scanPack(data: Buffer, base: number, onGap: (gap: Range) => void): Generator<Section> {
   let end = base === 0 && data.subarray(0, PACK_HEADER.length).equals(PACK_HEADER) ? PACK_HEADER.length : 0;
+  let wastedBytes = 0;
   for (let at = end; at < data.length; at = Math.max(at + 1, end)) {
-    const section = decodeSection(data, at, base);
+    const section = parseSection(data, at, base);
     if (section === undefined) continue;
+    if (!isIntact(section)) {
+      wastedBytes += section.length;
+      if (wastedBytes > WASTED_BYTES_MAX) at += section.length - 1;
+      continue;
+    }
     if (at > end) onGap({ offset: base + end, length: at - end });
     end = at + section.length;
     yield section;

@@ -71,3 +71,12 @@ it('accounts for every byte of any input', () => {
     }),
   );
 });
+
+it('gets through a torn block that is full of imitation sections', () => {
+  // Each claims 1 MiB, so trying all of them would hash 150 GB.
+  const torn = Buffer.alloc(2 << 20, '80804001551220', 'hex');
+  expect(scan(Buffer.concat([pack, torn]))).toEqual({
+    ...scan(pack),
+    gaps: [{ offset: pack.length, length: torn.length }],
+  });
+});
