@@ -57,7 +57,13 @@ export async function compactPack(store: PackStore, pack: Pack, signal?: AbortSi
       await set.append(indexed.map((block) => ({ block, replaces: set.locate(block.key) })));
     });
   }
-  await pack.removeRemoteCopy();
+  try {
+    await pack.removeRemoteCopy();
+  } catch (error) {
+    // The pack stays due for compaction, but the local disk need not wait for the bucket.
+    await store.exclusive((set) => set.empty(pack.id));
+    throw error;
+  }
   await store.exclusive((set) => set.remove(pack));
 }
 

@@ -182,6 +182,8 @@ export class PackSet {
     } catch (error) {
       // After a failed sync the page cache may hold bytes that the disk lacks, so they are cut off, never synced again.
       await pack.settle(pack.bytes).catch(() => undefined);
+      // If even that failed, compaction removes them.
+      if ((pack.localBytes() ?? 0) > pack.bytes) await pack.addTombstones([]).catch(() => undefined);
       if (pack.bytes === 0 && pack.localBytes() === undefined) this.packs.delete(pack.id);
       throw error;
     }
@@ -202,6 +204,15 @@ export class PackSet {
     const found = gaps.filter(({ offset }) => !dead.has(offset));
     for (const { offset, length } of found) this.#report(pack.file, `${length} bytes at byte ${offset}`);
     if (this.#isWriter) await pack.addTombstones(found);
+  }
+
+  /** Cuts a local pack without live blocks down to its header. */
+  async empty(id: number): Promise<void> {
+    const pack = this.packs.get(id);
+    if (pack?.localBytes() === undefined) return;
+    this.#advance(pack, PACK_HEADER.length);
+    this.trySave();
+    await pack.settle(pack.bytes);
   }
 
   /** Removes a pack. Rows that still point into it count as absent. */

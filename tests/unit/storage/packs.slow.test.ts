@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { equalBytes } from '#crypto';
 import { countBlocks, openBlockstore, openJournal, PACK_INDEX_FILE } from '#storage';
 import { PackCompactor } from '../../../node/retention/pack-compactor.ts';
@@ -169,6 +169,24 @@ describe('compaction', () => {
       expect(onDisk(place)).toEqual([1, 2, 3, 4, 5, 7, 8, 9, 10]);
       expect([await missingFrom(store, 12), store.compactionPendingSinceMs]).toEqual([[0, 6, 11], undefined]);
     }
+  });
+
+  it('clears the local disk after a failed upload, and the bucket once it is back', async () => {
+    const directory = await filled();
+    const away = () => Promise.reject(failure('ETIMEDOUT'));
+    const remove = vi.fn<(name: string) => Promise<void>>().mockImplementationOnce(away);
+    await using store = await open(directory, { remote: { write: away, read: away, remove } });
+    const { name } = store.packs()[0]!;
+    await expect(store.offload(name)).rejects.toThrow('ETIMEDOUT');
+    await store.deleteBatch(cidsOf([0]));
+    await expect(store.compact()).rejects.toMatchObject({ code: 'write-failed' });
+    expect(onDisk(directory)).toEqual(seeds(12).slice(1));
+    await store.compact();
+    expect([remove.mock.calls, await missingFrom(store, 12), store.quarantined]).toEqual([
+      [[name], [name]],
+      [0],
+      0,
+    ]);
   });
 
   it('hides no block from a reader beside it', async () => {
