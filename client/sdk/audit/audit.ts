@@ -106,8 +106,8 @@ export class Audit {
   }
 
   /**
-   * What the proxy of this client's node refused, the newest of it: about the caller, or all for an auditor. The node's
-   * word and not proven; other nodes have lists of their own.
+   * Lists the newest requests that this node refused: those about the caller, or all for an auditor. The list is not
+   * proven, and each node has its own.
    */
   async refusals(options: CallOptions = {}): Promise<NodeRefusal[]> {
     return (await this.#connection.api.get('/refusals', refusalsSchema, options)).refusals;

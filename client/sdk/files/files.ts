@@ -55,9 +55,9 @@ export class Files {
   }
 
   /**
-   * Seals, stores and anchors a file. The same call after a break, from this or any other device, goes on behind what
-   * is committed; within one call a node that is away is waited for (`patienceMs`) and nothing is sent twice.
-   * @throws ClientError `file-changed`, `input-invalid`, `no-access` for who may not read what she writes
+   * Encrypts and stores a file. Repeating the call after an interruption, on any device, resumes after the committed
+   * parts. Within a call, it waits `patienceMs` for an unreachable node and sends nothing twice.
+   * @throws ClientError `file-changed`, `input-invalid`; `no-access` for a writer who cannot read the record
    */
   async upload(init: FileUpload, options: CallOptions = {}): Promise<UploadedFile> {
     // If the same file was sent from somewhere else meanwhile, the next attempt finds its parts and leaves them out.
@@ -84,8 +84,8 @@ export class Files {
   }
 
   /**
-   * Erases what is committed of a file, whole or unfinished, but not the record that shows it. By the patient or a
-   * guardian. Resolves with the number of records.
+   * Erases the committed parts of a finished or unfinished file, as the patient or a guardian, and returns their
+   * number. The record that refers to the file is kept.
    */
   async discard(
     init: FileLocation & { patient: Uint8Array },

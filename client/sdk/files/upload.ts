@@ -54,7 +54,7 @@ export interface FileProgress {
 export interface FileUpload {
   readonly patient: Uint8Array;
   readonly source: FileSource;
-  /** Of the file itself. */
+  /** The media type of the file. */
   readonly mediaType: string;
   /**
    * The record that shows the file, a DocumentReference say, with category, month and keywords; its parts lie in the
@@ -63,9 +63,9 @@ export interface FileUpload {
   readonly describe: (file: { readonly url: string; readonly size: number }) => UploadRecord;
   /** Stores the contents without the record from `describe`, which the caller stores herself. */
   readonly isContentsOnly?: boolean;
-  /** Hex: the upload that is to go on. @throws `file-changed` when the source is another file */
+  /** The id, in hex, of the upload to resume. @throws `file-changed` when the source is another file */
   readonly resumes?: string;
-  /** Waited for before every block: who pauses resolves it later. */
+  /** Awaited before each block, so that the caller can pause the upload. */
   readonly gate?: () => Promise<void>;
   readonly onProgress?: (progress: FileProgress) => void;
   /** Called for each part and for the manifest once it is committed, or is found committed: what an undo has to erase. */

@@ -120,9 +120,9 @@ export class Records {
   }
 
   /**
-   * Leaves out what this patient has byte for byte already: by proof of the ledger what this person anchored, and after
-   * a look at it what others did. What is left has its content's nonce, so that one writer cannot anchor it twice. For
-   * imports: needs the patient's seeds, so a device cannot.
+   * Filters out the records that the patient already has, byte for byte. The caller's own are found by proof, and other
+   * writers' by opening them. The rest get a nonce derived from their content, so one writer cannot store them twice.
+   * It needs the patient's seeds, so a device cannot call it.
    * @throws ClientError `no-access`
    */
   async withoutAnchored(
@@ -261,7 +261,7 @@ export class Records {
     );
   }
 
-  /** See `findNamedRecord`: one record by its name, also of a life whose log would take long. */
+  /** Finds one record by its name, without reading the patient's whole log. */
   async named(name: RecordName, options: CallOptions = {}): Promise<NamedRecord> {
     const { patient, category } = name;
     const keyring = await this.#keyrings.load(patient, options);
@@ -271,8 +271,7 @@ export class Records {
   }
 
   /**
-   * Seals records that are there already once more, with a label: each becomes a new version, signed by who labels
-   * it, and the version before stays where it was.
+   * Adds labels to existing records. Each gets a new version signed by the caller, and the earlier version is kept.
    * @throws ClientError `no-access`, `input-invalid`, `refused` (`previous-amended`: there is a newer version).
    */
   async label(
@@ -308,8 +307,8 @@ export class Records {
   }
 
   /**
-   * What `read` makes of records of somebody else, which the device keeps for later visits, sealed beside the keyrings. They are
-   * reported when they are opened for it: with hundreds of patients, each visit would fill their lists else.
+   * Returns what `read` derives from somebody else's records, and caches it, encrypted, on the device. Only opening the
+   * records writes an audit line, so repeated visits to a long patient list do not flood the logs.
    */
   async digest(
     hits: readonly Hit[],
@@ -421,8 +420,7 @@ export class Records {
   }
 
   /**
-   * For a device: whether somebody looks at the record of its patient, as its node says, after waiting a while for that. Who
-   * searches it, or reads it with a line in the patient's list, does.
+   * Asks the node whether somebody is searching or reading this device's patient's record, and waits a while for that.
    */
   async isWatched(options: CallOptions = {}): Promise<boolean> {
     return (await this.#connection.api.get('/watched', watchedSchema, options)).watched;

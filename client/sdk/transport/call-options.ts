@@ -14,12 +14,12 @@ export interface Progress {
 /** The options that every call to the network takes as its last argument. */
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** Limit of each request to the node, not of the whole work; what it sends has its time besides. Default CALL_TIMEOUT_MS. */
+  /** Timeout of each request to the node, not of the whole call; uploads get extra time. Default CALL_TIMEOUT_MS. */
   readonly timeoutMs?: number;
   readonly onProgress?: (progress: Progress) => void;
   /**
-   * How long a request that fails in a way that passes (the node is away, the network cannot agree just now) is sent
-   * again, counted from its first failure. Every request means the same when it comes twice. Default: not at all.
+   * How long to retry a request after its first transient failure, such as an unreachable node or a missing quorum.
+   * Every request is idempotent. Default: no retries.
    */
   readonly patienceMs?: number;
   /**
@@ -39,8 +39,8 @@ export interface CallOptions {
    */
   readonly summary?: 'now' | 'later';
   /**
-   * What a work over many patients has read of the state: it is read once, and counts as it was then. Begin with `new Map()`.
-   * For looking alone: who writes reads anew.
+   * A cache of ledger state for reading many patients: each entry is fetched once and not refreshed. Start with `new Map()`.
+   * Use it only for reading.
    */
   readonly known?: Map<string, KnownValue>;
 }

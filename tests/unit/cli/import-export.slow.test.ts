@@ -299,7 +299,7 @@ describe('phr import and phr export', () => {
     [
       'both keys',
       ['export', '--out', 'o', '--patient', 'ab'.repeat(32), '--grant', 'ab'.repeat(32)],
-      /exclude/,
+      /cannot be used together/,
     ],
     [
       'a date with the day first',

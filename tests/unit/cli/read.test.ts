@@ -117,7 +117,7 @@ describe('phr read', () => {
     ['a cut XML', '<Patient xmlns="http://hl7.org/fhir">\n<id', 'breaks off in line 2'],
     ['a web page', '<!DOCTYPE html><html></html>', 'a web page'],
     ['an archive', 'PK\u0003\u0004', 'an archive'],
-    ['other JSON', '{"a":1}', 'not a FHIR resource'],
+    ['other JSON', '{"a":1}', 'no FHIR resource'],
   ])('says of a file that is %s what is wrong, and goes on', async (name, content, fault) => {
     const good = saved('good.json', text);
     const { code, out, err } = await phr(['read', '--as', 'list', saved(`${name}.json`, content), good]);

@@ -83,7 +83,11 @@ describe('config', () => {
       { ...sound, api: { port: 7401, behindProxy: true, publicOrigin } },
       /publicOrigin.*https:\/\/host/,
     ]),
-    ['TLS without a name', { ...sound, api: { port: 7401, tls: PAIR } }, /publicOrigin: is missing/],
+    [
+      'TLS without a name',
+      { ...sound, api: { port: 7401, tls: PAIR } },
+      /publicOrigin: is required with tls/,
+    ],
     [
       'TLS on the port of the API',
       { ...sound, api: { port: 7401, publicOrigin: 'https://x.example', tls: { ...PAIR, port: 7401 } } },
