@@ -106,7 +106,9 @@ export class PackIndex {
         return key;
       });
     const last = saved[PAGE_ROWS - 1];
-    const unsaved = this.#blocks.keys().filter((key) => key > after && (last === undefined || key < last));
+    const unsaved = [...this.#blocks.keys()].filter(
+      (key) => key > after && (last === undefined || key < last),
+    );
     return [...new Set([...saved, ...unsaved])].toSorted();
   }
 

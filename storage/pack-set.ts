@@ -77,7 +77,9 @@ export class PackSet {
       for (const [offset, key] of tombstones.get(pack.name)?.dead ?? [])
         if (isAt(this.locate(key), pack, offset)) this.index.set(key, undefined);
     }
-    for (const name of new Set(saved.keys()).intersection(this.index.savedLengths())) {
+    // Read again, because a writer may have compacted a pack meanwhile.
+    for (const name of this.index.savedLengths().keys()) {
+      if (!saved.has(name)) continue;
       this.#report(join(this.#directory, PACKS_DIRECTORY, name), 'missing');
       this.index.setLength(name, undefined);
     }

@@ -33,7 +33,7 @@ export interface CompactionResult {
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 
 /** Of the files that are written anew. */
-export const ledgerSizes = (directory: string): Record<CompactionResult['part'], number> => ({
+export const ledgerSizes = (directory: string): Record<'state' | 'database', number> => ({
   state: sizeOf(join(directory, PAGES_FILE)),
   database: sizeOf(join(directory, DATABASE_FILE)) + sizeOf(join(directory, `${DATABASE_FILE}-wal`)),
 });

@@ -61,7 +61,8 @@ export class PackCompactor {
     const { blockstore, logger, isSettled } = this.#init;
     try {
       const local = blockstore.packs().flatMap(({ name, place }) => (place === 'remote' ? [] : name));
-      this.#unverified = [...new Set(this.#unverified).intersection(new Set(local))];
+      const present = new Set(local);
+      this.#unverified = this.#unverified.filter((name) => present.has(name));
       if (this.#unverified.length === 0) this.#unverified = local;
       // A random order needs no saved position: restarts favour no pack.
       for (const name of this.#unverified.splice(randomInt(this.#unverified.length || 1), 1)) {
