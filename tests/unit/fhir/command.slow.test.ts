@@ -126,12 +126,13 @@ it("files a result that follows a discharge, and pages staff for a stranger's wi
     expect(String(await once(socket, 'data'))).toContain('MSA|AA');
     socket.destroy();
   };
-  const found = (search: string) => expect.poll(() => server.call(search));
+  const found = async (search: string) =>
+    await expect.poll(() => server.call(search)).toMatchObject({ total: 1 });
   await send(potassium(8, 'F', '7', { 7: hl7Time(Date.now()) }, pid('Zed')));
   await send(adt(1, 'A03'));
-  await found('Encounter?patient.identifier=Ann&status=finished').toMatchObject({ total: 1 });
+  await found('Encounter?patient.identifier=Ann&status=finished');
   await send(potassium(9, 'F', '4'));
-  await found('Observation?patient.identifier=Ann&code=2823-3').toMatchObject({ total: 1 });
+  await found('Observation?patient.identifier=Ann&code=2823-3');
   expect(await paged.promise).toEqual({
     text: `Held HL7 messages with an urgent result that is on no worklist: 1. Review them now: ${server.url}/staff/hl7`,
   });
