@@ -93,6 +93,9 @@ function restartAtExit(): void {
 const ended = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
 async function main(): Promise<void> {
+  // On a large machine V8 lets the heap reach four times its live size, and indexing makes garbage for minutes on end.
+  if (process.argv[2] === 'fhir')
+    process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=50');
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // A pipe takes 64 KiB at a time, and what is left would end with the process.
   await Promise.all(
