@@ -1,9 +1,10 @@
 /**
  * The costs of `phr fhir --index` in a small and a large hospital (Linux only):
  *
+ *   node scripts/package/build.ts
  *   node tests/bench/client/fhir-institution.ts <directory> [patients ..., default 50 5000]
  *
- * The server is the real command in a process of its own. Its node is the in-memory network behind HTTP, so consensus and the
+ * The server is the built program in a process of its own. Its node is the in-memory network behind HTTP, so consensus and the
  * nodes' disks are not measured. Each hospital and its index stay in the directory for the next run.
  */
 import assert from 'node:assert/strict';
@@ -31,7 +32,7 @@ async function startServer(directory: string, node: string) {
   const child = spawn(
     process.execPath,
     [
-      join(import.meta.dirname, '../../../cli/main.ts'),
+      join(import.meta.dirname, '../../../lib/node/main.js'),
       'fhir',
       ...flags.split(' '),
       '--number-system',
