@@ -99,10 +99,10 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   if (!hadKeys) requireWriter(run, body.patient);
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
   for (const record of body.records) {
-    // What its device has replaced since was opened all the same.
-    const isReplaced =
-      run.rules >= RULES.provisionalRecords && readRecord(run.state.get, record) === undefined;
-    if (!isReplaced) recordOf(run, body.patient, record);
+    const entry = readRecord(state.get, record);
+    // A record that its device has replaced since was opened all the same.
+    const isAccepted = entry ? equalBytes(entry.patient, body.patient) : rules >= RULES.provisionalRecords;
+    if (!isAccepted) recordOf(run, body.patient, record);
   }
   if (disclosure !== undefined) STATE.disclosure.write(state, run.hash, { recipient: disclosure.recipient });
   return { patient: body.patient, audit: { records: body.records, action: body.action } };
