@@ -143,6 +143,12 @@ export class Keyrings {
     this.#compartments.clear();
   }
 
+  /** The state keys that `load` reads first, including those that proved a team member's access last time. */
+  stateKeysOf(patient: Uint8Array): Uint8Array[] {
+    const hints = this.#committed.get(this.remembered(patient))?.accessHints ?? [];
+    return [...keyringKeys(patient, this.#connection.keys.id), ...[...hints].map((name) => fromHex(name))];
+  }
+
   /**
    * The keyring as the ledger has it now, merged into what is remembered. Empty when nothing was ever sealed to us.
    * `seal`: the key that it was sealed to, if that is a former one.
@@ -157,9 +163,9 @@ export class Keyrings {
     const { state, keys } = this.#connection;
     if (equalBytes(patient, keys.id)) this.#isDevice = false;
     const self = this.#isDevice === undefined ? [stateKeys.person(keys.id)] : [];
-    const hinted = [...(this.#committed.get(mine)?.accessHints ?? [])].map((name) => fromHex(name));
+    const wanted = [...this.stateKeysOf(patient), ...self];
     const before = this.#loads.get(mine);
-    const read = () => state.read([...keyringKeys(patient, keys.id), ...self, ...hinted], options);
+    const read = () => state.read(wanted, options);
     // An earlier load may still get a newer answer than the snapshot, which then closes.
     const loaded = (before && snapshotOf(options)?.isOpen ? before.then(read) : read()).then(
       async (proven) => {

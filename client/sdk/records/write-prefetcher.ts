@@ -6,7 +6,6 @@ import type { VaultKeyring } from '../account/vault.ts';
 import type { Connection } from '../connection.ts';
 import { depositStateKeys } from '../emergency/summary-status.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { keyringKeys } from '../keyring/loader.ts';
 import { withSnapshot } from '../ledger/state-snapshot.ts';
 import { laneStateKeys } from '../search/record-log.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -54,7 +53,7 @@ export class WritePrefetcher {
       stateKeys.institution(fromHex(nodeId)),
     ];
     return [
-      ...keyringKeys(patient, keys.id),
+      ...this.#keyrings.stateKeysOf(patient),
       ...laneStateKeys(patient, keys.id),
       stateKeys.nonce(keys.id),
       stateKeys.limits(patient),

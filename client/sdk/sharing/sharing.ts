@@ -9,6 +9,7 @@ import {
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
+import { WritePrefetcher } from '../records/write-prefetcher.ts';
 import {
   readListedEntries,
   readNewest,
@@ -236,8 +237,12 @@ export class Sharing {
     if (!found) throw new ClientError('not-found', { what: 'grant', id: toHex(grantId) });
     for (const grant of options.others ?? []) await submission.submit('grant.revoke', { grant }, options);
     const revoked = await submission.submit('grant.revoke', { grant: grantId }, options);
-    await this.#keyrings.loadToSeal(found.patient, options);
-    return revoked;
+    // Preparing a write starts the generation that shuts the delegate out.
+    return await new WritePrefetcher(this.#connection, this.#keyrings).run(
+      found.patient,
+      options,
+      async () => revoked,
+    );
   }
 
   /** Decrypts the terms of a grant to the signed-in person, and verifies them against the ledger. */
