@@ -1,3 +1,7 @@
+/**
+ * To run a part, use `-t "old network than|writes under"`: the first pattern ages the network. Cases build on each other, so the
+ * first write of a part also pays for a renewal of keys that a skipped case would have made.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -24,6 +28,7 @@ import {
   FULL_PAGE_BUDGETS,
   MEGABYTES_MAX,
   PAGE_BUDGETS,
+  TEAM_BUDGETS,
   UNMEASURED,
   WRITE_BUDGETS,
   WRITING_COMMAND_BUDGETS,
@@ -35,6 +40,7 @@ import { wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 import { LONG_LIST_LENGTH } from './long-lists.ts';
 import {
+  addCareTeam,
   addKeys,
   AGED_BLOCK_COUNT,
   AGED_KEY_COUNT,
@@ -62,6 +68,8 @@ const ROLES: Readonly<Record<string, string>> = {
   alice: 'doctor',
   dora: 'doctor',
   bob: 'doctor',
+  walter: 'doctor',
+  nina: 'staff',
 };
 
 const cwd = mkdtempSync(join(tmpdir(), 'phr-age-'));
@@ -139,6 +147,7 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
     const names = (['requests', 'kilobytes', 'megabytes'] as const).filter(
       (name) => cost[name] > ceiling[name],
     );
+    if (names.length > 0 && requests > 0) process.stderr.write(`${cost.trace.join('\n')}\n`);
     return [failure ?? [], names.map((name) => `${cost[name]} ${name}`)].flat();
   }
 
@@ -251,12 +260,20 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
   test.for(WRITE_BUDGETS)('%s: %s writes under its ceilings', async (page) =>
     expect(await pageOver(page)).toEqual([]),
   );
+
+  describe('and a care team', () => {
+    beforeAll(async () => void Object.assign(ids, await addCareTeam(clinic)), LONG_MS);
+
+    test.for(TEAM_BUDGETS)('%s: %s stays under its ceilings', async (page) =>
+      expect(await pageOver(page)).toEqual([]),
+    );
+  });
 });
 
 test('every call of a page and every command has a ceiling, or a reason why not', () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
-    ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS].map(([, call]) => call),
+    ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS, ...TEAM_BUDGETS].map(([, call]) => call),
     ...[...COMMAND_BUDGETS, ...FULL_COMMAND_BUDGETS, ...WRITING_COMMAND_BUDGETS].map(
       ([, words]) => words.split(' ')[0],
     ),

@@ -18,6 +18,8 @@ import { readBundleEntries, SYNTHEA_BUNDLES } from '../../clinical/synthea.ts';
 import { openClinic, registerAndApprove, wearableReadings } from '../support/clinic.ts';
 import type { FakeNetwork } from '../support/fake-network.ts';
 import { signReceipts } from '../support/fake-responses.ts';
+import { createNetworkKey } from '../support/network-key.ts';
+import { createTeam, ERNA } from '../support/region.ts';
 import { growAudit, growList } from './long-lists.ts';
 
 export const AGED_BLOCK_COUNT = 50_000;
@@ -171,4 +173,15 @@ export async function fillLists({ network, olga, bob, dora, rita }: AgedClinic):
   growList(network, 'emergencies-at', other, stateKeys.emergency);
   growAudit(network, patient);
   return toHex(grant);
+}
+
+/** A ward of Walter and Nina, Olga's card, and Erna, who was enrolled with the ward. Returns the placeholders for them. */
+export async function addCareTeam({ network, olga }: AgedClinic): Promise<Record<string, string>> {
+  await createNetworkKey(network);
+  const walter = await registerAndApprove(network, 'walter', 'doctor');
+  const nina = await registerAndApprove(network, 'nina', 'staff');
+  const team = await createTeam(network, 'Ward 4', 0, [walter, nina]);
+  const erna = await nina.cards.enrol({ profile: ERNA, team, emergency: true });
+  const { card } = await network.client(olga.keys).cards.issue(olga.keys.id);
+  return { $team: toHex(team), $erna: toHex(erna.patient), $card: card };
 }

@@ -3,7 +3,7 @@ import { IS_FULL } from './aged-network.ts';
 /**
  * What pages and commands may cost in the old network, signing in included: requests, kB that the node sends, MB of memory.
  * Some 4,400 kB are the log of Olga's records, which a session reads once; 3,600 her whole audit.
- * `$olga`, `$dora`, `$record` and `$grant` stand for ids.
+ * Words such as `$olga` and `$grant` stand for ids, and `$card` for her card.
  */
 export type CostBudget = readonly [requests: number, kilobytes: number, megabytes?: number];
 
@@ -166,6 +166,33 @@ export const WRITE_BUDGETS: readonly Page[] = [
   ['olga', 'patient.end-doctor', { doctor: '$dora' }, 30, 90],
 ];
 
+const TEAM = { team: '$team' };
+
+/** A ward admits Olga by her card, reads and writes, and discharges her. */
+export const TEAM_BUDGETS: readonly Page[] = [
+  ['nina', 'team.mine', NONE, 20, 70],
+  ['then', 'team.all', NONE, 20, 70],
+  ['then', 'desk.teams', NONE, 10, 70],
+  ['then', 'desk.card-holder', { card: '$card' }, 10, 70],
+  ['then', 'desk.registration', { patient: '$erna' }, 20, 70],
+  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
+  ['walter', 'team.patients', { ...TEAM, page: 1 }, 70, 5_500],
+  ['then', 'team.care', HERS, 20, 110],
+  ['then', 'team.members', TEAM, 20, 110],
+  ['then', 'team.renew-keys', NONE, 20, 70],
+  ['then', 'doctor.add-note', { ...HERS, title: 'Round', text: 'Slept well.' }, 30, 150],
+  ['then', 'team.extend', { ...HERS, ...TEAM }, 10, 70],
+  ['administrator 0 0', 'team.queue', NONE, 30, 110],
+  ['then', 'team.institution', NONE, 20, 70],
+  ['then', 'team.settings', TEAM, 20, 110],
+  ['olga', 'team.of-patient', OWN, 20, 70],
+  ['then', 'desk.claim-step', NONE, 10, 70],
+  ['then', 'team.card-audit', OWN, 20, 110],
+  ['then', 'team.key-history', OWN, 40, 4_400],
+  ['then', 'team.new-card', OWN, 70, 5_500],
+  ['walter', 'team.discharge', { ...HERS, ...TEAM }, 20, 70],
+];
+
 export const WRITING_COMMAND_BUDGETS: readonly Command[] = [
   ['olga', 'upload letter.txt', 80, 9_000],
   ['olga', 'import reading.json --yes', 70, 5_500],
@@ -190,9 +217,10 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
     administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import
-    restart.* lost`,
+    restart.* lost desk.kept desk.forget team.acknowledge-card`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
-    administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file`,
+    administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file
+    desk.duplicates desk.compare`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
     outbox phone.set login.link login.unlink entry.add entry.cancel-appointment contact.mark-read
@@ -203,7 +231,11 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
     administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
-  'needs a care team, which the aged network does not have': 'desk.* team.*',
+  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer
+    team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
+    desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
+  'copies a whole record, which is what it is for': 'desk.copy',
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
+  'works through a FHIR server, which the aged network does not have': 'hl7 pull',
   'runs until it is stopped': 'start gateway fhir devnet',
 };

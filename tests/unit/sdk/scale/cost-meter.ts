@@ -13,11 +13,14 @@ export interface TaskCost {
   readonly requests: number;
   readonly kilobytes: number;
   readonly megabytes: number;
+  /** Each request with the bytes of its answer, printed when a ceiling is exceeded. */
+  readonly trace: readonly string[];
 }
 
 /** Serves two nodes of a made-up network on this machine, and says what a task of another process costs. */
 export async function openCostMeter(network: FakeNetwork) {
-  let [number, requests, bytes] = [0, 0, 0];
+  let [number, bytes] = [0, 0];
+  let trace: string[] = [];
   const serve = async (node: number, request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { method = 'GET', headers, url = '' } = request;
     const sent = await buffer(request);
@@ -27,7 +30,10 @@ export async function openCostMeter(network: FakeNetwork) {
       ? Response.json({ refusals: [] })
       : await network.fetchOf(node)(address, { method, headers: headers as HeadersInit, body });
     const given = new Uint8Array(await answer.arrayBuffer());
-    if (headers['x-task'] === String(number)) [requests, bytes] = [requests + 1, bytes + given.length];
+    if (headers['x-task'] === String(number)) {
+      bytes += given.length;
+      trace.push(`${method} ${url.slice(0, 32)} ${given.length}`);
+    }
     response.writeHead(answer.status, Object.fromEntries(answer.headers)).end(given);
   };
   const servers = [0, 1].map((node) =>
@@ -51,10 +57,16 @@ export async function openCostMeter(network: FakeNetwork) {
   return {
     ports: servers.map((server) => (server.address() as AddressInfo).port),
     async costOf(task: MeasuredTask): Promise<TaskCost & Pick<MeasuredOutcome, 'failure'>> {
-      [number, requests, bytes] = [number + 1, 0, 0];
+      [number, bytes, trace] = [number + 1, 0, []];
       device.send({ number, task });
       const { failure, bytes: held } = await next();
-      return { failure, requests, kilobytes: Math.ceil(bytes / 1e3), megabytes: Math.ceil(held / 1e6) };
+      return {
+        failure,
+        trace,
+        requests: trace.length,
+        kilobytes: Math.ceil(bytes / 1e3),
+        megabytes: Math.ceil(held / 1e6),
+      };
     },
     async close(): Promise<void> {
       device.kill();
