@@ -89,6 +89,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   '/phr/replica/1.0.0': 'nothing',
   '/phr/rules/1.0.0': 'nothing',
   '/phr/safekeeping/1.0.0': 'nothing',
+  'phr/blocks/1': 'pseudonyms',
   'phr/evidence/1': 'pseudonyms',
   'phr/transactions/1': 'pseudonyms',
 };
