@@ -67,6 +67,20 @@ const METRICS: readonly MetricDefinition[] = [
   ['phr_damaged_files', 'files found damaged in the last week', (s) => s.disk?.damaged],
   ['phr_damaged_files_unrepaired', 'of them not replaced by the node', (s) => s.disk?.unrepaired],
   [
+    'phr_erasure_late',
+    '1 if deleted bytes have been stored for more than a day',
+    (s) => flag(s.isErasureLate === true),
+  ],
+  [
+    'phr_bucket_working',
+    '0 while the bucket fails or lacks packs',
+    (s) => s.bucket && flag(s.bucket.error === undefined),
+  ],
+  ['phr_bucket_packs', 'packs in the bucket', (s) => s.bucket?.packs],
+  ['phr_bucket_bytes', 'size of the packs in the bucket', (s) => s.bucket?.bytes],
+  ['phr_bucket_packs_waiting', 'packs that are due to move to the bucket or back', (s) => s.bucket?.waiting],
+  ['phr_bucket_orphans', 'unused packs in the bucket that await deletion', (s) => s.bucket?.orphans],
+  [
     'phr_backup_time_seconds',
     'when the last backup was made, Unix time; 0 if there is none',
     (s) => (s.backup?.atMs ?? 0) / 1000,

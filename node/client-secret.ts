@@ -3,10 +3,10 @@ import { ConfigError } from './config.ts';
 
 const SECRET_BYTES_MAX = 4096;
 
-/** Reads `openid.clientSecretFile`. @throws ConfigError `config-invalid` */
-export function readClientSecret(file: string): string {
+/** Reads the secret in the file that a setting names. @throws ConfigError `config-invalid` */
+export function readClientSecret(file: string, setting = 'openid.clientSecretFile'): string {
   const invalid = (problem: string, cause?: unknown): ConfigError =>
-    new ConfigError('config-invalid', [`openid.clientSecretFile: ${file} ${problem}`], { cause });
+    new ConfigError('config-invalid', [`${setting}: ${file} ${problem}`], { cause });
   let secret = '';
   try {
     const stats = statSync(file);

@@ -138,6 +138,44 @@ const openIdSchema = z.strictObject({
     ),
 });
 
+const bucketSchema = z.strictObject({
+  url: z
+    .string()
+    .max(1024)
+    .refine(
+      (text) =>
+        URL.canParse(text) &&
+        /^(https:\/\/[^/?#@\s]+|http:\/\/(127\.0\.0\.1|\[::1\]|localhost)(:\d+)?)(\/[\w.-]+)?\/?$/.test(text),
+      'expected https://host/bucket or https://bucket.host; http is allowed only on loopback',
+    )
+    .describe('URL of the [S3-compatible bucket](BUCKET.md) that takes older packs of records'),
+  region: z
+    .string()
+    .regex(/^[\w-]{1,64}$/, 'expected a region such as eu-central-1')
+    .default('us-east-1')
+    .describe('Region of the bucket'),
+  accessKeyId: z
+    .string()
+    .regex(/^[!-~]{1,256}$/, 'expected ASCII text without spaces')
+    .describe('Id of the access key'),
+  secretKeyFile: path.describe('File with the secret access key, readable by the node only'),
+  prefix: z
+    .string()
+    .max(256)
+    .regex(
+      /^[\w-]+(\/[\w-]+)*$/,
+      'expected folder names of letters, digits, _ and -, without a slash at either end',
+    )
+    .default('phr')
+    .describe('Folder in the bucket, below which each node has its own'),
+  localGigabytes: z
+    .number()
+    .min(0)
+    .default(10)
+    .describe('Gigabytes of the newest packs that stay on the local disk'),
+  recall: z.boolean().default(false).describe('Move all packs back to the local disk, and upload no more'),
+});
+
 /** A member as "phr member list --peers" prints it. */
 const peerSchema = z.strictObject({
   /** Node id. */
@@ -174,6 +212,7 @@ export const configSchema = z
     monitor: monitorSchema.optional().describe('Health checks and metrics, on a separate port'),
     mail: mailSchema.optional(),
     openid: openIdSchema.optional(),
+    bucket: bucketSchema.optional(),
     peers: z
       .array(peerSchema)
       .max(PEERS_MAX)
@@ -292,13 +331,16 @@ export function parseConfig(
       certificate: resolve(baseDir, config.api.tls.certificate),
       key: resolve(baseDir, config.api.tls.key),
     });
-  const { mail, openid } = config;
+  const { mail, openid, bucket } = config;
   const passwordFile = mail?.passwordFile && resolve(baseDir, mail.passwordFile);
   return Object.freeze({
     ...config,
     ...(mail && { mail: Object.freeze({ ...mail, ...(passwordFile && { passwordFile }) }) }),
     ...(openid && {
       openid: Object.freeze({ ...openid, clientSecretFile: resolve(baseDir, openid.clientSecretFile) }),
+    }),
+    ...(bucket && {
+      bucket: Object.freeze({ ...bucket, secretKeyFile: resolve(baseDir, bucket.secretKeyFile) }),
     }),
     dataDir: resolve(baseDir, config.dataDir),
     genesisFile: resolve(baseDir, config.genesisFile),

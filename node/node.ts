@@ -229,6 +229,7 @@ class RunningNode implements PhrNode {
     this.#parts.charts.start();
     scrub.start();
     this.#parts.compactor.start();
+    this.#parts.offloader.start();
     this.#ledgerScrub.start();
     resharer.start();
     versions.start();
@@ -254,6 +255,7 @@ class RunningNode implements PhrNode {
     await resharer.stop();
     relay.stop();
     await driver.stop();
+    await this.#parts.offloader.stop();
     await this.#parts.charts.stop();
     await scrub.stop();
     await this.#parts.compactor.stop();
@@ -373,7 +375,7 @@ class RunningNode implements PhrNode {
       fork: evidence.fork,
       copies: repair.status && { ...repair.status, attachments: attachments.missing() },
       lost: this.#lost,
-      health: this.#monitor.health,
+      health: { ...this.#monitor.health, ...this.#parts.offloader.status },
       hasAccounts: peerBackup.hasRestored,
       joining: snapshotSync.progress ?? backfill.progress,
     });

@@ -296,6 +296,29 @@ export class DurableBlockstore extends BaseBlockstore {
     });
   }
 
+  /** Moves the intact blocks of a remote pack back to the disk, and removes it. */
+  async recall(name: string): Promise<void> {
+    await this.#writing(() => this.#maintenance.run(name, () => compactPack(this.#store, this.#pack(name))));
+  }
+
+  /** Whether reading the block would take a request to `remote`. */
+  async isOffloaded(cid: CID): Promise<boolean> {
+    const pack = (await this.#store.locate(keyOf(cid)))?.pack;
+    return pack?.hasRemoteCopy() === true && pack.localBytes() === undefined;
+  }
+
+  /** A local pack has a remote copy if its upload was interrupted. A dirty pack awaits compaction. */
+  packState(name: string): { hasRemoteCopy: boolean; isDirty: boolean } {
+    const pack = this.#pack(name);
+    return { hasRemoteCopy: pack.hasRemoteCopy(), isDirty: pack.dirtySinceMs() !== undefined };
+  }
+
+  /** As `forgetPack`, and a local pack no longer counts as having a remote copy. */
+  async forgetRemoteCopy(name: string): Promise<void> {
+    await this.forgetPack(name);
+    await this.#pack(name).unmarkRemote();
+  }
+
   /** Gives up the blocks of a remote pack that is lost, so that repair fetches them again. */
   async forgetPack(name: string): Promise<void> {
     const pack = this.#pack(name);

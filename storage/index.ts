@@ -8,6 +8,8 @@ export {
   type BlockCount,
   type CopyOptions,
 } from './block-copy.ts';
+export { PackBucket, type PackBucketOptions } from './bucket/pack-bucket.ts';
+export { BucketError, isAbsence } from './bucket/s3-client.ts';
 export { findChainFile } from './chain-file.ts';
 export {
   damageBehind,
@@ -46,6 +48,7 @@ export { openStatePages, PAGES_BYTES_MIN, PAGES_FILE, type StatePages } from './
 export type { StateRow } from './state-rows.ts';
 export { SubmissionLog } from './submission-log.ts';
 export {
+  absentIfUnreadable,
   STORAGE_ERROR_CODES,
   StorageError,
   type StorageErrorCode,

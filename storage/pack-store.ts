@@ -210,7 +210,8 @@ export class PackStore {
     const set = new PackSet(this.directory, this.#openIndex(isRebuild), this.options);
     try {
       await set.recover();
-      for (const pack of unindexedPacks(set)) {
+      // A writer leaves this to `indexRemotePacks`: here, all writes would wait for the download.
+      for (const pack of this.options.mode === 'read' ? unindexedPacks(set) : []) {
         const data = await pack.read().catch(() => 'unavailable' as const);
         if (data === 'unavailable') break;
         if (data) await this.#indexRemotePack(set, pack.id, data);

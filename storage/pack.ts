@@ -186,6 +186,10 @@ export class Pack {
     await syncDirectory(dirname(this.file));
   }
 
+  async unmarkRemote(): Promise<void> {
+    await rm(this.#marker, { force: true });
+  }
+
   async offload(): Promise<void> {
     const bytes = await readRange(this.file);
     if (bytes === undefined) return;

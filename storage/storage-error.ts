@@ -39,7 +39,7 @@ const TEXT: Record<StorageErrorCode, string> = {
 
 export type StorageFacts = Readonly<Record<string, string | number>>;
 
-/** The one error class of #storage. `code` is stable; `facts` hold sizes, heights and offsets. */
+/** The error class of the stores. `code` is stable; `facts` hold sizes, heights and offsets. */
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly code: StorageErrorCode;
@@ -50,4 +50,10 @@ export class StorageError extends Error {
     this.code = code;
     this.facts = options.facts ?? {};
   }
+}
+
+/** For `catch`: treats a block that cannot be read just now as absent, so that another copy is used. */
+export function absentIfUnreadable(error: unknown): undefined {
+  if (error instanceof StorageError && error.code === 'read-failed') return undefined;
+  throw error;
 }

@@ -33,7 +33,7 @@ export const statusCommand: Command = {
 Asks the running node for its status.
 
 Exit codes: 0 the network is working; 3 it is degraded (no quorum votes, no blocks arrive, the node is catching up, two certified blocks have the
-same height, records are lost, the clock is wrong, the disk is full, the ledger is damaged, or the continuous backup is
+same height, records are lost, the clock is wrong, the disk is full, the ledger is damaged, the bucket fails, or an erasure or the continuous backup is
 late); 4 the node does not answer.`,
   options: {
     ...CONFIG_OPTION,
@@ -124,6 +124,17 @@ export function describeNetworkCondition(status: NodeStatus): string {
   }
 }
 
+function bucketRows({ bucket }: NodeStatus): Row[] {
+  if (bucket === undefined) return [];
+  const { packs, bytes, waiting, orphans } = bucket;
+  return [
+    [
+      'bucket',
+      `packs: ${packs} (${(bytes / 1e9).toFixed(2)} GB), waiting to move: ${waiting}, orphans: ${orphans}`,
+    ],
+  ];
+}
+
 export function describeBackup(backup: NodeStatus['backup']): string {
   if (backup === undefined) return 'none recorded';
   const { atMs, missing, isContinuous } = backup;
@@ -167,6 +178,7 @@ function statusRows(status: NodeStatus): Row[] {
     ...(status.lost ?? []).flatMap((part) => alarm('MISSING', DATA_LOSS_MESSAGES[part])),
     // A node of an earlier release reports neither its disk nor its backups.
     ...(status.disk ? [['backup', describeBackup(status.backup)] satisfies Row] : []),
+    ...bucketRows(status),
     ...certificateRows(status),
     ...diagnoseNetworkKey(status).map(({ text, mend }): Row =>
       mend === undefined ? ['key shares', text] : ['WARNING', `${text}. ${mend}`, 'red'],

@@ -111,6 +111,20 @@ groups:
         annotations:
           summary: The disk is full. Nobody can save records through this node.
           action: Free some space or enlarge the volume. The node goes on without a restart.
+      - alert: PhrBucketFails
+        expr: phr_bucket_working == 0
+        for: 15m
+        labels: { severity: page }
+        annotations:
+          summary: The bucket is not working. Older records are read from other members, and erasures cannot reach it.
+          action: Run phr doctor, which names the cause. New packs stay on the local disk meanwhile.
+      - alert: PhrErasureLate
+        expr: phr_erasure_late == 1
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: Deleted records have been on the disk or in the bucket for more than a day.
+          action: Run phr doctor. Check the free space, and that the bucket allows permanent deletion.
       - alert: PhrCertificateEnds
         expr: phr_certificate_end_seconds - time() < 14 * 86400
         for: 1h

@@ -1,9 +1,10 @@
 /** The problems in a node's status that need an operator. `phr status`, `phr doctor`, `/readyz` and the log all say the same. */
 import type { NodeStatus } from '#node/api';
+import { bucketAdvice } from '../bucket/bucket-advice.ts';
 import { CLOCK_OFFSET_MS_MAX } from '../consensus/head-statements.ts';
 
 export interface Problem {
-  readonly part: 'network' | 'clock' | 'disk' | 'damage' | 'backup';
+  readonly part: 'network' | 'clock' | 'disk' | 'damage' | 'backup' | 'bucket' | 'erasure';
   /** A failure needs action now, and makes `phr status` and `phr doctor` exit with 3. */
   readonly state: 'warning' | 'failed';
   /** What is wrong and what to do. */
@@ -11,7 +12,7 @@ export interface Problem {
 }
 
 export function findProblems(status: NodeStatus): Problem[] {
-  const { condition, othersAheadMs = 0, disk, backup } = status;
+  const { condition, othersAheadMs = 0, disk, backup, bucket } = status;
   const problems: Problem[] = [];
   const add = (part: Problem['part'], isFailure: boolean, text: string): void =>
     void problems.push({ part, state: isFailure ? 'failed' : 'warning', text });
@@ -52,6 +53,14 @@ export function findProblems(status: NodeStatus): Problem[] {
       'backup',
       false,
       `The last backup lacks records or keys (${backup.missing}). Back up while this node and the other members are running.`,
+    );
+  if (bucket?.error !== undefined)
+    add('bucket', true, `The bucket is not working (${bucket.error}). ${bucketAdvice(bucket.error)}`);
+  if (status.isErasureLate)
+    add(
+      'erasure',
+      true,
+      'Deleted records have been waiting for removal for more than a day. Check the free space, and the bucket if there is one.',
     );
   return problems;
 }

@@ -36,7 +36,7 @@ export interface NodeStatusInit {
   lost: readonly LostPart[];
   /** Whether others gave the accounts back. */
   hasAccounts: boolean;
-  health?: Pick<NodeStatus, 'disk' | 'backup'>;
+  health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate'>;
   joining?: NodeStatus['joining'];
   networkKey?: NodeStatus['networkKey'];
   rules: ReturnType<RulesVersionGate['status']> & { heard(node: Uint8Array): PeerVersion | undefined };

@@ -1,5 +1,6 @@
 import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
+import { absentIfUnreadable } from '#storage';
 import { BlockExchange } from './block-exchange.ts';
 import { DIRECT_PROTOCOL, FORWARD_PROTOCOL } from './direct-channel.ts';
 import { DirectMessaging } from './direct-messaging.ts';
@@ -68,7 +69,7 @@ class MemberNetwork implements Network {
     const exchange = new BlockExchange({
       ...parts,
       requests: this.#requests,
-      read: (cid) => this.blocks.getHere(cid),
+      read: (cid) => this.blocks.getHere(cid).catch(absentIfUnreadable),
       authorizeBlock: init.authorizeBlock,
       isConnected: (member) => this.#started().libp2p.getConnections(member.peer).length > 0,
     });

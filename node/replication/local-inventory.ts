@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { concatBytes, equalBytes, uint32, utf8, type CID } from '#crypto';
-import type { LedgerStore, PrivateRow } from '#storage';
+import { absentIfUnreadable, type LedgerStore, type PrivateRow } from '#storage';
 import type { RecordNumbering } from './record-numbering.ts';
 import { RecordBitmap, sectionCount } from './record-bitmap.ts';
 
@@ -134,7 +134,8 @@ export class LocalInventory {
       this.erased(number);
       return false;
     }
-    const isHere = await this.#isWhole(record.header);
+    // A bucket that is away says nothing about what it holds.
+    const isHere = (await this.#isWhole(record.header).catch(absentIfUnreadable)) ?? this.held.has(number);
     this.held.set(number, isHere);
     return isHere;
   }

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { equalBytes, type CID } from '#crypto';
+import { absentIfUnreadable } from '#storage';
 import { NetworkError } from '../network/network-error.ts';
 import type { Network } from '../network/network.ts';
 import { walkRecords, type RecordDag, type RecordHeaderParser } from './record-dag.ts';
@@ -112,6 +113,6 @@ export class ReplicaHolder {
 
   async #readWhole(cid: CID): Promise<Uint8Array | undefined> {
     await this.#step();
-    return await this.#init.network.blocks.getHere(cid);
+    return await this.#init.network.blocks.getHere(cid).catch(absentIfUnreadable);
   }
 }

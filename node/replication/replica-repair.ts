@@ -5,7 +5,7 @@ import { NetworkError } from '../network/network-error.ts';
 import { replicaCount } from './replication.ts';
 import { createTimeSlicer, startTimeSlice, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
-import type { LedgerStore } from '#storage';
+import { absentIfUnreadable, type LedgerStore } from '#storage';
 import { ReplicaCensus } from './replica-census.ts';
 import {
   decodePossessionProof,
@@ -54,6 +54,8 @@ export interface ReplicaRepairInit extends Omit<InventoryPollerInit, 'now' | 're
   readonly has: (cid: CID) => Promise<boolean>;
   /** A block of this disk, hashed; undefined when it is not here or damaged. */
   readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
+  /** Whether the block is in the bucket, whose packs are verified whole. */
+  readonly isOffloaded?: (cid: CID) => Promise<boolean>;
   readonly blocksOf: (header: CID) => Promise<readonly CID[] | undefined>;
   readonly bodyBytesOf: (header: CID) => Promise<number | undefined>;
   /** Brings records to a member until it has signed for them. Gives the bytes sent. */
@@ -132,6 +134,12 @@ export class ReplicaRepair {
     }, delayMs);
   }
 
+  /** Takes stock again, after many blocks were lost or found at once. */
+  recheck(): void {
+    this.#own.markSuspect();
+    this.wake(0);
+  }
+
   /** This node has just signed for a record. */
   async stored(id: Uint8Array): Promise<void> {
     const number = this.#init.numbering.numberOf(id);
@@ -159,13 +167,15 @@ export class ReplicaRepair {
    * @returns bytes read; undefined behind the last record
    */
   async reread(number: number): Promise<number | undefined> {
-    const { numbering, blocksOf, read, logger } = this.#init;
+    const { numbering, blocksOf, read, isOffloaded, logger } = this.#init;
     if (number >= this.#own.through) return undefined;
     const record = this.#own.held.has(number) ? numbering.record(number) : undefined;
     if (record === undefined) return 0;
     let bytes = 0;
     const blocks = await blocksOf(record.header);
-    for (const cid of blocks ?? []) bytes += (await read(cid))?.length ?? 0;
+    // An offloaded block counts as one byte, so that the scrub keeps its pace.
+    for (const cid of blocks ?? [])
+      bytes += (await isOffloaded?.(cid)) ? 1 : ((await read(cid))?.length ?? 0);
     // What was damaged is set aside by now, so that a look finds out.
     if (!(await this.#own.look(number)) && numbering.record(number) !== undefined) {
       logger.warn({ record: number }, 'own-copy-missing');
@@ -347,7 +357,7 @@ export class ReplicaRepair {
     const record = number === undefined ? undefined : numbering.record(number);
     const blocks = record && (await blocksOf(record.header));
     const cid = blocks?.[randomInt(blocks.length)];
-    const block = cid && (await read(cid));
+    const block = cid && (await read(cid).catch(absentIfUnreadable));
     if (number === undefined || cid === undefined || block === undefined) return;
     const nonce = new Uint8Array(randomBytes(32));
     try {

@@ -29,6 +29,8 @@ export interface ScrubInit {
   readonly has: (cid: CID) => Promise<boolean>;
   /** A block of this disk, hashed; undefined when it is not here, or damaged and so set aside. */
   readonly read: (cid: CID) => Promise<Uint8Array | undefined>;
+  /** Whether the block is in the bucket, whose packs are verified whole. */
+  readonly isOffloaded?: (cid: CID) => Promise<boolean>;
   /** See `BlockReferences.attachments`. */
   readonly attachments: (from: Uint8Array, rows: number) => { cids: CID[]; next: Uint8Array | undefined };
   /** Has attachments fetched from others. */
@@ -96,10 +98,11 @@ export class Scrub {
   }
 
   async #readAttachments(from: Uint8Array): Promise<{ cost: number; position: Uint8Array }> {
-    const { attachments, read } = this.#init;
+    const { attachments, read, isOffloaded } = this.#init;
     const { cids, next } = attachments(from, STEP_BLOCKS);
     const lost: CID[] = [];
-    for (const cid of cids) if ((await read(cid)) === undefined) lost.push(cid);
+    for (const cid of cids)
+      if (!(await isOffloaded?.(cid)) && (await read(cid)) === undefined) lost.push(cid);
     this.#miss(lost);
     const position =
       next === undefined

@@ -147,6 +147,17 @@ export class BlockReferences {
     });
   }
 
+  /** The body blocks of the record with this header; undefined until retention has read the header. */
+  bodyOf(header: CID): CID[] | undefined {
+    for (const owner of this.ownersOf(header)) {
+      const blocks = this.blocksOf(owner);
+      if (!blocks.some(({ cid, claim }) => claim === REFERENCE_KIND.header && cid.equals(header))) continue;
+      const body = blocks.filter(({ claim }) => claim === REFERENCE_KIND.body).map(({ cid }) => cid);
+      if (body.length > 0) return body;
+    }
+    return undefined;
+  }
+
   /** The row that refuses a block from now on. `isSeen`: its bytes were read, and have no living person's mark. */
   erased({ cid, claim }: LinkedBlock, isSeen: boolean): PrivateRow {
     const isFinal = isSeen || this.#store.get(ERASED, digestOf(cid))?.length === 1;

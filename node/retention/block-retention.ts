@@ -1,6 +1,6 @@
 import { CID, concatBytes, equalBytes, markedOwner, toHex, uint64, utf8 } from '#crypto';
 import { readPerson, readsOf, type DecodedTransaction, type LedgerState } from '#consensus/ledger';
-import type { PrivateRow } from '#storage';
+import { absentIfUnreadable, type PrivateRow } from '#storage';
 import { REFERENCE_KIND, type BlockReferences, type LinkedBlock } from './block-references.ts';
 import { createTimeSlicer, startTimeSlice, yieldToEventLoop, type Clock } from '../runtime/clock.ts';
 import { errorCode, type Logger } from '../runtime/logger.ts';
@@ -28,6 +28,7 @@ const NONE = new Uint8Array(0);
 const HEIGHT = utf8('height');
 const ID_BYTES = 32;
 const RETRY_MS = 5_000;
+const POSTPONE_MS = 30_000;
 /** Much that was written of late takes several goes, and a backup holds the log for minutes. */
 const SCRUB_AGAIN_MS = 5_000;
 /** Of which the rows are written together. */
@@ -80,6 +81,9 @@ export class BlockRetention {
    */
   #unreadFrom: Uint8Array | undefined = NONE;
   #isRecalled = false;
+  /** Leaving owners whose blocks could not be read, as when a bucket is away, with the time of the last attempt. */
+  readonly #postponed = new Map<string, number>();
+  #isOnlyPostponedLeft = false;
   /** Deletions under way, each with the condition under which its block is still unpinned. */
   readonly #deleting = new Set<{ readonly digest: Uint8Array; readonly isDue: () => boolean }>();
 
@@ -107,6 +111,11 @@ export class BlockRetention {
     const { store, height } = this.#init;
     const isPending = [LEAVING, FORGETTING].some((namespace) => store.range(namespace, NONE, 1).length > 0);
     return this.#through() >= height() && !isPending;
+  }
+
+  /** As `settled`, but it does not wait for the deletion of blocks that are already refused and cannot be read. */
+  isSafeToServe(): boolean {
+    return this.settled() || (this.#isOnlyPostponedLeft && this.#through() >= this.#init.height());
   }
 
   /** A block came by: if it is a header, or a list of body blocks, what it names is kept for its record. */
@@ -226,7 +235,10 @@ export class BlockRetention {
 
   #write(rows: readonly PrivateRow[]): void {
     const { store, references, linked } = this.#init;
-    if (rows.some(([namespace]) => TO_DO.includes(namespace))) this.#isIdle = false;
+    if (rows.some(([namespace]) => TO_DO.includes(namespace))) {
+      this.#isIdle = false;
+      this.#isOnlyPostponedLeft = false;
+    }
     store.writeSoon(rows);
     linked(references.linkedIn(rows));
   }
@@ -310,15 +322,34 @@ export class BlockRetention {
         for (
           let owners = references.ownersBy(person);
           owners.length > 0;
-          owners = references.ownersBy(person)
+          owners = references.ownersBy(person, owners.at(-1))
         ) {
-          for (const owner of owners) await this.#let(owner, person);
+          for (const owner of owners) await this.#letOrPostpone(owner, person);
         }
         store.delete(FORGETTING, person);
       }
     }
     for (const rows of this.#pages(LEAVING))
-      for (const [owner, person] of rows) await this.#let(owner, person);
+      for (const [owner, person] of rows) await this.#letOrPostpone(owner, person);
+    this.#isOnlyPostponedLeft = this.#postponed.size > 0;
+    // Scheduling replaces any wake that came during this round.
+    if (this.#isOnlyPostponedLeft) this.#schedule(this.#through() < this.#init.height() ? 0 : RETRY_MS);
+  }
+
+  /** An owner with an unreadable block is refused now and deleted later, so that it holds up no other erasure. */
+  async #letOrPostpone(owner: Uint8Array, person: Uint8Array): Promise<void> {
+    const { store, clock, onRelease, logger } = this.#init;
+    const id = toHex(owner);
+    if (Math.abs(clock.now() - (this.#postponed.get(id) ?? -Infinity)) < POSTPONE_MS) return;
+    if (await this.#let(owner, person).then(() => true, absentIfUnreadable)) {
+      this.#postponed.delete(id);
+      return;
+    }
+    if (this.#postponed.size === 0) logger.warn({ code: 'read-failed' }, 'retention-waits');
+    if (!this.#postponed.has(id)) store.write(this.#leaving(owner, person));
+    this.#postponed.set(id, clock.now());
+    onRelease(owner);
+    await yieldToEventLoop(clock);
   }
 
   /** The rows of a namespace, in batches: there may be one for every record that other nodes hold. */

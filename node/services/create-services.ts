@@ -25,7 +25,7 @@ import type { LedgerApplication } from '../ledger/ledger-application.ts';
 import type { PendingUploads } from '../retention/pending-uploads.ts';
 import type { RecordLog } from '../indexes/record-log.ts';
 import type { TransactionRelay } from '../mempool/transaction-relay.ts';
-import { StorageError, type DiskSpace, type LedgerStore } from '#storage';
+import { absentIfUnreadable, StorageError, type DiskSpace, type LedgerStore } from '#storage';
 import { notificationTargets } from './notification-targets.ts';
 import { readOpenAlert, signMailReport } from './open-alerts.ts';
 import {
@@ -209,7 +209,7 @@ const storeCalls = (init: NodeServicesInit): StoreCalls => {
         await network.blocks.prefetch(cids, options);
     },
     getBlockHere: async (cid) => {
-      const bytes = await network.blocks.getHere(cid);
+      const bytes = await network.blocks.getHere(cid).catch(absentIfUnreadable);
       if (bytes !== undefined) await init.retention.seen(cid);
       return bytes;
     },

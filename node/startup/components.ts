@@ -37,6 +37,9 @@ import {
   SubmissionLog,
   DiskSpace,
   type LedgerStore,
+  absentIfUnreadable,
+  type DurableBlockstore,
+  type PackBucket,
 } from '#storage';
 import { EVIDENCE_TOPIC, EvidenceRelay } from '../evidence/evidence-relay.ts';
 import type { NodeContext } from './node-context.ts';
@@ -63,6 +66,8 @@ import {
 import { PeerBackup } from '../backup/peer-backup.ts';
 import { RecordNumbering } from '../replication/record-numbering.ts';
 import { ReplicaRepair } from '../replication/replica-repair.ts';
+import { openBucket } from '../bucket/open-bucket.ts';
+import { PackOffloader } from '../bucket/pack-offloader.ts';
 import { PackCompactor } from '../retention/pack-compactor.ts';
 import { Scrub } from '../replication/scrub.ts';
 import { BlockRetention } from '../retention/block-retention.ts';
@@ -85,6 +90,7 @@ export interface NodeComponents extends SyncComponents {
   readonly charts: ChartFetcher;
   readonly scrub: Scrub;
   readonly compactor: PackCompactor;
+  readonly offloader: PackOffloader;
   readonly peerBackup: PeerBackup;
   readonly disk: DiskSpace;
   readonly proxy: ReencryptionProxy;
@@ -103,6 +109,7 @@ type Core = NodeContext &
   Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'disk' | 'files'> & {
     readonly references: BlockReferences;
     readonly gate: ServingGate;
+    readonly isOffloaded: (cid: CID) => Promise<boolean>;
   };
 
 /** Opens what lies on disk and wires it to the network. @throws StartRefused, StorageError */
@@ -116,7 +123,13 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     references.isErased(digest, offered);
   const { clock, logger } = context;
   const onMigration = (blocks: number): void => logger.info({ blocks }, 'blocks-migrating');
-  const blockstore = await openBlockstore(join(dataDir, 'blocks'), { isErased, onDamage, onMigration });
+  const remote = openBucket(context.config, { chainId: context.chainId, nodeId: context.keys.id });
+  const blockstore = await openBlockstore(join(dataDir, 'blocks'), {
+    isErased,
+    onDamage,
+    onMigration,
+    remote,
+  });
   files.defer(() => blockstore.close());
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
   const rulesKnownBy = (node: Uint8Array): number | undefined => versions.heard(node)?.rules;
@@ -140,7 +153,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const judging = { ...withTimeSlicedValidation(application, snapshotSync.stateDiffSync), hasWork };
   const driver = openDriver(context, { application: judging, network, journal });
   const parts = { store, application, network, driver, roster, disk };
-  const core: Core = { ...context, ...parts, files, references, gate };
+  const isOffloaded = async (cid: CID) => remote !== undefined && (await blockstore.isOffloaded(cid));
+  const core: Core = { ...context, ...parts, isOffloaded, files, references, gate };
   const relay = openTransactionRelay(core, linger);
   const attachments = openAttachments(core);
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
@@ -162,7 +176,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const scrub = openScrub(core, attachments, repair);
   const peerBackup = openPeerBackup(core);
   const retention = openRetention(core, chain, { proxy, attachments, repair, pendingUploads });
-  gate.watch(retention);
+  gate.watch({ settled: () => retention.isSafeToServe() });
   const lists = openIndexes(core);
   const resharer = openResharer(core, replication, relay);
   return {
@@ -177,6 +191,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     repair,
     charts: openChartFetcher(core, { repair, retention }),
     scrub,
+    offloader: openOffloader(core, { blockstore, bucket: remote, repair, isSettled }),
     compactor: new PackCompactor({ blockstore, clock, logger, isSettled }),
     peerBackup,
     proxy,
@@ -435,12 +450,14 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
     isReady: () => gate.isOpen(),
     has: (cid) => network.blocks.has(cid),
     read,
+    isOffloaded: core.isOffloaded,
     blocksOf: async (header) => {
-      const body = await bodyBlocks(header, read);
+      // Taking stock must neither download every header nor depend on the bucket.
+      const body = (core.config.bucket && references.bodyOf(header)) ?? (await bodyBlocks(header, read));
       return body && [header, ...body];
     },
     bodyBytesOf: async (header) => {
-      const bytes = await read(header);
+      const bytes = await read(header).catch(absentIfUnreadable);
       return bytes && decodeRecordHeader(bytes).bodyLength;
     },
     ask: (node, request, signal) =>
@@ -485,9 +502,32 @@ function openChartFetcher(core: Core, parts: Pick<NodeComponents, 'repair' | 're
   return charts;
 }
 
+function openOffloader(
+  { config, clock, logger, disk }: Core,
+  {
+    repair,
+    ...parts
+  }: {
+    blockstore: DurableBlockstore;
+    bucket: PackBucket | undefined;
+    repair: ReplicaRepair;
+    isSettled: () => boolean;
+  },
+): PackOffloader {
+  return new PackOffloader({
+    ...parts,
+    config,
+    clock,
+    logger,
+    requireSpace: (bytes) => disk.require(bytes),
+    isEveryRecordHeld: () => repair.status?.away === 0 && repair.status.lost === 0,
+    onInventoryChange: () => repair.recheck(),
+  });
+}
+
 /** Creates the scrub. It passes damaged records to replica repair and refetches other blocks. */
 function openScrub(
-  { clock, logger, store, network, references }: Core,
+  { isOffloaded, clock, logger, store, network, references }: Core,
   attachments: AttachmentFetcher,
   repair: ReplicaRepair,
 ): Scrub {
@@ -497,6 +537,7 @@ function openScrub(
     logger,
     has: (cid) => network.blocks.has(cid),
     read: (cid) => network.blocks.getHere(cid),
+    isOffloaded,
     attachments: (from, rows) => references.attachments(from, rows),
     want: (cids) => attachments.want(cids),
     reread: (number) => repair.reread(number),

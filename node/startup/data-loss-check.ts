@@ -50,6 +50,8 @@ export async function estimateLostBlockFraction(dataDir: string): Promise<number
   try {
     const { cids } = new BlockReferences(store).attachments(new Uint8Array(0), LINK_SAMPLE_SIZE);
     await using blockstore = await openBlockstore(blocks, { mode: 'read' });
+    // After an index rebuild, the blocks in the bucket are unknown until the node has read its packs.
+    if (blockstore.packs().some(({ place, bytes }) => place === 'remote' && bytes === 0)) return 0;
     let gone = 0;
     for (const cid of cids) if (!(await blockstore.has(cid))) gone += 1;
     return cids.length === 0 ? 0 : gone / cids.length;

@@ -28,6 +28,7 @@ import {
   type ExitCode,
 } from '../../command.ts';
 import { withProgress } from '../../terminal/progress.ts';
+import { openNodeBucket } from '../../node-bucket.ts';
 import { readNodeStartInputs } from '../start.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
@@ -44,9 +45,11 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   const directory = options.requiredPath('backup');
   const earlier = options.path('since');
   if (earlier !== undefined) readBackupManifest(earlier);
-  const supply = createNodeSupplier(config, await loadNativeBackend(), io.signal);
+  const backend = await loadNativeBackend();
+  const supply = createNodeSupplier(config, backend, io.signal);
+  const remote = openNodeBucket(options.requiredPath('config'), backend, io.signal);
   const isRunning = lockHolderPid(dataDir) !== undefined;
-  const init = { dataDir, directory, name, genesis, nowMs: Date.now(), earlier, supply };
+  const init = { dataDir, directory, name, genesis, nowMs: Date.now(), earlier, supply, remote };
   const isJson = options.flag('json');
   const list = await withProgress(io, isJson, (work) => createBackup(init, work)).catch((error: unknown) => {
     const part = partialBackupPath(directory);

@@ -23,6 +23,7 @@ import {
   type LedgerReader,
   type LedgerStore,
   type PrivateRow,
+  type PackBucket,
 } from '#storage';
 import { UsageError } from '../../command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
@@ -52,6 +53,7 @@ export interface ContinuousBackupInit {
   readonly nowMs: number;
   /** For blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
+  readonly remote?: PackBucket | undefined;
 }
 
 /** Brings the backup up to the node's newest block. @throws UsageError if trying again cannot help */
@@ -72,7 +74,7 @@ export async function updateContinuousBackup(
     throw new UsageError(`${init.directory} holds the backup of another node`);
   const copiedHeight = last ? commonHeight(ledger, to.ledger) : 0;
 
-  await using local = await openBlockstore(from.blocks, { mode: 'read' });
+  await using local = await openBlockstore(from.blocks, { mode: 'read', remote: init.remote });
   await using store = await openBlockstore(to.blocks, { mode: 'archive' });
   const heights = heightsAfter(last?.height ?? 0, ledger.height, last?.gaps);
   const coverage = await collectRecords(

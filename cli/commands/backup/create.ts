@@ -15,6 +15,7 @@ import {
   syncDirectoryNow,
   type BlockCount,
   type CopyOptions,
+  type PackBucket,
 } from '#storage';
 import { dataLayout } from '#node/config';
 import { UsageError } from '../../command.ts';
@@ -52,6 +53,7 @@ interface SnapshotInit {
   readonly nowMs: number;
   /** For blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
+  readonly remote?: PackBucket | undefined;
   /** A backup on the same disk, whose blocks take no room again. */
   readonly earlier?: string | undefined;
   /** Bytes of the ledger that are made durable in one step. */
@@ -147,7 +149,11 @@ async function collectBlocks(init: SnapshotInit, part: string, work: ProgressCon
   }
   await copyBlocks(local, store, blockCopyOptions(work));
   using needed = earlier && new BlockSet();
-  const supply = earlier ? localFirst(earlier, init.supply) : init.supply;
+  // The bucket is asked only for what the earlier backup lacks, and other members stand in if it is away.
+  await using offloaded =
+    init.remote && (await openBlockstore(from.blocks, { mode: 'read', remote: init.remote }));
+  const download = offloaded ? localFirst(offloaded, init.supply) : init.supply;
+  const supply = earlier ? localFirst(earlier, download) : download;
   const { missing } = await collectAllRecords(
     { copy: to.ledger, original: from.ledger, store, supply, needed },
     work,

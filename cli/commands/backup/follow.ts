@@ -10,6 +10,7 @@ import {
 import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { withProgress } from '../../terminal/progress.ts';
+import { openNodeBucket } from '../../node-bucket.ts';
 import { readNodeStartInputs } from '../start.ts';
 import { updateContinuousBackup } from './continuous.ts';
 import { hasManifest } from './manifest.ts';
@@ -25,7 +26,8 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
   const intervalMs =
     1000 * (options.integer('interval', { min: 1, max: 86_400 }) ?? INTERVAL_SECONDS_DEFAULT);
   const backend = await loadNativeBackend();
-  const init = { ...config, directory, genesis: decodeGenesis(genesis) };
+  const remote = openNodeBucket(options.requiredPath('config'), backend, io.signal);
+  const init = { ...config, remote, directory, genesis: decodeGenesis(genesis) };
   const known = readContinuousBackup(config.dataDir);
   let note: ContinuousBackupNote =
     known?.directory === directory

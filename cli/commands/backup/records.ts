@@ -6,6 +6,7 @@ import { bodyBlocks } from '#node/replication/record-dag.ts';
 import { BlockReferences } from '#node/retention/block-references.ts';
 import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
 import {
+  absentIfUnreadable,
   deleteBlocks,
   forEachBlock,
   openLedgerReader,
@@ -28,7 +29,7 @@ export const localFirst =
   async (cids, store) => {
     const elsewhere: CID[] = [];
     await forEachBlock(cids, async (cid) => {
-      const bytes = await local.find(cid);
+      const bytes = await local.find(cid).catch(absentIfUnreadable);
       if (bytes === undefined) elsewhere.push(cid);
       else await store.put(cid, bytes);
     });

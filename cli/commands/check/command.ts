@@ -12,6 +12,7 @@ import {
   StorageError,
   type Damage,
   type LedgerStore,
+  type PackBucket,
   type StoredBlock,
 } from '#storage';
 import { dataLayout, type Config } from '#node/config';
@@ -19,6 +20,8 @@ import { nodeKeysOf, type NodeKey } from '#node/node-key.ts';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
 import { repairDerivedData } from '#node/startup/repair.ts';
+import { openNodeBucket } from '../../node-bucket.ts';
+import { checkBucket, forgetBucket } from './bucket.ts';
 import { checkChain } from './chain.ts';
 import { DAMAGE_REMEDIES, findDamage, repairBlocks } from './damage.ts';
 import {
@@ -55,6 +58,7 @@ export interface CheckFinding {
     | 'state'
     | 'accounts'
     | 'records'
+    | 'bucket'
     | 'disk';
   state: 'ok' | 'skipped' | 'warning' | 'failed';
   text: string;
@@ -71,18 +75,24 @@ names the place and the remedy.
 
 The state is rebuilt in a temporary file beside the ledger. If the check is interrupted, run it again to resume it.
 
-Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, or the
+Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, the bucket was not read, or the
 certificate needs attention.`,
   options: {
     ...CONFIG_OPTION,
     '--repair': 'discard damaged indexes, state pages and blocks, which the node then rebuilds or fetches',
+    '--skip-bucket': 'do not download the packs in the bucket',
+    '--forget-bucket': 'with --repair: give up the packs in a bucket that is gone for good',
     ...JSON_OPTION,
   },
   async run({ options, io }) {
     const [file, backend] = [options.requiredPath('config'), await loadNativeBackend()];
+    const [skipsBucket, forgetsBucket] = [options.flag('skip-bucket'), options.flag('forget-bucket')];
+    if (forgetsBucket && !options.flag('repair')) throw new UsageError('--forget-bucket needs --repair');
+    const bucket = skipsBucket || forgetsBucket ? undefined : openNodeBucket(file, backend, io.signal);
     const findings = await withProgress(io, options.flag('json'), async (work) => {
-      if (options.flag('repair')) await repair(readNodeStartInputs(file).config.dataDir, work);
-      return checkNode(file, backend, work);
+      if (options.flag('repair'))
+        await repair(readNodeStartInputs(file).config.dataDir, { bucket, forgetsBucket }, work);
+      return checkNode(file, backend, work, bucket);
     });
     if (options.flag('json')) io.out(jsonLine(findings));
     else for (const finding of findings) printFinding(io, finding);
@@ -96,7 +106,11 @@ export function exitCodeForFindings(findings: readonly CheckFinding[]): ExitCode
   return findings.some(({ state }) => state === 'failed' || state === 'skipped') ? EXIT.degraded : EXIT.ok;
 }
 
-async function repair(dataDir: string, work: ProgressContext): Promise<void> {
+async function repair(
+  dataDir: string,
+  { bucket, forgetsBucket }: { bucket: PackBucket | undefined; forgetsBucket: boolean },
+  work: ProgressContext,
+): Promise<void> {
   if (!existsSync(dataDir)) return;
   if (process.getuid !== undefined && process.getuid() !== statSync(dataDir).uid)
     throw new UsageError('run --repair as the user of the node, who must own the new files');
@@ -107,6 +121,8 @@ async function repair(dataDir: string, work: ProgressContext): Promise<void> {
     for (const damage of found) if (damage.part !== 'records') log.report(damage);
     if (log.isPending('indexes') || log.isPending('state')) repairDerivedData(dataDir, log);
     if (found.some(({ part }) => part === 'records')) await repairBlocks(dataDir, log.report, work);
+    if (forgetsBucket) await forgetBucket(dataDir);
+    if (bucket) await checkBucket(dataDir, bucket, work, 'live');
   } finally {
     release();
   }
@@ -117,6 +133,7 @@ export async function checkNode(
   configFile: string,
   backend: Backend,
   work: ProgressContext = {},
+  bucket?: PackBucket,
 ): Promise<CheckFinding[]> {
   const { config, genesis: genesisBytes, nodeRoot, lineage } = readNodeStartInputs(configFile);
   const genesis = decodeGenesis(genesisBytes);
@@ -147,6 +164,7 @@ export async function checkNode(
   try {
     findings.push({ part: 'lock', state: 'ok', text: 'no process holds the data directory' });
     findings.push(...(await checkFiles(backend, config.dataDir, genesis, work)));
+    findings.push(...(await checkBucket(config.dataDir, bucket, work)));
   } finally {
     release();
   }

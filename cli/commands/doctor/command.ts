@@ -1,5 +1,6 @@
 import type { Backend } from '#crypto';
 import { CONFIG_OPTION, EXIT, JSON_OPTION, jsonLine, type Command, type ExitCode } from '../../command.ts';
+import { diagnoseBucket } from './bucket.ts';
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnoseMembership } from './membership.ts';
@@ -19,7 +20,7 @@ export const doctorCommand: Command = {
   name: 'doctor',
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
-Checks files, permissions, disk space, damage found, backups,
+Checks files, permissions, disk space, damage found, backups, the bucket,
 ports, dashboard addresses, the OpenID provider, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
@@ -45,6 +46,7 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
     status === undefined ? [] : diagnoseDashboard(config, status.node),
     status && genesis && self !== undefined ? diagnoseMembership(config, genesis, backend) : [],
     diagnosePeers(config, genesis, self, status),
+    genesis && self !== undefined ? diagnoseBucket(configFile, config, backend, status) : [],
     diagnoseOpenId(config, status?.rules?.inForce),
   ]);
   return [

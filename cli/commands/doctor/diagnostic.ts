@@ -10,6 +10,8 @@ export interface Diagnostic {
     | 'disk'
     | 'damage'
     | 'backup'
+    | 'bucket'
+    | 'erasure'
     | 'ports'
     | 'api'
     | 'network'

@@ -102,6 +102,18 @@ export const statusSchema = z.object({
   joining: z.optional(z.object({ part: z.enum(['state', 'blocks']), done: integer, all: integer })),
   /** Free space, the files found damaged in the last week, and how many of those the node has not replaced. */
   disk: z.optional(z.object({ space: z.enum(['ok', 'low', 'full']), damaged: integer, unrepaired: integer })),
+  /** Packs in the bucket, packs `waiting` to move there or back, `orphans` that await deletion, and the code of a current failure. */
+  bucket: z.optional(
+    z.object({
+      packs: integer,
+      bytes: integer,
+      waiting: integer,
+      orphans: integer,
+      error: z.optional(z.string()),
+    }),
+  ),
+  /** Whether deleted bytes have been on the disk or in the bucket for more than a day. */
+  isErasureLate: z.optional(z.boolean()),
   /** The last backup. `atMs` is null until a continuous backup succeeds, and `missing` if nobody counted what it lacks. */
   backup: z.optional(
     z.object({

@@ -25,7 +25,7 @@ import { PENDING_UPLOAD_TTL_MS, PendingUploads } from '../../../node/retention/p
 import { isBlockPinned } from '../../../node/retention/pins.ts';
 import { ServingGate } from '../../../node/retention/serving-gate.ts';
 import { systemClock } from '../../../node/runtime/clock.ts';
-import { openBlockstore, openLedgerStore } from '#storage';
+import { openBlockstore, openLedgerStore, StorageError } from '#storage';
 import { openClinic, registerAndApprove, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { genesisOf } from '../ledger/consortium.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
@@ -40,7 +40,7 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
   const released: string[] = [];
   const wanted: string[] = [];
   const linked: string[] = [];
-  const faults = { deletes: 0 };
+  const faults = { deletes: 0, unreadable: '' };
   const clock = { nowMs: 0, now: () => clock.nowMs, setTimeout: () => () => undefined };
   const open = async () => {
     const store = openLedgerStore(join(directory, 'ledger'));
@@ -48,7 +48,10 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
     const blocks = await openBlockstore(join(directory, 'blocks'), {
       isErased: (digest, bytes) => references.isErased(digest, bytes),
     });
-    const read = async (cid: CID) => await blocks.findEvenErased(cid);
+    const read = async (cid: CID) => {
+      if (String(cid) === faults.unreadable) throw new StorageError('read-failed');
+      return await blocks.findEvenErased(cid);
+    };
     const isPinned = (digest: Uint8Array): boolean => isBlockPinned(digest, retention, uploads);
     const helia = createHeliaLight({
       blockstore: new HeliaBlockstore(blocks, isPinned),
@@ -118,7 +121,9 @@ async function openNode(clinic: Clinic, lacks: readonly CID[] = []) {
       // Every test here also shows that a collection takes nothing before retention has read the new blocks.
       await parts.helia.gc();
       parts.retention.wake();
-      await expect.poll(() => parts.retention.settled()).toBe(true);
+      await expect
+        .poll(() => (faults.unreadable ? parts.retention.isSafeToServe() : parts.retention.settled()))
+        .toBe(true);
     },
     async restart(): Promise<void> {
       await parts.retention.stop();
@@ -163,6 +168,32 @@ describe('what a node keeps', () => {
     await tom.submit('record.anchor', { patient: tom.keys.id, records, receipts, kitSerial: 0 });
     return { recordId, header };
   }
+
+  test('an erased record in an unavailable bucket is refused, holds up no other, and is deleted later', async () => {
+    const node = await openNode(clinic);
+    const records = [await upload(), await upload()].toSorted((a, b) =>
+      Buffer.compare(a.recordId, b.recordId),
+    );
+    const stored = () =>
+      Promise.all(
+        records.map(async ({ body }) => (await node.parts().blocks.findEvenErased(body)) !== undefined),
+      );
+    await node.follow();
+    node.faults.unreadable = String(records[0]!.body);
+    await clinic.maria.erasure.erase(
+      clinic.maria.keys.id,
+      records.map(({ recordId }) => recordId),
+    );
+    await node.follow();
+    expect([await stored(), await node.holds(records[0]!.body), node.settled()]).toEqual([
+      [true, false],
+      false,
+      false,
+    ]);
+    node.faults.unreadable = '';
+    await node.restart();
+    await expect.poll(stored).toEqual([false, false]);
+  });
 
   test('garbage collection by Helia takes expired uploads and nothing else, also after a restart', async () => {
     const node = await openNode(clinic);

@@ -1,0 +1,60 @@
+import { bucketAdvice } from '#node/bucket/bucket-advice.ts';
+import { dataLayout } from '#node/config';
+import { BucketError, isAbsence, openBlockstore, type BlockStore, type PackBucket } from '#storage';
+import type { ProgressContext } from '../../terminal/progress.ts';
+
+interface BucketFinding {
+  part: 'bucket';
+  state: 'ok' | 'skipped' | 'failed';
+  text: string;
+}
+
+/**
+ * Downloads and hashes the offloaded packs. An unavailable bucket is skipped, and never reported as damage.
+ * @param mode `live` also marks damaged packs, which the node then rewrites
+ */
+export async function checkBucket(
+  dataDir: string,
+  remote: PackBucket | undefined,
+  { signal, show }: ProgressContext,
+  mode: 'read' | 'live' = 'read',
+): Promise<BucketFinding[]> {
+  const finding = (state: BucketFinding['state'], text: string): BucketFinding[] => [
+    { part: 'bucket', state, text },
+  ];
+  await using store = await openBlockstore(dataLayout(dataDir).blocks, { mode, remote });
+  const names = offloadedPacks(store);
+  if (names.length === 0) return [];
+  if (remote === undefined) return finding('skipped', `packs in the bucket were not read (${names.length})`);
+  const faulty: string[] = [];
+  for (const [i, name] of names.entries()) {
+    const damaged = store.quarantined;
+    try {
+      for await (const _ of store.scanPack(name)) show?.(() => `bucket: pack ${i + 1} of ${names.length}`);
+      if (store.quarantined > damaged) faulty.push(name);
+    } catch (error) {
+      signal?.throwIfAborted();
+      const cause = error instanceof Error ? error.cause : undefined;
+      if (!(cause instanceof BucketError)) throw error;
+      if (isAbsence(cause)) faulty.push(name);
+      else if (faulty.length > 0) break;
+      else
+        return finding('skipped', `the bucket is unavailable (${cause.code}). ${bucketAdvice(cause.code)}`);
+    }
+  }
+  if (faulty.length === 0)
+    return finding('ok', `all packs in the bucket match their checksums (${names.length})`);
+  return finding(
+    'failed',
+    `packs at ${remote.location} are missing or damaged (${faulty.length}, the first is ${faulty[0]}). If that location is right, run "phr check --repair" and start the node, which fetches what it lacks from the other members.`,
+  );
+}
+
+/** Gives up the packs of a bucket that will never answer again. */
+export async function forgetBucket(dataDir: string): Promise<void> {
+  await using store = await openBlockstore(dataLayout(dataDir).blocks);
+  for (const { name } of store.packs()) await store.forgetRemoteCopy(name);
+}
+
+const offloadedPacks = (store: BlockStore): string[] =>
+  store.packs().flatMap(({ name, place }) => (place === 'remote' ? name : []));
