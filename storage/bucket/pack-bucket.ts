@@ -57,6 +57,8 @@ export class PackBucket implements RemotePacks {
 
   /** Reads the upload back, since not every server verifies checksums, and a key may be allowed to write but not to read. */
   async write(name: string, bytes: Uint8Array): Promise<void> {
+    // In a versioned bucket, failed attempts would otherwise pile up.
+    await this.remove(name);
     await this.#client.put(this.#key(name), bytes, this.#signal);
     let at = 0;
     for await (const part of this.#parts(name))
@@ -76,7 +78,9 @@ export class PackBucket implements RemotePacks {
     const key = this.#key(name);
     const versions = async () =>
       (await this.#client.list(key, this.#signal)).filter((one) => one.key === key);
-    for (const version of await versions()) {
+    const found = await versions();
+    if (found.length === 0) return;
+    for (const version of found) {
       await this.#client.delete(version, this.#signal).catch((error: unknown) => {
         throw error instanceof BucketError && !isTransient(error) ? new BucketError('DeleteRefused') : error;
       });
@@ -86,8 +90,6 @@ export class PackBucket implements RemotePacks {
 
   /** Proves that an object can be written, read and deleted for good, which Object Lock or a policy may prevent. */
   async probe(): Promise<void> {
-    // Removing first keeps a locked bucket from collecting probes.
-    await this.remove(PROBE_NAME);
     await this.write(PROBE_NAME, Buffer.from(PROBE_NAME));
     await this.remove(PROBE_NAME);
   }

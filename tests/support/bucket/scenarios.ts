@@ -112,8 +112,8 @@ function moving(newBucket: NewBucket): void {
     const s3 = await newBucket();
     const node = await openNode(s3.settings);
     await node.store.putBatch(BLOCKS);
-    s3.link.fault = ({ method, url }) =>
-      method === 'GET' && url?.endsWith('.car') ? [206, 'x', { 'content-range': 'bytes 0-0/1' }] : undefined;
+    s3.link.fault = ({ headers, url }) =>
+      headers.range && url?.endsWith('.car') ? [206, 'x', { 'content-range': 'bytes 0-0/1' }] : undefined;
     expect(await node.round()).toMatchObject({ packs: 0, waiting: 3, error: 'UploadMismatch' });
     expect(await node.readable()).toBe(9);
   });
@@ -167,7 +167,7 @@ function outages(newBucket: NewBucket): void {
     const node = await offloadedNode(s3, { readTimeoutMs: 50 });
     await node.store.putBatch([10, 11, 12].map(block));
     const hang = vi.fn(() => 'hang' as const);
-    s3.link.fault = ({ url }) => (url?.endsWith('.car') ? hang() : undefined);
+    s3.link.fault = ({ url = '' }) => (/^[^?]*\.car$/.test(url) ? hang() : undefined);
     const uploading = node.round();
     await expect.poll(() => hang.mock.calls.length).toBe(1);
     await node.store.putBatch([block(13), ...BLOCKS]);
@@ -272,8 +272,8 @@ function erasures(newBucket: NewBucket): void {
     expect(await s3.keys()).toEqual([]);
   });
 
-  // The requests about the pack: upload, read back; then download, list, delete, list.
-  test.each([1, 2, 3, 4, 5, 6])(
+  // The requests about the pack: list, upload, read back; then download, list, delete, list.
+  test.each([1, 2, 3, 4, 5, 6, 7])(
     'a crash at request %i loses nothing and leaves no erased bytes',
     async (step) => {
       const s3 = await newBucket('versioned');

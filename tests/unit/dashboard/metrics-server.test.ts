@@ -15,6 +15,7 @@ beforeEach(async () => {
     voting: 4,
     othersAheadMs: 0,
     disk: { space: 'ok', damaged: 0, unrepaired: 0 },
+    bucket: { packs: 1, bytes: 9, waiting: 0, orphans: 0 },
     backup: { atMs: 5000, missing: 0, isContinuous: true, isLate: false },
   });
   monitor = createMetricsServer({
