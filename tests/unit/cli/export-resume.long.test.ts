@@ -72,7 +72,7 @@ describe('an export', () => {
     };
     const spool = new ExportSpool(file, maria.keys);
     spool.put([['name', large]]);
-    expect(() => found(maria.keys)).toThrow(/under way/);
+    expect(() => found(maria.keys)).toThrow(/another export to this path is running/);
     spool.close({ isKept: true });
     expect([found(maria.keys), found(alice.keys), found(maria.keys, large.slice(0, 32))]).toEqual([
       large.length,
