@@ -30,7 +30,9 @@ export interface StoredBlock {
   readonly cid?: CID;
 }
 
-export type BlockReader = Pick<BlockClient, 'get'>;
+export interface BlockReader {
+  get(cid: CID, options: CallOptions): Promise<Uint8Array>;
+}
 
 /** Blocks to and from the node. What comes is checked against its own address, so the node can only withhold. */
 export class BlockClient {
@@ -53,7 +55,7 @@ export class BlockClient {
     this.#isBatching = true;
     const take = this.#prefetcher.list(links.map(String));
     return {
-      get: async (cid, options = {}) => await this.#verified(cid, await take(String(cid), options), options),
+      get: async (cid, options) => await this.#verified(cid, await take(String(cid), options), options),
     };
   }
 

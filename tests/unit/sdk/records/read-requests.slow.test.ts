@@ -57,9 +57,9 @@ it('fetches a long list in rounds of six batches, and only as far as it is read'
   });
   const blocks = new BlockClient(new NodeHttpClient('http://node.test', fetch), clinic.network.backend);
   const reader = blocks.readAhead(links);
-  await reader.get(links[0]!);
+  await reader.get(links[0]!, {});
   expect(counts.paths).toHaveLength(6);
-  for (const link of links.slice(1)) await reader.get(link);
+  for (const link of links.slice(1)) await reader.get(link, {});
   expect(counts.paths).toHaveLength(60);
   expect(counts).toMatchObject({ inSequence: 10, mostAtOnce: 6 });
 });
