@@ -132,7 +132,8 @@ export class PackOffloader {
       remote.filter(({ name }) => !readable.has(name)),
     );
     const known = new Set(blockstore.packs().map(({ name }) => name));
-    this.#save({ location: bucket.location, orphans: this.#sight([...stored.difference(known)], 'orphans') });
+    const unknown = [...stored].filter((name) => !known.has(name));
+    this.#save({ location: bucket.location, orphans: this.#sight(unknown, 'orphans') });
     // After an index rebuild, a remote pack has no length until compaction has indexed it.
     const isIndexing = remote.some(({ bytes }) => bytes === 0);
     if (this.#wasIndexing && !isIndexing) onInventoryChange();

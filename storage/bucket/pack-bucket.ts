@@ -67,9 +67,10 @@ export class PackBucket implements RemotePacks {
   }
 
   async read(name: string, range?: Range): Promise<Uint8Array> {
-    return range
-      ? await this.#cache.read(name, range)
-      : Buffer.concat(await Array.fromAsync(this.#parts(name)));
+    if (range) return await this.#cache.read(name, range);
+    const parts: Buffer[] = [];
+    for await (const part of this.#parts(name)) parts.push(part);
+    return Buffer.concat(parts);
   }
 
   /** Deletes every version, and checks that none is left. */

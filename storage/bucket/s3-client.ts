@@ -191,7 +191,13 @@ export class S3Client {
       url: target.href,
       headers: request.headers ?? {},
     }).sign();
-    const response = await fetch(url, { method, headers, body: body ?? null, redirect: 'manual', signal });
+    const response = await fetch(url, {
+      method,
+      headers,
+      body: body ? unshared(body) : null,
+      redirect: 'manual',
+      signal,
+    });
     if (response.ok) return { headers: response.headers, body: await readBody(response, bytesMax) };
     const code = childText(parseXml(await readBody(response, XML_BYTES_MAX)), 'Code') ?? '';
     // The code reaches logs and the status, so it must be a plain word.
@@ -205,6 +211,12 @@ export const isAbsence = (error: unknown): boolean =>
 
 export const isTransient = ({ status, code }: BucketError): boolean =>
   TRANSIENT_STATUSES.has(status) || TRANSIENT_CODES.has(code);
+
+/** `fetch` takes no view of a SharedArrayBuffer. */
+const unshared = (bytes: Uint8Array): Uint8Array<ArrayBuffer> =>
+  bytes.buffer instanceof ArrayBuffer
+    ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+    : new Uint8Array(bytes);
 
 function toBucketError(error: unknown): BucketError {
   if (error instanceof BucketError) return error;

@@ -129,6 +129,9 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
       await opensKept();
       await s3.send('PUT');
       nodes.pass(10 * 60_000);
+      await until('given up', () => bucket()?.packs === 0);
+      // Records that still have enough copies return with the sweep of charts: hourly, and at a start.
+      await restart();
       await until('repaired', () => holdsBlock(blocks, kept.header));
       await until('a full pack', async () => {
         await using store = await openBlockstore(blocks, { mode: 'read' });

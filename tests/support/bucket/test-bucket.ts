@@ -35,7 +35,7 @@ export async function createTestBucket(backend: RequestListener, kind: BucketKin
   const aws = new AwsClient({ ...CREDENTIALS, service: 's3' });
   const send = async (method: string, path = '', body?: string | Buffer, more = {}): Promise<Buffer> => {
     const headers = { ...more, ...(body && { 'content-md5': hash('md5', body, 'base64') }) };
-    const response = await aws.fetch(url + path, { method, body: body ?? null, headers });
+    const response = await aws.fetch(url + path, { method, body: body ? Buffer.from(body) : null, headers });
     if (!response.ok) throw new Error(await response.text());
     return Buffer.from(await response.arrayBuffer());
   };
