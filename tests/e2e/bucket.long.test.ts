@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { equalBytes } from '#crypto';
+import { ClientError } from '#client/sdk';
 import { openBlockstore } from '#storage';
 import { nodeFiles } from '../../scripts/devnet/processes/spawn.ts';
 import { S3Client } from '../../storage/bucket/s3-client.ts';
@@ -96,7 +97,7 @@ describe.skipIf(!isInstalled)('SeaweedFS', () => {
       await opensKept();
       await maria().erasure.erase(keys.id, [erased.recordId]);
       await upload(6, 100);
-      await expect(maria().get(erased.header)).rejects.toThrow();
+      await expect(maria().get(erased.header)).rejects.toThrow(ClientError);
       expect(await run('status')).toMatchObject({ code: 3, out: expect.stringContaining('Timeout') });
       expect(nodes.status('north')?.disk?.damaged).toBe(0);
 

@@ -11,7 +11,9 @@ const page = (key: string, rest: string): string =>
   `<ListBucketResult><Contents><Key>${key}</Key></Contents>${rest}</ListBucketResult>`;
 const LAST = '<IsTruncated>false</IsTruncated>';
 
-describe('offloading', () => bucketScenarios(mockS3));
+describe('offloading', () => {
+  bucketScenarios(mockS3);
+});
 
 describe('the S3 client', () => {
   test.each<[string, number, Answer]>([
