@@ -125,6 +125,11 @@ export class TransactionDecoder {
     return this.#same.get(wire)?.decoded ?? this.#decodeOnce(wire);
   }
 
+  /** As `decode`, but remembers nothing new. A pass over old blocks would fill the cache with entries that are never forgotten. */
+  peek(wire: Uint8Array): DecodedTransaction {
+    return this.#same.get(wire)?.decoded ?? decodeTransaction(wire);
+  }
+
   /** Nobody will ask for these very bytes again. */
   forget(wires: readonly Uint8Array[]): void {
     for (const wire of wires) this.#drop(this.#same.get(wire));

@@ -149,6 +149,9 @@ export class LedgerApplication {
   /** `decodeTransaction`, remembering the newest: what a block holds may have come by itself before. */
   readonly decode = (wire: Uint8Array): DecodedTransaction => this.#decoder.decode(wire);
 
+  /** As `decode`, for code that walks the chain. */
+  readonly decodeCommitted = (wire: Uint8Array): DecodedTransaction => this.#decoder.peek(wire);
+
   get state(): LedgerState {
     return this.#state;
   }

@@ -383,7 +383,7 @@ function headOf(application: LedgerApplication): { height: number; timeMs: numbe
 /** Creates the record log and the directory, both derived from committed blocks, and serves the directory protocol. */
 function openIndexes(core: Core): Pick<NodeComponents, 'recordLog' | 'directory' | 'directoryLists'> {
   const { clock, logger, application, network } = core;
-  const { decode } = application;
+  const decode = application.decodeCommitted;
   const store = withBlockSource(core.store, (at) => application.blockAt(at));
   const height = (): number => application.height;
   const recordLog = new RecordLog({ store, clock, logger, state: () => application.state, height, decode });
@@ -441,7 +441,7 @@ function openReplicaRepair(core: Core, store: ChainReaderStore, replication: Rep
       store,
       height: () => application.height,
       state: () => application.state,
-      decode: application.decode,
+      decode: application.decodeCommitted,
       isErased: (digest) => references.isErased(digest),
     }),
     rows: store,
@@ -582,7 +582,7 @@ function openRetention(
     logger,
     state: () => application.state,
     height: () => application.height,
-    decode: application.decode,
+    decode: application.decodeCommitted,
     read: (cid) => network.blocks.getHere(cid, { evenErased: true }),
     bodyOf: (header) => bodyBlocks(header, (cid) => network.blocks.getHere(cid, { evenErased: true })),
     delete: (cid) => network.blocks.delete(cid),

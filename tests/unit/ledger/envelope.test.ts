@@ -210,6 +210,15 @@ describe('decoding once', () => {
     for (let i = 0; i < 2; i++) expect(() => decoder.decode(wire.subarray(1))).toThrow(LedgerError);
   });
 
+  test('a peek uses the cache and adds nothing to it', () => {
+    const decoder = new TransactionDecoder();
+    const wire = standardConsortium().sign('maria', 'access.report', report);
+    const [peeked, decoded] = [decoder.peek(wire), decoder.decode(wire)];
+    expect(decoded).toEqual(peeked);
+    expect(decoded).not.toBe(peeked);
+    expect(decoder.peek(wire)).toBe(decoded);
+  });
+
   test('what is remembered is bounded in bytes, and the oldest goes first', () => {
     const chain = standardConsortium();
     const wires = [0, 1, 2].map((ahead) =>
