@@ -84,18 +84,31 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
  */
 function restartAtExit(): void {
   process.once('exit', () => {
-    if (ended.signal.aborted || process.platform === 'win32') return;
-    const { execPath, execArgv, argv, env } = process;
-    process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)], env);
+    if (!ended.signal.aborted) restart();
   });
+}
+
+function restart(...nodeFlags: string[]): void {
+  const { execPath, execArgv, argv, env, platform } = process;
+  if (platform !== 'win32')
+    process.execve?.(execPath, [execPath, ...execArgv, ...nodeFlags, ...argv.slice(1)], env);
+}
+
+/**
+ * On a large machine V8 lets the heap reach four times its live size, and gives new objects another 128 MB. The second limit
+ * can only be set when a process starts; an operator's own setting wins.
+ */
+function limitGarbage(command: string | undefined): void {
+  const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');
+  if (command === 'start' && !/max.semi.space.size/.test(flags)) restart('--max-semi-space-size=16');
+  if (command === 'start' || command === 'fhir')
+    process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=50');
 }
 
 const ended = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
 async function main(): Promise<void> {
-  // On a large machine V8 lets the heap reach four times its live size, and indexing makes garbage for minutes on end.
-  if (process.argv[2] === 'fhir')
-    process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=50');
+  limitGarbage(process.argv[2]);
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // A pipe takes 64 KiB at a time, and what is left would end with the process.
   await Promise.all(

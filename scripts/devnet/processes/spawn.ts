@@ -65,7 +65,8 @@ export function spawnPhr(
   try {
     const child = spawn(
       process.execPath,
-      ['--disable-warning=ExperimentalWarning', ...clock, entry, ...words],
+      // `phr start` would restart itself to set this size.
+      ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=16', ...clock, entry, ...words],
       {
         cwd: ROOT,
         detached: true,
