@@ -11,6 +11,7 @@ import {
   signTagged,
   utf8,
   type Backend,
+  type CID,
   type PersonKeys,
 } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
@@ -87,14 +88,17 @@ interface ChainInit {
   /** What a node misses: so many of the records, and between them so many blocks without any. */
   readonly absence?: { readonly records: number; readonly idleBlocks: number };
   /** The absence begins. */
-  readonly leave: () => void;
+  readonly leave?: () => void;
+  /** Gives the header of the next record. By default, records link to nothing. */
+  readonly nextHeader?: () => CID;
+  readonly afterBlock?: () => Promise<void>;
 }
 
 /**
  * The ledger of a devnet as if its people had anchored so many records: every signature is true, but nobody stored the records
  * themselves. Faster than to upload them by the time that sealing, copies and votes take.
  */
-async function makeChain(init: ChainInit): Promise<number> {
+export async function makeChain(init: ChainInit): Promise<number> {
   const { backend, plan, together } = init;
   const genesis = decodeGenesis(init.genesis);
   const chainId = chainIdOf(genesis);
@@ -151,6 +155,7 @@ async function makeChain(init: ChainInit): Promise<number> {
     const args = { height: height + 1, parentHash: hash, proposer: 0, lastCommit: certificate };
     const block = application.build({ ...args, time: Math.max(nowMs, time + 1) });
     await application.commit(block, certify(block));
+    await init.afterBlock?.();
   };
 
   const named: Uint8Array[] = [];
@@ -158,7 +163,9 @@ async function makeChain(init: ChainInit): Promise<number> {
     const next = readNextSequence((key) => application.state.get(key), patient.id, patient.id);
     const records = Array.from({ length: together }, (_, i) => ({
       nonce: new Uint8Array(randomBytes(32)),
-      header: linkOf('dag-cbor', (named.length === 0 ? FIRST_HEADERS[i] : undefined) ?? randomBytes(32)),
+      header:
+        init.nextHeader?.() ??
+        linkOf('dag-cbor', (named.length === 0 ? FIRST_HEADERS[i] : undefined) ?? randomBytes(32)),
       sequence: next + i,
       previous: null,
       tags: Array.from({ length: TAGS }, () => new Uint8Array(randomBytes(8))),
@@ -203,7 +210,7 @@ async function makeChain(init: ChainInit): Promise<number> {
   };
   const { absence } = init;
   await anchorUpTo(init.records - (absence?.records ?? 0));
-  if (absence) init.leave();
+  if (absence) init.leave?.();
   const [left, idleBlocks] = [done, absence?.idleBlocks ?? 0];
   for (let i = 0; i < idleBlocks; i += 1) {
     await anchorUpTo(left + ((init.records - left) * i) / idleBlocks);

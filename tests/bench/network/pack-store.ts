@@ -1,40 +1,42 @@
 /**
  * Files, disk and memory of a node that holds many records: `node tests/bench/network/pack-store.ts [records]`. Linux only.
  *
- * Each record is a header and a body of made-up bytes, written straight into one node's block store. They are not on the
- * ledger, whose growth `tests/bench/ledger/state-size.ts` measures. The node then compacts packs and serves a sample.
+ * The records are anchored on a real chain and written straight into the node's block store. Each is a well-formed header
+ * and a body of made-up bytes. The node runs without its peers: it indexes the whole chain, counts its copies, compacts packs
+ * and serves a sample.
  */
 import assert from 'node:assert/strict';
-import { hash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { deriveNodeKeys, linkOfDigest, toHex } from '#crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  decode,
+  deriveCompartment,
+  deriveNodeKeys,
+  encode,
+  linkOf,
+  sealRecord,
+  toHex,
+  writerKit,
+} from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { createClient } from '#client/sdk';
 import { forEachBlock, openBlockstore } from '#storage';
 import { planDevnet } from '../../../scripts/devnet/plan.ts';
-import { poll } from '../../../scripts/devnet/poll.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
-import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { seededNodeRoot, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
+import { makeChain } from '../ledger/long-chain.ts';
 
 const records = Number(process.argv[2] ?? 1_000_000);
-const [HEADER_BYTES, BODY_BYTES] = [600, 2100];
-const [BATCH_RECORDS, SAMPLE_RECORDS, DELETED_RECORDS] = [10_000, 500, 16];
+const [BODY_BYTES, SAMPLE_RECORDS, DELETED_RECORDS] = [2100, 500, 16];
+/** A node that uses fewer clock ticks (10 ms) than this in ten seconds has finished its work. */
+const IDLE_TICKS = 100;
 const [FILES_MAX, MEMORY_BYTES_MAX] = [1000, 500e6];
 
-function blockOf(codec: 'dag-cbor' | 'raw', length: number, number: number) {
-  const bytes = Buffer.allocUnsafe(length).fill(`${number} `);
-  return { cid: linkOfDigest(codec, hash('sha256', bytes, 'buffer')), bytes };
-}
-const recordOf = (number: number) => [
-  blockOf('dag-cbor', HEADER_BYTES, number),
-  blockOf('raw', BODY_BYTES, number),
-];
 const spread = (length: number): number[] =>
   Array.from({ length }, (_, i) => Math.floor((i * records) / length));
 
@@ -46,56 +48,90 @@ const plan = planDevnet({ seed: 'packs', nodes: 4, basePort: await findFreeBaseP
 await prepareDevnet(dataDir, plan);
 const { name, apiUrl } = plan.nodes[0]!;
 const { data } = nodeFiles(dataDir, name);
-const deleted = spread(DELETED_RECORDS);
-{
-  await using store = await openBlockstore(join(data, 'blocks'));
-  let micros = 0;
-  for (let first = 0; first < records; first += BATCH_RECORDS) {
-    const length = Math.min(BATCH_RECORDS, records - first);
-    const blocks = Array.from({ length }, (_, i) => recordOf(first + i)).flat();
-    const before = process.cpuUsage();
-    await store.putBatch(blocks);
-    const { user, system } = process.cpuUsage(before);
-    micros += user + system;
-  }
-  await store.deleteBatch(deleted.flatMap(recordOf).map(({ cid }) => cid));
-  console.log(
-    `${records} records written: ${(micros / records / 2).toFixed(0)} µs of processor time a block`,
-  );
+const backend = await createNativeBackend();
+const genesis = new Uint8Array(readFileSync(genesisFile(dataDir)));
+const keys = seededPersonKeys(backend, plan.seed, `${name}-admin-1`);
+const compartment = deriveCompartment(backend, keys.id, {
+  category: 'laboratory',
+  generation: 0,
+  period: '2026-01',
+});
+const sealed = await sealRecord(backend, {
+  chainId: keys.id,
+  recordId: keys.id,
+  patient: keys.id,
+  sequence: 0,
+  previous: null,
+  writer: { id: keys.id, secretKey: keys.sign.secretKey },
+  slots: [writerKit(backend, compartment, keys.id, 0)],
+  plaintext: new Uint8Array(BODY_BYTES),
+});
+const template = decode(sealed.header, sealed.header.length) as object;
+
+function recordOf(number: number) {
+  const bytes = Buffer.allocUnsafe(BODY_BYTES).fill(`${number} `);
+  const body = { cid: linkOf('raw', bytes), bytes };
+  const header = Buffer.from(encode({ ...template, body: body.cid }));
+  return [{ cid: linkOf('dag-cbor', header), bytes: header }, body];
 }
 
+const deleted = spread(DELETED_RECORDS);
+let written = 0;
+{
+  await using store = await openBlockstore(join(data, 'blocks'));
+  const blocks: ReturnType<typeof recordOf> = [];
+  await makeChain({
+    backend,
+    plan,
+    genesis,
+    directory: join(data, 'ledger'),
+    records,
+    together: 16,
+    nextHeader: () => {
+      blocks.push(...recordOf(written++));
+      return blocks.at(-2)!.cid;
+    },
+    afterBlock: () => store.putBatch(blocks.splice(0)),
+  });
+  await store.deleteBatch(deleted.flatMap(recordOf).map(({ cid }) => cid));
+}
+console.log(`${written} records written`);
+
 cleanup.defer(async () => void (await stopNodes(dataDir)));
-const names = plan.nodes.map((node) => node.name);
-const [pid] = names.map((one) => startDevnetNode(dataDir, one).pid);
-await waitReady(dataDir, names, { signal: new AbortController().signal });
-const backend = await createNativeBackend();
-const client = createClient({
-  baseUrl: apiUrl,
-  genesis: new Uint8Array(readFileSync(genesisFile(dataDir))),
-  nodeId: toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id),
-  backend,
-  keys: seededPersonKeys(backend, plan.seed, `${name}-admin-1`),
-});
+const { pid } = startDevnetNode(dataDir, name);
+const proc = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+const ticks = (): number => Number(proc('stat').split(') ')[1]!.split(' ')[11]);
+const peakBytes = (): number => 1024 * Number(/VmHWM:\s+(\d+)/.exec(proc('status'))?.[1]);
+for (let isDone = false; !isDone;) {
+  const before = ticks();
+  await sleep(10_000);
+  const status = await fetch(`${apiUrl}/api/v1/status/details`).then(
+    (answer) => answer.json(),
+    () => ({}),
+  );
+  const counted = status.copies?.records ?? 0;
+  console.log(
+    `${counted} counted after ${ticks() / 100} s in user mode; peak ${(peakBytes() / 1e6).toFixed(0)} MB`,
+  );
+  isDone = counted === written && ticks() - before < IDLE_TICKS;
+}
+const nodeId = toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id);
+const client = createClient({ baseUrl: apiUrl, genesis, nodeId, backend, keys });
 const sample = spread(SAMPLE_RECORDS).filter((number) => !deleted.includes(number));
 await forEachBlock(sample.flatMap(recordOf), async ({ cid, bytes }) =>
   assert.ok(bytes.equals(await client.get(cid))),
 );
 
-const listFiles = () =>
-  readdirSync(data, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
-const isCompacted = () =>
-  Promise.resolve(listFiles().every((file) => !file.name.endsWith('.deleted')) || undefined);
-assert.ok(await poll(isCompacted, { timeoutMs: 300_000 }), 'the node did not compact its packs');
-const files = listFiles();
+const files = readdirSync(data, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
 const diskBytes = files.reduce(
   (sum, file) => sum + statSync(join(file.parentPath, file.name)).blocks * 512,
   0,
 );
-const peakBytes = 1024 * Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
 console.log(
-  `${files.length} files; ${(diskBytes / records).toFixed(0)} bytes for a record of ${HEADER_BYTES + BODY_BYTES}`,
+  `${files.length} files; ${(diskBytes / 1e9).toFixed(2)} GB; peak memory ${(peakBytes() / 1e6).toFixed(0)} MB`,
 );
-console.log(
-  `peak memory of the node, compacting and serving ${sample.length} records: ${(peakBytes / 1e6).toFixed(0)} MB`,
+assert.ok(
+  files.every((file) => !file.name.endsWith('.deleted')),
+  'the node did not compact its packs',
 );
-assert.ok(files.length < FILES_MAX && peakBytes < MEMORY_BYTES_MAX, 'a goal was missed');
+assert.ok(files.length < FILES_MAX && peakBytes() < MEMORY_BYTES_MAX, 'a goal was missed');
