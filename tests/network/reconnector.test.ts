@@ -13,11 +13,16 @@ async function kept(connections: number, hasSpoken: readonly boolean[]) {
   vi.useFakeTimers();
   const seen = { pings: 0, aborted: 0 };
   const answers = [...hasSpoken];
+  const connection = {
+    timeline: { open: 0 },
+    streams: [{ direction: 'outbound', writeStatus: 'writable', protocol: '/meshsub/1.2.0' }],
+    abort: () => (seen.aborted += 1),
+  };
   const libp2p = {
     addEventListener: () => undefined,
     removeEventListener: () => undefined,
     getPeers: () => [],
-    getConnections: () => Array.from({ length: connections }, () => ({ abort: () => (seen.aborted += 1) })),
+    getConnections: () => Array.from({ length: connections }, () => connection),
     services: { ping: { ping: () => Promise.reject(new Error(`ping ${(seen.pings += 1)}`)) } },
   };
   const reconnector = new Reconnector({
