@@ -109,13 +109,16 @@ describe('a whole bundle', () => {
     const two = network.client(network.person('maria'), { node: 1 });
     const wire = network.fetchOf();
     let intrusions = 0;
+    const otherUploads: Promise<unknown>[] = [];
     // Between the writing of a batch and its anchor.
     const interrupted: typeof fetch = async (input, init) => {
       if (new Request(input).url.endsWith('/receipts') && intrusions < 2) {
         intrusions += 1;
         const records = wearableReadings(1, Date.UTC(2026, 10, 15 + intrusions), intrusions);
-        await two.records.upload({ patient, records });
+        otherUploads.push(two.records.upload({ patient, records }));
       }
+      // Nothing waits for a dropped batch, so the other upload could otherwise outlast the search below.
+      await Promise.all(otherUploads);
       return await wire(input, init);
     };
     const one = network.clientOver(network.person('maria'), interrupted);
