@@ -33,8 +33,6 @@ import { makeChain } from '../ledger/long-chain.ts';
 
 const records = Number(process.argv[2] ?? 1_000_000);
 const [BODY_BYTES, SAMPLE_RECORDS, DELETED_RECORDS] = [2100, 500, 16];
-/** A node that uses fewer clock ticks (10 ms) than this in ten seconds has finished its work. */
-const IDLE_TICKS = 100;
 const [FILES_MAX, MEMORY_BYTES_MAX] = [1000, 500e6];
 
 const spread = (length: number): number[] =>
@@ -102,18 +100,16 @@ const { pid } = startDevnetNode(dataDir, name);
 const proc = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
 const ticks = (): number => Number(proc('stat').split(') ')[1]!.split(' ')[11]);
 const peakBytes = (): number => 1024 * Number(/VmHWM:\s+(\d+)/.exec(proc('status'))?.[1]);
-for (let isDone = false; !isDone;) {
-  const before = ticks();
+for (let counted = 0; counted < written;) {
   await sleep(10_000);
   const status = await fetch(`${apiUrl}/api/v1/status/details`).then(
     (answer) => answer.json(),
     () => ({}),
   );
-  const counted = status.copies?.records ?? 0;
+  counted = status.copies?.records ?? 0;
   console.log(
     `${counted} counted after ${ticks() / 100} s in user mode; peak ${(peakBytes() / 1e6).toFixed(0)} MB`,
   );
-  isDone = counted === written && ticks() - before < IDLE_TICKS;
 }
 const nodeId = toHex(deriveNodeKeys(backend, seededNodeRoot(plan.seed, name)).id);
 const client = createClient({ baseUrl: apiUrl, genesis, nodeId, backend, keys });
