@@ -25,7 +25,9 @@ describe('docs/OPERATING.md', () => {
         for (const [, call = ''] of read(`${room}/${file}`).matchAll(
           /logger\.(?:info|warn|error)\(([\s\S]*?)\);/g,
         ))
-          for (const [, name = ''] of call.matchAll(/'([a-z]+(?:-[a-z]+)+|equivocation|reshared)'/g))
+          for (const [, name = ''] of call.matchAll(
+            /(?<!code: )'([a-z]+(?:-[a-z]+)+|equivocation|reshared)'/g,
+          ))
             written.add(name);
       }
     }
