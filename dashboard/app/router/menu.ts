@@ -99,7 +99,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
     { ...single('/researcher', 'researcher.studies.title', 'laboratory'), owns: ['/researcher/studies'] },
     single('/researcher/ask', 'researcher.ask.title', 'add'),
     single('/researcher/requests', 'researcher.requests.title', 'administrative'),
-    single('/researcher/accesses', 'researcher.accesses.title', 'view'),
+    single('/researcher/accesses', 'researcher.accesses.menu', 'view'),
   ],
   administrator: [
     single('/administrator', 'shell.menu.home', 'home'),
