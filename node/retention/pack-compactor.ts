@@ -15,6 +15,8 @@ export interface PackCompactorInit {
   readonly logger: Logger;
   /** Whether retention has deleted everything that the ledger has erased. */
   readonly isSettled: () => boolean;
+  /** Whether damage to the block store was found recently, even by an earlier process. */
+  readonly wasDamaged: () => boolean;
 }
 
 /**
@@ -49,12 +51,34 @@ export class PackCompactor {
     const { blockstore, logger } = this.#init;
     const { signal } = this.#stopping;
     try {
-      await blockstore.compact({ signal });
-      this.#compaction.schedule(INTERVAL_MS, () => this.#compact());
+      let delayMs = INTERVAL_MS;
+      try {
+        await blockstore.compact({ signal });
+      } finally {
+        // Compaction itself may find damage, and an unavailable bucket must not hold up the local packs.
+        if (this.#init.wasDamaged() && (await this.#deleteRevived())) delayMs = RETRY_MS;
+      }
+      this.#compaction.schedule(delayMs, () => this.#compact());
     } catch (error) {
       if (!signal.aborted) logger.warn({ code: errorCode(error) }, 'compaction-failed');
       this.#compaction.schedule(RETRY_MS, () => this.#compact());
     }
+  }
+
+  /**
+   * Deletes erased blocks that are in the index again because their tombstones were lost. It reads only the index, so it
+   * covers the bucket too. Returns whether it found any, which then need another compaction.
+   */
+  async #deleteRevived(): Promise<boolean> {
+    const { blockstore, isSettled } = this.#init;
+    let hasFound = false;
+    for await (const { cid } of blockstore.getAll({ signal: this.#stopping.signal })) {
+      if (!blockstore.isErased(cid)) continue;
+      hasFound = true;
+      // Retention may still need an erased header to find its body.
+      if (isSettled()) await blockstore.delete(cid);
+    }
+    return hasFound;
   }
 
   async #verifyNext(): Promise<void> {

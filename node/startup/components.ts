@@ -159,6 +159,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const attachments = openAttachments(core);
   // The same that lets this node serve: it has seen what a quorum has, and has gone through all of it.
   const isSettled = (): boolean => gate.isOpen() && retention.settled();
+  const wasDamaged = (): boolean => context.damage.entries().some(({ part }) => part === 'records');
   const remove = (cid: CID): Promise<void> => network.blocks.delete(cid);
   const pendingUploads = new PendingUploads({ store, references, clock, logger, isSettled, delete: remove });
   const signed = (records: RecordDag['records']) =>
@@ -192,7 +193,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     charts: openChartFetcher(core, { repair, retention }),
     scrub,
     offloader: openOffloader(core, { blockstore, bucket: remote, repair, isSettled }),
-    compactor: new PackCompactor({ blockstore, clock, logger, isSettled }),
+    compactor: new PackCompactor({ blockstore, clock, logger, isSettled, wasDamaged }),
     peerBackup,
     proxy,
     oracle,

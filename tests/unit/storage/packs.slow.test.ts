@@ -13,7 +13,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { equalBytes } from '#crypto';
 import { countBlocks, openBlockstore, openJournal, PACK_INDEX_FILE } from '#storage';
 import { PackCompactor } from '../../../node/retention/pack-compactor.ts';
-import type { BlockstoreOptions } from '../../../storage/durable-blockstore.ts';
+import type { BlockstoreOptions, DurableBlockstore } from '../../../storage/durable-blockstore.ts';
 import { fc } from '../../seeded.ts';
 import { damageBlock, flipBit, holdsBytes, packFiles } from '../../support/packs.ts';
 import { byTier } from '../../tier.ts';
@@ -47,6 +47,37 @@ async function filled(count = 12, deleted: number[] = []): Promise<string> {
 function loseRow(directory: string, seed: number): void {
   using database = new DatabaseSync(join(directory, PACK_INDEX_FILE));
   database.prepare('DELETE FROM blocks WHERE digest = ?').run(blockOf(seed).cid.multihash.digest);
+}
+
+/** Runs a node's compactor on a simulated clock. */
+async function runCompactor(
+  blockstore: DurableBlockstore,
+  minutes: number,
+  { isSettled = true } = {},
+): Promise<void> {
+  let [nowMs, scheduled] = [0, Promise.withResolvers<void>()];
+  const timers: { atMs: number; run: () => void }[] = [];
+  const setTimeout = (run: () => void, ms: number) => {
+    timers.push({ atMs: nowMs + ms, run });
+    timers.sort((a, b) => a.atMs - b.atMs);
+    scheduled.resolve();
+    return () => undefined;
+  };
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const compactor = new PackCompactor({
+    blockstore,
+    clock: { setTimeout },
+    logger,
+    isSettled: () => isSettled,
+    wasDamaged: () => blockstore.quarantined > 0,
+  });
+  compactor.start();
+  for (let next = timers.shift(); next && next.atMs < minutes * 60_000; next = timers.shift()) {
+    [nowMs, scheduled] = [next.atMs, Promise.withResolvers<void>()];
+    next.run();
+    await scheduled.promise;
+  }
+  await compactor.stop();
 }
 
 describe('writing', () => {
@@ -214,25 +245,29 @@ describe('compaction', () => {
     });
     await blockstore.delete(cid);
     expect(blockstore.compactionPendingSinceMs).toBeUndefined();
-    let [nowMs, scheduled] = [0, Promise.withResolvers<void>()];
-    const timers: { atMs: number; run: () => void }[] = [];
-    const setTimeout = (run: () => void, ms: number) => {
-      timers.push({ atMs: nowMs + ms, run });
-      timers.sort((a, b) => a.atMs - b.atMs);
-      scheduled.resolve();
-      return () => undefined;
-    };
-    const logger = { debug() {}, info() {}, warn() {}, error() {} };
-    const compactor = new PackCompactor({ blockstore, clock: { setTimeout }, logger, isSettled: () => true });
-    compactor.start();
-    for (let next = timers.shift(); next && next.atMs < 86_400_000; next = timers.shift()) {
-      [nowMs, scheduled] = [next.atMs, Promise.withResolvers<void>()];
-      next.run();
-      await scheduled.promise;
-    }
-    await compactor.stop();
+    await runCompactor(blockstore, 24 * 60);
     expect(onDisk(directory)).toEqual(seeds(12).toSpliced(3, 1));
   });
+
+  it.each([
+    ['damaged', (file: string) => flipBit(file, 35)],
+    ['lost', (file: string) => rmSync(file)],
+  ])(
+    'on a node removes within minutes an erased block that a rebuild revived: tombstone %s',
+    async (_, harm) => {
+      const directory = await filled(12, [3]);
+      harm(`${packFiles(directory)[0]}.deleted`);
+      rmSync(join(directory, PACK_INDEX_FILE));
+      await using blockstore = await open(directory, {
+        isErased: (digest) => equalBytes(digest, blockOf(3).cid.multihash.digest),
+      });
+      await runCompactor(blockstore, 11, { isSettled: false });
+      expect(onDisk(directory)).toEqual(seeds(12));
+      await runCompactor(blockstore, 11);
+      expect(onDisk(directory)).toEqual(seeds(12).toSpliced(3, 1));
+      expect(await missingFrom(blockstore, 12)).toEqual([3]);
+    },
+  );
 });
 
 describe('damage', () => {
