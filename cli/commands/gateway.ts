@@ -9,6 +9,7 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { admitGateway, inviteGateway, MONTHS_DEFAULT } from './gateway-invite.ts';
+import { requireUnusedPath } from '../files/atomic-write.ts';
 import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 import { obtainPassphrase } from '../passphrase.ts';
 import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
@@ -45,6 +46,9 @@ async function enrol(args: CommandArgs): Promise<ExitCode> {
   const directory = options.requiredPath('data');
   const isFirst = !existsSync(directory) || listEnrolments(directory).length === 0;
   const name = enrolmentOption(args);
+  const answerFile = options.requiredPath('answer');
+  // An enrolment whose answer was not saved can never be admitted, and would block its name.
+  requireUnusedPath(answerFile);
   const answer = await enrolGateway({
     ...(await gatewayStore(args, isFirst)),
     ...(name === undefined ? {} : { name }),
@@ -52,7 +56,7 @@ async function enrol(args: CommandArgs): Promise<ExitCode> {
     code: readSmallTextFile(options.requiredPath('code')),
     nowMs: Date.now(),
   });
-  writeNewPrivateFile(options.requiredPath('answer'), `${answer}\n`);
+  writeNewPrivateFile(answerFile, `${answer}\n`);
   io.out(
     `enrolled here as ${name ?? DEFAULT_ENROLMENT}; give the answer to the patient’s client\na running gateway picks up the enrolment automatically\n`,
   );

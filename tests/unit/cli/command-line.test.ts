@@ -65,6 +65,10 @@ describe('words', () => {
       ['keys --passphrase-file . --out new --public newer', '--passphrase-file is a folder'],
       ['genesis --network n --time nonsense --out new pass pass pass pass', '--time'],
       ['gateway list --data pass', '--data is not a gateway directory'],
+      [
+        'gateway enrol --data gateway --passphrase-file pass --code pass --answer pass',
+        'pass already exists, and is not overwritten',
+      ],
       [`import ${person} --patience 1e99 pass`, '--patience'],
     ] as const) {
       const { code, out, err } = await phr(line.split(' '), { cwd });
