@@ -1,5 +1,6 @@
 import { bucketAdvice } from '#node/bucket/bucket-advice.ts';
 import { dataLayout } from '#node/config';
+import { DamageLog } from '#node/monitoring/damage-log.ts';
 import { BucketError, isAbsence, openBlockstore, type BlockStore, type PackBucket } from '#storage';
 import type { ProgressContext } from '../../terminal/progress.ts';
 
@@ -11,7 +12,7 @@ interface BucketFinding {
 
 /**
  * Downloads and hashes the offloaded packs. An unavailable bucket is skipped, and never reported as damage.
- * @param mode `live` also marks damaged packs, which the node then rewrites
+ * @param mode `live` also logs damage and marks damaged packs, which the node then rewrites
  */
 export async function checkBucket(
   dataDir: string,
@@ -22,7 +23,8 @@ export async function checkBucket(
   const finding = (state: BucketFinding['state'], text: string): BucketFinding[] => [
     { part: 'bucket', state, text },
   ];
-  await using store = await openBlockstore(dataLayout(dataDir).blocks, { mode, remote });
+  const reporting = mode === 'live' && { onDamage: new DamageLog(dataDir).report };
+  await using store = await openBlockstore(dataLayout(dataDir).blocks, { mode, remote, ...reporting });
   const names = offloadedPacks(store);
   if (names.length === 0) return [];
   if (remote === undefined) return finding('skipped', `packs in the bucket were not read (${names.length})`);
