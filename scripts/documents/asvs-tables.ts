@@ -24,14 +24,14 @@ export function asvsTables(): string {
   const of = (status: string): AsvsRow[] => rows.filter((row) => row.status === status);
   const tableFor = (status: string): string =>
     markdownTable(
-      ['id', 'what is missing'],
+      ['id', 'assessment'],
       of(status).map(({ id, note }) => [id, note]),
     );
   const absent = of('not applicable').map(({ id, note }) => `${id}: ${note}`);
   return [
     `## Not met\n\n${tableFor('not met')}`,
     `## Partly met\n\n${tableFor('partly')}`,
-    `## Met\n\nEvery other requirement of these levels: ${of('met').length}.`,
+    `## Met\n\n${of('met').length} entries in \`tests/asvs.json\` cover the requirements that are met.`,
     `## Not applicable\n\n${absent.map((line) => `- ${line}`).join('\n')}`,
   ].join('\n\n');
 }
