@@ -98,7 +98,7 @@ const HEX_VALUES = valuesOf(HEX);
 /** For every call: a list that grows from nothing takes many times the memory of its text. */
 const hexLetters: number[] = [];
 
-/** Lowercase hex (RFC 4648, 8), two letters a byte. Never throws. */
+/** Encodes bytes as lowercase hex (RFC 4648, 8), two characters per byte. Never throws. */
 export function toHex(bytes: Uint8Array): string {
   const half = bytes.length >> 1;
   // More than an engine takes as arguments.
@@ -113,7 +113,7 @@ export function toHex(bytes: Uint8Array): string {
   return String.fromCharCode.apply(undefined, hexLetters);
 }
 
-/** Bytes of strict lowercase hex (RFC 4648, 8); throws CryptoError('encoding') on anything else. */
+/** Decodes strict lowercase hex (RFC 4648, 8); throws CryptoError('encoding') on anything else. */
 export function fromHex(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length >> 1);
   let seen = text.length & 1 ? NO_VALUE : 0;

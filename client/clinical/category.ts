@@ -102,8 +102,8 @@ function categoryByCode(resource: unknown): Category | undefined {
 /**
  * The sharing category of a FHIR resource.
  *
- * Observations and reports are sorted by their own category codes, then an Observation by its LOINC code when
- * that is a vital sign; everything else by its type. What is not known is `other`, never a guess.
+ * Observations and reports are classified by their category codes. Failing that, an Observation is classified by its LOINC
+ * code if it is a vital sign. Other resources are classified by type, and anything unrecognised is `other`.
  */
 export function categoryOf(resource: unknown): Category {
   return categoryAsWritten(toR4(resource));

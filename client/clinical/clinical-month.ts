@@ -78,9 +78,9 @@ const OTHERWISE: readonly Path[] = [
 const MONTH = /^(\d{4})-(0[1-9]|1[0-2])(?:$|-)/;
 
 /**
- * `YYYY-MM`, or `all` when the resource names no month (persons, places; a date with the year alone).
+ * Returns a resource's clinical month as `YYYY-MM`, or `all` if it has none, as with people, places and year-only dates.
  *
- * The month is the one written, in the zone of the place of care: a reading at 23:30 on 31 March stays in March
+ * The month is taken as written, in the time zone of the place of care: a reading at 23:30 on 31 March stays in March
  * wherever it is read, so that two clients never sort one record into two compartments.
  */
 export function clinicalMonthOf(resource: unknown): string {

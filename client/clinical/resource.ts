@@ -1,7 +1,7 @@
 /** JSON as it came from outside: nothing about it is known but that it is an object. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** A FHIR resource of any type; only `resourceType` has been looked at. */
+/** A FHIR resource of any type; only `resourceType` has been validated. */
 export type Resource = JsonObject & { readonly resourceType: string };
 
 export const isObject = (value: unknown): value is JsonObject =>

@@ -76,7 +76,7 @@ export interface PhrClient {
    * @throws ClientError `ledger-forked` when the node proves that two blocks of one height are certified
    */
   status(options?: CallOptions): Promise<NodeStatus>;
-  /** The newest head that the node shows, verified. */
+  /** Fetches and verifies the node's newest block header. */
   head(options?: CallOptions): Promise<Header>;
   /** Starts a session. Other calls do this by themselves when they need one. */
   signIn(options?: SignInOptions): Promise<{ expiresAtMs: number }>;
@@ -90,7 +90,7 @@ export interface PhrClient {
    * const person = readPerson(get, id);
    */
   read(keys: readonly Uint8Array[], options?: CallOptions): Promise<ProvenValues>;
-  /** Signs and submits; resolves when it is committed and its effect on the nonce is proven. */
+  /** Signs and submits a transaction. Resolves when it is committed and its effect on the nonce is proven. */
   submit<K extends TransactionKind>(kind: K, body: Bodies[K], options?: CallOptions): Promise<Submitted>;
   /** Stores encrypted blocks at the node and returns their content addresses. */
   put(blocks: readonly StoredBlock[], options?: CallOptions): Promise<CID[]>;

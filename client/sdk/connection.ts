@@ -22,13 +22,13 @@ export interface ConnectionInit {
   readonly baseUrl: string;
   /** Canonical genesis bytes, from a source that the person trusts: everything is verified against them. */
   readonly genesis: Uint8Array;
-  /** Id of the node as hex: a sign-in is made for this node only. */
+  /** The node's id in hex. A sign-in is valid only at this node. */
   readonly nodeId: string;
   /** Set when `nodeId` came from the node itself. The node must then prove the id before a passphrase is used. */
   readonly isNodeIdClaimed?: boolean | undefined;
   readonly backend: Backend;
   readonly keys?: PersonKeys;
-  /** What the person's device remembered; a fresh one when absent. */
+  /** The state saved from this device's last session. Default: an empty vault. */
   readonly vault?: Vault | undefined;
   /**
    * Confirms a change of members that happened while this client was away for more than 30 days (counted from the genesis
@@ -38,14 +38,17 @@ export interface ConnectionInit {
   readonly members?: string | undefined;
   readonly fetch?: typeof fetch | undefined;
   readonly clock?: { now(): number };
-  /** Where a search compares: see `SearchResult.matched`. `questions` is for who can not hold the log of a life. */
+  /**
+   * The place where search tags are matched: on the `device` (default), or by `questions` to the node. The latter reveals
+   * more, and is for devices that cannot hold a patient's whole record log. See `SearchResult.matched`.
+   */
   readonly matching?: 'device' | 'questions';
-  /** Asked for with the first keyring of somebody else. */
+  /** Returns the device's cache for other people's keyrings and for `records.digest`. Called only when needed. */
   readonly keptKeyrings?: () => Promise<KeyringCache>;
   /**
-   * Lets work go on while the institution is cut off. Audit lines and the outbox wait here, and a passphrase that was used
-   * with this store works without another institution. Call `records.flushReports` and `outbox.flush` at every start and
-   * from time to time. Without a store, nobody else's record opens before its audit line is committed.
+   * Storage for working while the institution is cut off. Audit lines and the outbox wait here, and a passphrase that was
+   * used with this store works without another institution. Call `records.flushReports` and `outbox.flush` at every start
+   * and from time to time. Without a store, nobody else's record opens before its audit line is committed.
    */
   readonly offlineStore?: OfflineStore | undefined;
   /** A store for audit lines only. Default: `offlineStore`. */

@@ -75,5 +75,5 @@ const signatures: Signatures = {
   },
 };
 
-/** The default: pure JavaScript, the same in a browser and in Node. */
+/** The default cryptography backend: pure JavaScript that works the same in a browser and in Node. */
 export const nobleBackend: Backend = { name: 'noble', group, signatures, random: systemRandom };

@@ -41,7 +41,7 @@ export interface PersonKeys {
 }
 
 /**
- * All keys of a person or device out of one 32-byte root; each use has its own label (SCHEME 2). Throws
+ * Derives all keys of a person or device from one 32-byte root; each use has its own label (SCHEME 2). Throws
  * CryptoError('key-invalid').
  */
 export function derivePersonKeys(backend: Backend, root: Uint8Array): PersonKeys {

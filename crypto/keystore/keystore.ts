@@ -104,9 +104,9 @@ async function uniformly<T>(work: () => T | Promise<T>): Promise<T> {
 }
 
 /**
- * The 32 bytes of the root out of a keystore of at most 512 bytes (SCHEME 7); throws CryptoError('open-failed') for a
- * wrong passphrase and for a damaged file alike. That the code of the function could not be loaded is passed on, since
- * a passphrase has no part in it.
+ * Decrypts the 32-byte root key from a keystore of at most 512 bytes (SCHEME 7); throws CryptoError('open-failed') for a
+ * wrong passphrase and for a damaged file alike. A failure to load the key derivation code is rethrown unchanged, because it
+ * does not depend on the passphrase.
  */
 export async function unwrapRoot(init: {
   readonly wrapped: Uint8Array;

@@ -25,8 +25,8 @@ export function recoveryCodeOf(root: Uint8Array): string {
 }
 
 /**
- * Reads a code as people write it back to 32 bytes (SCHEME 7): any case of A to Z, white space or hyphens anywhere, O for
- * 0, I and L for 1. Throws CryptoError('recovery-code-invalid') for a wrong letter, length or checksum.
+ * Decodes a typed recovery code into the 32-byte root key (SCHEME 7). It accepts upper or lower case, white space or hyphens
+ * anywhere, O for 0, I and L for 1. Throws CryptoError('recovery-code-invalid') for a wrong letter, length or checksum.
  */
 export function rootFromRecoveryCode(code: string): Uint8Array {
   const refuse = (): never => {

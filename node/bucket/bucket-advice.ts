@@ -23,6 +23,6 @@ const ADVICE = new Map([
   ['disk-full', 'Free some space on the local disk.'],
 ]);
 
-/** What an operator can do about an error code of the bucket. */
+/** Returns advice for the operator on a bucket error code. */
 export const bucketAdvice = (code: string): string =>
   ADVICE.get(code) ?? 'Check bucket.url, the connection and the storage server.';

@@ -131,10 +131,10 @@ const flagKeywords = ({ flags }: ResourceDisplay): string[] =>
   flags.length === 0 ? [] : [...new Set(['abnormal', ...flags])].map((flag) => `flag:${flag}`);
 
 /**
- * The keywords under which a FHIR resource is found (SCHEME 6): `*` for listing the compartment, `category:`,
- * `month:`, `type:`, `author:`, `flag:abnormal|high|low|critical`, clinical codes (`loinc:8867-4`), the buckets
- * of measured values (numeric-buckets.ts), and the words of their
- * displays and texts in every language given. Normalised, each once, at most `KEYWORDS_MAX`, the words cut first.
+ * The keywords under which a FHIR resource is found (SCHEME 6): `*` for listing the compartment, `category:`, `month:`,
+ * `type:`, `author:`, `flag:abnormal|high|low|critical`, clinical codes (`loinc:8867-4`), the buckets of measured values
+ * (numeric-buckets.ts), and the words of their displays and texts in every language given. Keywords are normalised and
+ * deduplicated. Above `KEYWORDS_MAX`, free-text words are dropped first.
  */
 export function keywordsOf(resource: unknown, context: KeywordContext): string[] {
   const found: Found = { codes: new Set(), texts: new Set() };

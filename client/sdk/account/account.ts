@@ -90,7 +90,10 @@ export class Account {
     wipe(init.prf);
   }
 
-  /** Keeps the id under the recovery code, so that the code goes on working after a change of keys. */
+  /**
+   * Stores the account's id at the node, encrypted under the recovery code. After a key change, the id can no longer be
+   * derived from the code alone.
+   */
   async addRecoveryCode(options: CallOptions = {}): Promise<void> {
     await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, '', options);
   }
@@ -109,7 +112,7 @@ export class Account {
     return recoveryCodeOf(this.#connection.keys.root);
   }
 
-  /** Whether a code, as somebody wrote it down, is this account's. */
+  /** Checks whether a typed recovery code belongs to this account. */
   isRecoveryCode(code: string): boolean {
     try {
       return toHex(rootFromRecoveryCode(code)) === toHex(this.#connection.keys.root);
@@ -130,7 +133,7 @@ export class Account {
 
   /**
    * Removes the credential with this `lookup`, as `wraps` lists it.
-   * @param lookup hex, as `wraps` names it
+   * @param lookup the credential's id in hex
    */
   async removeWrap(lookup: string, options: CallOptions = {}): Promise<void> {
     await changeCredential(this.#connection, '/wraps/removal', { lookup }, options);
@@ -154,7 +157,7 @@ export class Account {
   /**
    * Caches up to VIEW_BYTES_MAX bytes at the node, encrypted, for the account's other devices. The node sees their
    * size.
-   * @param contents at most VIEW_BYTES_MAX bytes; how many shows
+   * @param contents the bytes to cache
    * @throws CryptoError `too-large`, ClientError `refused`
    */
   async keepView(name: string, contents: Uint8Array, options: CallOptions = {}): Promise<void> {
@@ -182,7 +185,7 @@ export class Account {
     await this.#connection.api.bytes({ method: 'DELETE', path: `/sessions/${id}` }, 1024, options);
   }
 
-  /** Ends all sessions that somebody of the administrator's own institution has at this node. @throws ClientError */
+  /** Ends all of a person's sessions at this node, as an administrator of that person's institution. @throws ClientError */
   async endSessionsOf(person: Uint8Array, options: CallOptions = {}): Promise<void> {
     const path = `/people/${toHex(person)}/sessions`;
     await this.#connection.api.bytes({ method: 'DELETE', path }, 1024, options);
@@ -205,7 +208,8 @@ export class Account {
 
   /**
    * Hardens the passphrase that opened this account with the other institutions' present keys, if it dates from an earlier
-   * release or from before one of them replaced its node key. To be called after a sign-in; does nothing otherwise.
+   * release or from before one of them replaced its node key. Call it after signing in. It does nothing if the passphrase
+   * needs no update.
    */
   async strengthenPassphrase(options: CallOptions = {}): Promise<void> {
     const legacy = legacyPassphrases.get(this.#connection.keys);

@@ -185,14 +185,14 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.start', { person, keys, signature }, options);
   }
 
-  /** Stops a recovery. From a suspended person or a dismissed doctor it only holds the recovery, see `endorse`. */
+  /** Stops a recovery. A veto by a suspended person or a dismissed doctor only puts it on hold; see `endorse`. */
   async veto(person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('recovery.veto', { person }, options);
   }
 
   /**
-   * Lets a disputed recovery go on: by a doctor in charge who has the patient's keys, or by an administrator of another
-   * institution, after checking with the person that the new keys are hers. Pass the recovery that the user was shown.
+   * Lets a disputed recovery continue, as a doctor in charge who has the patient's keys or as an administrator of another
+   * institution. First check with the person that the new keys are hers. Pass the recovery that the user was shown.
    */
   async endorse(
     { person, keys }: Pick<Recovery, 'person' | 'keys'>,
@@ -206,7 +206,7 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.finish', { person }, options);
   }
 
-  /** The newest recovery of a person; undefined when there was none (proven). */
+  /** Returns a person's latest recovery, or undefined if the ledger proves that there is none. */
   async find(person: Uint8Array, options: CallOptions = {}): Promise<Recovery | undefined> {
     return await this.#connection.state.entry(STATE.recovery, person, options);
   }

@@ -34,7 +34,10 @@ export type Unlock =
   | { readonly kind: 'passkey'; readonly prf: Uint8Array }
   | { readonly kind: 'recovery-code'; readonly code: string };
 
-/** Where an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they do to a client. */
+/**
+ * The node at which an account is unlocked. A passphrase needs the verified members, so `vault` and `members` apply as they
+ * do to a client.
+ */
 export interface AccountNode
   extends AccountPlace, Pick<ConnectionInit, 'vault' | 'members' | 'isNodeIdClaimed' | 'offlineStore'> {
   readonly baseUrl: string;

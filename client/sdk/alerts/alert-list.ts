@@ -20,7 +20,7 @@ const UNREADABLE: UrgentResult = {
   timeMs: undefined,
 };
 
-/** Whose alerts: a patient whose keys the caller holds, or the patient of a grant to the caller. */
+/** The source of alerts: a patient whose keys the caller holds, or the patient of a grant to the caller. */
 export type AlertSource = { readonly patient: Uint8Array } | { readonly grant: Uint8Array };
 
 /** A run of urgent values of one kind. */
@@ -44,9 +44,9 @@ export interface AlertList extends Pick<SearchResult, 'complete' | 'gap'> {
 
 /** Narrows or widens `alerts.list`. */
 export interface AlertQuery {
-  /** Only records that were written from then on. Default: all, however old. */
+  /** Lists only records written since this time. Default: all, however old. */
   readonly sinceMs?: number;
-  /** Also lists the alerts that were acknowledged from then on. Default: only open ones. */
+  /** Also lists the alerts acknowledged since this time. Default: only open ones. */
   readonly acknowledgedSinceMs?: number;
 }
 

@@ -79,7 +79,7 @@ export class Alerts {
       );
   }
 
-  /** Who acknowledged each of these records, and when; null where nobody has. */
+  /** Returns who acknowledged each record and when, or null if nobody has. */
   async acknowledgements(
     records: readonly Uint8Array[],
     options: CallOptions = {},
@@ -109,7 +109,7 @@ export class Alerts {
 
   /**
    * Turns e-mails about urgent values on or off, as the patient or her guardian. While they are on, every institution learns
-   * which of her records are urgent and when, but not what they say. They are off at first.
+   * which of her records are urgent and when, but not what they say. They are off by default.
    */
   async setNotices(patient: Uint8Array, isOn: boolean, options: CallOptions = {}): Promise<Submitted> {
     return await this.#parts.connection.submission.submit('alert.consent', { patient, isOn }, options);
@@ -142,8 +142,8 @@ export class Alerts {
   }
 
   /**
-   * Replaces a patient's own limits, as a doctor who holds her keys. They apply to what is written from now on, by anybody,
-   * her devices included. A measure that is left out has the default for her age.
+   * Replaces a patient's own limits, as a doctor who holds her keys. They apply to all later writes, including those of her
+   * devices. A measure that is left out has the default for her age.
    *
    * @example
    * await doctor.alerts.setLimits(patient, { limits: { '8867-4': { low: 45, high: 110 } }, silenceHours: 24 });

@@ -102,10 +102,9 @@ export const encodeAuditSegment = ({ header, certificate, proof, first, count }:
   encode({ header, certificate, proof, first, count });
 
 /**
- * Verifies an exported audit offline: every head is certified by a quorum of its validators, every line is
- * in the state, and the proven length of the list equals the lines in the file, so that none is missing; the same of
- * the grants.
- * @throws ClientError `input-invalid` for something else than an audit file of this chain, `proof-invalid`.
+ * Verifies an exported audit offline: every head is certified by a quorum of its validators, every line is in the state, and
+ * the proven length of the list equals the lines in the file, so that none is missing. Grants are verified in the same way.
+ * @throws ClientError `input-invalid` if the file is not an audit of this network, `proof-invalid`.
  */
 export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Uint8Array): VerifiedAudit {
   if (file.length > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'audit file' });

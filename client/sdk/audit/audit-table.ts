@@ -37,7 +37,7 @@ type Row = Readonly<Record<(typeof COLUMNS)[number], string | number | readonly 
 
 /**
  * Selects the lines of a verified audit that lie in a range of blocks.
- * @throws ClientError `input-invalid` when the file does not reach that far: then nobody can say what is missing.
+ * @throws ClientError `input-invalid` if the range goes beyond the file, so that completeness cannot be proven.
  */
 export function auditRange(audit: VerifiedAudit, range: Partial<HeightRange> = {}): AuditRange {
   const heights = resolveHeightRange(audit, range);

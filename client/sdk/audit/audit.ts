@@ -133,8 +133,10 @@ export class Audit {
   }
 
   /**
-   * That file piece by piece, with one proof of lines in memory at a time; with `begun` what is to follow that part of it.
-   * @throws ClientError `contended` when the members changed on the way: the file names them first, so it is to be begun anew
+   * Like `export`, but yields the file in pieces and keeps only one proof in memory at a time. To resume a partial file,
+   * pass it as `begun`.
+   * @throws ClientError `contended` if the members change during the export. Start again, because the file begins with the
+   * list of members.
    */
   async *exportPieces(
     patient: Uint8Array,

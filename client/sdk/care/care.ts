@@ -25,7 +25,7 @@ import { uniqueBy } from '../collections.ts';
 /** The argument of `care.enrolDevice`: the device's answer, and what it may write. */
 export interface EnrolDeviceInit extends DeviceAnswer {
   readonly categories: readonly string[];
-  /** Months for which it may write; give some ahead. */
+  /** The months for which the device may write. Include some future months. */
   readonly months: readonly string[];
 }
 
@@ -106,14 +106,14 @@ export class Care {
     return await this.#connection.state.entry(ASSIGNMENT, { patient, doctor }, options);
   }
 
-  /** All assignments of a patient, past and proposed ones too. */
+  /** Lists a patient's assignments, including past and proposed ones. */
   async assignments(patient: Uint8Array, options: CallOptions = {}): Promise<Assignment[]> {
     const doctors = await readCountedList(this.#connection, 'assignments-of', patient, options);
     const pairs = doctors.map((doctor) => ({ patient, doctor }));
     return await this.#connection.state.entries(ASSIGNMENT, pairs, options);
   }
 
-  /** Everybody to whom a doctor is or was assigned or proposed. */
+  /** Lists the ids of a doctor's current, past and proposed patients. */
   async patientIds(doctor: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     return await readCountedList(this.#connection, 'patients-of', doctor, options);
   }
@@ -179,7 +179,7 @@ export class Care {
     return await this.#keyrings.publish(patient, { renewed: false, newReaders: [doctor] }, options);
   }
 
-  /** Everybody who is active and in charge of a patient, herself first, and whether each was given the keys. */
+  /** Lists the patient and the active people in charge of her, and whether each was given the keys. */
   async readers(patient: Uint8Array, options: CallOptions = {}): Promise<KeyringReader[]> {
     const all = await readKeyringRecipients(this.#connection, patient, options);
     return all.flatMap(({ person: { id, role }, hasKeys }) => (role === 'device' ? [] : { id, hasKeys }));
@@ -274,7 +274,7 @@ export class Care {
     return await readListedEntries(this.#connection, STATE.person, 'devices-of', patient, options);
   }
 
-  /** Fetches the keyring of a patient as it is now; for a doctor who was just assigned, or a device. */
+  /** Fetches a patient's current keyring, for example for a newly assigned doctor or a device. */
   async fetchKeys(
     patient: Uint8Array,
     options: CallOptions = {},

@@ -62,16 +62,16 @@ export class Guardians {
   }
 
   /**
-   * By the patient: starts a confirmed guardianship at once and gives the guardian the keys of her whole record. Repeating
-   * it after an interruption only gives the keys again.
+   * Accepts a confirmed guardianship, as the patient. This starts it at once and gives the guardian the keys of her whole
+   * record. Repeating it after an interruption only gives the keys again.
    */
   async accept(guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.vouch(this.#connection.keys.id, guardian, options);
   }
 
   /**
-   * As `accept`, by a doctor in charge for a patient who cannot decide. The doctor must have checked who holds the
-   * guardian's account. The patient cannot end a guardianship that a doctor vouched for.
+   * Like `accept`, but called by a doctor in charge for a patient who cannot decide. The doctor must have checked who holds
+   * the guardian's account. The patient cannot end a guardianship that a doctor vouched for.
    * @throws ClientError `not-found` without a confirmed guardianship
    */
   async vouch(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
@@ -98,14 +98,14 @@ export class Guardians {
     return await this.#connection.submission.submit('guardianship.end', { patient, guardian }, options);
   }
 
-  /** All guardianships of a patient, proposed and past ones too, with their status at the time of the newest block. */
+  /** Lists a patient's guardianships, including proposed and past ones, with their status at the time of the newest block. */
   async of(patient: Uint8Array, options: CallOptions = {}): Promise<GuardianshipAt[]> {
     const { state, genesis } = this.#connection;
     const { get, header } = await state.read(guardianKeys(patient), options);
     return readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs);
   }
 
-  /** Patients for whom somebody is or was proposed as guardian. */
+  /** Lists the patients for whom this person has ever been proposed as guardian. */
   async wards(guardian: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     return await readCountedList(this.#connection, 'wards-of', guardian, options);
   }

@@ -78,12 +78,12 @@ export class Consortium {
     };
   }
 
-  /** The members of the next height, sorted by id: to whom shares of a new grant go. */
+  /** Lists the members at the next height, sorted by id. They receive the key shares of a new grant. */
   async members(options: CallOptions = {}): Promise<readonly InstitutionEntry[]> {
     return (await this.view(options)).members;
   }
 
-  /** Every institution that ever belonged, with its administrators; needs no session. */
+  /** Lists all current and former members with their administrators. It needs no session. */
   async roster(options: CallOptions = {}): Promise<readonly RosterEntry[]> {
     return await readRoster(this.#connection, options);
   }
@@ -93,7 +93,7 @@ export class Consortium {
     return await readListedEntries(this.#connection, STATE.proposal, 'proposals', CONSORTIUM, options);
   }
 
-  /** The newest change of the ledger's rules that was decided, in force or to come. */
+  /** Returns the latest approved change of the ledger rules, which may not be in force yet. */
   async rules(options: CallOptions = {}): Promise<RuleChange> {
     return readRuleChange((await this.#connection.state.read([stateKeys.rules()], options)).get);
   }
@@ -103,7 +103,7 @@ export class Consortium {
     return await readListedEntries(this.#connection, STATE.rulesProposal, 'proposals', CONSORTIUM, options);
   }
 
-  /** Proposes that a newer version of the ledger's rules comes into force; voted on like a change of the members. */
+  /** Proposes a newer version of the ledger rules. Voting works as for a membership change. */
   async proposeRules(body: RulesProposeBody, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('rules.propose', body, options);
   }

@@ -57,9 +57,9 @@ export class Emergencies {
   }
 
   /**
-   * Turns emergency access on, in place of an earlier deposit. The doctor of a countersigned emergency then reads the summary
-   * and the patient's details, allergies, medicines and conditions. Enough institutions together could read those unseen.
-   * It needs rules version 4 and the network key; `unshare` turns it off.
+   * Turns emergency access on, in place of an earlier deposit. The doctor of a countersigned emergency then reads the
+   * summary and the patient's details, allergies, medicines and conditions. Enough institutions together could read those
+   * without leaving an audit line. It needs rules version 4 and the network key; `unshare` turns it off.
    */
   async allow(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#upkeep.allow(patient, options);
@@ -92,8 +92,9 @@ export class Emergencies {
   }
 
   /**
-   * By a reader: renews the deposit and the summary where they are behind the record. Uploads do this by themselves, so
-   * call it after `summary: 'later'`, or to catch up with what other programs wrote. It never turns emergency access on.
+   * Renews the deposit and the summary if they are out of date. The caller needs the patient's keys. Uploads do this by
+   * themselves, so call it after `summary: 'later'`, or to catch up with what other programs wrote. It never turns emergency
+   * access on.
    * @throws ClientError, RecordsError
    */
   async refresh(patient: Uint8Array, options: CallOptions = {}): Promise<void> {
@@ -130,7 +131,7 @@ export class Emergencies {
     return [...(await emergencyNotices(this.#connection, options)).entries];
   }
 
-  /** The newest of `notices`, or of all institutions, and how many older ones there are. */
+  /** Returns the newest emergency notices, for the caller or for all institutions, and the number of older ones. */
   async newest(options: EmergencyNoticeOptions = {}): Promise<NewestItems<EmergencyNotice>> {
     return await emergencyNotices(this.#connection, options);
   }
@@ -214,7 +215,7 @@ export class Emergencies {
     return found;
   }
 
-  /** As `find`, for many at once: those that exist, in the order of the ids. */
+  /** Like `find`, for several ids. Returns the emergencies that exist, in the order of the ids. */
   async findAll(
     ids: readonly Uint8Array[],
     options: CallOptions = {},
@@ -238,7 +239,7 @@ export class Emergencies {
     return await readCountedList(this.#connection, 'emergencies-of', patient, options);
   }
 
-  /** Ids of the requests of an institution's doctors, for whoever countersigns there. */
+  /** Lists the ids of the requests by an institution's doctors, for the administrators who countersign them. */
   async at(institution: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     return await readCountedList(this.#connection, 'emergencies-at', institution, options);
   }

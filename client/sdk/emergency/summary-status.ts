@@ -19,10 +19,11 @@ import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /**
+ * The state of a patient's emergency summary:
  * - `current`: a reader has confirmed that the summary takes every record into account.
  * - `devices`: the same, except for what devices wrote since.
  * - `behind`: records were written or erased that it may not reflect.
- * - `unknown`: there is no telling, as before version 4 of the ledger's rules.
+ * - `unknown`: the state cannot be determined, as before version 4 of the ledger's rules.
  * - `off`: the patient has no emergency access turned on.
  */
 export type SummaryStatus = 'current' | 'devices' | 'behind' | 'unknown' | 'off';

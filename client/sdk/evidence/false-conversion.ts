@@ -12,7 +12,7 @@ import {
 import { authenticateProxyAnswer, judgeProxyAnswer } from '../threshold/verify-conversion.ts';
 import { accessProofToCbor, parseAccessProof, verifyAccessProof, type AccessProof } from './access-proof.ts';
 
-/** A node signed, for a committed access request, a conversion that its own proof does not support. */
+/** Evidence that a node signed, for a committed access request, a conversion that its own proof does not support. */
 export interface FalseConversion {
   readonly node: Uint8Array;
   /** Its name, of the genesis or proven by the file itself for one that joined later. */

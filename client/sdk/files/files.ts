@@ -65,12 +65,12 @@ export class Files {
     return await retryOnRefusal(['record-exists'], ATTEMPTS_MAX, run);
   }
 
-  /** A file of a patient whose seeds this person holds. @throws ClientError `not-found`, `no-access` */
+  /** Opens a file of a patient whose keys the caller holds. @throws ClientError `not-found`, `no-access` */
   async open(init: FileLocation & { patient: Uint8Array }, options: CallOptions = {}): Promise<StoredFile> {
     return await this.#open(fromHex(init.file), this.#readerOf(init, options));
   }
 
-  /** A file under a grant: an access request for every 64 parts, like other records. */
+  /** Opens a file under a grant. As with other records, every 64 parts need one access request. */
   async openShared(
     init: FileLocation & { grant: Uint8Array },
     options: CallOptions = {},

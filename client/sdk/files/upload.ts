@@ -57,8 +57,8 @@ export interface FileUpload {
   /** The media type of the file. */
   readonly mediaType: string;
   /**
-   * The record that shows the file, a DocumentReference say, with category, month and keywords; its parts lie in the
-   * same compartment, so that whoever may read the one reads the other. `url` is how it names the file.
+   * Builds the record that refers to the file by `url`, such as a DocumentReference, with its category, month and keywords.
+   * The file's parts go into the same compartment, so anybody who can read the record can read the file.
    */
   readonly describe: (file: { readonly url: string; readonly size: number }) => UploadRecord;
   /** Stores the contents without the record from `describe`, which the caller stores herself. */
@@ -68,7 +68,10 @@ export interface FileUpload {
   /** Awaited before each block, so that the caller can pause the upload. */
   readonly gate?: () => Promise<void>;
   readonly onProgress?: (progress: FileProgress) => void;
-  /** Called for each part and for the manifest once it is committed, or is found committed: what an undo has to erase. */
+  /**
+   * Called for each part and for the manifest once it is committed, or is found already committed. To undo the upload, erase
+   * these records.
+   */
   readonly onPart?: (recordId: Uint8Array) => void;
 }
 

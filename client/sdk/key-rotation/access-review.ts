@@ -2,8 +2,8 @@ import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /**
- * What a patient's account has set up. New keys change none of it, and whoever held the old keys could have made any of
- * it. Everything but the e-mail address is proven. The lists hold ids of people and devices.
+ * The access that is set up on a patient's account. Replacing the keys changes none of it, and anybody who held the old keys
+ * could have added to it. Everything but the e-mail address is proven. The lists hold ids of people and devices.
  */
 export interface AccessReview {
   /** Assigned and covering doctors. */

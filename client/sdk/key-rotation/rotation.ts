@@ -44,21 +44,21 @@ export class Rotation {
   }
 
   /**
-   * Does what is left of the replacement that made this client's keys, wherever that was interrupted. Returns undefined
-   * for keys that replaced none.
+   * Finishes the interrupted replacement that created this client's keys. Returns undefined if these keys did not replace
+   * earlier ones.
    */
   async resume(options: CallOptions = {}): Promise<Resealing | undefined> {
     return await resumeReplacement(this.#access, this.#connection.keys, options);
   }
 
-  /** Why `replaceKeys` would be refused now; undefined when nothing stands in its way (proven). */
+  /** Returns the reason why `replaceKeys` would be refused now, or undefined if the ledger proves that there is none. */
   async obstacle(options: CallOptions = {}): Promise<ReplacementObstacle | undefined> {
     return await findReplacementObstacle(this.#access.clientOf(this.#connection.keys), options);
   }
 
   /**
-   * Only the ledger's part of `replaceKeys`: from the returned block on, only `next` signs for this person. Credentials,
-   * keyrings and deposits stay as they are.
+   * Performs only the ledger step of `replaceKeys`: from the returned block on, only `next` signs for this person.
+   * Credentials, keyrings and deposits stay as they are.
    */
   async rotate(next: PersonKeys, options: CallOptions = {}): Promise<Submitted & { keys: PersonKeys }> {
     const keys = keysUnderId(next, this.#connection.keys.id);

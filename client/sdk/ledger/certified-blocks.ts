@@ -41,7 +41,7 @@ export class CertifiedBlocks {
   }
 
   /**
-   * One block: certified by a quorum of the validators of its height, and whole.
+   * Fetches a block, and verifies that it is complete and certified by a quorum of the validators at its height.
    * @throws ClientError `proof-invalid`, `ledger-forked`, `refused` when the node has no block of this height.
    */
   async block(height: number, options: CallOptions = {}): Promise<CertifiedBlock> {
@@ -49,7 +49,7 @@ export class CertifiedBlocks {
     return await this.#verified(answer, height, options);
   }
 
-  /** How many validators signed a block. @throws ClientError as `block` */
+  /** Returns the number of validators that signed a block. @throws ClientError as `block` */
   async signers(height: number, options: CallOptions = {}): Promise<number> {
     // Callers usually ask about a head that was just verified, whose certificate is still at hand.
     const certificate = this.#connection.state.certificateAt(height);
@@ -90,8 +90,8 @@ export class CertifiedBlocks {
   }
 
   /**
-   * Blocks `from` to `to` (default: the newest), in order; each follows the one before it. Whoever begins at 1 has
-   * seen everything that ever happened on this chain.
+   * Yields the blocks `from` to `to` (default: the newest) in order, and verifies that each follows the previous one. Start
+   * at 1 to read the chain's whole history.
    * @throws ClientError as `block`
    */
   async *blocks(

@@ -15,12 +15,12 @@ export class Chain extends CertifiedBlocks {
     this.#directory = new Directory(connection);
   }
 
-  /** The newest events of the ledger, see `Directory.events`. */
+  /** Lists the ledger's newest events. */
   async events(options: NewestOptions = {}): Promise<NewestItems<LedgerEventSummary>> {
     return await this.#directory.events(options);
   }
 
-  /** Events of any time, a page at a time, see `Directory.eventsIn`. */
+  /** Lists the ledger's events in a range, one page at a time. */
   async eventsIn(range: EventRange, options: CallOptions = {}): Promise<LedgerEventPage> {
     return await this.#directory.eventsIn(range, options);
   }

@@ -31,7 +31,7 @@ export interface PendingEntry {
   readonly refusal: string | null;
 }
 
-/** An entry is unreadable if it is damaged, or sealed under keys that its writer has lost. */
+/** An entry in the outbox. It is unreadable if it is damaged, or sealed under keys that its writer has lost. */
 export type OutboxEntry = PendingEntry | { readonly kind: 'unreadable'; readonly id: string };
 
 /** The result of `outbox.save`. Only `stored` may be shown as saved. */
@@ -120,7 +120,7 @@ export class Outbox {
     return await this.#entryOf(id, row, null, options);
   }
 
-  /** This person's entries, oldest first. It also works while the node is away. */
+  /** Lists the caller's entries, oldest first. It also works while the node is unreachable. */
   async list(options: CallOptions = {}): Promise<OutboxEntry[]> {
     const refusals = await this.#refusals.list();
     return await Promise.all(

@@ -69,7 +69,7 @@ export class Identities {
   /**
    * Checks whether a patient who applies or asks to move here is registered at any institution. The query is blinded,
    * so no node learns her details. Responses are verified against the published keys and the ledger.
-   * @throws ClientError `input-invalid` for bad attributes; `no-access` when the own institution gives no tags
+   * @throws ClientError `input-invalid` for bad attributes; `no-access` if the caller's institution returns no tags
    */
   async check(applicant: Uint8Array, identity: Identity, options: CallOptions = {}): Promise<IdentityCheck> {
     const { nodeId } = this.#connection;

@@ -30,7 +30,7 @@ export interface RegisterInit {
   readonly role: PersonRole;
   /** Institution (node) id. */
   readonly home: Uint8Array;
-  /** Sealed to the administrators of the home institution; of professionals, the name is for every member. */
+  /** The profile, encrypted for the home institution's administrators. A professional's name is visible across the network. */
   readonly profile?: Profile;
 }
 
@@ -128,7 +128,7 @@ export class People {
     return await this.#connection.state.entry(STATE.move, person, options);
   }
 
-  /** Patients who ask an institution to be their home, with the profile that is meant for it. */
+  /** Lists the patients who have asked to move to an institution, each with the profile that she sent it. */
   async moving(home: Uint8Array, options: CallOptions = {}): Promise<(Move & { patient: Person })[]> {
     const ids = await readCountedList(this.#connection, 'moves-to', home, options);
     const distinct = uniqueIds(ids);

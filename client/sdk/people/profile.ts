@@ -105,7 +105,7 @@ export class Profiles {
 
   /**
    * Returns the part of a person's profile that the caller may read, or undefined if there is none.
-   * @throws ClientError `record-invalid` when the block is not one of that person
+   * @throws ClientError `record-invalid` if the profile block does not belong to that person
    */
   async of(person: Person, options: CallOptions = {}): Promise<Profile | undefined> {
     if (person.profile === null) return undefined;

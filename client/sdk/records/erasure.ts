@@ -33,14 +33,17 @@ export class Erasure {
     return await this.#connection.submission.submit('erasure.request', body, options);
   }
 
-  /** Open requests about a patient, oldest first (proven). `records` is null for the account. */
+  /**
+   * Lists a patient's open erasure requests, oldest first, verified against the ledger. `records` is null in a request to
+   * erase the account.
+   */
   async requests(patient: Uint8Array, options: CallOptions = {}): Promise<ErasureRequest[]> {
     const { state, genesis } = this.#connection;
     const { get, header } = await state.read([stateKeys.erasureRequests(patient)], options);
     return readErasureRequests(get, patient, header?.time ?? genesis.timeMs);
   }
 
-  /** Cancels all open requests: by the patient, a guardian or a doctor in charge, also while suspended. */
+  /** Cancels all open requests, as the patient, a guardian or a doctor in charge, even while suspended. */
   async cancel(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit('erasure.cancel', { patient }, options);
   }

@@ -90,8 +90,8 @@ export class Records {
   }
 
   /**
-   * Which of these record ids are anchored, from the proven state; undefined where it is proven absent. An id belongs to
-   * one writer and patient (`recordIdOf`), so under it lies what that writer anchored.
+   * Returns the ledger's entry for each record id, or undefined if the ledger proves that there is none. An id is bound to
+   * one writer and patient (`recordIdOf`), so no other writer can use it.
    */
   async anchored(
     recordIds: readonly Uint8Array[],
@@ -103,7 +103,7 @@ export class Records {
     return recordIds.map((id) => readRecord(proven.get, id));
   }
 
-  /** Whether this client has what it takes to write into a category in each of these months. */
+  /** Checks whether this client has the keys to write to a category in each of these months. */
   async canWrite(
     patient: Uint8Array,
     { category, months }: { readonly category: string; readonly months: readonly string[] },
@@ -245,8 +245,8 @@ export class Records {
   }
 
   /**
-   * Prefetches the keys and the whole logs of patients who are about to be searched, side by side. It leaves failures to the
-   * searches. For a team's patients, getting the keys writes an audit line.
+   * Prefetches the keys and the whole logs of patients who are about to be searched, concurrently. Errors are reported by
+   * the later searches. For a team's patients, getting the keys writes an audit line.
    */
   async prepareSearches(
     patients: readonly Uint8Array[],
@@ -414,19 +414,17 @@ export class Records {
     return { kind: 'owner', compartment };
   }
 
-  /** Audit lines that wait in `ConnectionInit.offlineStore`, in number of records; a search counts as one. */
+  /** Counts the records whose audit lines are queued in `ConnectionInit.offlineStore`. A search counts as one. */
   async pendingReports(): Promise<number> {
     return await this.#reports.queue.size();
   }
 
-  /**
-   * Asks the node whether somebody is searching or reading this device's patient's record, and waits a while for that.
-   */
+  /** Long-polls the node, as a device, to learn whether somebody is searching or reading its patient's record. */
   async isWatched(options: CallOptions = {}): Promise<boolean> {
     return (await this.#connection.api.get('/watched', watchedSchema, options)).watched;
   }
 
-  /** Commits audit lines that say what is done with a patient's records, one for every 64. They are never queued. */
+  /** Commits audit lines for an action on a patient's records, one line for every 64 records. They are never queued. */
   async report(
     patient: Uint8Array,
     records: readonly Uint8Array[],
@@ -445,8 +443,8 @@ export class Records {
   }
 
   /**
-   * Says that something of a patient's record went to a printer: these records, or pages that show several when none
-   * is named. Nothing for one's own record. With an `offlineStore` the line is stored first, and waits there if need be.
+   * Logs that these records were printed. Pass an empty list for a page that shows several records. Printing your own record
+   * is not logged. With an `offlineStore`, the line is stored first and stays queued until it can be sent.
    */
   async printed(
     patient: Uint8Array,

@@ -39,12 +39,12 @@ export interface ResourceQuery {
   readonly grant?: Uint8Array;
   /** A FHIR resource type, such as `Observation`. */
   readonly type?: string;
-  /** What a user would type into the pages' search: words, a code (`loinc:4548-4`), a date or a range (`8867-4>=100`). */
+  /** Search text, as in the pages' search box: words, a code (`loinc:4548-4`), a date or a range (`8867-4>=100`). */
   readonly text?: string;
   readonly categories?: readonly Category[];
   /** Clinical months as `YYYY-MM`, and `all` for resources without a date. */
   readonly months?: readonly string[];
-  /** The most records to open. A result that reaches the limit is not `complete`. */
+  /** The maximum number of records to open. A result that reaches the limit is not `complete`. */
   readonly limit?: number;
 }
 

@@ -52,35 +52,34 @@ export interface LazyResource {
 
 /** A record for `records.upload`. `resourceRecord` makes one from a FHIR resource. */
 export interface UploadRecord {
-  /** Kept byte for byte. */
+  /** The record's contents, which are preserved byte for byte. */
   readonly resource: Uint8Array;
   /** Default `application/fhir+json`. */
   readonly mediaType?: string;
-  /** Where an imported resource came from; sealed beside it. */
+  /** The source of an imported resource, which is encrypted with it. */
   readonly origin?: Origin;
   /** The id of the record that this was exported from. `uploadOnce` leaves it out if the patient has that record. */
   readonly copyOf?: Uint8Array;
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;
-  /** 1 to 64 of them; `*` is added. */
+  /** Between 1 and 64 search keywords. `*` is added automatically. */
   readonly keywords: readonly string[];
-  /** Found by its own keywords alone: `*` is not added. For what belongs to another record, such as parts of a file. */
+  /** Omits the `*` keyword, so only the record's own keywords find it. Use it for parts of another record or file. */
   readonly isUnlisted?: boolean;
   /**
-   * Studies or other uses, at most 7, for which the record gets a further slot and lane each: a grant of the label
-   * opens what was labelled and nothing else. See `isLabel`.
+   * Up to 7 labels for studies or other uses. Each adds a slot and a lane to the record, so that a grant for the label opens
+   * only labelled records. See `isLabel`.
    */
   readonly labels?: readonly string[];
   /** The record of which this is a new version. */
   readonly amends?: { readonly recordId: Uint8Array; readonly header: CID };
   /**
-   * 32 random bytes that the caller drew and kept; drawn here when absent. With patient and writer they make the id.
-   * Who may have to send a record a second time without knowing about the first sends it with one nonce: the ledger
-   * takes an id once (`record-exists`).
+   * 32 random bytes that, with the patient and the writer, determine the record's id. Generated if omitted. To retry safely
+   * when the outcome is unknown, keep the nonce and send it again: the ledger accepts each id only once (`record-exists`).
    */
   readonly nonce?: Uint8Array;
-  /** What is urgent in it, for a writer that has judged that itself. By default it is derived from the resource. */
+  /** The record's urgent findings, if the writer has already screened it. Default: derived from the resource. */
   readonly urgent?: readonly UrgentFinding[];
 }
 

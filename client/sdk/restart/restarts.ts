@@ -15,7 +15,7 @@ import { findLostRecords, findUnavailable, type LossReason } from './lost-record
 import { isOpposite } from './revocations.ts';
 import { JOURNAL_AGE_MS_MAX, type JournalRow, type WriteJournal } from './write-journal.ts';
 
-/** A restart, and the time that went back: whatever was saved between `sinceMs` and `timeMs` is undone. */
+/** A network restart and the period that it rolled back: whatever was saved between `sinceMs` and `timeMs` is undone. */
 export interface RestartSpan extends NetworkRestart {
   /** Time of the last block that was kept. */
   readonly sinceMs: number;
@@ -60,8 +60,8 @@ export class Restarts {
   }
 
   /**
-   * Reports the restarts that have not been dismissed on this device, or undefined when there is none. The lists cover
-   * what was saved from this device. A restart that cost it nothing is reported for 90 days.
+   * Reports the restarts that have not been dismissed on this device, or undefined when there is none. The lists cover what
+   * was saved from this device. A restart in which this device lost nothing is reported for 90 days.
    *
    * With `all`, the report includes older and dismissed restarts. It also looks for missing copies of every record that
    * this person wrote for herself or her patients, on any device, which downloads the first block of each.
@@ -121,7 +121,7 @@ export class Restarts {
       if (row.term < term && isAbandoned(row, restarts)) await journal.delete(row);
   }
 
-  /** Says for each record why it is lost; undefined when it is there or erased. For programs that keep their own list. */
+  /** Returns why each record is lost, or undefined if it exists or was erased. For programs that track their own writes. */
   async findLost(
     recordIds: readonly Uint8Array[],
     options: CallOptions = {},

@@ -36,7 +36,7 @@ import { compartmentText } from '../search/search-compartments.ts';
 export interface GrantInit extends RecordSelection {
   readonly delegate: Uint8Array;
   readonly expiresAtMs: number;
-  /** Sealed to the delegate; for instance a v3-ActReason code. */
+  /** The purpose of use, such as a v3-ActReason code. It is encrypted for the delegate. */
   readonly purpose: string;
   /**
    * `true`: the grant also covers the months from now until it expires, and follows the patient's keys when they are renewed.
@@ -46,13 +46,13 @@ export interface GrantInit extends RecordSelection {
    * Following the keys needs version 4 of the ledger's rules, and lasts while the issuer is in charge of the patient.
    */
   readonly includeNew?: boolean;
-  /** t; default the ledger's least threshold, q(n). */
+  /** The number of proxies needed to open a record. Default: the network's minimum, normally its quorum. */
   readonly threshold?: number;
   /** The request that this answers. */
   readonly request?: Uint8Array;
-  /** Some of it in other months as well, as allergies that began long ago. */
+  /** Additional categories and months to share, such as allergies that were recorded long ago. */
   readonly further?: readonly Omit<RecordSelection, 'patient'>[];
-  /** For the delegate alone. */
+  /** A covering letter that only the delegate can read. */
   readonly letter?: Partial<CoveringLetter>;
 }
 
@@ -99,12 +99,12 @@ export class Sharing {
     return { ...submitted, request: submitted.hash };
   }
 
-  /** Requests that were addressed to this person, answered ones too. */
+  /** Lists the requests that the caller received, including answered ones. */
   async requests(options: CallOptions = {}): Promise<GrantRequest[]> {
     return await this.#allRequests('received', options);
   }
 
-  /** Requests that this person sent, answered ones too. */
+  /** Lists the requests that the caller sent, including answered ones. */
   async sent(options: CallOptions = {}): Promise<GrantRequest[]> {
     return await this.#allRequests('sent', options);
   }
@@ -115,7 +115,10 @@ export class Sharing {
     ).entries.toReversed();
   }
 
-  /** The newest requests that this person got or sent, answered ones too. A guardian passes `person` for her ward's. */
+  /**
+   * Lists the newest requests that the caller received or sent, including answered ones. A guardian passes `person` for her
+   * ward's.
+   */
   async newestRequests(
     direction: RequestDirection,
     { person, ...options }: NewestOptions & { readonly person?: Uint8Array } = {},
@@ -126,7 +129,7 @@ export class Sharing {
     return { entries: await state.entries(STATE.request, ids, options), older };
   }
 
-  /** Why a request of this person was refused; undefined when no reason was given. */
+  /** Returns the reason why the caller's request was refused, or undefined if none was given. */
   async refusal(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
     const { reason, to, patient } = request;
     if (!reason) return undefined;
@@ -142,7 +145,7 @@ export class Sharing {
     throw new ClientError('record-invalid', { what: 'sealed text' });
   }
 
-  /** What the requester wrote; undefined when nothing. */
+  /** Returns the requester's message, or undefined if there is none. */
   async message(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
     if (!request.message) return undefined;
     return await this.#note(request.message, request.from, options);
@@ -213,7 +216,7 @@ export class Sharing {
     return await readListedEntries(this.#connection, STATE.grant, 'grants-of', patient, options);
   }
 
-  /** The ids of the patient's grants that will reach what is written after her keys are next renewed. */
+  /** Lists the ids of the patient's running grants, which will still cover new records after her next key renewal. */
   async running(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
     return await this.#issuer.running(patient, options);
   }
@@ -343,7 +346,7 @@ export class Sharing {
     return { ...opening, records };
   }
 
-  /** As `openShared`, one record after the other: for what is too large to be held together. */
+  /** Like `openShared`, but yields one record at a time, for results that do not fit in memory. */
   async *openSharedEach(
     init: { grant: Uint8Array; hits: readonly Hit[] },
     options: CallOptions = {},

@@ -110,14 +110,15 @@ export class Cards {
       );
   }
 
-  /** Whose card this is. It gives no access. @throws ClientError as `carePeriods.admit` */
+  /** Returns the id of the card's patient, without giving access to her record. @throws ClientError as `carePeriods.admit` */
   async patientOf(card: string, options: CallOptions = {}): Promise<Uint8Array> {
     return (await scanCard(this.#connection, card, options)).patient;
   }
 
   /**
-   * Makes a card in place of the present one. That of the patient or her guardian works at once. For an unclaimed patient an
-   * administrator of her institution calls this, and the card works once a doctor of her home team has called `approve`.
+   * Issues a card that replaces the current one. It works at once if the patient or her guardian issues it. For an unclaimed
+   * patient an administrator of her institution calls this, and the card works once a doctor of her home team has called
+   * `approve`.
    */
   async issue(patient: Uint8Array, options: CallOptions = {}): Promise<{ card: string; isActive: boolean }> {
     const { backend, chainId } = this.#connection;
@@ -142,7 +143,10 @@ export class Cards {
     return submitted;
   }
 
-  /** Blocks a lost card. Care that it opened goes on, see `carePeriods.of`. Her keys change before the next write. */
+  /**
+   * Blocks a lost card. Care periods that it started continue; see `carePeriods.of`. The patient's keys change before the
+   * next write.
+   */
   async block(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const { state, submission } = this.#connection;
     const card = (await state.entry(STATE.care, patient, options))?.card;

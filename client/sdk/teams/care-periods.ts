@@ -77,7 +77,7 @@ export class CarePeriods {
    * @example
    * const { patient } = await nurse.carePeriods.admit({ card: scannedText, team: ward });
    * const { resources } = await nurse.searchResources({ patient, type: 'AllergyIntolerance' });
-   * @throws ClientError `input-invalid` for a text that is no card of this network; `no-access` for a blocked card
+   * @throws ClientError `input-invalid` if the text is not a card of this network; `no-access` for a blocked card
    */
   async admit(
     init: CareTerms & { readonly card: string },

@@ -111,8 +111,8 @@ export class Teams {
   }
 
   /**
-   * The acts that wait for a second person at an institution, newest first: teams, extensions of care, new cards and closed
-   * records. Those under `CONSORTIUM` need an administrator from outside the team's institution.
+   * Lists the actions that await a second approval at an institution, newest first: teams, extensions of care, new cards and
+   * closed records. Those under `CONSORTIUM` need an administrator from outside the team's institution.
    */
   async pending(institution: Uint8Array, options: CallOptions = {}): Promise<PendingAct[]> {
     const seen = this.#seenActs.get(toHex(institution));
@@ -140,12 +140,12 @@ export class Teams {
     );
   }
 
-  /** Sends a pending act as its second person. Approve a new card with `cards.approve`, which also activates it. */
+  /** Gives the second approval to a pending action. Approve a new card with `cards.approve`, which also activates it. */
   async approve({ kind, body }: PendingAct, options: CallOptions = {}): Promise<Submitted> {
     return await this.#connection.submission.submit(kind, body, options);
   }
 
-  /** The teams with these ids that exist. */
+  /** Returns the teams with these ids, skipping unknown ids. */
   async find(ids: readonly Uint8Array[], options: CallOptions = {}): Promise<CareTeam[]> {
     const teams = await followState(
       this.#connection.state,

@@ -23,15 +23,15 @@ export interface CallOptions {
    */
   readonly patienceMs?: number;
   /**
-   * A search or an opening of somebody else's record waits for its audit line. `later` is for looking through many
-   * patients: lines of other calls go first. `openings`: as `later`, and without a line for a search, for a list that counts
-   * what is new of each patient and opens none of it. `on-disclosure`: no line now, for a server that decrypts records to
-   * index them and awaits `records.disclosed` before anything leaves it. Default: `now`.
+   * Audit logging for searching or opening somebody else's record. With `now` (default), the call waits for its audit line.
+   * `later` also waits, but lets other calls' lines go first; use it to go through many patients. `openings` is like `later`
+   * but does not log searches, for a list that only counts each patient's new records. `on-disclosure` logs nothing yet, for
+   * a server that decrypts records to index them and awaits `records.disclosed` before it releases any.
    */
   readonly reports?: 'now' | 'later' | 'openings' | 'on-disclosure';
   /** Nobody is looking at the result, so a search does not ask the patient's devices for their newest readings. */
   readonly isBackground?: boolean;
-  /** Number of audit lines that are sent in one batch. The default is also the most, 32. */
+  /** Number of audit lines that are sent in one batch. The default and maximum is 32. */
   readonly together?: number;
   /**
    * Whether an upload or an erasure updates the patient's emergency summary before it returns. `later` is for a long run of

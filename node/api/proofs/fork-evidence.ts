@@ -30,7 +30,7 @@ import {
   type StateEvidence,
 } from './state-evidence.ts';
 
-/** A quorum certified two blocks of one height. */
+/** Evidence that two blocks were certified at the same height. */
 export interface TwoCertificates {
   readonly height: number;
   /** Hashes of the two blocks. */
