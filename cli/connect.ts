@@ -72,7 +72,8 @@ export const PERSON_OPTIONS = {
   },
   '--passphrase-file <file>': { ...PASSPHRASE_FILE_OPTION, group: SIGN_IN_GROUP },
   '--offline-dir <directory>': {
-    description: 'keeps what this machine needs to sign in, read and write while your institution is cut off',
+    description:
+      'stores the data that this machine needs to sign in, read and write while your institution is cut off',
     env: 'PHR_OFFLINE_DIR',
     group: SIGN_IN_GROUP,
   },

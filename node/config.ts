@@ -73,7 +73,7 @@ const apiSchema = z.strictObject({
     .max(TRUSTED_NETWORKS_MAX)
     .optional()
     .describe(
-      'IP addresses or CIDR ranges of the institution, which get a reserve of sign-ins by passphrase and no limit per address on them',
+      'IP addresses or CIDR ranges of the institution; passphrase sign-ins from them have reserved capacity and no per-address limit',
     ),
   tls: tlsSchema.optional(),
 });
@@ -95,7 +95,7 @@ const mailSchema = z.strictObject({
     .enum(['starttls', 'tls', 'none'])
     .default('starttls')
     .describe(
-      '`starttls`, `tls` from the first byte (mostly port 465), or `none` for a server on this machine',
+      '`starttls`, `tls` from the first byte (usually port 465), or `none` for a server on this machine',
     ),
   user: z.string().min(1).max(256).optional().describe('User name at the mail server'),
   passwordFile: path.optional().describe('File with the password, readable by the node only'),
@@ -130,11 +130,11 @@ const openIdSchema = z.strictObject({
   required: z
     .boolean()
     .default(false)
-    .describe('Staff who have not linked their accounts yet also need the provider on the pages'),
+    .describe('Whether the pages require the provider even for staff who have not linked their accounts yet'),
   outageHours: count(0, 720)
     .default(72)
     .describe(
-      'While the provider is down, staff who signed in there within this many hours can do without it',
+      'While the provider is down, staff who signed in there within this many hours can sign in without it',
     ),
 });
 
@@ -167,7 +167,7 @@ const bucketSchema = z.strictObject({
       'expected folder names of letters, digits, _ and -, without a slash at either end',
     )
     .default('phr')
-    .describe('Folder in the bucket, below which each node has its own'),
+    .describe('Folder in the bucket, in which each node has its own subfolder'),
   localGigabytes: z
     .number()
     .min(0)
@@ -217,7 +217,7 @@ export const configSchema = z
       .array(peerSchema)
       .max(PEERS_MAX)
       .default([])
-      .describe('For a node that joins a running network: what `phr member list --peers` prints'),
+      .describe('Members to contact when joining a running network, as printed by `phr member list --peers`'),
     limits: limitsSchema.prefault({}),
     devnet: z
       .boolean()

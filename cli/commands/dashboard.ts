@@ -145,7 +145,7 @@ Fetches every file of the release from --node and compares it. Builds are reprod
 can check a node. With --keystore or --vault, also compares the release that the node's institution declared on the ledger.
 
 A dishonest node could serve different files to different clients. Run this from several places, including the network of
-the person who has doubts.`,
+anyone who suspects tampering.`,
       options: OPTIONS,
       run: verify,
     },

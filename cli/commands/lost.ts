@@ -18,7 +18,7 @@ Exit codes: 0 nothing is listed to enter again, or the report is dismissed; 3 so
   options: {
     '--all':
       'include dismissed restarts, and look for missing copies of all records that you wrote on any device',
-    '--dismiss': 'show the report one last time, and stop warning of it',
+    '--dismiss': 'show the report one last time, and stop warning about it',
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },

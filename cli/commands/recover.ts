@@ -33,20 +33,20 @@ export const recoverCommand: Command = {
   name: 'recover',
   summary: 'restart a network that has lost too many disks, by agreement',
   description: `
-A node that has lost its data does not vote until the others have moved on. If too many lose theirs at once, the network
-stops. A restart lets it go on from the newest block that any member still has. Records, accounts and shares up to that
+A node that has lost its data does not vote until the others commit new blocks. If too many lose theirs at once, the network
+stops. A restart lets it continue from the newest block that any member still has. Records, accounts and shares up to that
 block stay; whatever was saved after it is lost, and each person's device tells them what to enter again.
 
 First restore and start every node. Then run this command with only --node: it shows the restart point. Compare that
 with the other institutions by telephone. One administrator from each of more than two thirds of the members then runs
 it with --approve at their own node. docs/RECOVERY.md describes the procedure.
 
-Exit codes: 0 the network is working, or your approval is in; 3 the network is stopped; 4 the node does not answer.`,
+Exit codes: 0 the network is working, or your approval was accepted; 3 the network is stopped; 4 the node does not answer.`,
   options: {
     '--approve <point>': 'approve a restart from this point, such as 182-9f3a61c07b2e44d1',
-    '--anyway': 'approve although a member is away or claims a newer block; any newer blocks are lost',
+    '--anyway': 'approve even if a member is unreachable or claims a newer block; any newer blocks are lost',
     '--term <number>':
-      'the least term to restart in; needed only when the same backups are restored twice on one day, from other machines',
+      'the lowest term number to use for the restart; needed only when the same backups are restored twice on one day, from other machines',
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },

@@ -28,7 +28,7 @@ export const GATEWAY_ERROR_TEXTS: Readonly<Record<GatewayErrorCode, ErrorHelp>> 
   ],
   'message-malformed': [
     'The message is not a valid list of readings.',
-    'Compare it with {"readings": [{"n", "timeMs", "code", "value"}]}; the facts name the place.',
+    'Compare it with {"readings": [{"n", "timeMs", "code", "value"}]}; the facts say where it differs.',
   ],
   'code-unknown': [
     'The gateway does not support the code of a reading.',

@@ -88,8 +88,8 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   ],
   'previous-amended': ['The record has already been amended.', 'Amend its newest version.'],
   'sequence-wrong': [
-    'Another record of this writer came first.',
-    'Read the writer’s lane again and sign the next number.',
+    'The sequence number is not the next one, usually because another write came first.',
+    'Read the writer’s lane again and use the next sequence number.',
   ],
   'tag-taken': ['This writer has already used one of the search tags.', 'Read the writer’s counters again.'],
   'provisional-wrong': [
@@ -108,7 +108,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   'grant-revoked': ['The grant was revoked.', 'Ask for a new one. Earlier accesses remain in the audit log.'],
   'grant-expired': ['The grant has expired.', 'Ask for a new one.'],
   'too-many-grants': [
-    'The patient has 64 running shares, or this share has been extended as often as it can be.',
+    'The patient has 64 running shares, or this share has reached its limit of extensions.',
     'End a share that is no longer needed, and share again.',
   ],
   'threshold-wrong': [
@@ -116,7 +116,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'Use the network’s threshold.',
   ],
   'commitments-wrong': [
-    'The number of commitments is not the threshold.',
+    'The number of commitments does not match the threshold.',
     'Make the grant or deposit again.',
   ],
   'shares-wrong': ['The grant does not give every institution its share.', 'Make the grant again.'],
@@ -124,7 +124,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'The grant or application has expired, or its expiry is too far ahead.',
     'Choose another date. An applicant must sign a new application.',
   ],
-  'rekey-unknown': ['The grant has no key of this number.', 'Take the number from the grant’s terms.'],
+  'rekey-unknown': ['The grant has no key with this number.', 'Take the number from the grant’s terms.'],
   'record-erased': [
     'The record was erased by the patient.',
     'An erased record cannot be restored. Ask the patient.',
@@ -133,7 +133,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   'capsule-invalid': ['The proof of a key box is invalid.', 'Update the program that sent it.'],
   'box-unknown': ['The requested key box does not exist.', 'Load the record again.'],
   'too-many-boxes': [
-    'The present keys have been handed out too often.',
+    'The record’s current keys have been given out too many times.',
     'Renew the record’s keys and try again.',
   ],
   'too-many-generations': [
@@ -186,10 +186,10 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'This record is closed, because the patient has died or has another record.',
     'Ask the patient’s home team.',
   ],
-  'kit-serial-wrong': ['No writer kit has this serial number.', 'Fetch the keyring again and repeat it.'],
+  'kit-serial-wrong': ['No writer kit has this serial number.', 'Fetch the keyring again and retry.'],
   'kit-superseded': [
     'The writer’s kits were replaced by newer ones.',
-    'Fetch the keyring again, seal the records again and repeat it.',
+    'Fetch the keyring again, reseal the records and retry.',
   ],
   'identifier-taken': [
     'The institution already has a patient with this identity.',
@@ -286,7 +286,7 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
   'proposal-unknown': ['No proposal has this id.', 'Take the id from "phr member list".'],
   'proposal-over': [
     'The proposal was decided or stopped, or its thirty days are over.',
-    'Propose it again if need be.',
+    'Propose it again if it is still needed.',
   ],
   'votes-missing': [
     'The proposal does not have enough votes yet.',

@@ -50,7 +50,7 @@ export const NODE_ERROR_TEXTS: Readonly<
     'The journal in the data directory belongs to another node or another network.',
     'Correct dataDir or nodeKeyFile. A data directory is never shared and never moved to another node.',
   ],
-  stopped: ['The consensus of this node was started twice.', 'Start the node again.'],
+  stopped: ['This node’s consensus engine was started twice.', 'Start the node again.'],
 };
 
 /** What the operating system says, by the codes of Node.js. */

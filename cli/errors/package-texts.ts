@@ -55,7 +55,7 @@ export const CLI_ERROR_TEXTS: Readonly<
   ],
   'genesis-unreadable': [
     'The genesis file cannot be read.',
-    'Put the network’s genesis file where the configuration names it.',
+    'Put the network’s genesis file at the path in genesisFile.',
   ],
   'certificate-unreadable': [
     'The TLS certificate or its key cannot be read.',
@@ -236,11 +236,11 @@ export const PROXY_ERROR_TEXTS: Readonly<Record<ProxyRefusalCode, ErrorHelp>> = 
     'The record’s header does not prove that its writer made it.',
     'Tell the operators that the writer uploaded an invalid record.',
   ],
-  'slot-unknown': ['The record has no slot of this number.', 'Take the number from the header.'],
-  'rekey-unknown': ['The grant has no key of this number.', 'Take the number from the grant’s terms.'],
+  'slot-unknown': ['The record has no slot with this number.', 'Take the number from the header.'],
+  'rekey-unknown': ['The grant has no key with this number.', 'Take the number from the grant’s terms.'],
   'no-share': ['The grant gives this node no share.', 'Ask other proxies.'],
   'share-invalid': [
-    'The share of this node does not fit the grant’s commitments.',
+    'This node’s share does not match the grant’s commitments.',
     'The grant is invalid. Ask for a new one.',
   ],
   'emergency-unknown': ['The emergency is not on the ledger.', 'Ask for it on the ledger first.'],

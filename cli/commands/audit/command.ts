@@ -119,13 +119,13 @@ async function verifyFiles(args: CommandArgs): Promise<ExitCode> {
         verifyEvidenceFile({ backend, genesis, source }, work),
       );
       if (options.flag('json')) io.out(jsonLine({ file: name, ok: true, ...proven }));
-      else io.out(`${name}: holds\n${resultRows(proven)}`);
+      else io.out(`${name}: verified\n${resultRows(proven)}`);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       exit = EXIT.error;
       const { code, message } = error;
       if (options.flag('json')) io.out(jsonLine({ file: name, ok: false, code, reason: message }));
-      else io.err(`${name}: does not hold (${message})\n`);
+      else io.err(`${name}: verification failed (${message})\n`);
     }
   }
   return exit;

@@ -58,10 +58,10 @@ export async function compareAudit(file: AuditFile, exported: string, args: Comm
     }
     return at === given.size;
   });
-  if (isSame) io.out(`${exported}: holds. ${wholeText(audit)}`);
+  if (isSame) io.out(`${exported}: matches the audit. ${wholeText(audit)}`);
   else
     io.err(
-      `${exported}: does not hold (line ${line} is not what the audit proves for this range and format)\n`,
+      `${exported}: verification failed (line ${line} is not what the audit proves for this range and format)\n`,
     );
   return isSame ? EXIT.ok : EXIT.error;
 }

@@ -156,7 +156,7 @@ A backup holds the ledger, every encrypted record of the network, and the accoun
 sign in at this node. It does not hold the node's key, which "phr backup key" copies. It does not hold the vote journal
 either, because old votes must never be restored.
 
-Records that are erased later remain in backups made by "create", so delete old ones in time. If a command is interrupted,
+Records that are erased later remain in backups made by "create", so delete old ones regularly. If a command is interrupted,
 run it again to resume it.`,
   subcommands: [
     {

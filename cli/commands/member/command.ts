@@ -424,7 +424,7 @@ new addresses or new administrators. docs/GENESIS.md and docs/RECOVERY.md descri
     },
     {
       name: 'object',
-      summary: 'stop a new key, address or administrator',
+      summary: 'object to a proposed key, address or administrator',
       description:
         'Stops a proposal of a new key, address or administrator that concerns your institution, or that you made.',
       options: { ...PROPOSAL_OPTION, ...COMMON_OPTIONS },

@@ -18,7 +18,7 @@ export const setupCommand: Command = {
   name: 'setup',
   summary: 'set up a new node step by step',
   description: `
-Asks for whatever the options leave open, then creates the administrators' keys, the node's key and configuration, a
+Prompts for any missing settings, then creates the administrators' keys, the node's key and configuration, a
 systemd unit and, for a public dashboard, an nginx site. It overwrites nothing and ends with the next steps. Without a
 terminal, you must give --name, --announce and two administrators.
 

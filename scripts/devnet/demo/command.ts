@@ -14,7 +14,7 @@ const NODES = 4;
 
 export const demoCommand: Command = {
   name: 'demo',
-  summary: 'run the whole story on four nodes and check every step',
+  summary: 'run an end-to-end demo on four nodes and check every step',
   description: `
 Starts four nodes with fresh data on free ports, runs twelve steps, and prints one line for each. The last step
 sets the nodes' clocks a year ahead. The exit code is 0 only if all steps pass.`,

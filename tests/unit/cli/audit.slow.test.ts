@@ -66,8 +66,8 @@ describe('phr audit', () => {
   it('ends with 1 when one of the files does not hold, and still says which do', async () => {
     const { code, out, err } = await run('verify', 'cut.json', 'receipt.json');
     expect(code).toBe(1);
-    expect(err).toMatch(/cut.json: does not hold/);
-    expect(out).toMatch(/receipt.json: holds/);
+    expect(err).toMatch(/cut.json: verification failed/);
+    expect(out).toMatch(/receipt.json: verified/);
   });
 
   it('writes every line of an audit, as NDJSON and as CSV', async () => {
