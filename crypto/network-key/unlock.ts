@@ -52,12 +52,14 @@ const contextHash = (
 const pointAt = (answer: Uint8Array, item: number): Uint8Array =>
   answer.subarray(PROOF_BYTES + 32 * item, PROOF_BYTES + 32 * (item + 1));
 
-/** Folds all items into one claim. The weights depend on every point, so that two errors cannot cancel out. */
+/**
+ * Folds all items into one claim. The weights depend on every point, so that two errors cannot cancel out. The prover
+ * passes its share, and gets the same claim with half the multiplications (RFC 9497, 2.2.1).
+ */
 function batch(
   { group }: Backend,
   context: UnlockContext,
-  index: number,
-  image: Uint8Array,
+  { index, image, share }: { index: number; image: Uint8Array; share?: Uint8Array },
   points: readonly Uint8Array[],
 ) {
   const { capsules } = context;
@@ -71,9 +73,10 @@ function batch(
   const weight = (j: number): bigint => bytesToNumberLE(kdf(DOMAIN.unlockWeight, statement, [uint32(j)], 16));
   const fold = (list: readonly Uint8Array[]): Uint8Array =>
     group.sum(list.map((point, j) => ({ coefficient: weight(j), point })));
+  const base = fold(capsules);
   return {
     proofContext: { tag: DOMAIN.unlockProof, statement },
-    pairs: [{ image }, { base: fold(capsules), image: fold(points) }],
+    pairs: [{ image }, { base, image: share ? group.multiply(share, base) : fold(points) }],
   };
 }
 
@@ -88,7 +91,8 @@ export function answerUnlock(
   share: Uint8Array,
 ): UnlockAnswer {
   const points = context.capsules.map((E) => backend.group.multiply(share, E));
-  const { proofContext, pairs } = batch(backend, context, index, backend.group.multiplyBase(share), points);
+  const image = backend.group.multiplyBase(share);
+  const { proofContext, pairs } = batch(backend, context, { index, image, share }, points);
   return { index, answer: concatBytes(prove(backend, proofContext, [{ witness: share, pairs }]), ...points) };
 }
 
@@ -102,13 +106,8 @@ export function verifyUnlockAnswer(
   if (answer.length !== PROOF_BYTES + 32 * context.capsules.length) return false;
   try {
     const points = context.capsules.map((_, item) => pointAt(answer, item));
-    const { proofContext, pairs } = batch(
-      backend,
-      context,
-      index,
-      sharePublic(backend, commitments, index),
-      points,
-    );
+    const image = sharePublic(backend, commitments, index);
+    const { proofContext, pairs } = batch(backend, context, { index, image }, points);
     return verifyProof(backend, proofContext, [{ pairs }], answer.subarray(0, PROOF_BYTES));
   } catch {
     return false;
