@@ -9,7 +9,7 @@ import { callOptions, type WorkerContext } from '../rpc/context.ts';
 export interface ChartAccess {
   client: PhrClient;
   patient: Uint8Array;
-  options: Pick<CallOptions, 'reports' | 'known'> & ReturnType<typeof callOptions>;
+  options: Pick<CallOptions, 'reports' | 'known' | 'onProgress'> & { signal: AbortSignal };
   /** The share through which the chart is read, if the reader does not hold its keys. */
   share?: ShareReader;
 }
@@ -27,14 +27,17 @@ export function patientChartAccess(context: WorkerContext, patient: string): Cha
   return { client: context.signedIn().client, patient: parseHexId(patient), options: callOptions(context) };
 }
 
-/** One of many patients: a list writes an audit line for each name that it opens, and none for its searches. */
+/**
+ * One of many patients: a list writes an audit line for each name that it opens, and none for its searches. It reports no
+ * progress, because one chart's count says nothing about the list.
+ */
 export function listChartAccess(
   context: WorkerContext,
   patient: string,
   known?: Map<string, KnownValue>,
 ): ChartAccess {
   const chart = patientChartAccess(context, patient);
-  return { ...chart, options: { ...chart.options, reports: 'openings', ...(known && { known }) } };
+  return { ...chart, options: { signal: context.signal, reports: 'openings', ...(known && { known }) } };
 }
 
 /** A doctor's tie to a patient. Cover counts as an active assignment while it lasts. */
