@@ -148,12 +148,10 @@ async function wholeTier(): Promise<TestTally> {
   const realTime = files.filter((file) => REAL_TIME.test(file));
   const withBrowser = realTime.filter((file) => BROWSER.test(file));
   const withoutBrowser = realTime.filter((file) => !BROWSER.test(file));
-  const tallies = await Promise.all([
-    staticChecks(today),
-    inBackground(),
-    vitest(withBrowser, environment),
-    vitest(withoutBrowser, environment),
-  ]);
+  const inForeground = [vitest(withBrowser, environment), vitest(withoutBrowser, environment)];
+  // Beside both of these, the long tier's full matrices would get too little processor time to finish within their limits.
+  if (tier === 'long') await Promise.race(inForeground);
+  const tallies = await Promise.all([staticChecks(today), inBackground(), ...inForeground]);
   return tallies.reduce(addTallies);
 }
 

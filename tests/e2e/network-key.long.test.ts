@@ -85,4 +85,4 @@ test('nodes create the key across a kill, re-share it to a new member, and renew
   await voteUntilDecided(voters, hash, signal);
   await expect.poll(progress, WAIT).toEqual({ settled: 2, pending: 0, waitingFor: [] });
   expect(readNetworkKey(await read(), 1)).toMatchObject({ publicKey, seal, epoch: 2, threshold: 3 });
-}, 400_000);
+});

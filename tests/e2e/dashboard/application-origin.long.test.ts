@@ -46,7 +46,7 @@ beforeAll(async () => {
   writeFileSync(file, JSON.stringify(config));
   await world.kill('north');
   await world.restart('north');
-}, 600_000);
+});
 
 afterAll(async () => {
   app.close();

@@ -21,7 +21,7 @@ import {
   WALL,
 } from './support/page-checks.ts';
 import { describeRegistrationWorkflow } from './registration-workflow.ts';
-import { IS_LONG } from '../../tier.ts';
+import { IS_LONG, WAIT_MS } from '../../tier.ts';
 
 /** One walk over every page of the app, in a clinic in which every page has something in it. */
 
@@ -51,6 +51,9 @@ const DATA = new RegExp(
   'u',
 );
 
+/** One hook visits every page, so it needs longer than the default. Each wait inside it has its own limit. */
+const WALK_TIMEOUT_MS = 20 * WAIT_MS;
+
 let fixture: ClinicFixture;
 let visits: ReadonlyMap<string, RouteVisit> = new Map();
 const windowOf = (who: string | null): Promise<Page> => fixture.windowOf(who);
@@ -76,7 +79,7 @@ beforeAll(async () => {
     }
   };
   await Promise.all([walker(), walker()]);
-});
+}, WALK_TIMEOUT_MS);
 afterAll(async () => fixture?.close());
 
 /** A page is opened once, and then looked at in every way: to open it costs as much as all of them. */

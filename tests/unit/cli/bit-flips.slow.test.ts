@@ -106,7 +106,7 @@ describe('one flipped bit', () => {
     [DATABASE, byTier(30, 400)],
     [PAGES, byTier(8, 100)],
     [BLOCK_INDEX, byTier(4, 50)],
-  ])('in %s is named and repaired, or changes nothing', { timeout: 900_000 }, async (name, numRuns) => {
+  ])('in %s is named and repaired, or changes nothing', async (name, numRuns) => {
     let repairs = 0;
     const property = fc.asyncProperty(flipsIn(name), async ([at, bit]) => {
       const dataDir = damagedCopy(name, flip(at, bit));

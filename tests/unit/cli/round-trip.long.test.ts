@@ -191,7 +191,7 @@ describe('export, then import', () => {
       examples: [[twoServers], [twoLists]],
       endOnFailure: true,
     });
-  }, 300_000);
+  });
 
   it('stores nothing twice of a file that was imported without origins', async () => {
     const client = await newPatient();

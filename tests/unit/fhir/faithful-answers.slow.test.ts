@@ -72,7 +72,7 @@ beforeAll(async () => {
     },
   ];
   await ward.transaction(...[...results, ...others].map(putEntry));
-}, 60_000);
+});
 afterAll(async () => {
   await server.stop();
   await ward.router.close();

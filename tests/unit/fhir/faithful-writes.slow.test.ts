@@ -38,7 +38,7 @@ const doctor = (id: string, family: string): SentResource => ({
 let ward: Ward;
 beforeAll(async () => {
   ward = await openWard();
-}, 60_000);
+});
 afterAll(() => ward.router.close());
 
 it('reads back every version as it was sent, however it was written', async () => {
@@ -113,7 +113,7 @@ it('reads back every version as it was sent, however it was written', async () =
   });
   await fc.assert(property, { numRuns: byTier(8, 100) });
   await reader.router.close();
-}, 300_000);
+});
 
 describe('shared resources', () => {
   it('puts the drug and its maker into the record of each prescription', async () => {

@@ -25,7 +25,7 @@ async function exportErrors(fixture: FhirFixture): Promise<unknown[]> {
     const answer = await fixture.call('GET', begun.headers['content-location']!);
     expect(answer.status).toBe(200);
     return JSON.parse(answer.text) as { output: { type: string }[]; error: { url: string }[] };
-  }, 30_000);
+  });
   expect(manifest.output.map(({ type }) => type)).toEqual(['AllergyIntolerance']);
   const files = await Promise.all(manifest.error.map(({ url }) => fixture.call('GET', url)));
   return files.map(({ text }): unknown => JSON.parse(text));

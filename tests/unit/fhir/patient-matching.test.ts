@@ -46,7 +46,7 @@ beforeAll(async () => {
   await administrators[0]?.care.assign(id, alice.keys.id);
   await daughter.care.acceptAssignment(alice.keys.id);
   fixture = { ...fixture, call: createRouterCaller(createTestRouter(alice)) };
-}, 60_000);
+});
 
 describe('whose a resource is that comes through the FHIR server', () => {
   it.each([

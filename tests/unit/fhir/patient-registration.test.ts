@@ -38,7 +38,7 @@ beforeAll(async () => {
   const account = new PersonAccount(alice, onFailure, registration);
   router = new FhirRouter({ version: '1', account, onFailure });
   call = createRouterCaller(router);
-}, 60_000);
+});
 
 const post = (resource: { resourceType: string }): Promise<FhirTestResponse> =>
   call('POST', resource.resourceType, { body: resource });

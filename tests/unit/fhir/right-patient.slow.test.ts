@@ -23,7 +23,7 @@ const NEW = 'urn:uuid:0f6b7a52-1d0c-4c47-9d0e-3a1f5c2b7e01';
 let ward: Ward;
 beforeAll(async () => {
   ward = await openWard();
-}, 60_000);
+});
 afterAll(() => ward.router.close());
 afterEach(() => void vi.restoreAllMocks());
 

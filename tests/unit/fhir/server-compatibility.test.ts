@@ -27,7 +27,7 @@ let fixture: FhirFixture;
 beforeAll(async () => {
   const patient = { resourceType: 'Patient', id: 'x', identifier: [NUMBER], name: [{ family: 'Berg' }] };
   fixture = await openFhirFixture([fhirUploadRecord(patient)]);
-}, 30_000);
+});
 
 const count = async (question: string): Promise<number> =>
   (await fixture.call('GET', `Observation?_summary=count&${question}`)).body.total;

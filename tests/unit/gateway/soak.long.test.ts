@@ -122,7 +122,6 @@ describe('two weeks of a gateway', () => {
         await until(() => expect(gateway.status()).toMatchObject(quiet));
       }
     },
-    120_000,
   );
 
   it('had every kind of misfortune in them', () => {

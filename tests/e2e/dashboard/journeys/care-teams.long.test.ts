@@ -210,7 +210,7 @@ it('lets her doctor retire in favour of a colleague', async () => {
   const page = await signIn('sami', 'north');
   await navigateAndWait(page, '/doctor/ward');
   await see(page, 'Penicillin');
-  await expect.poll(() => successor.teams.mine(), { timeout: 30_000 }).toMatchObject([{ keyNumber: 2 }]);
+  await expect.poll(() => successor.teams.mine()).toMatchObject([{ keyNumber: 2 }]);
   await page.close();
 });
 

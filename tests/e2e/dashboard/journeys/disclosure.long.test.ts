@@ -11,7 +11,7 @@ import { signInToHome } from '../support/journey-steps.ts';
 let fixture: ClockFixture;
 beforeAll(async () => {
   fixture = await ClockFixture.open('disclosure', 27_700);
-}, 400_000);
+});
 afterAll(() => fixture?.close());
 
 it("shows a patient who read her record through a hospital's server, with which program and why", async () => {
@@ -59,4 +59,4 @@ it("shows a patient who read her record through a hospital's server, with which 
       fullPage: true,
     });
   }
-}, 400_000);
+});

@@ -50,7 +50,7 @@ function serve(state: LedgerState) {
   return { time, answer, weight, download };
 }
 
-test('a state of any number of pieces comes in small messages', { timeout: 300_000 }, async () => {
+test('a state of any number of pieces comes in small messages', async () => {
   const pieces = byTier(4_000, FLAT_PIECES_MAX + 1);
   const { answer, download } = serve(stateOf(pieces));
   const sizes: number[] = [];
