@@ -231,8 +231,7 @@ export async function fetchNodeIdAt(baseUrl: string, signal: AbortSignal): Promi
   const answer = await fetchNodeStatus(baseUrl, STATUS_TIMEOUT_MS, signal);
   if (answer.ok) return answer.status.node;
   signal.throwIfAborted();
-  if (answer.reason === 'not-a-node')
-    throw new UsageError(`what answers at ${baseUrl} is not a PHR Mesh node`);
+  if (answer.reason === 'not-a-node') throw new UsageError(`the server at ${baseUrl} is not a PHR Mesh node`);
   throw new ClientError('unreachable', { node: baseUrl, reason: answer.reason });
 }
 

@@ -50,7 +50,7 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
     const free = await new DiskSpace(ledger).freeBytes();
     if (free < needed)
       throw new Error(
-        `The ledger was not changed: this may take ${formatMegabytes(needed)} for a while, and the disk has ${formatMegabytes(free)}. Make room first.`,
+        `The ledger was not changed: compacting may need ${formatMegabytes(needed)} of temporary space, and the disk has ${formatMegabytes(free)}. Make room first.`,
       );
     const parts = await withProgress(io, isJson, async (work) => [
       ...(await compactLedger(ledger, work)),

@@ -60,7 +60,7 @@ export const runMoveReceive: MoveSubcommand = async (client, args) => {
         );
   const matches = (checked?.matches ?? []).map((one) => toHex(one.person));
   if (matches.length > 0 && !options.flag('yes'))
-    throw new UsageError(`registered already as ${matches.join(', ')}: check this, then pass --yes`);
+    throw new UsageError(`already registered as ${matches.join(', ')}: check this, then pass --yes`);
   const identifiers = checked === undefined ? {} : { identifiers: checked.identifiers };
   const { height } = await client.people.receive(person, { signal: io.signal, ...identifiers });
   const result = { height, person: toHex(person), matches };

@@ -63,7 +63,7 @@ async function create(args: CommandArgs): Promise<ExitCode> {
   else {
     io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
     if (list.createdAtMs !== init.nowMs)
-      io.out(`its ledger is that of ${new Date(list.createdAtMs).toISOString()}, when it was begun\n`);
+      io.out(`its ledger dates from ${new Date(list.createdAtMs).toISOString()}, when the backup started\n`);
     io.out(`${list.blocks.count} encrypted blocks; not the journal, and not the node's key\n`);
     io.out(`${describeCoverage(list.missing)}\n`, isComplete ? 'green' : 'red');
     if (!isComplete) io.out('back up again while this node and the other members are running\n');

@@ -148,7 +148,7 @@ async function checkRemovalImpact(
   if (waiting === 0) return;
   const what = `${pluralize(waiting)} still on the way to the present members and would be lost if this one left now.`;
   if (!options.flag('anyway'))
-    throw new Error(`${what} Nothing was sent. Try again in some minutes, or give --anyway.`);
+    throw new Error(`${what} Nothing was sent. Try again in a few minutes, or give --anyway.`);
   io.err(`${what}\n`);
 }
 

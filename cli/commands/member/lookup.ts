@@ -42,5 +42,5 @@ export function checkFingerprint(
   if (typed === undefined) return;
   if (fingerprint === null) throw new UsageError(`the ${what} has no fingerprint: leave out --fingerprint`);
   if (!matchesFingerprint(fingerprint, typed))
-    throw new UsageError(`the ${what} has another fingerprint than --fingerprint: ${fingerprint}`);
+    throw new UsageError(`the ${what} does not match --fingerprint: its fingerprint is ${fingerprint}`);
 }

@@ -122,7 +122,7 @@ async function checkKeyChange(
   );
   if (others.length < quorum)
     throw new Error(
-      `The change needs ${quorum} other members in reach, and ${others.length} are. Nothing was sent.`,
+      `The change needs ${quorum} other members to be reachable, but only ${others.length} are. Nothing was sent.`,
     );
   if (change.kind !== 'node-key' || !change.isLost || options.flag('anyway')) return;
   const { waiting, needingAll } = await client.consortium.departure(institution, { signal });
