@@ -46,7 +46,11 @@ late); 4 the node does not answer.`,
     const answer = await fetchNodeStatus(localApiUrl(config), timeoutMs, io.signal);
     if (!answer.ok) {
       if (options.flag('json')) io.out(jsonLine({ name: config.name, unavailable: answer.reason }));
-      else io.err(`${config.name} does not answer on port ${config.api.port} (${answer.reason})\n`);
+      else
+        io.err(
+          `${config.name} does not answer on port ${config.api.port} (${answer.reason})\n` +
+            'If you have just started it, try again in a moment. Otherwise run "phr doctor".\n',
+        );
       return EXIT.unavailable;
     }
     if (options.flag('json')) io.out(jsonLine(answer.status));

@@ -69,7 +69,10 @@ const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EX
 function prepareTarget({ directory, atMs }: ContinuousBackupNote): void {
   if (atMs !== null && !hasManifest(directory))
     throw new Error(`the backup in ${directory} is gone. Mount its disk, or use a new directory`);
-  if (!existsSync(dirname(directory))) throw new UsageError(`${dirname(directory)} does not exist`);
+  if (!existsSync(dirname(directory)))
+    throw new UsageError(
+      `${dirname(directory)} does not exist: mount the backup disk, or create the directory`,
+    );
   mkdirSync(directory, { recursive: true, mode: 0o700 });
 }
 
