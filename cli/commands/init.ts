@@ -13,6 +13,7 @@ import {
   type CommandContext,
   type ExitCode,
 } from '../command.ts';
+import { announceAddress } from '../membership/announce-address.ts';
 import {
   createInstitutionEntry,
   entryFingerprint,
@@ -40,7 +41,8 @@ to whoever runs "phr genesis", and confirm its fingerprint over a separate chann
       repeatable: true,
     },
     '--announce <address>': {
-      description: 'where other nodes reach this one; by default the same as --listen',
+      description:
+        'host name, IP address or multiaddr at which other nodes reach this one; by default the same as --listen',
       repeatable: true,
     },
     '--api-port <port>': `loopback port of the API and dashboard (default: ${API_PORT_DEFAULT})`,
@@ -67,7 +69,9 @@ export async function initNode({ options, io }: CommandContext): Promise<ExitCod
   const listen = orDefault(options.list('listen'), [
     `/ip4/${devnet ? '127.0.0.1' : '0.0.0.0'}/tcp/${PEER_PORT_DEFAULT}`,
   ]);
-  const addresses = orDefault(options.list('announce'), listen);
+  const port = parseListenAddress(listen[0] ?? '')?.port ?? PEER_PORT_DEFAULT;
+  const announced = options.list('announce').map((text) => announceAddress(text, port));
+  const addresses = orDefault(announced, listen);
   if (addresses.some((address) => /^0\.0\.0\.0$|^::$/.test(parseListenAddress(address)?.host ?? ''))) {
     throw new UsageError('--announce is missing: other nodes cannot connect to the listen address');
   }

@@ -74,7 +74,7 @@ export class Membership {
 }
 
 /** Leaves out what is no address, so that a mistyped one does not shut a member out. */
-export function parseAddresses(addresses: readonly string[]): Multiaddr[] {
+function parseAddresses(addresses: readonly string[]): Multiaddr[] {
   return addresses.flatMap((address) => {
     try {
       return multiaddr(address);

@@ -4,17 +4,18 @@ import { fromHex, personIdOf, toHex, type PublicKeys } from '#crypto';
 import type { MembershipUpdateBody, MemberUpdate } from '#consensus/ledger';
 import { updateFingerprint, type PhrClient } from '#client/sdk';
 import { printResult, UsageError, type CommandContext, type ExitCode } from '../../command.ts';
+import { announceAddress } from '../../membership/announce-address.ts';
 import {
   publicKeysFromText,
   publicKeysTextSchema,
   readJsonFile,
 } from '../../membership/institution-entry.ts';
+import { PEER_PORT_DEFAULT } from '../init.ts';
 import { checkFingerprint, findMember, findOpenProposal, isIdOf } from './lookup.ts';
 import { readKeyRequest } from './new-key.ts';
 import { minuteText, openProposalJson, plural, proposalDetails, proposalTitle } from './proposal-text.ts';
 
 const FULL_ID = /^[0-9a-f]{64}$/;
-const TCP_ADDRESS = /^\/(ip[46]|dns[46]?)\/(?!0\.0\.0\.0\/|::\/)[^/\s]+\/tcp\/[1-9]\d{0,4}$/;
 
 export async function proposeKey(client: PhrClient, args: CommandContext): Promise<ExitCode> {
   const body = readKeyRequest(args.options.requiredPath('request'));
@@ -23,12 +24,7 @@ export async function proposeKey(client: PhrClient, args: CommandContext): Promi
 }
 
 export async function proposeAddresses(client: PhrClient, args: CommandContext): Promise<ExitCode> {
-  const addresses = args.options.list('announce');
-  const { parseAddresses } = await import('#node/network/membership.ts');
-  if (parseAddresses(addresses.filter((address) => TCP_ADDRESS.test(address))).length < addresses.length)
-    throw new UsageError(
-      '--announce takes an address that others can reach, such as /dns4/phr.example/tcp/7400',
-    );
+  const addresses = args.options.list('announce').map((text) => announceAddress(text, PEER_PORT_DEFAULT));
   const { id: institution } = await findMember(client, 'institution', args);
   return await propose(client, { institution, change: { kind: 'addresses', addresses } }, args);
 }

@@ -1,6 +1,5 @@
 import assert from 'node:assert';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { userInfo } from 'node:os';
 import { join, resolve } from 'node:path';
 import process from 'node:process';
@@ -112,13 +111,11 @@ async function makeAdministrators(io: CliIo, answers: SetupAnswers): Promise<str
 function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[]): OptionValues {
   const { name, directory, announce, publicOrigin } = answers;
   const { port, apiPort, isTls, certificate } = plan;
-  const family = isIP(announce);
-  const address = `/${family === 0 ? 'dns4' : `ip${family}`}/${announce}/tcp/${port}`;
   return {
     name,
     dir: directory,
     listen: [`/ip4/0.0.0.0/tcp/${port}`],
-    announce: [announce.startsWith('/') ? announce : address],
+    announce: [announce],
     'api-port': String(apiPort),
     administrator,
     ...(publicOrigin !== undefined && { 'public-origin': publicOrigin }),

@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs';
-import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
 import { UsageError, type CliIo } from '../../command.ts';
+import { announceAddress } from '../../membership/announce-address.ts';
 import { EntryError, publicKeysTextSchema, readJsonFile } from '../../membership/institution-entry.ts';
 import { obtainPassphrase, readPassphraseFile } from '../../passphrase.ts';
 import { Options } from '../../options.ts';
+import { PEER_PORT_DEFAULT } from '../init.ts';
 
 /** What `phr setup` has to know of a new node. */
 export interface SetupAnswers {
@@ -32,8 +33,6 @@ interface Question {
 }
 
 const ADMINISTRATORS_MIN = 2;
-const ADDRESS = /^\/(?:dns[46]?|ip[46])\/[^/\s]+\/tcp\/[0-9]{1,5}$/;
-const HOST_NAME = /^(?!-)[a-z0-9-]+(?:\.[a-z0-9-]+)*$/i;
 
 /** Takes what the flags say and asks for the rest; where nobody can be asked, a missing flag is an error. */
 export async function promptForSetup(io: CliIo, options: Options): Promise<SetupAnswers> {
@@ -54,10 +53,7 @@ export async function promptForSetup(io: CliIo, options: Options): Promise<Setup
   const announce = await answer({
     option: 'announce',
     text: 'Name or IP address under which the others reach this machine. Changing it takes a vote: prefer a name',
-    faultOf: (text) =>
-      ADDRESS.test(text) || isIP(text) !== 0 || HOST_NAME.test(text)
-        ? undefined
-        : 'expected a name, an IP address, or /dns4/<name>/tcp/<port>',
+    faultOf: (text) => validateAnswer(() => announceAddress(text, PEER_PORT_DEFAULT)),
   });
   const publicOrigin = await answer({
     option: 'public-origin',

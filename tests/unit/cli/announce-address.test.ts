@@ -1,0 +1,41 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import type { CliIo } from '../../../cli/command.ts';
+import { initNode } from '../../../cli/commands/init.ts';
+import { Options } from '../../../cli/options.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'phr-announce-'));
+afterEach(() => rmSync(cwd, { recursive: true, force: true }));
+
+async function init(announce: string): Promise<unknown> {
+  const values = { name: 'north', dir: 'node', listen: ['/ip4/0.0.0.0/tcp/7500'], announce: [announce] };
+  await initNode({
+    options: new Options(values, cwd),
+    io: { cwd, out: () => undefined } as unknown as CliIo,
+  });
+  return JSON.parse(readFileSync(join(cwd, 'node', 'institution.json'), 'utf8'));
+}
+
+it.each([
+  ['phr.north.example', '/dns4/phr.north.example/tcp/7500'],
+  ['203.0.113.7', '/ip4/203.0.113.7/tcp/7500'],
+  ['2001:db8::7', '/ip6/2001:db8::7/tcp/7500'],
+  ['/dns/phr.north.example/tcp/443', '/dns/phr.north.example/tcp/443'],
+])('phr init announces %s as %s', async (text, address) => {
+  expect(await init(text)).toMatchObject({ addresses: [address] });
+});
+
+it.each([
+  'phr.north.example:7400',
+  'https://phr.north.example',
+  '203.0.113.777',
+  '0.0.0.0',
+  '/ip4/phr.north.example/tcp/7400',
+  '/dns4/phr.north.example',
+  '/dns4/phr.north.example/tcp/74000',
+])('phr init refuses to announce %s, and writes nothing', async (text) => {
+  await expect(init(text)).rejects.toThrow('expected a name, an IP address');
+  expect(existsSync(join(cwd, 'node'))).toBe(false);
+});
