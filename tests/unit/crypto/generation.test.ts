@@ -8,6 +8,7 @@ import {
   derivePersonKeys,
   hash,
   kdf,
+  markedOwner,
   nobleBackend,
   openBackLink,
   openKeyBox,
@@ -82,6 +83,12 @@ describe('a key box', () => {
     );
     expect(verifyKeyBox(generation, reader, box)).toBe(true);
     expect(verifyKeyBox(generation, reader, flipped(box, 8))).toBe(false);
+  });
+
+  it('names its patient in a mark, which counts only when whole', () => {
+    for (const marked of [box, box.slice(0, 40)]) expect(markedOwner(marked)).toEqual(generation.patient);
+    for (const unmarked of [box.slice(0, 39), flipped(box, 0), flipped(box, 7), new Uint8Array()])
+      expect(markedOwner(unmarked)).toBeUndefined();
   });
 
   it('opens for its reader, also after a change of keys, and nowhere else', async () => {

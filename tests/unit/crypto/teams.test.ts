@@ -10,6 +10,7 @@ import {
   deriveTeamKeys,
   DOMAIN,
   encodeCard,
+  hash,
   hashToScalar,
   kdf,
   linkOf,
@@ -20,6 +21,7 @@ import {
   sealLockedBox,
   sealTeamSecret,
   secretOfScope,
+  teamIdOf,
   toggleTeamBackLink,
   verifyLockCapsule,
   verifyLockedBox,
@@ -92,6 +94,11 @@ describe('a box with two locks', () => {
     expect(verdicts).toEqual([true, false, false]);
     expect(() => sealLockedBox(backend, held, { ...reader, scope: 'full' })).toThrow('scope');
   });
+});
+
+it('a team’s id is the hash of its network, home and nonce', () => {
+  const nonce = new Uint8Array(16).fill(3);
+  expect(teamIdOf(bytes(1), bytes(2), nonce)).toEqual(hash('phr-mesh/v1/team', bytes(1), bytes(2), nonce));
 });
 
 it('a member takes only the secret of the team’s public key, and reaches the one before', async () => {

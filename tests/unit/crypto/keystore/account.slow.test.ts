@@ -8,6 +8,8 @@ import {
   secretsFromPasskey,
   secretsFromPassphrase,
   secretsFromRoot,
+  secretsOfFormerRoots,
+  secretsOfView,
   sha256,
   toHex,
   unwrapAccount,
@@ -19,6 +21,18 @@ const bytes = (name: string): Uint8Array => sha256(utf8(name));
 const place = { chainId: bytes('chain'), nodeId: bytes('node') };
 const account = { root: bytes('root'), person: bytes('person') };
 const refused = expect.objectContaining({ code: 'open-failed' });
+
+it('a saved view has its own secrets for each root and name, even a name of another box', () => {
+  const { root } = account;
+  expect(secretsOfView(root, 'ward')).toEqual(secretsOfView(root, 'ward'));
+  const values = [
+    ...['ward', 'recovery-code', 'former-roots'].map((name) => secretsOfView(root, name)),
+    secretsOfView(bytes('other root'), 'ward'),
+    secretsFromRoot(root),
+    secretsOfFormerRoots(root),
+  ].flatMap(({ lookup, key }) => [toHex(lookup), toHex(key)]);
+  expect(new Set(values).size).toBe(12);
+});
 
 describe('the secrets of a way into an account', () => {
   it('take the name as people write it, and nothing else twice', async () => {
