@@ -101,5 +101,6 @@ export const describe = Object.assign(
 );
 export const beforeEach = (body: Body): void => void group.hooks.at(-1)?.before.push(body);
 export const afterEach = (body: Body): void => void group.hooks.at(-1)?.after.push(body);
+export { it as test };
 // Every test is run alone, so what goes before all of them goes before each.
 export { beforeEach as beforeAll, afterEach as afterAll };
