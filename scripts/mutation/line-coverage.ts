@@ -4,7 +4,7 @@
  * and those with a branch that none takes: these are defaults of indexed reads, which only the type checker asks for.
  *
  *   node --no-lazy --no-flush-bytecode scripts/mutation/line-coverage.ts
- *     --lines          lines alone: ends with the first test after which every line has run
+ *     --lines          omits the branches
  *     --tests draft    only files of tests whose path contains this
  */
 import { Session } from 'node:inspector/promises';
@@ -23,7 +23,7 @@ interface Block {
 
 /** Offsets that ran at least once: an inner block speaks for itself, whatever the block around it says. */
 function ranIn(length: number, functions: readonly { readonly ranges: readonly Block[] }[]): Uint8Array {
-  const ran = new Uint8Array(length).fill(1);
+  const ran = new Uint8Array(length);
   const blocks = functions.flatMap(({ ranges }) => ranges);
   for (const { startOffset, endOffset, count } of blocks.toSorted((a, b) => sizeOf(b) - sizeOf(a))) {
     ran.fill(count > 0 ? 1 : 0, startOffset, endOffset);
@@ -60,57 +60,38 @@ function classifyLines(source: string, ran: Uint8Array): Lines {
   return { all, missed, partly };
 }
 
-/** Under the profiler these take two thirds of the time, and what they reach others reach as well, nearly all: last. */
-const SLOW = ['box', 'distinguishers', 'cases', 'digest'];
-
-function slowness(file: string): number {
-  return SLOW.findIndex((name) => file.endsWith(`/${name}.test.ts`));
-}
-
-/** Until `isEnough` says so, which is asked after every test. */
-async function runTests(file: string, isEnough: () => Promise<boolean>): Promise<boolean> {
+async function runTests(file: string): Promise<void> {
   const before = process.cpuUsage();
   const { tests, failure } = await loadTestFile(file, NOT_MEASURED);
   if (failure !== undefined) throw new Error(`${file} does not load`, { cause: failure });
   for (const test of tests) {
     const failed = await runTest(file, test, NOT_MEASURED);
     if (failed !== undefined) throw new Error(`${file}: "${test.name}" fails`, { cause: failed });
-    if (await isEnough()) return true;
   }
   const { user, system } = process.cpuUsage(before);
   process.stderr.write(`  ${file}: ${((user + system) / 1e6).toFixed(1)} s\n`);
-  return false;
 }
 
-/** The offsets in each file of crypto/ that have run so far. */
-class Coverage {
-  readonly #session = new Session();
-  readonly #sources = new Map(sourceFiles().map((file) => [file, stripTypes(readSource(file))]));
-  readonly #ran = new Map([...this.#sources].map(([file, { length }]) => [file, new Uint8Array(length)]));
-
-  async start(): Promise<void> {
-    this.#session.connect();
-    await this.#session.post('Profiler.enable');
-    await this.#session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
-  }
-
-  /** Adds what ran since the last time, as the profiler counts it. */
-  async take(): Promise<void> {
-    const { result } = await this.#session.post('Profiler.takePreciseCoverage');
-    for (const { url, functions } of result) {
-      const file = fileOf(url);
-      const ran = this.#ran.get(file);
-      if (ran === undefined) continue;
-      if (!url.includes('generation')) throw new Error(`${file} was loaded past the hooks`);
-      for (const [i, did] of ranIn(ran.length, functions).entries()) ran[i] = (ran[i] ?? 0) | did;
-    }
-  }
-
-  lines(): readonly (readonly [file: string, lines: Lines])[] {
-    return [...this.#sources].map(([file, source]) => {
-      return [file, classifyLines(source, this.#ran.get(file) ?? new Uint8Array())] as const;
-    });
-  }
+/**
+ * The coverage of each file of crypto/ while `run` runs. The counts are read once: reading resets them, and V8's later
+ * reports omit functions that were not called.
+ */
+async function measure(
+  run: () => Promise<void>,
+): Promise<readonly (readonly [file: string, lines: Lines])[]> {
+  const session = new Session();
+  session.connect();
+  await session.post('Profiler.enable');
+  await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
+  await run();
+  const { result } = await session.post('Profiler.takePreciseCoverage');
+  return sourceFiles().map((file) => {
+    const scripts = result.filter(({ url }) => fileOf(url) === file);
+    if (scripts.some(({ url }) => !url.includes('?generation=')))
+      throw new Error(`${file} was loaded past the hooks`);
+    const source = stripTypes(readSource(file));
+    return [file, classifyLines(source, ranIn(source.length, scripts[0]?.functions ?? []))];
+  });
 }
 
 /**
@@ -126,22 +107,13 @@ async function main(isLinesAlone: boolean, only: string): Promise<void> {
   await compileLibraries();
   installHooks(new Map());
   keepGeneration();
-  const coverage = new Coverage();
-  await coverage.start();
-  // Files of types alone have no lines, but every file is loaded, so that an unused one is seen.
-  for (const file of sourceFiles()) await importAfresh(file);
-  const files = testFiles().filter((file) => file.includes(only));
-  for (const file of files.toSorted((a, b) => slowness(a) - slowness(b))) {
-    const isEnough = async (): Promise<boolean> => {
-      if (!isLinesAlone || slowness(file) < 0) return false;
-      await coverage.take();
-      return coverage.lines().every(([, { missed }]) => missed.length === 0);
-    };
-    if (await runTests(file, isEnough)) break;
-  }
-  await coverage.take();
+  const coverage = await measure(async () => {
+    // Files of types alone have no lines, but every file is loaded, so that an unused one is seen.
+    for (const file of sourceFiles()) await importAfresh(file);
+    for (const file of testFiles()) if (file.includes(only)) await runTests(file);
+  });
   let [total, missing] = [0, 0];
-  for (const [file, { all, missed, partly }] of coverage.lines()) {
+  for (const [file, { all, missed, partly }] of coverage) {
     total += all;
     missing += missed.length;
     if (missed.length > 0) console.log(`${file}: not run ${missed.join(', ')}`);

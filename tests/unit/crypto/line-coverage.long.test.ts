@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { classifyEquivalents } from '../../../scripts/mutation/equivalents.ts';
+import { instrumentPackage } from '../../../scripts/mutation/sources.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const TIMEOUT_MS = 900_000;
@@ -36,4 +38,13 @@ describe('the lines of crypto/', () => {
     expect(output).not.toMatch(/^crypto\/keystore\/draft\.ts: not run/m);
     expect(code).toBe(1);
   });
+
+  it('do not count as run because tests call other functions of their file', { timeout: TIMEOUT_MS }, () => {
+    const { output } = coverage('--lines', '--tests', 'unit/crypto/box');
+    expect(output).toMatch(/^crypto\/bytes\.ts: not run \d/m);
+  });
+});
+
+it('every mutant listed as equivalent still exists in crypto/', { timeout: TIMEOUT_MS }, () => {
+  expect(classifyEquivalents(instrumentPackage().mutants).problems).toEqual([]);
 });
