@@ -63,7 +63,7 @@ export const fhirError = (
 ): FhirError => new FhirError(status, { code, diagnostics, expression });
 
 export const notFound = (key: string): FhirError =>
-  fhirError(404, 'not-found', `there is no ${key.slice(0, 128)}`);
+  fhirError(404, 'not-found', `${key.slice(0, 128)} was not found`);
 
 export const operationOutcome = (issues: readonly OutcomeIssue[]): Resource => ({
   resourceType: 'OperationOutcome',
@@ -80,14 +80,14 @@ export function toFhirError(error: unknown): FhirError {
   if (error instanceof FhirError) return error;
   const code = error instanceof ClientError ? (error.api?.code ?? error.code) : 'internal';
   if (code === 'no-access')
-    return fhirError(403, 'forbidden', 'this account has no keys for records of this kind and month');
+    return fhirError(403, 'forbidden', 'this account has no keys for records of this category and month');
   const isAway =
     error instanceof ClientError && ['unreachable', 'timed-out', 'unavailable', 'no-quorum'].includes(code);
   return isAway
     ? new FhirError(
         503,
-        { code: 'transient', diagnostics: `the network does not answer (${code}): try again` },
+        { code: 'transient', diagnostics: `the network is not responding (${code}): try again` },
         { 'retry-after': '5' },
       )
-    : fhirError(500, 'exception', `this failed here: ${code}`);
+    : fhirError(500, 'exception', `internal server error: ${code}`);
 }

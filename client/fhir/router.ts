@@ -115,7 +115,7 @@ export class FhirRouter {
     const records = new RecordSet(this.#repository, request);
     if (request.path === '' && method === 'POST') return await this.#bundle(records, request);
     if (request.path === '$process-message' || request.path === 'Patient/$match') {
-      if (method !== 'POST') throw fhirError(405, 'not-supported', `${request.path} takes POST`);
+      if (method !== 'POST') throw fhirError(405, 'not-supported', `${request.path} requires POST`);
       return await (type === 'Patient' ? matchOperation(records, request) : this.#bundle(records, request));
     }
     if (EXPORT.test(request.path) && (method === 'GET' || method === 'POST'))
@@ -145,7 +145,7 @@ export class FhirRouter {
       const writing = this.#forWriting(records, request);
       return await this.#inTurn(request, () => write(writing.records, writing.request, type));
     }
-    throw fhirError(405, 'not-supported', `no ${method} at /${request.path.slice(0, 128)}`);
+    throw fhirError(405, 'not-supported', `${method} is not supported at /${request.path.slice(0, 128)}`);
   }
 
   async #bundle(records: RecordSet, request: FhirRequest): Promise<FhirResponse> {
@@ -157,7 +157,7 @@ export class FhirRouter {
     if (type === 'message')
       return { status: 200, resource: await this.#inTurn(request, () => processMessage(context, sent)) };
     if (request.path !== '')
-      throw fhirError(400, 'invalid', 'this takes a Bundle of the type message', 'Bundle.type');
+      throw fhirError(400, 'invalid', '$process-message requires a Bundle of type message', 'Bundle.type');
     const entries = parseEntries(context, withMessagePatient(sent));
     const run = (): Promise<object[]> => (type === 'batch' ? runBatch : runTransaction)(context, entries);
     const entry = await (entries.every(isReadEntry) ? run() : this.#inTurn(request, run));
@@ -200,7 +200,7 @@ async function get(
   if (id === '_history' && what === undefined) return await history(records, request, type);
   if (request.path === 'Patient/$everything') return await everythingOperation(records, request);
   if (request.path === 'Observation/$lastn') return await lastNOperation(records, request);
-  if (!RESOURCE_ID.test(id)) throw fhirError(404, 'not-found', 'this is no id');
+  if (!RESOURCE_ID.test(id)) throw fhirError(404, 'not-found', 'the resource id is not valid');
   if (what === undefined) return await read(records, request, [type, id]);
   if (what === '_history' && version === undefined)
     return await instanceHistory(records, request, [type, id]);
@@ -215,7 +215,7 @@ async function get(
 }
 
 const unknownPath = ({ path }: FhirRequest): FhirError =>
-  fhirError(404, 'not-supported', `there is nothing at /${path.slice(0, 128)}`);
+  fhirError(404, 'not-supported', `unsupported resource type or operation: /${path.slice(0, 128)}`);
 
 /** A search that stands in the body, so that no log of addresses has it. */
 function formOf(request: FhirRequest): FhirRequest {

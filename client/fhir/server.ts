@@ -73,9 +73,10 @@ export class FhirServer extends LocalServer {
   async #requestOf(incoming: IncomingMessage, signal: AbortSignal): Promise<FhirRequest> {
     const { host = '' } = incoming.headers;
     const url = URL.parse(incoming.url ?? '', 'http://host');
-    if (url === null || !HOST.test(host)) throw fhirError(400, 'invalid', 'this is no address');
+    if (url === null || !HOST.test(host))
+      throw fhirError(400, 'invalid', 'the URL or Host header is not valid');
     const [whole, inPath, rest = ''] = PATH.exec(url.pathname) ?? [];
-    if (whole === undefined) throw fhirError(404, 'not-found', 'the address of this server ends with /fhir');
+    if (whole === undefined) throw fhirError(404, 'not-found', 'the base URL of this server ends with /fhir');
     const path = rest.replace(/^\/+|\/+$/g, '');
     const method = incoming.method ?? '';
     const header = (name: string): string | undefined => [incoming.headers[name]].flat()[0];
@@ -87,7 +88,7 @@ export class FhirServer extends LocalServer {
     const base = inPath === undefined ? publicBase : publicBase.replace(/\/fhir$/, `/${inPath}/fhir`);
     const bytesMax = isPublic ? FORM_BYTES_MAX : FHIR_BODY_BYTES_MAX;
     const body = await readBody(incoming, bytesMax);
-    if (body === undefined) throw fhirError(413, 'too-long', `at most ${bytesMax} bytes`);
+    if (body === undefined) throw fhirError(413, 'too-long', `the body must be at most ${bytesMax} bytes`);
     const request = {
       method,
       path: decoded(path),
@@ -107,7 +108,10 @@ export class FhirServer extends LocalServer {
     if (access !== undefined) return access;
     throw new FhirError(
       401,
-      { code: 'login', diagnostics: 'Authorization: Bearer <token> is missing or wrong' },
+      {
+        code: 'login',
+        diagnostics: 'the bearer token in the Authorization header is missing, invalid or expired',
+      },
       { 'www-authenticate': 'Bearer' },
     );
   }
@@ -117,7 +121,7 @@ function decoded(path: string): string {
   try {
     return decodeURIComponent(path);
   } catch {
-    throw fhirError(400, 'invalid', 'this is no address');
+    throw fhirError(400, 'invalid', 'the URL or Host header is not valid');
   }
 }
 
@@ -138,7 +142,7 @@ async function inJson(request: FhirRequest): Promise<FhirRequest> {
       name === 'content-type' ? 'application/fhir+json' : request.header(name);
     return { ...request, body, header };
   } catch {
-    throw fhirError(400, 'structure', 'the body is no XML');
+    throw fhirError(400, 'structure', 'the body is not valid FHIR XML');
   }
 }
 
@@ -149,7 +153,7 @@ function checkFormat(accepted: string): void {
     throw fhirError(
       406,
       'not-supported',
-      'this server answers as application/fhir+json or application/fhir+xml',
+      'the requested format must be application/fhir+json or application/fhir+xml',
     );
 }
 

@@ -150,7 +150,7 @@ export abstract class ClientAccount implements FhirAccount {
       throw fhirError(
         403,
         'forbidden',
-        `this record is not served, because the ledger refuses its audit line (${refusal})`,
+        `this record cannot be returned, because the ledger rejected the audit entry (${refusal})`,
       );
     }
   }

@@ -118,26 +118,26 @@ export function requireSamePerson(
   }: { numbers: PatientNumbers; foundBy: 'account' | 'alias' | 'number'; place: string },
 ): void {
   const looksSame = isSamePerson({ ...sent, identifier: undefined }, stored);
-  const advice = 'to correct her details, update Patient/<account number>';
+  const advice = 'to correct these details, update Patient/<account number>';
   if (numbers.differ(sent, stored) && !(foundBy === 'account' && looksSame))
     throw fhirError(
       409,
       'conflict',
-      `${place}: this patient has another number in the same system; ${advice}`,
+      `${place}: this patient has a different number in the same system; ${advice}`,
       `${place}.identifier`,
     );
   if (foundBy === 'number' && shareBirthDate(sent, stored) === false)
     throw fhirError(
       422,
       'conflict',
-      `${place}: the patient with this number has another date of birth; ${advice}`,
+      `${place}: the patient with this number has a different date of birth; ${advice}`,
       `${place}.birthDate`,
     );
   if (foundBy === 'alias' && !looksSame && !numbers.share(sent, stored))
     throw fhirError(
       409,
       'conflict',
-      `${place}: the patient with this id has another name or date of birth; ${advice}`,
+      `${place}: the patient with this id has a different name or date of birth; ${advice}`,
       `${place}.id`,
     );
 }
@@ -149,7 +149,7 @@ export function singlePatient(patients: readonly string[], place: string): strin
   throw fhirError(
     412,
     'multiple-matches',
-    `${place} names several patients: refer to one as Patient/<id>`,
+    `${place} matches several patients: refer to one as Patient/<id>`,
     place,
   );
 }

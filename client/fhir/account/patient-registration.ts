@@ -126,14 +126,14 @@ export class PatientRegistration {
         throw fhirError(
           503,
           'transient',
-          `${place}: too few institutions answer the check for duplicates`,
+          `${place}: too few institutions responded to the duplicate check`,
           place,
         );
       if (error.code !== 'input-invalid') throw error;
       throw fhirError(
         422,
         'value',
-        `${place}: a name needs letters, and has at most 80 characters in one line`,
+        `${place}: a name must contain letters, and be one line of at most 80 characters`,
         `${place}.name`,
       );
     }
@@ -221,7 +221,7 @@ function requireNoDuplicate({ isDistinctFrom, place }: Applicant, accounts: read
   throw fhirError(
     409,
     'duplicate',
-    `${place}: somebody with this name and date of birth is registered already. ${advice}`,
+    `${place}: somebody with this name and date of birth is already registered. ${advice}`,
     place,
   );
 }

@@ -257,5 +257,5 @@ function requireCodeFlow({ query, base }: FhirRequest, client: RegisteredClient 
   if (query.get('response_type') !== 'code' || !isBound)
     throw new OAuthError('invalid_request', 'needs response_type=code and PKCE with S256');
   if ((query.get('aud') ?? base).replace(/(?<!\/)\/+$/, '') !== base)
-    throw new OAuthError('invalid_request', 'aud is another server');
+    throw new OAuthError('invalid_request', 'aud must be the base URL of this server');
 }

@@ -38,7 +38,7 @@ export class Launches extends TokenStore<Launch> {
       throw invalid('patient and encounter take an id, without the resource type');
     if (encounter !== undefined && patient === undefined) throw invalid('an encounter needs its patient');
     if (user !== undefined && user.length > SUBJECT_LENGTH_MAX) throw invalid('user is too long');
-    if (banner !== 'true' && banner !== 'false') throw invalid('need_patient_banner is true or false');
+    if (banner !== 'true' && banner !== 'false') throw invalid('need_patient_banner must be true or false');
     const context = { patient, encounter, need_patient_banner: banner === 'true' };
     const launch = this.issue({ clientId: app, user, context });
     return { launch, launch_url: withParameters(address, { iss, launch }), expires_in: LAUNCH_MS / 1000 };

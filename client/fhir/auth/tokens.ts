@@ -105,7 +105,8 @@ export class Tokens {
     if (client === undefined)
       throw new OAuthError('invalid_client', 'a system signs in with client_assertion or its secret');
     const scope = grantedScopes(form.get('scope') ?? '', ['system'], client.scope).join(' ');
-    if (scope === '') throw new OAuthError('invalid_scope', 'none of this was registered');
+    if (scope === '')
+      throw new OAuthError('invalid_scope', 'none of these scopes is registered for this client');
     const access = new AccessScopes(scope, undefined, systemPrincipal(client));
     return bearer(this.#systems.issue({ clientId: client.client_id, access }), scope, SYSTEM_TOKEN_MS);
   }
@@ -196,7 +197,7 @@ function refreshedScopes(asked: string, approved: readonly string[]): readonly s
     .filter((scope) => CONTEXT_SCOPES.includes(scope) && approved.includes(scope));
   const granted = grantedScopes(asked, ['patient', 'user'], approved.join(' '));
   if (granted.length === 0 && !context.includes('openid'))
-    throw new OAuthError('invalid_scope', 'none of this was approved');
+    throw new OAuthError('invalid_scope', 'none of these scopes was approved');
   return [...new Set([...context, ...granted])];
 }
 

@@ -66,7 +66,7 @@ function checkObject(object: JsonObject, { type, path, depth }: Place, issues: O
     const element = elements.get(name);
     const here = `${path}.${name}`;
     if (element === undefined || element.type === '[x]') {
-      issues.push(fault('structure', here, 'is no element of this type'));
+      issues.push(fault('structure', here, 'is not an element of this type'));
     } else if (element.isList !== Array.isArray(value)) {
       issues.push(fault('structure', here, element.isList ? 'must be a list' : 'must not be a list'));
     } else if (Array.isArray(value)) {
@@ -90,7 +90,7 @@ function checkValue(
     else if (codes !== undefined && !codes.includes(String(value)))
       issues.push(fault('value', path, `must be one of ${codes.join(', ')}`));
   } else if (!isObject(value) || Object.keys(value).length === 0) {
-    issues.push(fault('structure', path, 'must be an object with elements'));
+    issues.push(fault('structure', path, 'must be a non-empty object'));
   } else {
     checkObject(value, { type, path, depth: depth + 1 }, issues);
   }
@@ -115,21 +115,19 @@ function primitiveError(type: string, value: unknown): string | undefined {
       const least = { integer: Number.NEGATIVE_INFINITY, unsignedInt: 0, positiveInt: 1 }[type];
       return Number.isInteger(value) && Number(value) >= least
         ? undefined
-        : 'must be a whole number in its range';
+        : 'must be a whole number within the range of its type';
     }
     case 'date':
     case 'dateTime':
     case 'instant':
       return isTime(type, value)
         ? undefined
-        : 'must be a date as FHIR writes it, such as 2026-12-11T08:30:00+01:00';
+        : `must be a valid FHIR ${type}, such as 2026-12-11${type === 'date' ? '' : 'T08:30:00+01:00'}`;
     case 'Resource':
     case 'xhtml':
       return undefined;
     default:
-      return typeof value === 'string' && value.trim() !== ''
-        ? undefined
-        : 'must be a text that is not empty';
+      return typeof value === 'string' && value.trim() !== '' ? undefined : 'must be a non-empty string';
   }
 }
 

@@ -63,7 +63,7 @@ export class BulkExports {
   /** Begins one. @throws FhirError */
   async start(request: FhirRequest): Promise<FhirResponse> {
     if (!/respond-async/.test(request.header('prefer') ?? ''))
-      throw fhirError(400, 'invalid', 'an export takes the header Prefer: respond-async');
+      throw fhirError(400, 'invalid', 'an export requires the header Prefer: respond-async');
     // Records carry the time of their block, which can be behind this machine's clock.
     const transactionMs = (await this.#repository.account.ledgerTimeMs(request)) + 1;
     // Patients are chosen after that time is fixed, so that no change falls between two exports.
@@ -71,7 +71,7 @@ export class BulkExports {
     if (this.#running.size >= RUNNING_MAX)
       throw new FhirError(
         429,
-        { code: 'throttled', diagnostics: `${RUNNING_MAX} exports are under way` },
+        { code: 'throttled', diagnostics: `${RUNNING_MAX} exports are already running: try again later` },
         { 'retry-after': '30' },
       );
     const query = request.query.size === 0 ? '' : `?${request.query}`;
@@ -181,7 +181,7 @@ export class BulkExports {
     const job = this.#jobs.get(id);
     const { access } = request;
     if (job === undefined || !access.owns(job.principal) || job.patient !== access.patient || rest.length > 0)
-      throw fhirError(404, 'not-found', 'there is no such export, or not any more');
+      throw fhirError(404, 'not-found', 'the export does not exist or has expired');
     if (file !== undefined) return await fileOf(job, file, request);
     if (request.method === 'DELETE') {
       job.stopped.abort();
@@ -249,9 +249,9 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
   const ignored = [...new Set(parameters.keys())].filter((name) => !PARAMETERS.has(name));
   const [unknown] = ignored;
   if (unknown !== undefined && !prefersLenient(request))
-    refuse(unknown, `an export takes ${[...PARAMETERS].join(', ')}`);
+    refuse(unknown, `an export supports only the parameters ${[...PARAMETERS].join(', ')}`);
   if (!FORMATS.has(parameters.get('_outputFormat')?.replace(' ', '+') ?? NDJSON))
-    refuse('_outputFormat', `_outputFormat is ${NDJSON}`);
+    refuse('_outputFormat', `_outputFormat must be ${NDJSON}`);
   const listed = (name: string): string[] =>
     parameters.getAll(name).flatMap((text) => text.split(',').filter((one) => one !== ''));
   const { access } = request;

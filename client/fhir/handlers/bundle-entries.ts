@@ -40,10 +40,11 @@ export function parseRequestBundle({ body }: FhirRequest): {
     throw fhirError(
       400,
       'invalid',
-      'POST here takes a Bundle of the type transaction, batch or message',
+      'the body must be a Bundle of type transaction, batch or message',
       'Bundle.type',
     );
-  if (entry.length > ENTRIES_MAX) throw fhirError(413, 'too-costly', `at most ${ENTRIES_MAX} entries`);
+  if (entry.length > ENTRIES_MAX)
+    throw fhirError(413, 'too-costly', `a Bundle can have at most ${ENTRIES_MAX} entries`);
   return { type, sent: entry };
 }
 
@@ -89,7 +90,7 @@ export function parseWriteEntry(entry: BundleEntry): WriteRequest {
     throw fhirError(
       400,
       'not-supported',
-      `${place}: a Bundle cannot write a ${entryType(entry).slice(0, 64)} here`,
+      `${place}: writing ${entryType(entry).slice(0, 64)} resources in a Bundle is not supported`,
       place,
     );
   return parseWriteRequest(call, {

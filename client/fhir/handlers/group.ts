@@ -58,7 +58,7 @@ async function searchGroups(records: RecordSet, { access, query, base }: FhirReq
       throw fhirError(
         400,
         'not-supported',
-        `a Group is searched by ${GROUP_PARAMETERS.map((one) => one.name).join(', ')}`,
+        `Group supports only the search parameters ${GROUP_PARAMETERS.map((one) => one.name).join(', ')}`,
         name,
       );
     const tests = splitEscaped(text, ',').map((value) => createMatcher(parameter, undefined, value));

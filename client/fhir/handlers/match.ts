@@ -108,8 +108,8 @@ function parseMatchParameters({ body, query }: FhirRequest, numbers: PatientNumb
     JSON.stringify(values.get(name) ?? fallback).replaceAll('"', '');
   const [onlyCertain, count] = [primitive('onlyCertainMatches', false), primitive('count', COUNT_DEFAULT)];
   if (!/^(?:true|false)$/.test(onlyCertain))
-    refuse('onlyCertainMatches', 'onlyCertainMatches is true or false');
-  if (!/^[1-9]\d*$/.test(count)) refuse('count', 'count is a positive integer');
+    refuse('onlyCertainMatches', 'onlyCertainMatches must be true or false');
+  if (!/^[1-9]\d*$/.test(count)) refuse('count', 'count must be a positive integer');
 
   if (at(values.get('resource'), 'resourceType') !== 'Patient')
     refuse('resource', 'resource must be a Patient');
@@ -125,7 +125,7 @@ function parseMatchParameters({ body, query }: FhirRequest, numbers: PatientNumb
   if (!isDescribed && numbers.of(patient).length === 0)
     refuse(
       'resource',
-      'send a number of a --number-system, or two of given name, family name and date of birth',
+      'send an identifier whose system is listed in --number-system, or two of given name, family name and date of birth',
     );
   return { patient, onlyCertain: onlyCertain === 'true', count: Math.min(Number(count), COUNT_MAX) };
 }

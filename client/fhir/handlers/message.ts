@@ -91,7 +91,7 @@ export async function processMessage(context: BundleContext, sent: readonly unkn
     throw fhirError(
       422,
       'processing',
-      'a message must be about one patient, and refer to her in one way',
+      'a message must be about one patient, and use the same patient reference throughout',
       'Bundle.entry',
     );
 

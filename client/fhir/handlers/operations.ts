@@ -44,7 +44,11 @@ export function operationParameters({ method, query, body }: FhirRequest): URLSe
 export function validateOperation({ body }: FhirRequest, type: string): FhirResponse {
   try {
     requireValidResource(resourceIn(parseObjectBody(body)), type);
-    const fine = { severity: 'information', code: 'informational', diagnostics: 'nothing is wrong' } as const;
+    const fine = {
+      severity: 'information',
+      code: 'informational',
+      diagnostics: 'no structural errors were found',
+    } as const;
     return { status: 200, resource: operationOutcome([fine]) };
   } catch (error) {
     if (!(error instanceof FhirError)) throw error;
@@ -126,7 +130,8 @@ export async function lastNOperation(records: RecordSet, request: FhirRequest): 
   access.require('Observation', 's');
   const parameters = new URLSearchParams(request.query);
   const max = singleValue(parameters, 'max') ?? '1';
-  if (!/^[1-9]\d{0,3}$/.test(max)) throw fhirError(400, 'value', 'max takes a number', 'max');
+  if (!/^[1-9]\d{0,3}$/.test(max))
+    throw fhirError(400, 'value', 'max must be a whole number from 1 to 9999', 'max');
   parameters.delete('max');
   // Any other order would change which results are the last.
   parameters.set('_sort', '-date');

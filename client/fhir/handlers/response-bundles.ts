@@ -27,11 +27,15 @@ export function searchBundle(
   const notes: OutcomeIssue[] = query.ignored.map((name) => ({
     severity: 'warning',
     code: 'not-supported',
-    diagnostics: `not searched by ${name.slice(0, 64)}`,
+    diagnostics: `the search parameter ${name.slice(0, 64)} was ignored`,
     expression: name,
   }));
   if (!charts.every(({ isComplete }) => isComplete))
-    notes.push({ severity: 'warning', code: 'processing', diagnostics: 'there may be more than was found' });
+    notes.push({
+      severity: 'warning',
+      code: 'processing',
+      diagnostics: 'the results may be incomplete, because some records were not searched',
+    });
   const { base } = place;
   const entry = [
     ...found.matches.map((view) => entryOf(base, view, subsetResource(view.resource, query), 'match')),

@@ -52,7 +52,7 @@ export function parseWriteRequest(
     throw fhirError(
       405,
       'not-supported',
-      `${place}: no ${method.slice(0, 16)} at /${path.slice(0, 128)}`,
+      `${place}: ${method.slice(0, 16)} is not supported at /${path.slice(0, 128)}`,
       place,
     );
   const isSearch = method !== 'POST' && id === undefined;
@@ -62,7 +62,7 @@ export function parseWriteRequest(
     throw fhirError(
       400,
       'invalid',
-      `${place}: a create takes its condition in If-None-Exist, and other writes in place of the id`,
+      `${place}: put the condition in If-None-Exist for POST; for other methods, put it in the query string and omit the id`,
       place,
     );
   const text = isSearch ? query.toString() : ifNoneExist;
@@ -138,7 +138,10 @@ async function updateDraft(
   const replaces = asked.id === undefined ? match : await records.find(type, asked.id);
   let { value } = asked;
   if (method === 'PATCH') {
-    const view = requireCurrent(replaces, asked.id === undefined ? `such ${type}` : `${type}/${asked.id}`);
+    const view = requireCurrent(
+      replaces,
+      asked.id === undefined ? `a matching ${type}` : `${type}/${asked.id}`,
+    );
     await disclose(records, { sent: [view] });
     value = applyJsonPatch(underId(view, asked.id).resource, value);
   }
@@ -150,7 +153,7 @@ async function updateDraft(
     throw fhirError(
       400,
       'invalid',
-      `${place}.id must be that of the resource which the address names`,
+      `${place}.id must match the id of the resource being updated`,
       `${place}.id`,
     );
   requireVersion(asked, replaces);
@@ -167,7 +170,7 @@ async function requireFreeId(records: RecordSet, type: string, id: string, place
     throw fhirError(
       400,
       'value',
-      `${place}.id takes up to 64 letters, digits, hyphens and dots`,
+      `${place}.id must consist of up to 64 letters, digits, hyphens and dots`,
       `${place}.id`,
     );
   if (type === 'Patient') return;
@@ -177,7 +180,7 @@ async function requireFreeId(records: RecordSet, type: string, id: string, place
   const isHolder =
     type === 'Practitioner' && (await records.repository.account.holder(records.caller))?.id === id;
   if (isRecord || isHolder || (await records.copies(`${type}/${id}`)).length > 0)
-    throw fhirError(409, 'duplicate', `${place}: this id is taken`, `${place}.id`);
+    throw fhirError(409, 'duplicate', `${place}: this id is already in use`, `${place}.id`);
 }
 
 /** The patient erases a resource for good. Anybody else marks it as entered in error. */
@@ -205,7 +208,7 @@ async function deletionDraft(
   throw fhirError(
     403,
     'forbidden',
-    `only the patient deletes a ${type}: it cannot be marked as entered in error`,
+    `only the patient can delete this ${type}, because it cannot be marked as entered in error`,
     place,
   );
 }

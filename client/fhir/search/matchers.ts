@@ -96,7 +96,7 @@ function compositeMatcher({ name, parts = [] }: SearchParameter, text: string): 
     throw fhirError(
       400,
       'value',
-      `${name} takes ${parts.map((part) => part.name).join('$')}, such as 8480-6$gt140`,
+      `${name} must have the form ${parts.map((part) => part.name).join('$')}, such as 8480-6$gt140`,
       name,
     );
   const tests = parts.map((part, i) => [part, createMatcher(part, undefined, values[i] ?? '')] as const);
@@ -171,7 +171,12 @@ function dateMatcher(name: string, text: string): ValueMatcher {
   // The plus of a time zone is a space where somebody forgot to encode it.
   const wanted = parseDateSpan(written.replace(' ', '+'));
   if (wanted === undefined)
-    throw fhirError(400, 'value', `${name} takes a date such as ge2026-12-11 or 2026-12-11T08:30:00Z`, name);
+    throw fhirError(
+      400,
+      'value',
+      `${name} must be a date such as ge2026-12-11 or 2026-12-11T08:30:00Z`,
+      name,
+    );
   return (value) => dateSpans(value).some((span) => compareDate(prefix, span, wanted));
 }
 
@@ -204,7 +209,7 @@ function quantityMatcher(name: string, text: string): ValueMatcher {
     throw fhirError(
       400,
       'value',
-      `${name} takes a number such as gt5.4 or 5.4|http://unitsofmeasure.org|mg`,
+      `${name} must be a number such as gt5.4 or 5.4|http://unitsofmeasure.org|mg`,
       name,
     );
   // As exact as it was written: 5.4 is everything from 5.35 up to 5.45.

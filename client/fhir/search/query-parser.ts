@@ -79,7 +79,7 @@ const listOf = (value: string): string[] => splitEscaped(value, ',').filter((one
 /** The value of a parameter that must not be repeated. */
 export function singleValue(parameters: URLSearchParams, name: string): string | undefined {
   const [value, ...others] = new Set(parameters.getAll(name));
-  return others.length === 0 ? value : refuse(name, `${name} takes one value`);
+  return others.length === 0 ? value : refuse(name, `${name} accepts only one value`);
 }
 
 /** Splits a relative URL at its first question mark. */
@@ -93,14 +93,21 @@ export function parseTypes(parameters: URLSearchParams): string[] | undefined {
   const types = [...new Set(parameters.getAll('_type').flatMap(listOf))];
   const unknown = types.find((one) => !isSupportedType(one));
   if (unknown !== undefined)
-    throw fhirError(400, 'not-supported', `there is no ${unknown.slice(0, 64)} here`, '_type');
+    throw fhirError(
+      400,
+      'not-supported',
+      `the resource type ${unknown.slice(0, 64)} is not supported`,
+      '_type',
+    );
   return types.length === 0 ? undefined : types;
 }
 
 export function parseSince(parameters: URLSearchParams): number {
   const since = singleValue(parameters, '_since');
   if (since === undefined) return 0;
-  return parseDateSpan(since.replace(' ', '+'))?.fromMs ?? refuse('_since', '_since takes a time');
+  return (
+    parseDateSpan(since.replace(' ', '+'))?.fromMs ?? refuse('_since', '_since must be a date or an instant')
+  );
 }
 
 /** The paging of a list that is not a search. @param others the list's own parameters; any further one is refused */
@@ -108,7 +115,8 @@ export function parsePagingQuery(parameters: URLSearchParams, others: readonly s
   const unknown = [...parameters.keys()].find(
     (name) => !FORM.has(name) && !PAGING.includes(name) && !others.includes(name),
   );
-  if (unknown !== undefined) refuse(unknown, `this request takes only ${['_count', ...others].join(', ')}`);
+  if (unknown !== undefined)
+    refuse(unknown, `this request supports only the parameters ${['_count', ...others].join(', ')}`);
   return parseFhirSearch(
     'Patient',
     new URLSearchParams([...parameters].filter(([name]) => CONTROLS.has(name))),
@@ -122,7 +130,7 @@ export function parseCondition(type: string, text: string, place: string): FhirS
   const lacksValue = ({ values }: FhirSearchFilter): boolean =>
     values.length === 0 || values.some((value) => splitEscaped(value, '|').at(-1) === '');
   if (query.filters.length === 0 || query.ignored.length > 0 || query.filters.some(lacksValue))
-    throw fhirError(412, 'invalid', `${place}: the condition is empty, or one of its values is`, place);
+    throw fhirError(412, 'invalid', `${place}: the condition is empty or has an empty value`, place);
   return query;
 }
 
@@ -132,7 +140,7 @@ export function parseFhirSearch(
   parameters: URLSearchParams,
   isLenient: boolean,
 ): FhirSearchQuery {
-  if (parameters.size > PARAMETERS_MAX) refuse('', `at most ${PARAMETERS_MAX} parameters`);
+  if (parameters.size > PARAMETERS_MAX) refuse('', `a search can have at most ${PARAMETERS_MAX} parameters`);
   const filters: FhirSearchFilter[] = [];
   const ignored: string[] = [];
   const one = (name: string): string | undefined => singleValue(parameters, name);
@@ -141,7 +149,11 @@ export function parseFhirSearch(
     const filter = value === '' ? undefined : new FilterParser(key, value).parse(type);
     if (filter !== undefined) filters.push(filter);
     else if (isLenient || value === '') ignored.push(key);
-    else refuse(key, `${type} is not searched by ${key.slice(0, 64)}; metadata lists what it is searched by`);
+    else
+      refuse(
+        key,
+        `${type} has no search parameter ${key.slice(0, 64)}; GET metadata lists the supported parameters`,
+      );
   }
   const summary = one('_summary') ?? 'false';
   const [until, length] = [one('_until'), one('_length')];
@@ -160,7 +172,7 @@ export function parseFhirSearch(
     reverse: includesOf(type, parameters, '_revinclude'),
     summary:
       SUMMARIES.find((known) => known === summary) ??
-      refuse('_summary', `_summary takes ${SUMMARIES.join(', ')}`),
+      refuse('_summary', `_summary must be one of ${SUMMARIES.join(', ')}`),
     elements: parameters.getAll('_elements').flatMap(listOf),
     ignored,
   };
@@ -177,7 +189,7 @@ const CONTROLS = new Set([
 
 function numberOf(name: string, text: string | undefined, otherwise: number): number {
   if (text === undefined) return otherwise;
-  if (!/^\d{1,15}$/.test(text)) refuse(name, `${name} takes a whole number`);
+  if (!/^\d{1,15}$/.test(text)) refuse(name, `${name} must be a whole number`);
   return name === '_count' ? Math.min(Number(text), SEARCH_COUNT_MAX) : Number(text);
 }
 
@@ -194,8 +206,9 @@ class FilterParser {
   constructor(key: string, value: string) {
     this.#key = key;
     this.#values = listOf(value);
-    if (this.#values.length > VALUES_MAX) refuse(key, `at most ${VALUES_MAX} values`);
-    if (key.split(/\.|_has:/).length > CHAIN_MAX + 1) refuse(key, `a chain has at most ${CHAIN_MAX} links`);
+    if (this.#values.length > VALUES_MAX) refuse(key, `a parameter can have at most ${VALUES_MAX} values`);
+    if (key.split(/\.|_has:/).length > CHAIN_MAX + 1)
+      refuse(key, `a chain can have at most ${CHAIN_MAX} links`);
   }
 
   /** Undefined for a parameter that the type does not have. @throws FhirError for a wrong modifier or value */
@@ -223,9 +236,12 @@ class FilterParser {
     if (target !== undefined) return { parameter, values, target };
     const modifiers = SEARCH_MODIFIERS[parameter.kind];
     if (modifier !== undefined && !modifiers.includes(modifier))
-      refuse(this.#key, `${name} takes no modifier ${modifier.slice(0, 32)}, but ${modifiers.join(', ')}`);
+      refuse(
+        this.#key,
+        `${name} does not support the modifier ${modifier.slice(0, 32)} (supported: ${modifiers.join(', ') || 'none'})`,
+      );
     if (modifier !== 'missing') for (const value of values) createMatcher(parameter, modifier, value);
-    else if (!['true', 'false'].includes(values.join())) refuse(this.#key, `${key} takes true or false`);
+    else if (!['true', 'false'].includes(values.join())) refuse(this.#key, `${key} must be true or false`);
     return { parameter, values, ...(modifier !== undefined && { modifier }) };
   }
 
@@ -233,7 +249,10 @@ class FilterParser {
     const [, from = '', name = '', ...rest] = key.split(':');
     const parameter = isSupportedType(from) ? searchParametersFor(from).get(name) : undefined;
     if (parameter?.kind !== 'reference' || rest.length === 0)
-      return refuse(this.#key, '_has takes Type:reference:parameter, such as _has:Observation:patient:code');
+      return refuse(
+        this.#key,
+        '_has must have the form Type:reference:parameter, such as _has:Observation:patient:code',
+      );
     const chained = this.#chain([from], rest.join(':'));
     return chained && { parameter, from, chained, values: this.#values };
   }
@@ -258,7 +277,7 @@ function sortOf(type: string, word: string): FhirSearchQuery['sort'][number] {
   const name = isDescending ? word.slice(1) : word;
   const parameter = parameterOf(type, name);
   if (parameter === undefined || parameter.kind === 'composite')
-    return refuse('_sort', `${type} is not sorted by ${name.slice(0, 64)}`);
+    return refuse('_sort', `${type} cannot be sorted by ${name.slice(0, 64)}`);
   return { parameter, isDescending };
 }
 
@@ -276,7 +295,7 @@ function includesOf(
       isSupportedType(source) &&
       (target === undefined || elementsOf(target) !== undefined) &&
       (parameter === '*' || searchParametersFor(source).get(parameter)?.kind === 'reference');
-    if (!isKnown) refuse(name, `${name} takes Type:parameter, such as Observation:encounter`);
+    if (!isKnown) refuse(name, `${name} must have the form Type:parameter, such as Observation:encounter`);
     return { source, parameter, target, isRepeated };
   });
 }

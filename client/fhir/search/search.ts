@@ -254,7 +254,7 @@ export function includedBy(
     for (const view of fresh) seen.add(view);
     included.push(...fresh);
     if (included.length > INCLUDED_MAX)
-      throw fhirError(400, 'too-costly', 'too much is included: take a smaller _count');
+      throw fhirError(400, 'too-costly', 'too many resources are included: use a smaller _count');
   }
   const matched = new Set(matches.map(({ key }) => key));
   return withoutCopies(included).filter(({ key }) => !matched.has(key));

@@ -88,7 +88,8 @@ export class SubscriptionManager {
         own.map((kept) => ({ fullUrl: addressOf(base, kept), resource: this.#toResource(kept) })),
       );
     }
-    if (id === undefined) throw fhirError(405, 'not-supported', 'name the subscription by its id');
+    if (id === undefined)
+      throw fhirError(405, 'not-supported', 'this method requires a subscription id in the URL');
     access.require('Subscription', method === 'DELETE' ? 'd' : 'r');
     const kept = this.#all.get(id);
     if (kept === undefined || !access.owns(kept.principal) || rest.length > 0)
@@ -99,7 +100,11 @@ export class SubscriptionManager {
       return { status: 204 };
     }
     if (method !== 'GET' || (what !== undefined && what !== '$status'))
-      throw fhirError(405, 'not-supported', 'a subscription is created, read and deleted');
+      throw fhirError(
+        405,
+        'not-supported',
+        'Subscription supports only create, read, search, delete and $status',
+      );
     if (what === undefined) return resourceResponse(this.#toResource(kept));
     const resource = subscriptionStatus(
       { ...notifiedOf(kept), status: this.#statusOf(kept) },
@@ -120,7 +125,7 @@ export class SubscriptionManager {
     const { principal } = request.access;
     const endMs = Math.min(requestedEndMs(resource), principal.endMs ?? Date.now() + LIFETIME_MS_MAX);
     if (this.#all.size >= SUBSCRIPTIONS_MAX)
-      throw fhirError(429, 'throttled', `at most ${SUBSCRIPTIONS_MAX} subscriptions`);
+      throw fhirError(429, 'throttled', `the server allows at most ${SUBSCRIPTIONS_MAX} subscriptions`);
     const kept: StoredSubscription = {
       id: randomUUID(),
       resource,

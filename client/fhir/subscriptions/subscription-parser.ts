@@ -34,17 +34,19 @@ const refuse = (expression: string, diagnostics: string): never => {
  */
 export function parseSubscription(resource: Resource, origins: readonly string[]): SubscriptionSettings {
   const channel = isObject(resource['channel']) ? resource['channel'] : {};
-  if (resource['criteria'] !== SUBSCRIPTION_TOPIC) refuse('criteria', `the topic is ${SUBSCRIPTION_TOPIC}`);
-  if (channel['type'] !== 'rest-hook') refuse('channel.type', 'notifications go to a rest-hook');
+  if (resource['criteria'] !== SUBSCRIPTION_TOPIC)
+    refuse('criteria', `criteria must be ${SUBSCRIPTION_TOPIC}`);
+  if (channel['type'] !== 'rest-hook') refuse('channel.type', 'the channel type must be rest-hook');
   const content = extensionsOf(channel['_payload'], 'backport-payload-content')[0] ?? 'id-only';
   const criteria = extensionsOf(resource['_criteria'], 'backport-filter-criteria');
-  if (criteria.length > FILTERS_MAX) refuse('criteria', `at most ${FILTERS_MAX} filters`);
+  if (criteria.length > FILTERS_MAX)
+    refuse('criteria', `a subscription can have at most ${FILTERS_MAX} filters`);
   return {
     endpoint: endpointOf(textOf(channel['endpoint']) ?? '', origins),
     headers: headersOf(channel['header']),
     content:
       CONTENTS.find((one) => one === content) ??
-      refuse('channel.payload', `the content is ${CONTENTS.join(', ')}`),
+      refuse('channel.payload', `the payload content must be one of ${CONTENTS.join(', ')}`),
     filters: criteria.map(filterIn),
   };
 }
@@ -53,7 +55,7 @@ export function parseSubscription(resource: Resource, origins: readonly string[]
 export function requestedEndMs(resource: Resource): number {
   const end = textOf(resource['end']);
   if (end === undefined) return Number.POSITIVE_INFINITY;
-  return parseDateSpan(end)?.fromMs ?? refuse('end', 'end is an instant');
+  return parseDateSpan(end)?.fromMs ?? refuse('end', 'end must be a valid instant');
 }
 
 const extensionsOf = (element: unknown, name: string): string[] =>
@@ -66,18 +68,22 @@ function endpointOf(text: string, origins: readonly string[]): string {
   const url = URL.parse(text);
   const isWeb = url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '';
   if (!isWeb || !(isLoopback(url) || origins.includes(url.origin)))
-    return refuse('channel.endpoint', 'notifications go to this machine, or where --notify allows');
+    return refuse(
+      'channel.endpoint',
+      'the endpoint must be an HTTP or HTTPS URL without credentials, on this machine or at an origin listed in --notify',
+    );
   return url.href;
 }
 
 function headersOf(value: unknown): Record<string, string> {
   const lines = [value ?? []].flat();
-  if (lines.length > HEADERS_MAX) refuse('channel.header', `at most ${HEADERS_MAX} headers`);
+  if (lines.length > HEADERS_MAX)
+    refuse('channel.header', `a subscription can have at most ${HEADERS_MAX} headers`);
   return Object.fromEntries(
     lines.map((line) => {
       const [, name = '', text = ''] = HEADER.exec(textOf(line) ?? '') ?? [];
       return name === ''
-        ? refuse('channel.header', 'a header is Authorization or X-..., with its value')
+        ? refuse('channel.header', 'each header must have the form "Authorization: value" or "X-Name: value"')
         : [name, text];
     }),
   );
@@ -86,7 +92,7 @@ function headersOf(value: unknown): Record<string, string> {
 function filterIn(criterion: string): FhirSearchQuery {
   const [type, query] = splitUrl(criterion);
   if (!isSupportedType(type))
-    refuse('criteria', 'a filter is a search, such as Observation?category=laboratory');
+    refuse('criteria', 'a filter must be a search, such as Observation?category=laboratory');
   const filter = parseFhirSearch(type, new URLSearchParams(query), false);
   return filter.ignored.length === 0 ? filter : refuse('criteria', 'a parameter of a filter has no value');
 }

@@ -16,10 +16,12 @@ const refuse = (diagnostics: string, status = 422): never => {
  */
 export function applyJsonPatch(document: JsonObject, operations: unknown): unknown {
   if (!Array.isArray(operations) || operations.length > OPERATIONS_MAX)
-    return refuse(`PATCH takes a JSON Patch: a list of at most ${OPERATIONS_MAX} operations`, 400);
+    return refuse(`the body must be a JSON Patch: an array of at most ${OPERATIONS_MAX} operations`, 400);
   return operations.reduce<unknown>((value, operation, i) => {
     const place = `operation ${i}`;
-    return isObject(operation) ? applyOperation(value, operation, place) : refuse(`${place} is none`, 400);
+    return isObject(operation)
+      ? applyOperation(value, operation, place)
+      : refuse(`${place} must be an object`, 400);
   }, document);
 }
 
@@ -39,9 +41,11 @@ function applyOperation(document: unknown, operation: JsonObject, place: string)
     case 'copy':
       return added(document, to, valueAt(document, from(), place), place);
     case 'test':
-      return isSame(valueAt(document, to, place), value) ? document : refuse(`${place}: it is another value`);
+      return isSame(valueAt(document, to, place), value)
+        ? document
+        : refuse(`${place}: the test failed, because the value differs`);
     default:
-      return refuse(`${place}: op is add, remove, replace, move, copy or test`, 400);
+      return refuse(`${place}: op must be add, remove, replace, move, copy or test`, 400);
   }
 }
 
@@ -52,7 +56,8 @@ const isSame = (a: unknown, b: unknown): boolean =>
 /** A JSON pointer (RFC 6901). */
 function parsePointer(pointer: unknown, place: string): string[] {
   const text = textOf(pointer);
-  if (text === undefined || !text.startsWith('/')) return refuse(`${place} has no path such as /status`, 400);
+  if (text === undefined || !text.startsWith('/'))
+    return refuse(`${place} needs a JSON pointer, such as /status`, 400);
   return text
     .slice(1)
     .split('/')
@@ -65,7 +70,7 @@ const indexIn = (list: readonly unknown[], step: string): number =>
 function memberOf(holder: unknown, step: string, place: string): unknown {
   if (Array.isArray(holder) && indexIn(holder, step) >= 0) return holder[indexIn(holder, step)];
   if (isObject(holder) && Object.hasOwn(holder, step)) return holder[step];
-  return refuse(`${place}: there is nothing at its path`);
+  return refuse(`${place}: the path does not exist`);
 }
 
 const valueAt = (document: unknown, steps: readonly string[], place: string): unknown =>
@@ -89,9 +94,11 @@ const added = (document: unknown, steps: readonly string[], value: unknown, plac
   edited(document, steps, place, (holder, step) => {
     if (value === undefined) return refuse(`${place} has no value`, 400);
     if (!Array.isArray(holder))
-      return isObject(holder) ? { ...holder, [step]: value } : refuse(`${place}: nothing can stand there`);
+      return isObject(holder)
+        ? { ...holder, [step]: value }
+        : refuse(`${place}: the parent of the path is not an object or array`);
     const at = step === '-' || step === String(holder.length) ? holder.length : indexIn(holder, step);
-    return at < 0 ? refuse(`${place}: the list is shorter`) : holder.toSpliced(at, 0, value);
+    return at < 0 ? refuse(`${place}: the array index is out of range`) : holder.toSpliced(at, 0, value);
   });
 
 const removed = (document: unknown, steps: readonly string[], place: string): unknown =>

@@ -40,7 +40,7 @@ export class PatientDrafts {
       throw fhirError(
         422,
         'processing',
-        `${place}: this Patient has no account here, and is only mentioned in another's record`,
+        `${place}: this Patient has no account here, and is only mentioned in another patient's record`,
         place,
       );
     if (
@@ -89,7 +89,12 @@ export class PatientDrafts {
     if (method === 'POST' && !(isOwn && isPlaceholder(stored))) {
       if (addsNothing(draft, stored)) return { ...draft, existing: stored };
       const advice = 'use PUT to change them, or If-None-Exist to keep them';
-      throw fhirError(409, 'duplicate', `${place}: this patient exists with other details; ${advice}`, place);
+      throw fhirError(
+        409,
+        'duplicate',
+        `${place}: this patient already exists with different details; ${advice}`,
+        place,
+      );
     }
     // With a new number or alias, she would receive what is later sent for somebody else.
     if (
@@ -100,7 +105,7 @@ export class PatientDrafts {
       throw fhirError(
         403,
         'forbidden',
-        `${place}: a token for one patient cannot give her a number or an id`,
+        `${place}: a token for one patient cannot add a patient number or an alias`,
         place,
       );
     return { ...draft, replaces: stored };
@@ -154,7 +159,7 @@ export class PatientDrafts {
         `${place}.id`,
       );
     if ((await this.#matcher([TERMS.key(`Patient/${id}`)])).hasAlias(id))
-      throw fhirError(409, 'duplicate', `${place}: this id is taken`, `${place}.id`);
+      throw fhirError(409, 'duplicate', `${place}: this id is already in use`, `${place}.id`);
   }
 
   /** A patient's own server believes the first Patient if her record has none, and recognises it afterwards. */

@@ -32,14 +32,14 @@ export function parseJsonBody(body: Uint8Array): unknown {
   try {
     return parseExactJson(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch {
-    throw fhirError(400, 'structure', 'the body is no JSON');
+    throw fhirError(400, 'structure', 'the body is not valid JSON');
   }
 }
 
 /** @throws FhirError */
 export function parseObjectBody(body: Uint8Array): JsonObject {
   const value = parseJsonBody(body);
-  if (!isObject(value)) throw fhirError(400, 'structure', 'the body is no resource');
+  if (!isObject(value)) throw fhirError(400, 'structure', 'the body must be a FHIR resource');
   return value;
 }
 

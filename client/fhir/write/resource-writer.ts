@@ -274,7 +274,11 @@ export class ResourceWriter {
     } catch (error) {
       if (ledgerRefusalOf(error) !== undefined) note(left, 'unsent');
       if (isLedgerRefusal(error, 'previous-amended'))
-        throw fhirError(409, 'conflict', 'somebody else has just changed it: read it again');
+        throw fhirError(
+          409,
+          'conflict',
+          'the resource was changed by another request: read it again and retry',
+        );
       if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'record-exists')) throw error;
       await this.#upload(patient, await this.#unanchored(patient, left), attempt + 1);
     }
@@ -282,7 +286,7 @@ export class ResourceWriter {
 }
 
 const erased = (place: string): FhirError =>
-  fhirError(410, 'deleted', `${place}: the patient has erased this`, place);
+  fhirError(410, 'deleted', `${place}: the patient has erased this resource`, place);
 
 /** A transaction changes a resource at most once: http://hl7.org/fhir/R4/http.html#trules */
 function requireDistinct(drafts: readonly ResourceDraft[]): void {

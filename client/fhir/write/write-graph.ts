@@ -152,7 +152,7 @@ export class WriteGraph {
       throw fhirError(
         400,
         'duplicate',
-        `${place} refers to ${plain.slice(0, 128)}, which several entries are called`,
+        `${place} refers to ${plain.slice(0, 128)}, which matches more than one entry`,
         place,
       );
     if (named !== undefined) return void node.links.set(reference, named);
@@ -182,7 +182,12 @@ export class WriteGraph {
     if (type !== 'Patient') return target;
     singleMatch([...new Set([target, ...stored.map((view) => this.#nodeOf(view, place))])], place);
     if (this.#people.numbers.areSelectedBy(condition, target.resource)) return target;
-    throw fhirError(422, 'processing', `${place} may mean somebody else, because ${DECLARE_SYSTEM}`, place);
+    throw fhirError(
+      422,
+      'processing',
+      `${place} may refer to a different patient, because ${DECLARE_SYSTEM}`,
+      place,
+    );
   }
 
   async #linkSubjects(node: WriteNode): Promise<void> {
@@ -362,6 +367,6 @@ const unknownSubject = (place: string): FhirError =>
   fhirError(
     422,
     'not-found',
-    `${place} names no patient whose record this client may write; ${DECLARE_SYSTEM}`,
+    `${place} does not identify a patient whose record this client may write; ${DECLARE_SYSTEM}`,
     place,
   );

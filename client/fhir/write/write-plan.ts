@@ -255,7 +255,7 @@ export class WritePlanner {
       throw fhirError(
         409,
         'not-supported',
-        `${place} stands for an uploaded file, which cannot be changed over FHIR`,
+        `${place} represents an uploaded file, which cannot be changed over FHIR`,
         place,
       );
     // Of several Patients in a record, the pages show the one with the latest time.

@@ -114,7 +114,7 @@ describe('a program that creates patients', () => {
     const again = { ...JOHN, telecom: [{ system: 'phone', value: '555' }] };
     const duplicate = await catchFhirError(post(again));
     expect(duplicate).toMatchObject({ status: 409, issues: [{ code: 'duplicate' }] });
-    expect(JSON.stringify(duplicate)).toContain('registered already');
+    expect(JSON.stringify(duplicate)).toContain('already registered');
     expect(JSON.stringify(duplicate)).not.toMatch(/[0-9a-f]{16}/);
     const nameless = { resourceType: 'Patient', gender: 'male' };
     expect((await catchFhirError(post(nameless))).issues[0]?.expression).toBe('Patient.name');
