@@ -50,7 +50,7 @@ export function StudyExportPanel({ protocol, live }: { protocol: string; live: r
           {dates === 'years' ? null : <Notice tone="wait" text={t(`researcher.dates.${dates}.text`)} />}
           <div class="actions">
             <Button isBusy={run.isRunning} onClick={start}>
-              {t('researcher.export.start', { count: live.length })}
+              {t('researcher.export.start', { count: new Set(live.map(({ patient }) => patient)).size })}
             </Button>
             {run.isRunning ? (
               <Button kind="quiet" onClick={run.stop}>

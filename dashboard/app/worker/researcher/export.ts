@@ -61,16 +61,21 @@ export async function exportStudy(
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });
   const opened: { patient: string; record: OpenedRecord }[] = [];
+  const seen = new Set<string>();
   const refusals = new Set<string>();
   let [accesses, incomplete] = [0, 0];
   for (const { grant, patient } of live) {
     const found = await client.sharing.search({ grant: fromHex(grant), keywords: '*' }, options);
     if (!found.complete) incomplete += 1;
-    const hits = found.hits.filter(({ amendedBy }) => amendedBy === null);
+    // A patient's shares may overlap, and a record that is exported twice would skew the study.
+    const hits = found.hits.filter(
+      ({ amendedBy, recordId }) => amendedBy === null && !seen.has(toHex(recordId)),
+    );
     if (hits.length === 0) continue;
     const opening = await client.sharing.openShared({ grant: fromHex(grant), hits }, options);
     accesses += opening.accesses.length;
     for (const { node } of opening.refusals) refusals.add(node);
+    for (const { hit } of opening.records) seen.add(toHex(hit.recordId));
     opened.push(...opening.records.map((record) => ({ patient, record })));
   }
   const parts: Uint8Array[] = [];
@@ -90,7 +95,7 @@ export async function exportStudy(
     csv: new Uint8Array(await new Blob(csv).arrayBuffer()),
     name: `${protocol.replaceAll(/[^A-Za-z0-9.-]/g, '-')}.ndjson`,
     bytes: new Uint8Array(await new Blob(parts as BlobPart[]).arrayBuffer()),
-    patients: live.length,
+    patients: new Set(live.map(({ patient }) => patient)).size,
     opened: opened.length,
     written: report.written,
     leftOut: Object.entries(report.leftOut).map(([type, count]) => ({ type, count })),

@@ -268,6 +268,21 @@ describe("a researcher's calls", () => {
     );
   });
 
+  it('count a patient and her records once when her shares overlap', async () => {
+    const study = { protocol: 'PHR-2026-099', title: 'Overlap' };
+    for (const months of [['2026-11'], ['2026-10', '2026-11']])
+      await clinic.maria.sharing.grant({
+        patient: clinic.maria.keys.id,
+        delegate: rita.keys.id,
+        categories: ['vital-signs'],
+        months,
+        purpose: studyPurpose(study),
+        expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,
+      });
+    const made = await researcherCalls['researcher.export'](contextOf(rita), study);
+    expect(made).toMatchObject({ patients: 1, opened: 8, written: 8 });
+  });
+
   it('ask with the study in front, and read the reason of a refusal', async () => {
     const { maria } = clinic;
     const context = contextOf(rita);
