@@ -215,10 +215,14 @@ async function resolveFileOptions(
   const answered = isAsked ? await promptForImport(io, file, said, people) : { ...said, ...before };
   if (answered === undefined) return undefined;
   const own = selectPeople(people, answered.people);
-  // A program that gives a file about one person means it, as it did before anybody compared names: the report has hers.
+  // Scripts of earlier releases rely on a file about one person being stored, however the name is spelt.
   const isMeant = !isAsked && answered.people === undefined && people.length === 1;
   // No such program sends HL7 v2, so its patient is always checked.
   const taken = isMeant && !people[0]?.id.startsWith(HL7_ID_PREFIX) ? people : own;
+  if (isMeant && taken[0]?.isOther === true)
+    io.err(
+      `Warning: the person in ${file.name} does not match the patient of this record. The file is imported anyway; --undo reverses the import.\n`,
+    );
   const init =
     people.length === 0
       ? answered

@@ -45,13 +45,14 @@ async function importing(
   writeFileSync(join(folder, file), isTable ? content : content.map((one) => JSON.stringify(one)).join('\n'));
   const asked: string[] = [];
   let out = '';
+  let err = '';
   const ask = (question: string) => {
     asked.push(question);
     return Promise.resolve(reply ?? '');
   };
   const io = {
     out: (text: string) => void (out += text),
-    err: () => undefined,
+    err: (text: string) => void (err += text),
     cwd: folder,
     signal,
     ...(reply === undefined ? {} : { ask }),
@@ -79,6 +80,7 @@ async function importing(
   return {
     failure,
     out,
+    err,
     asked,
     uploaded: report?.uploaded,
     resumed: report?.resumed,
@@ -106,7 +108,7 @@ it('a program stores the records of the patient, or of the one person whom a fil
   expect(await importing(client, [illness('x', 'Gout')])).toMatchObject({ failure: undefined, uploaded: 1 });
   const owner = async () => (await client.records.named({ patient: client.keys.id, ...OWNER_RECORD })).hit;
   expect(await owner()).toBeUndefined();
-  expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1 });
+  expect(await importing(client, twoOthers, { about: ['o'] })).toMatchObject({ uploaded: 1, err: '' });
   // With a stranger in it, the record says whose it is: her doctors can not read the application.
   const [hers] = await client.records.openAll([(await owner())!]);
   expect(JSON.parse(new TextDecoder().decode(hers!.resource))).toMatchObject({
@@ -114,6 +116,8 @@ it('a program stores the records of the patient, or of the one person whom a fil
   });
   const foreign = await importing(client, NILS);
   expect(foreign).toMatchObject({ failure: undefined, uploaded: 2, taken: [['n', true]] });
+  expect(foreign.err).toMatch(/^Warning: the person in records.ndjson does not match the patient.*--undo/);
+  expect(await importing(client, MARIA)).toMatchObject({ failure: undefined, err: '' });
 });
 
 it('a table that names whom it is about is stored, and the report says the name', async () => {
