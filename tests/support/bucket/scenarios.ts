@@ -9,6 +9,7 @@ import { openBlockstore } from '#storage';
 import { checkBucket, forgetBucket } from '../../../cli/commands/check/bucket.ts';
 import { openBucket } from '../../../node/bucket/open-bucket.ts';
 import { PackOffloader } from '../../../node/bucket/pack-offloader.ts';
+import { DamageLog } from '../../../node/monitoring/damage-log.ts';
 import { scratchDirectory } from '../../unit/storage/scratch-directory.ts';
 import { holdsBytes } from '../packs.ts';
 import { s3Error } from './mock-s3.ts';
@@ -58,7 +59,7 @@ async function openNode(
   const readable = async (blocks = BLOCKS) =>
     (await Promise.all(blocks.map(({ cid }) => store.find(cid)))).filter(Boolean).length;
   const check = async () => (await checkBucket(dataDir, bucket, {}))[0]?.state;
-  return { dataDir, world, store, offloader, onInventoryChange, round, readable, check };
+  return { dataDir, bucket, world, store, offloader, onInventoryChange, round, readable, check };
 }
 
 async function offloadedNode(s3: TestBucket, options?: Parameters<typeof openNode>[1]) {
@@ -225,6 +226,20 @@ function losses(newBucket: NewBucket): void {
     for (let i = 0; i < 3; i += 1) await node.round(10 * 24);
     expect(node.onInventoryChange).toHaveBeenCalledOnce();
     expect([await node.readable(), await node.check()]).toEqual([8, 'ok']);
+  });
+
+  test('a repair logs damage in the bucket for the next start, and a plain check does not', async () => {
+    const s3 = await newBucket();
+    const { dataDir, bucket, store } = await offloadedNode(s3);
+    await store.close();
+    const loggedBy = async (mode: 'read' | 'live') => {
+      await checkBucket(dataDir, bucket, {}, mode);
+      return new DamageLog(dataDir).entries().map(({ part }) => part);
+    };
+    expect(await loggedBy('live')).toEqual([]);
+    const path = `/${(await s3.keys())[0]}`;
+    await s3.send('PUT', path, (await s3.send('GET', path)).fill(0, 500, 510));
+    expect([await loggedBy('read'), await loggedBy('live')]).toEqual([[], ['records']]);
   });
 
   test('after a lost disk, deletes its own orphans once no record needs them, and nothing else', async () => {

@@ -3,6 +3,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   truncateSync,
   writeFileSync,
@@ -12,6 +13,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, vi } from 'vitest';
 import { equalBytes } from '#crypto';
 import { countBlocks, openBlockstore, openJournal, PACK_INDEX_FILE } from '#storage';
+import { findDamage, repairBlocks } from '../../../cli/commands/check/damage.ts';
+import { DamageLog } from '../../../node/monitoring/damage-log.ts';
 import { PackCompactor } from '../../../node/retention/pack-compactor.ts';
 import type { BlockstoreOptions, DurableBlockstore } from '../../../storage/durable-blockstore.ts';
 import { fc } from '../../seeded.ts';
@@ -53,7 +56,7 @@ function loseRow(directory: string, seed: number): void {
 async function runCompactor(
   blockstore: DurableBlockstore,
   minutes: number,
-  { isSettled = true } = {},
+  { isSettled = true, hasLoggedDamage = false } = {},
 ): Promise<void> {
   let [nowMs, scheduled] = [0, Promise.withResolvers<void>()];
   const timers: { atMs: number; run: () => void }[] = [];
@@ -69,7 +72,7 @@ async function runCompactor(
     clock: { setTimeout },
     logger,
     isSettled: () => isSettled,
-    wasDamaged: () => blockstore.quarantined > 0,
+    wasDamaged: () => hasLoggedDamage || blockstore.quarantined > 0,
   });
   compactor.start();
   for (let next = timers.shift(); next && next.atMs < minutes * 60_000; next = timers.shift()) {
@@ -268,6 +271,28 @@ describe('compaction', () => {
       expect(await missingFrom(blockstore, 12)).toEqual([3]);
     },
   );
+});
+
+describe('phr check --repair', () => {
+  it.each([
+    ['index row', [], (directory: string) => loseRow(directory, 3)],
+    ['tombstone file', [3], (directory: string) => rmSync(`${packFiles(directory)[0]}.deleted`)],
+  ])('lets a node remove within minutes an erased block whose %s vanished', async (_, deleted, harm) => {
+    const dataDir = scratchDirectory();
+    const directory = join(dataDir, 'blocks');
+    renameSync(await filled(12, deleted), directory);
+    harm(directory);
+    expect(onDisk(directory)).toEqual(seeds(12));
+    expect(await findDamage(dataDir, {})).toContainEqual(expect.objectContaining({ part: 'records' }));
+    await repairBlocks(dataDir, new DamageLog(dataDir).report, {});
+    await using blockstore = await open(directory, {
+      isErased: (digest) => equalBytes(digest, blockOf(3).cid.multihash.digest),
+    });
+    const hasLoggedDamage = new DamageLog(dataDir).entries().some(({ part }) => part === 'records');
+    await runCompactor(blockstore, 11, { hasLoggedDamage });
+    expect(onDisk(directory)).toEqual(seeds(12).toSpliced(3, 1));
+    expect(await missingFrom(blockstore, 12)).toEqual([3]);
+  });
 });
 
 describe('damage', () => {
