@@ -2,23 +2,32 @@
 import { isIP } from 'node:net';
 import { UsageError } from '../command.ts';
 
-const TCP_ADDRESS = /^\/(ip[46]|dns[46]?)\/([^/]+)\/tcp\/([1-9]\d{0,4})$/;
+const TCP_ADDRESS = /^(?:\/ip6zone\/[^/\s]+(?=\/ip6\/))?\/(ip[46]|dns[46]?)\/([^/]+)\/tcp\/([1-9]\d{0,4})$/;
+/** libp2p also dials the addresses in a name's TXT records, and a local socket such as the end of a tunnel. */
+const INDIRECT_ADDRESS = /^\/(?:dnsaddr|unix)\/\S+$/;
 /** Digits and dots alone are a mistyped IP address. */
-const HOST_NAME = /^(?!-|[\d.]+$)[\w-]+(?:\.[\w-]+)*\.?$/;
+const HOST_NAME = /^(?!-|[\d.]+$)[\p{ID_Continue}-]+(?:\.[\p{ID_Continue}-]+)*\.?$/u;
 const WILDCARD = /^[0.:]+$/;
 
 /**
- * Returns the multiaddr for a host name, an IP address or a TCP multiaddr.
+ * Returns the multiaddr for a host name, an IP address or a multiaddr.
  * @param port used when the text is only a host
  * @throws UsageError if nobody could dial it
  */
 export function announceAddress(text: string, port: number): string {
   const address = text.startsWith('/')
-    ? text
+    ? `/${text.split('/').filter(Boolean).join('/')}`
     : `/${isIP(text) === 0 ? 'dns4' : `ip${isIP(text)}`}/${text}/tcp/${port}`;
-  const [, protocol = '', host = '', portText] = TCP_ADDRESS.exec(address) ?? [];
-  const isHost = protocol.startsWith('dns') ? HOST_NAME.test(host) : protocol === `ip${isIP(host)}`;
-  if (!isHost || WILDCARD.test(host) || Number(portText) > 65_535)
+  if (!isTcpAddress(address) && !INDIRECT_ADDRESS.test(address))
     throw new UsageError('expected a name, an IP address, or /dns4/<name>/tcp/<port> to announce');
   return address;
+}
+
+function isTcpAddress(address: string): boolean {
+  const [, protocol = '', host = '', port] = TCP_ADDRESS.exec(address) ?? [];
+  const family = isIP(host);
+  const isHost = protocol.startsWith('dns')
+    ? family !== 0 || HOST_NAME.test(host)
+    : protocol === `ip${family}`;
+  return isHost && !WILDCARD.test(host) && Number(port) <= 65_535;
 }

@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { multiaddr } from '@multiformats/multiaddr';
 import { afterEach, expect, it } from 'vitest';
 import type { CliIo } from '../../../cli/command.ts';
 import { initNode } from '../../../cli/commands/init.ts';
@@ -23,11 +24,31 @@ it.each([
   ['203.0.113.7', '/ip4/203.0.113.7/tcp/7500'],
   ['2001:db8::7', '/ip6/2001:db8::7/tcp/7500'],
   ['/dns/phr.north.example/tcp/443', '/dns/phr.north.example/tcp/443'],
+  ['/dns4/phr.north.example/tcp/7400/', '/dns4/phr.north.example/tcp/7400'],
+  ['//ip4/203.0.113.7/tcp/7400', '/ip4/203.0.113.7/tcp/7400'],
 ])('phr init announces %s as %s', async (text, address) => {
   expect(await init(text)).toMatchObject({ addresses: [address] });
 });
 
 it.each([
+  '/dns6/PHR_1.north.example./tcp/65535',
+  '/dns4/phr.zürich.example/tcp/7400',
+  '/dns4/203.0.113.7/tcp/7400',
+  '/dns6/2001:db8::7/tcp/7400',
+  '/ip6/::ffff:203.0.113.7/tcp/7400',
+  '/ip6zone/eth0/ip6/2001:db8::7/tcp/7400',
+  '/dnsaddr/north.example',
+  '/unix/%2Frun%2Fnorth.sock',
+])('phr init announces %s, as earlier releases did', async (address) => {
+  expect(() => multiaddr(address)).not.toThrow();
+  expect(await init(address)).toMatchObject({ addresses: [address] });
+});
+
+it.each([
+  '/dnsaddr/',
+  '/dns4/0.0.0.0/tcp/7400',
+  '/ip6zone/eth0/ip4/203.0.113.7/tcp/7400',
+  '/ip4/203.0.113.7/tcp/7400/ws',
   'phr.north.example:7400',
   'https://phr.north.example',
   '203.0.113.777',
