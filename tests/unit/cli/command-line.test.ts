@@ -209,6 +209,15 @@ describe('status', () => {
     });
   });
 
+  it('says what to do when the node does not answer, except in JSON', async () => {
+    const { config } = await serving({ hello: 'world' });
+    const { code, out, err } = await phr(['status', '--config', config]);
+    expect([code, out]).toEqual([4, '']);
+    expect(err).toMatch(/^north does not answer on port \d+ .*try again in a moment.*"phr doctor"/s);
+    const json = await phr(['status', '--config', config, '--json']);
+    expect([JSON.parse(json.out), json.err]).toEqual([{ name: 'north', unavailable: 'not-a-node' }, '']);
+  });
+
   it('answers 4 for a node that is not there, and for something that is no node', async () => {
     const { config } = await serving({ hello: 'world' });
     expect((await phr(['status', '--config', config])).code).toBe(4);

@@ -224,6 +224,21 @@ describe('a continuous backup', () => {
     });
   });
 
+  it('says what to do when the parent directory is missing, and creates nothing', async () => {
+    const disk = join(directory, 'unmounted');
+    const { code, err } = await phr([
+      'backup',
+      'follow',
+      '--config',
+      files.config,
+      '--backup',
+      join(disk, 'continuous'),
+    ]);
+    expect(code).toBe(2);
+    expect(err).toContain(`${disk} does not exist: mount the backup disk, or create the directory`);
+    expect([existsSync(disk), readContinuousBackup(files.dataDir)]).toEqual([false, undefined]);
+  });
+
   it('writes neither into a directory with other files nor where its disk was mounted', async () => {
     mkdirSync(join(directory, 'other'));
     expect(await run('follow', '--once')).toMatchObject({ code: 2 });
