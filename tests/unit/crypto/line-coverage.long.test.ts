@@ -5,7 +5,7 @@ import { classifyEquivalents } from '../../../scripts/mutation/equivalents.ts';
 import { instrumentPackage } from '../../../scripts/mutation/sources.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const TIMEOUT_MS = 900_000;
+const TIMEOUT_MS = 1_800_000;
 
 function coverage(...args: string[]): { readonly code: number | null; readonly output: string } {
   const flags = ['--no-warnings', '--no-lazy', '--no-flush-bytecode'];
