@@ -15,6 +15,7 @@ export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
 /** How long a call waits for its turn at a node that takes no more requests just now. */
 const RATE_LIMIT_WAIT_MS_MAX = 60_000;
 const ERROR_BYTES_MAX = 64 * 1024;
+const REQUEST_TIMEOUT = 408;
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** `renewing` signs in (again) once when the node wants a session; `no-session` sends no token at all. */
@@ -144,12 +145,17 @@ export class NodeHttpClient {
     try {
       const url = `${this.#base}${request.path}`;
       const whole = body === undefined ? init : { ...init, body: body as BodyInit };
-      const response = await this.#fetch(url, whole).catch(async (error: unknown) => {
+      let response = await this.#fetch(url, whole).catch(async (error: unknown) => {
         if (!isClosedConnection(error)) throw error;
         // After a turn in which this side hears of every other connection that was ended meanwhile.
         await new Promise((resolve) => setTimeout(resolve));
         return await this.#fetch(url, whole);
       });
+      // The node gave up on a connection that this busy client had opened but not used yet (RFC 9110, 15.5.9).
+      if (response.status === REQUEST_TIMEOUT) {
+        await response.body?.cancel();
+        response = await this.#fetch(url, whole);
+      }
       if (!response.ok) throw await toApiError(response);
       return await readBounded(response, bytesMax);
     } catch (error) {

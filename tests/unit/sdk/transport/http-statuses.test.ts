@@ -1,0 +1,28 @@
+import { expect, it, vi } from 'vitest';
+import { NodeHttpClient } from '../../../../client/sdk/transport/http-client.ts';
+
+/** A request to a node that answers with these statuses, and then with one byte. */
+function request(statuses: number[], options = {}) {
+  const fetch = vi.fn<typeof globalThis.fetch>(
+    async () => new Response('x', { status: statuses.shift() ?? 200 }),
+  );
+  const client = new NodeHttpClient('http://127.0.0.1', fetch);
+  return { fetch, answer: client.bytes({ method: 'GET', path: '/head' }, 1, options) };
+}
+
+it('sends a request again after a 408, but only once', async () => {
+  expect(await request([408]).answer).toHaveLength(1);
+  const { fetch, answer } = request([408, 408]);
+  await expect(answer).rejects.toMatchObject({ facts: { status: 408 } });
+  expect(fetch).toHaveBeenCalledTimes(2);
+});
+
+it.each([502, 503, 504])('waits for a node whose proxy answers %i', async (status) => {
+  expect(await request([status], { patienceMs: 60_000 }).answer).toHaveLength(1);
+});
+
+it('does not wait for a server that is not a node', async () => {
+  await expect(request([404], { patienceMs: 60_000 }).answer).rejects.toMatchObject({
+    code: 'answer-malformed',
+  });
+});
