@@ -249,12 +249,6 @@ export class Outbox {
       if (entry === undefined) throw failure;
       return { recordId, header: entry.header, sequence: entry.sequence, height: entry.height, holders };
     });
-    for (const record of records.filter((one) => uploaded.length === 0 || !missing.includes(one)))
-      await this.#connection.submission.acknowledgeFound(
-        patient,
-        recordIdOf(patient, keys.id, record.nonce),
-        record,
-      );
     // The write journal must know every record that its writer believes stored, in case a restart undoes it.
     for (const record of records) {
       if (uploaded.length === 0 || !missing.includes(record))
