@@ -63,8 +63,9 @@ export function isBuildFresh(dist: string = fileURLToPath(DIST)): boolean {
 }
 
 /** Builds the app unless it is fresh; returns whether it had to. Two processes that ask at once build once. */
-export async function ensureBuilt(): Promise<boolean> {
+export async function ensureBuilt(onStart?: () => void): Promise<boolean> {
   if (isBuildFresh()) return false;
+  onStart?.();
   await takeLock();
   try {
     if (isBuildFresh()) return false;

@@ -124,7 +124,7 @@ if (asked && date === undefined) {
   process.exit(1);
 }
 // The server's unit tests ask for the pages too.
-if (await ensureBuilt()) say('built the pages of the dashboard');
+await ensureBuilt(() => say('building the pages of the dashboard'));
 const today: NodeJS.ProcessEnv = {
   ...process.env,
   ...(tier !== 'quick' && (await prepare())),

@@ -133,7 +133,7 @@ export async function startDevnet(
 /** A network without pages is of use too: its API and the command line work. */
 async function buildPages(io: Pick<CliIo, 'out'>): Promise<void> {
   try {
-    if (await ensureBuilt()) io.out('built the pages of the dashboard\n');
+    await ensureBuilt(() => io.out('building the pages of the dashboard\n'));
   } catch (error) {
     const reason = error instanceof Error ? (error.message.split('\n')[0] ?? '') : 'unknown';
     io.out(`the pages of the dashboard could not be built, so the nodes answer 503 for them: ${reason}\n`);
