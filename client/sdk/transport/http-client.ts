@@ -16,6 +16,8 @@ export const ANSWER_BYTES_MAX = 24 * 1024 * 1024;
 const RATE_LIMIT_WAIT_MS_MAX = 60_000;
 const ERROR_BYTES_MAX = 64 * 1024;
 const REQUEST_TIMEOUT = 408;
+/** Without the API's error body, these statuses come from the HTTP server or from a proxy in front of a stopped node. */
+const UNREACHABLE_STATUSES: ReadonlySet<number> = new Set([REQUEST_TIMEOUT, 502, 503, 504]);
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** `renewing` signs in (again) once when the node wants a session; `no-session` sends no token at all. */
@@ -207,7 +209,8 @@ async function toApiError(response: Response): Promise<ClientError> {
     const body = parseJson(await readBounded(response, ERROR_BYTES_MAX));
     return new ClientError('refused', facts, { api: parseAnswer(errorSchema, body, 'error').error });
   } catch (cause) {
-    return new ClientError('answer-malformed', facts, { cause });
+    const code = UNREACHABLE_STATUSES.has(response.status) ? 'unreachable' : 'answer-malformed';
+    return new ClientError(code, facts, { cause });
   }
 }
 

@@ -16,14 +16,10 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'sessions-full',
 ]);
 
-/** Statuses with which an HTTP server, or a proxy in front of a stopped node, answers without the API's error body. */
-const TRANSIENT_STATUSES: ReadonlySet<unknown> = new Set([408, 502, 503, 504]);
-
 /** Whether waiting can help: the node is away, busy, or alone. */
 export function isTransientError(error: unknown): boolean {
   if (!(error instanceof ClientError)) return false;
   if (error.code === 'unreachable' || error.code === 'timed-out') return true;
-  if (error.code === 'answer-malformed') return TRANSIENT_STATUSES.has(error.facts['status']);
   return error.api !== undefined && TRANSIENT_CODES.has(error.api.code);
 }
 

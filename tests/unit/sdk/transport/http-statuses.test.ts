@@ -18,6 +18,7 @@ it('sends a request again after a 408, but only once', async () => {
 });
 
 it.each([502, 503, 504])('waits for a node whose proxy answers %i', async (status) => {
+  await expect(request([status]).answer).rejects.toMatchObject({ code: 'unreachable', facts: { status } });
   expect(await request([status], { patienceMs: 60_000 }).answer).toHaveLength(1);
 });
 

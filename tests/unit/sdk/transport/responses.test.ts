@@ -54,7 +54,7 @@ describe('answers of a node', () => {
   it.each([
     ['no JSON', () => new Response('<html>')],
     ['another shape', () => Response.json({ node: 1 })],
-    ['an error that is none of ours', () => new Response('gateway', { status: 502 })],
+    ['an error that is none of ours', () => new Response('another server', { status: 500 })],
     ['bytes that are not UTF-8', () => new Response(new Uint8Array([0xff, 0xfe]))],
   ])('refuses %s', async (_, respond) => {
     expect(await codeOf(against(respond).status())).toBe('answer-malformed');
