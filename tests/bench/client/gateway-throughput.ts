@@ -11,6 +11,7 @@ import {
   type GatewayLoadReport,
 } from '#client/gateway';
 import { seriesOf } from '#client/clinical';
+import { streamKey } from '../../../client/gateway/upload/stream.ts';
 import { DEVNET_GATEWAY_PASSPHRASE, GatewayDevnet } from '../../e2e/support/gateway-devnet.ts';
 
 /**
@@ -55,10 +56,14 @@ const quantiles = (times: readonly number[]): { p50: number; p95: number } => {
   return { p50: at(0.5), p95: at(0.95) };
 };
 
+/** The gateway later merges provisional segments into a new record, so a reading counts only the first time that it appears. */
+const isFirst = (seen: Set<string>, reading: string): boolean => seen.size < seen.add(reading).size;
+
 /** A doctor's client that shows one wearable: what it has opened, and how old each reading was then. */
 class Screen {
   readonly seen = new Set<string>();
   delays: number[] = [];
+  readonly #readings = new Set<string>();
   readonly #doctor: PhrClient;
   readonly #patient: Uint8Array;
 
@@ -79,7 +84,8 @@ class Screen {
       const parsed: unknown = JSON.parse(new TextDecoder().decode(resource));
       const record = { recordId, writer: toHex(hit.writer), isAmended: false, resource: parsed };
       for (const { readings } of seriesOf([record]))
-        this.delays.push(...readings.map(({ timeMs }) => now - timeMs));
+        for (const { timeMs, value } of readings)
+          if (isFirst(this.#readings, `${timeMs} ${value}`)) this.delays.push(now - timeMs);
       this.seen.add(recordId);
     }
   }
@@ -93,6 +99,7 @@ try {
   const secrets = new SourceSecrets(enrolment.keys.root);
   const screen = new Screen(await devnet.admitDoctor(), devnet.maria.keys.id);
   const watched = new Set<string>();
+  const counted = new Set<string>();
   let delays: number[] = [];
   let objects = 0;
   const gateway = new Gateway({
@@ -105,7 +112,9 @@ try {
       objects += anchored.length;
       for (const { object, recordId } of anchored)
         if (object.stream.source === WATCHED) watched.add(toHex(recordId));
-      delays.push(...anchored.flatMap(({ object }) => object.samples.map(({ timeMs }) => now - timeMs)));
+      for (const { object } of anchored)
+        for (const { timeMs } of object.samples)
+          if (isFirst(counted, `${streamKey(object.stream)} ${timeMs}`)) delays.push(now - timeMs);
     },
   });
   await gateway.start();

@@ -60,7 +60,12 @@ async function measureViews({ fixture }: PatientFixture): Promise<{ start: numbe
 async function measurePlot(browser: Browser): Promise<{ drawn: number[]; asTable: number[] }> {
   const outDir = mkdtempSync(join(tmpdir(), 'phr-plot-'));
   const root = fileURLToPath(new URL('plot-page/', import.meta.url));
-  await build({ configFile: false, root, logLevel: 'warn', build: { outDir, target: 'es2022' } });
+  await build({
+    configFile: false,
+    root,
+    logLevel: 'warn',
+    build: { outDir, emptyOutDir: true, target: 'es2022' },
+  });
   const types: Record<string, string> = {
     '.js': 'text/javascript',
     '.css': 'text/css',

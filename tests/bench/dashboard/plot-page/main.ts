@@ -41,7 +41,7 @@ async function draw(points: number): Promise<number> {
 /** Milliseconds until the same is a table. */
 async function table(): Promise<number> {
   const sinceMs = performance.now();
-  document.querySelector<HTMLButtonElement>('figure button')?.click();
+  document.querySelector<HTMLButtonElement>('.plot-bar button')?.click();
   while (document.querySelector('tbody tr') === null) await frame();
   await frame();
   return performance.now() - sinceMs;
