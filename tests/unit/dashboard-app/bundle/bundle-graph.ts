@@ -5,7 +5,7 @@ import { DIST, loadAssets } from '../../../../dashboard/assets.ts';
 
 /**
  * The one load budget: Brotli bytes that a new browser loads until a signed-in patient sees her home page, worker included.
- * It is about 20 % above the figure in docs/BENCHMARKS.md, to catch a heavy feature that is imported statically by mistake.
+ * It catches a heavy feature that is imported statically by mistake. docs/BENCHMARKS.md has the current figure.
  */
 export const HOME_BYTES_MAX = 450_000;
 
