@@ -130,6 +130,7 @@ const resultOf = (
     guardians: review.guardians.map(toHex),
     shares: review.shares.map(toHex),
     devices: review.devices.map(toHex),
+    teams: review.teams.map(toHex),
     movingTo: review.movingTo && toHex(review.movingTo),
   },
 });
@@ -144,6 +145,8 @@ function textOf({ height, isDepositWithdrawn, pending, access }: ReturnType<type
     lines.push(
       'Whoever had the old keys could have set these up. End what you do not recognize:',
       ...rows('doctor', access.doctors),
+      ...rows('care team', access.teams),
+      ...rows('patient card', access.hasCard ? ['issued'] : []),
       ...rows('guardian', access.guardians),
       ...rows('share with', access.shares),
       ...rows('device', access.devices),

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { FakeAccountNode } from '../sdk/support/account-node.ts';
-import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
+import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
+import { createNetworkKey } from '../sdk/support/network-key.ts';
+import { createTeam } from '../sdk/support/region.ts';
 import { phr } from './run-phr.ts';
 
 const cwd = mkdtempSync(join(tmpdir(), 'phr-replace-keys-'));
@@ -38,6 +40,12 @@ const opens = (file: string) =>
 describe('phr replace-keys', () => {
   it('takes an account over with its code, resumes after a lost connection, and lists who has access', async () => {
     const { maria, alice } = clinic;
+    await createNetworkKey(clinic.network);
+    const team = await createTeam(clinic.network, 'Ward 4', 0, [
+      await registerAndApprove(clinic.network, 'lead', 'doctor', 0),
+      await registerAndApprove(clinic.network, 'nurse', 'staff', 0),
+    ]);
+    await maria.carePeriods.open({ patient: maria.keys.id, team });
     writeFileSync(join(cwd, 'letter'), maria.account.recoveryCode());
     const words = '--recovery-code-file letter --new-account maria --code-out';
     expect(await replace(`${words} letter`)).toMatchObject({
@@ -54,6 +62,7 @@ describe('phr replace-keys', () => {
 
     expect(code).toBe(0);
     expect(out).toMatch(new RegExp(`doctor +${toHex(alice.keys.id)}`));
+    expect(out).toMatch(new RegExp(`care team +${toHex(team)}\n +patient card +none`));
     expect(statSync(join(cwd, 'code')).mode & 0o777).toBe(0o600);
     expect([await opens('letter'), await opens('code')]).toEqual([false, true]);
     expect(await node.opens({ kind: 'passphrase', name: 'maria', passphrase: PASSPHRASE })).toBe(true);
