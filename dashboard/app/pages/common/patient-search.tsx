@@ -83,7 +83,9 @@ function Answer(props: {
   return (
     <div role="status">
       {answer.found.length === 0 ? (
-        <EmptyState {...titleAndText('doctor.find.none')} />
+        <EmptyState
+          {...titleAndText(answer.unchecked.length === 0 ? 'doctor.find.none' : 'doctor.find.incomplete')}
+        />
       ) : (
         <ul class="picks" aria-label={t('doctor.find.found')}>
           {answer.found.map(({ id, home }) => (
