@@ -23,6 +23,7 @@ const KNOWN_ROUTES = [
   'appoint 0 0, share 0, emergency',
   'suspend 0, recover 0, reinstate',
   'install 1, rekey 1, install 0, rekey 0, emergency',
+  'wait 1, wait 1, rekey 0, wait 0, wait 0, install 1',
   'recover 1, recover 2, recover 3, rotate 0, delegate, plant 0 1, share 2',
   'dismiss 2, depose 0, recover 0, restart, assign 1, assign 2, assign 3, give 3, plant 2 1, delegate',
   'dismiss 2, depose 0, recover 0, restart, assign 0, give 1, delegate, handBack, work 0, plant 0 1, handBack',

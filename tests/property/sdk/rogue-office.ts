@@ -6,6 +6,7 @@ import { ClientError, deviceAnswer, keysUnderId } from '#client/sdk';
 import { seedsOpenedWith, startByHand } from '../../unit/sdk/support/generations.ts';
 import { keyringEntryContext } from '../../../client/sdk/keyring/open-keyring.ts';
 import { decodeKeyringContents } from '../../../client/sdk/keyring/contents.ts';
+import { TRUST_NODE } from '../../../client/sdk/ledger/member-history.ts';
 import { NOVEMBER, openClinic, registerAndApprove, wearableReadings } from '../../unit/sdk/support/clinic.ts';
 import { anchoredSince, openableWith } from '../../unit/sdk/support/key-snapshots.ts';
 import { allergyFixture, uploadRecordFixture } from '../../unit/dashboard-app/worker/helpers.ts';
@@ -20,7 +21,10 @@ const SHARED = { categories: ['vital-signs'], months: [NOVEMBER], purpose: 'TREA
  */
 export async function openOffice() {
   const { network, maria, alice, bob, administrators } = await openClinic();
-  const [one, two] = administrators;
+  // Weeks after a node key has changed, a client asks for the members' fingerprint. That must not stop the attackers.
+  const connect = network.client.bind(network);
+  network.client = (keys, options) => connect(keys, { members: TRUST_NODE, ...options });
+  const [one, two] = administrators.map(({ keys }) => network.client(keys));
   const patient = maria.keys.id;
   const [gwen, carl] = [
     await registerAndApprove(network, 'gwen', 'patient'),
