@@ -91,12 +91,16 @@ export async function createBackup(
     onRows: ({ bytes, total }) => show?.(() => formatProgressLine(bytes, total, 'rows of the ledger')),
     onHeight: (height, last) => show?.(() => `ledger: block ${height} of ${last}`),
   });
+  const head = readLedgerHead(ledger)?.block;
+  // The next run would resume this empty copy, and fail even after the first block.
+  if (head === undefined) rmSync(part, { recursive: true });
+  const manifest = manifestHead(init, head);
   rmSync(dirname(join(part, BACKUP_DATABASES.accounts)), { recursive: true, force: true });
   const hasAccounts = existsSync(layout.accounts);
   if (hasAccounts) await copyDatabase(layout.accounts, join(part, BACKUP_DATABASES.accounts));
   // After the ledger, so that what it names is among the blocks.
   const list: SnapshotManifest & Collected = {
-    ...manifestHead(init, readLedgerHead(ledger)?.block),
+    ...manifest,
     version: 1,
     createdAtMs,
     ...(await collectBlocks(init, part, work)),

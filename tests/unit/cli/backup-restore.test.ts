@@ -54,6 +54,19 @@ function heightNow(): number {
   return application.height;
 }
 
+it('a backup before the first block leaves nothing behind, and succeeds after that block', async () => {
+  const [fresh, disk] = [scratchDirectory(), scratchDirectory()];
+  const chain = new TestChain(join(fresh, 'ledger'));
+  await (await openBlockstore(join(fresh, 'blocks'))).close();
+  const { genesis } = chain.signer;
+  const init = { dataDir: fresh, directory: join(disk, 'backup'), name: 'north', genesis, nowMs: 0 };
+  await expect(createBackup(init)).rejects.toThrow('there is nothing to back up');
+  expect.soft(readdirSync(disk)).toEqual([]);
+  await register(chain, 'a');
+  expect(await createBackup(init)).toMatchObject({ height: 1 });
+  chain.store.close();
+});
+
 describe('a restore', () => {
   it('that is broken off in any part changes nothing, and goes on; the node has its pages then', async () => {
     for (const line of [/^state: block 2 of 4/, /^state: block 4 of 4, [1-9]/]) {
