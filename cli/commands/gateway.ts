@@ -10,7 +10,7 @@ import {
 } from '../command.ts';
 import { admitGateway, inviteGateway, MONTHS_DEFAULT } from './gateway-invite.ts';
 import { requireUnusedPath } from '../files/atomic-write.ts';
-import { readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
+import { readFirstLine, readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 import { obtainPassphrase } from '../passphrase.ts';
 import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
 import { loadNativeBackend } from '../native-backend.ts';
@@ -78,12 +78,28 @@ async function list({ options, io }: CommandArgs): Promise<ExitCode> {
   return enrolments.some(({ patient }) => patient === null) ? EXIT.degraded : EXIT.ok;
 }
 
+function brokerOptions({ options }: CommandArgs): { mqttUrl?: string; mqttPassword?: string } {
+  const [mqttUrl, file] = [options.text('mqtt'), options.path('mqtt-password-file')];
+  if (mqttUrl === undefined) {
+    if (file !== undefined) throw new UsageError('--mqtt-password-file needs --mqtt');
+    return {};
+  }
+  const url = URL.parse(mqttUrl);
+  if (url === null) throw new UsageError('--mqtt takes a URL, such as mqtts://broker.example');
+  if (file === undefined) return { mqttUrl };
+  if (url.username === '' || url.password !== '')
+    throw new UsageError('with --mqtt-password-file, write --mqtt as mqtts://<user>@<broker>');
+  const mqttPassword = readFirstLine(file);
+  if (mqttPassword === '') throw new UsageError('the first line of --mqtt-password-file is empty');
+  return { mqttUrl, mqttPassword };
+}
+
 async function run(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   const { Gateway, openEnrolments, openGatewayEnrolment } = await loadGateway();
   const segmentSeconds = options.integer('segment-seconds', { min: 1, max: 3_600 });
   const quietMinutes = options.integer('quiet-minutes', { min: 1, max: 1_440 });
-  const mqttUrl = options.text('mqtt');
+  const broker = brokerOptions(args);
   const port = options.integer('port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
   const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
@@ -95,7 +111,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
     leftOut: leftOut.map(({ name }) => name),
     backend,
     port,
-    ...(mqttUrl === undefined ? {} : { mqttUrl }),
+    ...broker,
     ...(segmentSeconds === undefined ? {} : { segmentMs: segmentSeconds * 1000 }),
     ...(quietMinutes === undefined ? {} : { quietMs: quietMinutes * 60_000 }),
     open: (name) => openGatewayEnrolment({ ...place, backend, name }),
@@ -273,6 +289,7 @@ phr/<source>/answers. docs/DEVICES.md describes both.`,
         ...STORE_OPTIONS,
         ...PORT_OPTION,
         '--mqtt <url>': 'an MQTT broker: mqtts://, or one on this machine',
+        '--mqtt-password-file <file>': 'a file whose first line is the password of the user in --mqtt',
         '--segment-seconds <n>': 'length of a batch while someone is viewing the patient (default: 120)',
         '--quiet-minutes <n>': 'length of a batch while nobody is viewing the patient (default: 360)',
         '--members <fingerprint>': MEMBERS_OPTION,

@@ -49,6 +49,8 @@ export interface GatewayInit {
   /** Port for HTTP on loopback; 0 for any. */
   readonly port: number;
   readonly mqttUrl?: string;
+  /** The password of the user that `mqttUrl` names. */
+  readonly mqttPassword?: string;
   /** Time between segments while somebody views the patient, and while nobody does; see `FlushPolicy`. */
   readonly segmentMs?: number;
   readonly quietMs?: number;
@@ -158,7 +160,12 @@ export class Gateway {
     });
     this.#http = new HttpIntake({ router: this.#router, port });
     if (mqttUrl !== undefined)
-      this.#mqtt = new MqttIntake({ router: this.#router, url: mqttUrl, clientId: this.#clientId() });
+      this.#mqtt = new MqttIntake({
+        router: this.#router,
+        url: mqttUrl,
+        password: init.mqttPassword,
+        clientId: this.#clientId(),
+      });
   }
 
   #watchOf(

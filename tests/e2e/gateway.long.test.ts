@@ -17,17 +17,27 @@ import { until } from '../until.ts';
 const WEARABLES = 4;
 const LOAD = { wearables: WEARABLES, hz: 2, seconds: 30, seed: 11 };
 const SEGMENT_SECONDS = 2;
+const BROKER_PASSWORD = 'pä:ss@100% word';
 let devnet: GatewayDevnet;
 let broker: Aedes;
 const brokerServer = createServer((socket) => broker.handle(socket));
 let mqttUrl: string;
 
-const startGateway = (): Promise<void> => devnet.startGateway(SEGMENT_SECONDS, ['--mqtt', mqttUrl]);
+async function startGateway(): Promise<void> {
+  const file = join(devnet.scratch, 'mqtt-password');
+  writeFileSync(file, `\uFEFF${BROKER_PASSWORD}\r\n`);
+  const url = mqttUrl.replace('//', '//gateway@');
+  await devnet.startGateway(SEGMENT_SECONDS, ['--mqtt', url, '--mqtt-password-file', file]);
+}
+
 const example = (file: string, ...words: string[]): Promise<string> =>
   runExample(devnet.scratch, file, words);
 
 beforeAll(async () => {
   broker = await Aedes.createBroker();
+  // The example device has no login.
+  broker.authenticate = (_client, user, password, done) =>
+    done(null, user === undefined || (user === 'gateway' && password?.toString() === BROKER_PASSWORD));
   await new Promise<void>((done) => brokerServer.listen(0, '127.0.0.1', done));
   mqttUrl = `mqtt://127.0.0.1:${(brokerServer.address() as AddressInfo).port}`;
   devnet = await GatewayDevnet.open('gateway', 26_000);

@@ -26,6 +26,7 @@ export interface MqttIntakeInit {
   readonly router: IntakeRouter;
   /** `mqtts://...`, or `mqtt://` to a broker on this machine. */
   readonly url: string;
+  readonly password?: string | undefined;
   /** Under which the broker keeps messages while the gateway is away. */
   readonly clientId: string;
 }
@@ -55,8 +56,10 @@ export class MqttIntake {
 
   /** Goes on trying by itself when the broker is away, and when it refuses. */
   start(): void {
-    const client = connect(this.#init.url, {
-      clientId: this.#init.clientId,
+    const { url, clientId, password } = this.#init;
+    const client = connect(url, {
+      clientId,
+      ...(password !== undefined && { password }),
       clean: false,
       connectTimeout: CONNECT_TIMEOUT_MS,
       reconnectPeriod: RETRY_MS,

@@ -1,0 +1,22 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { EXIT } from '../../../cli/command.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { phr } from './run-phr.ts';
+
+it.each([
+  ['--mqtt broker.example', '--mqtt takes a URL'],
+  ['--mqtt-password-file empty', 'needs --mqtt'],
+  ['--mqtt mqtts://broker.example --mqtt-password-file empty', 'mqtts://<user>@<broker>'],
+  ['--mqtt mqtts://ward:hunter2@broker.example --mqtt-password-file empty', 'mqtts://<user>@<broker>'],
+  ['--mqtt mqtts://ward@broker.example --mqtt-password-file empty', 'is empty'],
+  ['--mqtt mqtts://ward@broker.example --mqtt-password-file missing', 'cannot be read'],
+])('phr gateway run refuses %s before it asks for a passphrase', async (words, message) => {
+  const cwd = scratchDirectory();
+  writeFileSync(join(cwd, 'empty'), '\n');
+  const { code, err } = await phr(['gateway', 'run', '--data', '.', ...words.split(' ')], { cwd });
+  expect(err).toContain(message);
+  expect(err).not.toContain('hunter2');
+  expect(code).toBe(EXIT.usage);
+});
