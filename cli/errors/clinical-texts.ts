@@ -53,7 +53,7 @@ export const RECORDS_ERROR_TEXTS: Readonly<Record<RecordsErrorCode, ErrorHelp>> 
     'The report above gives the reasons and the options that resolve them.',
   ],
   'somebody-else': [
-    'The file is about several people, and none of them is known to be the patient. Nothing was stored.',
+    'Nobody in the file is known to be the patient. Nothing was stored.',
     'Check whose record this is. If the records belong there, choose the person with --about, as shown above.',
   ],
   'checkpoint-mismatch': [

@@ -24,7 +24,7 @@ export const CLI_ERROR_TEXTS: Readonly<
   usage: ['Wrong arguments for this command.', 'See "phr <command> --help".'],
   'person-key-unknown': [
     'The network does not know this key: nobody registered it, or the account’s keys were replaced.',
-    'Pass the account’s current keystore with --keystore. New users register on their institution’s pages.',
+    'Use the account’s current passphrase, recovery code or key file. New users register on their institution’s pages.',
   ],
   'config-unreadable': ['The configuration cannot be read.', 'Check the path and its permissions.'],
   'config-malformed': [

@@ -34,7 +34,7 @@ export async function exportAudit(file: AuditFile, args: CommandArgs): Promise<E
       }),
     );
   } catch (error) {
-    if (!(error instanceof UsageError)) io.err('Nothing was written; run the same command again.\n');
+    if (!(error instanceof UsageError)) io.err('Nothing was written.\n');
     throw error;
   }
   io.out(wholeText(audit));

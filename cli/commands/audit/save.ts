@@ -53,8 +53,8 @@ async function writeAudit(client: PhrClient, patient: Uint8Array, out: string, i
       rmSync(partialFilePath(out), { force: true });
       return await writeAudit(client, patient, out, io);
     }
-    const kept = lines === 0 ? 'Nothing was written' : `${lines} lines are kept in ${partialFilePath(out)}`;
-    io.err(`${kept}; run the same command again.\n`);
+    if (lines === 0) io.err('Nothing was written.\n');
+    else io.err(`${lines} lines are kept in ${partialFilePath(out)}; run the same command again.\n`);
     throw error;
   }
 }

@@ -84,7 +84,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
       io.err(
         `Not written yet. Progress is saved, encrypted, in ${exportSpoolPath(file)}: run the same command to resume, or delete that file.\n`,
       );
-    else if (!(error instanceof UsageError)) io.err('Nothing was written; run the same command again.\n');
+    else if (!(error instanceof UsageError)) io.err('Nothing was written.\n');
     throw error;
   }
   display.end();
