@@ -2,7 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { beginCapture, DEMO_STEPS, playSteps, type StepOutcome } from '../../scripts/devnet/demo/run.ts';
+import {
+  beginCapture,
+  DEMO_STEPS,
+  outcomeText,
+  playSteps,
+  type StepOutcome,
+} from '../../scripts/devnet/demo/run.ts';
 import { DemoContext } from '../../scripts/devnet/demo/context.ts';
 import { stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -43,7 +49,7 @@ describe('the mission on four node processes', () => {
       );
       expect(ready, `needs ${step.needs.join(', ')}; data in ${dataDir}`).toBe(true);
       const [outcome] = await playSteps(demo, [{ ...step, needs: [] }], (played) => outcomes.push(played));
-      expect(outcome, `data in ${dataDir}`).toMatchObject({ kind: 'true' });
+      expect(outcome, `${outcomeText(outcome!)}; data in ${dataDir}`).toMatchObject({ kind: 'true' });
     },
   );
 });

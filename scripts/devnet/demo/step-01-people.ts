@@ -1,4 +1,6 @@
+import { availableParallelism } from 'node:os';
 import { fetchNodeStatus } from '#cli';
+import { mapConcurrently } from '#client/sdk';
 import type { ActorProcess } from '../actor/actor-process.ts';
 import { assertEqual, assertSameItems, assertThat, type DemoStep } from './step.ts';
 import { assertRefused, type DemoContext } from './context.ts';
@@ -27,7 +29,12 @@ export const peopleStep: DemoStep = {
   needs: [],
   async run(demo) {
     await assertGenesis(demo);
-    await Promise.all([...APPLICANTS, ...OTHERS].map(({ name, home }) => demo.begin(name, home)));
+    // If all processes started at once on a busy machine, none would be ready within its time limit.
+    await mapConcurrently(
+      [...APPLICANTS, ...OTHERS],
+      ({ name, home }) => demo.begin(name, home),
+      availableParallelism(),
+    );
     await Promise.all(
       APPLICANTS.map(async ({ name, home, role }) => {
         const status = await demo.actor(name).call('register', { role, home: demo.nodeId(home) });
