@@ -1,7 +1,7 @@
 /** North loses its line to the other three institutions, restarts while it is alone, and gets the line back. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -9,6 +9,7 @@ import { decodeRecordHeader, toHex, type CID } from '#crypto';
 import { emptyProfile, type PhrClient, type UploadedRecord } from '#client/sdk';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { signalNode, startDevnetNode } from '../../../../scripts/devnet/processes/lifecycle.ts';
+import { holdsBlock, holdsBytes } from '../../../support/packs.ts';
 import { WAIT_MS } from '../../../tier.ts';
 import { DashboardFixture, signInWithForm } from '../support/dashboard-fixture.ts';
 import {
@@ -123,17 +124,10 @@ afterAll(async () => {
   await fixture.close();
 });
 
+const northStore = (): string => join(fixture.dataDir, 'north', 'data', 'blocks');
 /** Looks on north's disk: asking the node would make it fetch them. */
-const absentAtNorth = (cids: readonly CID[]): CID[] => {
-  const files = readdirSync(join(fixture.dataDir, 'north', 'data', 'blocks'), {
-    recursive: true,
-    withFileTypes: true,
-  });
-  const disk = Buffer.concat(
-    files.filter((file) => file.isFile()).map((file) => readFileSync(join(file.parentPath, file.name))),
-  );
-  return cids.filter((cid) => !disk.includes(blocks.get(cid)!));
-};
+const absentAtNorth = (cids: readonly CID[]): CID[] =>
+  cids.filter((cid) => !holdsBytes(northStore(), blocks.get(cid)!));
 
 describe('before the cut', () => {
   it('north holds all records of its own patient, and those of another once its doctor is assigned', async () => {
@@ -150,6 +144,12 @@ describe('before the cut', () => {
 
     const erased = written.find(({ header }) => header.equals(fetched[0]))!;
     await maria.erasure.erase(maria.keys.id, [erased.recordId]);
+    await expect
+      .poll(() => fetched.slice(0, 2).some((cid) => holdsBlock(northStore(), cid)), WAIT)
+      .toBe(false);
+    // Deleted bytes leave their pack within six hours, or at the next start.
+    await fixture.kill('north');
+    await fixture.restart('north');
     await expect.poll(() => absentAtNorth(hers), WAIT).toEqual(fetched.slice(0, 2));
   });
 
