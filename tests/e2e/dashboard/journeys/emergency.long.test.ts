@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PhrClient } from '#client/sdk';
 import { axeViolations } from '../support/page-checks.ts';
 import { clientIdHex, ClockFixture } from '../support/clock-fixture.ts';
+import { fillIdentity, inspect } from '../support/desk-steps.ts';
 import { JOURNEY_PASSPHRASE, navigateAndWait, press, signInToHome } from '../support/journey-steps.ts';
 import { activate, keyboardUser, tickCheckbox, typeInto } from '../support/keyboard.ts';
 import { uiText } from '../support/ui-text.ts';
@@ -41,6 +42,19 @@ beforeAll(async () => {
 afterAll(async () => time?.close());
 
 describe('an emergency at night, with one node dead', () => {
+  it('a search that finds nobody says that the patient may still have a record', async () => {
+    const page = await time.window('east');
+    await signInToHome(page, 'bob', 'doctor');
+    await navigateAndWait(page, '/doctor/requests/new');
+    await press(page, uiText('doctor.find.open'));
+    await fillIdentity(page);
+    await press(page.getByRole('search'), uiText('doctor.find.action'));
+    await page.getByText(uiText('doctor.find.incomplete.text')).waitFor();
+    expect(await page.getByText(uiText('doctor.find.none')).count()).toBe(0);
+    await inspect(page, 'incomplete-search');
+    await page.close();
+  });
+
   it('begins at a record that is refused, which names the way', async () => {
     bob = await time.window('east');
     await signInToHome(bob, 'bob', 'doctor');
@@ -148,6 +162,9 @@ describe('an emergency at night, with one node dead', () => {
     await press(page, uiText('administrator.emergency.justified'));
     await press(page.getByRole('dialog'), 'Justified');
     await page.getByText(/^Justified\. Reviewed by/).waitFor();
+    await navigateAndWait(page, '/administrator');
+    await page.getByText(uiText('administrator.home.quiet.text')).waitFor();
+    await inspect(page, 'nothing-waiting');
     const own = await time.window('north');
     await signInToHome(own, 'maria', 'patient');
     await navigateAndWait(own, '/patient/emergency');
