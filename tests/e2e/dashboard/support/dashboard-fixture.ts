@@ -38,7 +38,7 @@ async function startNetwork(dataDir: string, seed: string, fromPort: number, rul
 /** Four node processes that serve the built dashboard, and a browser. */
 export class DashboardFixture {
   /** Names this file's people in the shared network; undefined when the network is this file's own. */
-  readonly #group: string | undefined;
+  readonly group: string | undefined;
   readonly dataDir: string;
   readonly #backend: Backend;
   readonly #nodeIds = new Map<string, string>();
@@ -48,7 +48,7 @@ export class DashboardFixture {
   readonly complaints: string[] = [];
 
   private constructor(dataDir: string, backend: Backend, browser: Browser, group?: string) {
-    this.#group = group;
+    this.group = group;
     this.dataDir = dataDir;
     this.#backend = backend;
     this.plan = requireDevnetState(dataDir).plan;
@@ -74,15 +74,15 @@ export class DashboardFixture {
 
   async close(): Promise<void> {
     await this.browser.close();
-    if (this.#group !== undefined) return;
+    if (this.group !== undefined) return;
     await stopNodes(this.dataDir);
     rmSync(dirname(this.dataDir), { recursive: true, force: true });
   }
 
   #keysOf(name: string): PersonKeys {
     const isAdministrator = this.plan.nodes.some(({ administrators }) => administrators.includes(name));
-    const isCommon = this.#group === undefined || isAdministrator;
-    return seededPersonKeys(this.#backend, this.plan.seed, isCommon ? name : `${this.#group} ${name}`);
+    const isCommon = this.group === undefined || isAdministrator;
+    return seededPersonKeys(this.#backend, this.plan.seed, isCommon ? name : `${this.group} ${name}`);
   }
 
   node(name = 'north'): NodePlan {

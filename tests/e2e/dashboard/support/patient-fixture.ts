@@ -32,12 +32,14 @@ export async function openPatientFixture(fixture: DashboardFixture): Promise<Pat
   const maria = await join(fixture, 'maria', 'patient', { given: 'Maria', family: 'Keller' });
   const alice = await join(fixture, 'alice', 'doctor', { given: 'Alice', family: 'Berg' });
   const bob = await join(fixture, 'bob', 'doctor', { given: 'Bob', family: 'Whitfield' });
-  await maria.account.addPassphrase({ name: 'maria', passphrase: PATIENT_PASSPHRASE });
+  // A node takes a name with the same passphrase only once.
+  const name = fixture.group === undefined ? 'maria' : `maria-${fixture.group.replaceAll(' ', '-')}`;
+  await maria.account.addPassphrase({ name, passphrase: PATIENT_PASSPHRASE });
   const admin = await fixture.client(fixture.node('north').administrators[0]!);
   await admin.signIn();
   await admin.care.assign(maria.keys.id, alice.keys.id);
   const { page } = await fixture.window({ acceptDownloads: true, timezoneId: 'Europe/Berlin' });
-  await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
+  await signInWithForm(page, name, PATIENT_PASSPHRASE);
   await page.waitForURL((url) => url.pathname === '/patient');
   const downloadsOf = async (act: () => Promise<void>) => {
     const [download] = await Promise.all([page.waitForEvent('download'), act()]);
