@@ -4,6 +4,7 @@ import { recentTimeText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DoctorAt, PatientAlerts as View } from '../../worker/alerts/calls.ts';
+import { isLockedOut } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { AlertEmailsSwitch } from './alert-emails.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
@@ -25,6 +26,8 @@ interface PatientAlertsProps {
 export function PatientAlerts({ patient = '', name, record }: PatientAlertsProps) {
   const state = useCall('chart.alerts', { patient });
   if (state.kind === 'loading') return null;
+  // Her own home page explains this once, with the remedy.
+  if (isLockedOut(state) && patient === '' && record === undefined) return null;
   if (state.kind === 'failed')
     return state.error.code === 'no-access' ? null : (
       <ErrorMessage error={state.error} onRetry={state.reload} />

@@ -4,6 +4,10 @@ import { session } from '../../state/session.ts';
 import type { CallState } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
 
+/** Whether a call failed because the record is encrypted for keys that the account has lost. */
+export const isLockedOut = (state: CallState<unknown>): boolean =>
+  state.kind === 'failed' && state.error.facts['what'] === 'keyring-shut';
+
 /** Shows what was asked for when it is there; until then that it comes, or why it does not. */
 export function CallResult<T>({
   state,
@@ -20,8 +24,7 @@ export function CallResult<T>({
   if (state.kind === 'ready') return <>{children(state.value)}</>;
   const { error, reload } = state;
   const now = session.value;
-  const isSealed =
-    error.facts['what'] === 'keyring-shut' && now.kind === 'signed-in' && now.person.role === 'patient';
+  const isSealed = isLockedOut(state) && now.kind === 'signed-in' && now.person.role === 'patient';
   return (
     <>
       <ErrorMessage error={error} onRetry={reload} />

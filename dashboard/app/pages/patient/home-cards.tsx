@@ -2,10 +2,11 @@
 import '../record/record.css';
 import './home.css';
 import { GapNotice, Icon, Link, List, ListRow, Literal, Panel, Time } from '../../design/index.ts';
+import { recordsRevision } from '../../state/records-revision.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientHome } from '../../worker/patient/home.ts';
 import { t } from '../../i18n/translate.ts';
-import { CallResult } from '../common/call-result.tsx';
+import { CallResult, isLockedOut } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { KeyInformationSections } from '../record/key-information.tsx';
@@ -15,11 +16,18 @@ import { LatestReadings, LatestResults } from './home-measurements.tsx';
 
 const ACTIVITY_SHOWN = 3;
 
+/** One error stands for all cards and the alerts above them, so a retry must reload them all. */
+function reloadRecord(): void {
+  recordsRevision.value += 1;
+}
+
 export function HomeCards({ view }: { view: PatientHome }) {
   const keyInformation = useCall('record.holds', { patient: '' });
   const latest = useCall('record.latest', { patient: '' });
   const facts = keyInformation.kind === 'ready' ? keyInformation.value : undefined;
   const hasNoReadings = latest.kind === 'ready' && !latest.isReloading && latest.value.vitals.length === 0;
+  const cards =
+    latest.kind === 'failed' && isLockedOut(latest) ? { ...latest, reload: reloadRecord } : keyInformation;
   return (
     <>
       <CardUses />
@@ -27,7 +35,7 @@ export function HomeCards({ view }: { view: PatientHome }) {
       <FirstSteps hasNoReadings={hasNoReadings} />
       <Dependants />
       {/* A record that does not open is reported once. */}
-      <CallResult state={keyInformation}>
+      <CallResult state={cards}>
         {({ banner: { gap }, sections }) => (
           <div class="grid home-cards">
             <div class="stack">
@@ -43,7 +51,11 @@ export function HomeCards({ view }: { view: PatientHome }) {
             </div>
             <div class="stack">
               {gap === 'coming' ? null : (
-                <UpcomingAppointments base="/patient" isAlone isComplete={gap === null} />
+                <UpcomingAppointments
+                  base="/patient"
+                  isAlone={latest.kind === 'ready'}
+                  isComplete={gap === null}
+                />
               )}
               <KeyInformationSections
                 sections={sections.filter(

@@ -35,7 +35,8 @@ export function Page() {
       </Link>
     </>
   );
-  const title = t('patient.home.hello', { name: lastPerson.value?.name ?? '' });
+  const name = lastPerson.value?.name ?? '';
+  const title = name === '' ? t('patient.home.hello.unnamed') : t('patient.home.hello', { name });
   if (step === 'show-card' || step === 'ask-doctor')
     return (
       <PageLayout title={title}>

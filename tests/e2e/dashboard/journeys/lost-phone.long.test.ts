@@ -4,6 +4,7 @@ import { fromHex } from '#crypto';
 import type { PhrClient } from '#client/sdk';
 import { axeViolations } from '../support/page-checks.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
+import { inspect } from '../support/desk-steps.ts';
 import {
   applyAsPatient,
   JOURNEY_PASSPHRASE,
@@ -176,6 +177,10 @@ describe('a lost phone', () => {
     const failure = page.locator('main .failure').first();
     await failure.getByText(uiText('error.record-invalid.keyring-shut.message')).waitFor();
     expect(await failure.innerText()).toContain('ask your doctor to restore');
+    await expect.poll(() => page.locator('main .loading').count()).toBe(0);
+    await inspect(page, 'locked-home');
+    expect(await page.locator('main .failure').count()).toBe(1);
+    expect(await page.locator('main h1').innerText()).toBe('Hello');
     owner = page;
     await activate(page.getByRole('link', { name: uiText('patient.sealed.link') }));
     await page.getByText(uiText('sealed.what')).waitFor();
@@ -196,6 +201,10 @@ describe('a lost phone', () => {
   });
 
   it('her doctor seals the record to the new keys, and it is open again', async () => {
+    const home = await time.window('north');
+    await signInToHome(home, 'maria-new', 'patient');
+    const retry = home.locator('main .failure').getByRole('button');
+    await retry.waitFor();
     const page = await time.window('north');
     await signInToHome(page, 'alice', 'doctor');
     await activate(page.getByRole('link', { name: '1 patient has new keys and can’t open their record' }));
@@ -204,6 +213,11 @@ describe('a lost phone', () => {
     await press(page, uiText('doctor.seal.action'));
     await press(page.getByRole('dialog'), uiText('doctor.seal.confirm'));
     await page.getByText('has new keys and can’t open').waitFor({ state: 'detached' });
+
+    // The page may have recovered by itself. Either way, the alerts come back with the readings.
+    await retry.evaluateAll((buttons: HTMLElement[]) => buttons[0]?.click());
+    await home.getByText('128/82').first().waitFor();
+    await home.getByText(uiText('urgent.emails.title')).first().waitFor();
 
     await press(of(owner), uiText('sealed.look'));
     await of(owner).getByText(uiText('sealed.open')).waitFor();
