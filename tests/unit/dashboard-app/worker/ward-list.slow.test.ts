@@ -44,7 +44,8 @@ it('a ward list has the allergies of each chart’s banner, with one request eac
   const rows = await rowsOf(context);
   const paths = network.requests
     .map(({ path }) => path)
-    .filter((path) => /log|key|transactions|reports/.test(path));
+    // A block's random CID can contain "log" or "key".
+    .filter((path) => !path.startsWith('/store/') && /log|key|transactions|reports/.test(path));
   expect(paths.toSorted()).toEqual(['/key-answers', '/log/batch', '/reports', '/transactions']);
   expect(reportsSince(before).map(({ body }) => body.records.length)).toEqual([2, 2, 2, 2, 2]);
   for (const { id, banner } of rows) {
