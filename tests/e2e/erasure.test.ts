@@ -26,8 +26,16 @@ const digestOf = (cid: CID): string => toHex(cid.multihash.digest);
 
 const blocksOn = (name: NodeName): string[] => [...storeOf(name).keys()];
 
-const holdersOf = (digest: string, among: readonly NodeName[] = NODE_NAMES): NodeName[] =>
-  among.filter((name) => storeOf(name).has(digest));
+const holdersOf = (digest: string): NodeName[] => NODE_NAMES.filter((name) => storeOf(name).has(digest));
+
+/** Reads each store once for all digests: reading one hashes megabytes, and blocks the nodes, which run in this process. */
+function copyCounts(digests: readonly string[], among: readonly NodeName[] = NODE_NAMES): number[] {
+  const stores = among.map(storeOf);
+  return digests.map((digest) => stores.filter((store) => store.has(digest)).length);
+}
+
+const waitUntilDeleted = (digests: readonly string[], what: string, among?: readonly NodeName[]) =>
+  pollUntilDefined(() => copyCounts(digests, among).every((count) => count === 0) || undefined, what);
 
 /** Something out of the middle of a block, as it would stand in a page, a log, a free list. */
 function sliceOf(digest: string): Needle {
@@ -138,20 +146,14 @@ describe('erasure over four nodes', () => {
     const kept = new Set(blocksOn('north').filter((digest) => !digests.includes(digest)));
     await patient.erasure.erase(patient.keys.id, [long.recordId]);
     const running = NODE_NAMES.filter((name) => name !== 'west');
-    await pollUntilDefined(
-      () => digests.every((digest) => holdersOf(digest, running).length === 0) || undefined,
-      'gone',
-    );
+    await waitUntilDeleted(digests, 'gone', running);
     const left = new Set(blocksOn('north'));
     expect([...kept].filter((digest) => !left.has(digest))).toEqual([]);
     expect(holdersOf(digestOf(long.header))).toEqual(['west']);
     expect(await codeOf(doctor.records.open(long))).toBe('not-found');
 
     await nodes.start('west');
-    await pollUntilDefined(
-      () => digests.every((digest) => holdersOf(digest).length === 0) || undefined,
-      'gone at west',
-    );
+    await waitUntilDeleted(digests, 'gone at west');
     for (const name of NODE_NAMES) {
       const client = nodes.client(nodes.person('alice'), name);
       expect(await codeOf(client.get(long.header)), name).toBe('block-unavailable');
@@ -171,10 +173,7 @@ describe('erasure over four nodes', () => {
     const ofGrant = must(grant).shares.flatMap(({ boxes: held }) => held);
     const ofDeposit = [deposit.sealed, ...deposit.shares.flatMap(({ boxes: held }) => held)];
     const boxes = [...ofDeposit, ...ofGrant].map((box) => digestOf(box));
-    await pollUntilDefined(
-      () => boxes.every((digest) => holdersOf(digest).length > 1) || undefined,
-      'shares copied',
-    );
+    await pollUntilDefined(() => copyCounts(boxes).every((count) => count > 1) || undefined, 'shares copied');
     await patient.emergencies.renew({ patient: id });
     // The renewal started a generation, to which the running grant was extended.
     const running = await patient.read([stateKeys.runningGrant(must(grant).id)]);
@@ -184,10 +183,7 @@ describe('erasure over four nodes', () => {
     const extension = must(readGrant(get, extensions[0]));
     boxes.push(...extension.shares.flatMap(({ boxes: held }) => held.map((box) => digestOf(box))));
     await patient.submit('grant.revoke', { grant: must(grant).id });
-    await pollUntilDefined(
-      () => boxes.every((digest) => holdersOf(digest).length === 0) || undefined,
-      'shares gone',
-    );
+    await waitUntilDeleted(boxes, 'shares gone');
   });
 
   it('leaves nothing of an erased person on any disk but pseudonyms, links and hashes', async () => {
@@ -202,10 +198,7 @@ describe('erasure over four nodes', () => {
     expect((await scan(encodedNeedles(canaries.stem))).hits).toEqual([]);
 
     await patient.erasure.erasePerson(patient.keys.id);
-    await pollUntilDefined(
-      () => hers.every((digest) => holdersOf(digest).length === 0) || undefined,
-      'all gone',
-    );
+    await waitUntilDeleted(hers, 'all gone');
     // A node compacts its packs every few hours, and when it starts.
     for (const name of NODE_NAMES) {
       await nodes.stop(name);
