@@ -57,7 +57,9 @@ export class Disaster {
     return phr([...words, ...signIn], { cwd: this.#scratch, stateDir: join(this.#scratch, 'state'), signal });
   }
 
-  async look(name: NodeName): Promise<{ condition: string; point: string; needsRestart: boolean }> {
+  async look(
+    name: NodeName,
+  ): Promise<{ condition: string; point: string; needsRestart: boolean; approvedBy: string[] }> {
     return JSON.parse((await phr(['recover', '--node', this.urlOf(name), '--json'])).out || '{}');
   }
 
@@ -109,10 +111,15 @@ export class Disaster {
   async restart(point: string, running: readonly NodeName[] = NODE_NAMES): Promise<void> {
     const flags = running.length < NODE_NAMES.length ? ['--anyway'] : [];
     let last = { out: '' };
-    for (const name of running.slice(0, 3))
+    for (const [earlier, name] of running.slice(0, 3).entries()) {
+      // A node that has just started can miss an approval until it is sent again.
+      await expect
+        .poll(async () => (await this.look(name)).approvedBy, WAIT)
+        .toEqual(expect.arrayContaining(running.slice(0, earlier)));
       await expect
         .poll(async () => (last = await this.approve(name, point, name, ...flags)), WAIT)
         .toMatchObject({ code: 0, err: '' });
+    }
     expect(last.out).toContain('The network is running again.');
     for (const name of running) await this.untilWorking(name);
   }
