@@ -31,7 +31,7 @@ interface ErrorGroup {
   readonly texts: Readonly<Record<string, ErrorHelp>>;
 }
 
-const NOTHING_SENT = 'Nothing was changed.';
+const UNCHANGED = 'Nothing was changed.';
 const ON_DISK = 'The other institutions also hold every committed block.';
 
 /** Every package but the API. Where two share a code, "phr explain" says what the first of them means. */
@@ -39,13 +39,14 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   {
     name: 'Command line',
     about: 'These errors come from the `phr` program itself.',
-    safe: NOTHING_SENT,
+    safe: UNCHANGED,
     texts: CLI_ERROR_TEXTS,
   },
   {
     name: 'Client',
     about: 'The SDK throws these as a `ClientError`.',
-    safe: NOTHING_SENT,
+    // A call can fail after the node has received its transaction, so no code here promises that nothing changed.
+    safe: 'Each transaction takes effect completely or not at all. A write that fails may still have been committed.',
     texts: CLIENT_ERROR_TEXTS,
   },
   {
@@ -57,13 +58,13 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
   {
     name: 'Proofs',
     about: 'Bytes that are not what they claim to be.',
-    safe: NOTHING_SENT,
+    safe: 'The data that failed the check was not used.',
     texts: LEDGER_ERROR_TEXTS,
   },
   {
     name: 'Identity',
     about: 'These codes appear in the `refusals` of `POST /identity/evaluations`.',
-    safe: NOTHING_SENT,
+    safe: UNCHANGED,
     texts: IDENTITY_ERROR_TEXTS,
   },
   {
@@ -73,7 +74,12 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
     safe: 'The record stays encrypted, and the ledger is not affected.',
     texts: PROXY_ERROR_TEXTS,
   },
-  { name: 'Network', about: 'Between nodes.', safe: NOTHING_SENT, texts: NETWORK_ERROR_TEXTS },
+  {
+    name: 'Network',
+    about: 'Between nodes.',
+    safe: 'Committed blocks and stored records are not affected.',
+    texts: NETWORK_ERROR_TEXTS,
+  },
   { name: 'Storage', about: 'On the disk of a node.', safe: ON_DISK, texts: STORAGE_ERROR_TEXTS },
   {
     name: 'Node',
@@ -100,7 +106,7 @@ export const ERROR_GROUPS: readonly ErrorGroup[] = [
     safe: 'Records that were already uploaded are kept, and the file is unchanged.',
     texts: RECORDS_ERROR_TEXTS,
   },
-  { name: 'Cryptography', about: 'Keys and encrypted bytes.', safe: NOTHING_SENT, texts: CRYPTO_ERROR_TEXTS },
+  { name: 'Cryptography', about: 'Keys and encrypted bytes.', safe: UNCHANGED, texts: CRYPTO_ERROR_TEXTS },
 ];
 
 /** Every code. Where two packages share one, the one nearest to the person wins. */

@@ -158,9 +158,12 @@ export const NETWORK_ERROR_TEXTS: Readonly<Record<NetworkErrorCode, ErrorHelp>> 
 };
 
 export const CLIENT_ERROR_TEXTS: Readonly<Record<ClientErrorCode, ErrorHelp>> = {
-  unreachable: ['The node cannot be reached.', 'Check its address, and that it is running.'],
+  unreachable: [
+    'The node cannot be reached, or the connection broke.',
+    'Check its address, and that it is running. If you were saving something, check whether it took effect.',
+  ],
   'timed-out': ['The request timed out.', 'Check whether it took effect before you try again.'],
-  aborted: NETWORK_ERROR_TEXTS.aborted,
+  aborted: ['The call was cancelled.', 'Check whether it took effect before you try again.'],
   refused: NETWORK_ERROR_TEXTS.refused,
   'answer-malformed': [
     'The node’s response is malformed.',

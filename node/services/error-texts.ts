@@ -33,7 +33,8 @@ export interface ErrorText {
   readonly action: string;
 }
 
-const UNCHANGED = 'Nothing was changed.';
+/** Speaks only of the request: the command that sent it may have completed earlier steps. */
+const UNCHANGED = 'This request changed nothing.';
 
 const SERVICE_TEXTS: Record<ServiceErrorCode, ErrorText> = {
   malformed: {

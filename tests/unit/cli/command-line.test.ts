@@ -138,6 +138,15 @@ describe('explain', () => {
     });
   });
 
+  it.each(['unreachable', 'timed-out', 'aborted', 'answer-malformed', 'proof-invalid', 'network-restarted'])(
+    'warns that a write which failed with %s may have been committed',
+    async (code) => {
+      const { out } = await phr(['explain', code]);
+      expect(out).toMatch(/may still have been committed/);
+      expect(out).not.toMatch(/nothing was changed/i);
+    },
+  );
+
   it('does not know a code that there is not, nor the names that every object has', async () => {
     for (const code of ['no-such-code', 'constructor', '__proto__'])
       expect((await phr(['explain', code])).code).toBe(1);
