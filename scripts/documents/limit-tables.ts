@@ -83,7 +83,7 @@ export function sizeTable(): string {
       [
         'a document shown in the page',
         `${INLINE_DOCUMENT_BYTES_MAX / 1e6} MB`,
-        'PDF, PNG, JPEG or plain text; encrypted in the browser and never opened by a node',
+        'PDF, PNG, JPEG, GIF, WebP or plain text; encrypted in the browser and never opened by a node',
       ],
       [
         'a file',
