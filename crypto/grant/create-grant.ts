@@ -4,7 +4,7 @@ import { delegateCompartment, type Compartment } from '../compartment.ts';
 import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { hashToScalar, type Hash } from '../hash.ts';
-import { personIdOf, verifyPublicKeys, type PersonKeys, type PublicKeys } from '../keys/person.ts';
+import { verifyPublicKeys, type PersonKeys, type PublicKeys } from '../keys/person.ts';
 import { invertScalar, nonzeroScalarFromBytes, reduceScalar, scalarToBytes } from '../scalar.ts';
 import { GRANT_NONCE_BYTES, GRANT_REKEYS_MAX } from '../bounds.ts';
 import { delegationScalar, grantIdOf, type Rekey } from './delegation.ts';
@@ -153,7 +153,7 @@ export function createGrant(backend: Backend, init: CreateGrantInit): GrantDraft
   });
   const { box, commitment } = sealTerms(backend, {
     issuer,
-    delegate: { id: personIdOf(delegate), seal: delegate.seal },
+    delegate,
     grantId,
     terms: {
       purpose: init.terms.purpose,

@@ -6,7 +6,7 @@ import { CryptoError } from '../crypto-error.ts';
 import { DOMAIN } from '../domain-tags.ts';
 import { decode, encode } from '../encoding.ts';
 import { hash, type Hash } from '../hash.ts';
-import type { PersonKeys } from '../keys/person.ts';
+import { personIdOf, type PersonKeys, type PublicKeys } from '../keys/person.ts';
 import { expectBytes, expectBytesUpTo, expectInteger, expectList, expectMap, expectText } from '../shape.ts';
 import { toHex, utf8 } from '../bytes.ts';
 
@@ -123,8 +123,9 @@ function decodeCompartment(value: unknown, rekeyCount: number): GrantedCompartme
   };
 }
 
-function termsContext(grantId: Hash, delegate: Uint8Array): Uint8Array {
-  return hash(DOMAIN.grantTerms, grantId, delegate);
+/** Binds the terms to the delegate's keys. Their hash differs from the account's id once the keys have been replaced. */
+function termsContext(grantId: Hash, delegate: PublicKeys): Uint8Array {
+  return hash(DOMAIN.grantTerms, grantId, personIdOf(delegate));
 }
 
 function commitmentOf(grantId: Hash, bytes: Uint8Array): Hash {
@@ -133,7 +134,7 @@ function commitmentOf(grantId: Hash, bytes: Uint8Array): Hash {
 
 export interface SealTermsInit {
   readonly issuer: PersonKeys;
-  readonly delegate: { readonly id: Uint8Array; readonly seal: Uint8Array };
+  readonly delegate: PublicKeys;
   readonly grantId: Hash;
   readonly terms: GrantTerms;
   readonly rekeyCount: number;
@@ -157,7 +158,7 @@ export function sealTerms(backend: Backend, init: SealTermsInit): { box: Uint8Ar
   const box = sealBox(backend, {
     sender: { id: issuer.id, secretKey: issuer.sign.secretKey },
     recipientSeal: delegate.seal,
-    context: termsContext(grantId, delegate.id),
+    context: termsContext(grantId, delegate),
     plaintext: bytes,
   });
   return { box, commitment: commitmentOf(grantId, bytes) };
@@ -180,7 +181,7 @@ export function openTerms(backend: Backend, init: OpenTermsInit): OpenedTerms {
     senderPublicKey: issuer.signPublicKey,
     senderId: issuer.id,
     recipient: delegate.seal,
-    context: termsContext(grantId, delegate.id),
+    context: termsContext(grantId, delegate.publicKeys),
     box,
   });
   try {

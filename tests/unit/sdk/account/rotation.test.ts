@@ -77,6 +77,28 @@ describe('new keys under an old id', () => {
     expect(await failureCode(late)).toBe('signature-invalid');
   });
 
+  it.each([true, false])('open a share that is given afterwards (includeNew: %s)', async (includeNew) => {
+    const { network, maria, alice, bob: before } = await openClinic();
+    const patient = maria.keys.id;
+    await maria.records.upload({ patient, records: wearableReadings(2) });
+    const { keys } = await before.rotation.rotate(derivePersonKeys(network.backend, sha256(utf8('bob 2'))));
+    const bob = network.client(keys, { node: 1 });
+    const { grant } = await alice.sharing.grant({
+      patient,
+      delegate: keys.id,
+      categories: ['vital-signs'],
+      months: [NOVEMBER],
+      expiresAtMs: network.timeMs + 86_400_000,
+      includeNew,
+    });
+    await alice.care.startGeneration(patient);
+    await alice.records.upload({ patient, records: wearableReadings(1, Date.UTC(2026, 10, 23)) });
+
+    expect((await bob.searchResources({ grant })).resources).toHaveLength(includeNew ? 3 : 2);
+    // Whoever stole the former keys gains nothing from the new share.
+    expect(await failureCode(before.sharing.open(grant))).toBe('record-invalid');
+  });
+
   it('come back by two administrators after the window, unless somebody objects', async () => {
     const { network, maria, administrators } = clinic;
     const next = derivePersonKeys(network.backend, sha256(utf8('maria 2')));

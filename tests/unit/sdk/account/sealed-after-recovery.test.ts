@@ -4,6 +4,7 @@ import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
 import { keysUnderId, type PhrClient } from '#client/sdk';
 import {
   failureCode,
+  NOVEMBER,
   openClinic,
   registerAndApprove,
   resourceTexts,
@@ -29,6 +30,22 @@ const opened = async (client: PhrClient, patient: Uint8Array): Promise<string[]>
   const { hits } = await client.records.search({ ...selectAllRecords(patient), keywords: '*' });
   return resourceTexts(await client.records.openAll(hits));
 };
+
+it('lets a recovered doctor open a share that is given afterwards', async () => {
+  const clinic = await openClinic();
+  const { network, maria } = clinic;
+  const patient = maria.keys.id;
+  await maria.records.upload({ patient, records: wearableReadings(2) });
+  const carol = await recover(clinic, await registerAndApprove(network, 'carol', 'doctor'));
+  const { grant } = await maria.sharing.grant({
+    patient,
+    delegate: carol.keys.id,
+    categories: ['vital-signs'],
+    months: [NOVEMBER],
+    expiresAtMs: network.timeMs + 86_400_000,
+  });
+  expect((await carol.searchResources({ grant })).resources).toHaveLength(2);
+});
 
 describe('a record that is sealed to keys that went', () => {
   let clinic: Clinic;
