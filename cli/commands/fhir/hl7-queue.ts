@@ -147,8 +147,8 @@ async function request<T>(
   if (headers.get('content-type') !== 'application/json') {
     await response.body?.cancel();
     const advice =
-      status === 404 ? 'start it with --hl7-port' : status < 500 ? 'check the token' : 'try again';
-    throw new Error(`the FHIR server answered ${status}: ${advice}`);
+      status === 404 ? 'start it with --hl7-port' : status < 500 ? 'check --url and the token' : 'try again';
+    throw new Error(`the FHIR server at ${new URL(base).host} answered ${status}: ${advice}`);
   }
   const answer = (await response.json()) as T & { text?: string };
   if (!response.ok) throw new Error(answer.text);

@@ -124,6 +124,9 @@ export class Keyrings {
 
   /** What the vault holds for this patient, without asking anybody. */
   remembered(patient: Uint8Array): VaultKeyring {
+    // Reads and writes of a chart all pass here, and a bad id must not be saved in the vault.
+    if (!ArrayBuffer.isView(patient) || patient.length !== 32)
+      throw new ClientError('input-invalid', { what: 'patient must be an id of 32 bytes' });
     const { keyrings } = this.#connection.vault;
     // Ids are public, and the first byte spares a server with many patients most of the comparisons.
     const found = keyrings.find(

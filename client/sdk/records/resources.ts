@@ -6,6 +6,7 @@ import {
   isInRangesOf,
   isObject,
   parseResource,
+  rangeFaultOf,
   RESOURCE_BYTES_MAX,
   searchTermsOf,
   textOf,
@@ -162,6 +163,8 @@ function checkQuery(query: ResourceQuery): ResourceQuery {
   if (patient !== undefined && grant !== undefined) throw invalid('give either patient or grant');
   if (grant !== undefined && !isId(grant)) throw invalid('grant must be an id of 32 bytes');
   if (type !== undefined && !RESOURCE_TYPE.test(type)) throw invalid('type must be a FHIR resource type');
+  const rangeFault = text === undefined ? undefined : rangeFaultOf(text);
+  if (rangeFault !== undefined) throw invalid(rangeFault);
   if (text !== undefined && text !== '' && searchTermsOf(text).length === 0)
     throw invalid('text has nothing to search for');
   if (categories !== undefined) checkCategories(categories);

@@ -53,6 +53,8 @@ export class Cards {
     const { backend, blocks, chainId, state, submission } = this.#connection;
     const { team, emergency, identifiers = [], cardRoot = backend.random(32) } = init;
     if (cardRoot.length !== 32) throw new ClientError('input-invalid', { what: 'cardRoot' });
+    if (typeof emergency !== 'boolean')
+      throw new ClientError('input-invalid', { what: 'emergency must be true or false' });
     const profile = completeProfile(init.profile);
     const { id: patient, publicKeys: card } = deriveCardKeys(backend, cardRoot);
     if ((await state.entry(STATE.person, patient, options)) === undefined) {

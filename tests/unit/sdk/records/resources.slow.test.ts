@@ -107,6 +107,7 @@ describe('searchResources', () => {
     ['either patient or grant', { patient: new Uint8Array(32), grant: new Uint8Array(32) }],
     ['resource type', { type: 'lab results' }],
     ['nothing to search for', { text: '?' }],
+    ['range-code', { text: '4548-4>=6' }],
     ['CATEGORIES', { categories: ['labs'] }],
     ['YYYY-MM', { months: ['2026-13'] }],
     ['YYYY-MM', { months: [] }],
@@ -114,6 +115,14 @@ describe('searchResources', () => {
   ])('says "%s"', async (message, query) => {
     await expect(clinic.maria.searchResources(query)).rejects.toThrow(message);
   });
+});
+
+it.each(['upload', 'uploadOnce'])('records.%s names a missing or malformed patient', async (method) => {
+  const { maria } = clinic;
+  for (const wrong of [undefined, 'ab'.repeat(32), new Uint8Array(31)])
+    await expect(maria.records[method]({ patient: wrong, records: [] })).rejects.toThrow(
+      'patient must be an id',
+    );
 });
 
 describe('a grant without months and purpose', () => {

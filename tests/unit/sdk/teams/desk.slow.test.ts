@@ -42,6 +42,11 @@ async function interrupt(kind, act, nth = 1) {
   spy.mockRestore();
 }
 
+it('refuses an enrolment that does not say whether the patient agrees to emergency access', async () => {
+  const init = { ...enrolment(), emergency: undefined };
+  await expect(region.desk.cards.enrol(init)).rejects.toThrow('emergency must be true or false');
+});
+
 it.each([
   ['desk', 'keyring.start'],
   ['gp', 'record.anchor'],
