@@ -4,6 +4,8 @@ import { createNativeBackend } from '#crypto/native';
 import { MOVE_WINDOW_MS } from '#consensus/ledger';
 import { emptyProfile, type PhrClient } from '#client/sdk';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { CallError } from '../../../../dashboard/app/worker/rpc/call-error.ts';
+import { serializeError } from '../../../../dashboard/app/worker/rpc/serialize-error.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { failureCode } from '../../sdk/support/clinic.ts';
@@ -58,6 +60,19 @@ it('the office is told of a patient who was approved without the tags of her ide
     identifiers,
   });
   expect(await unfindable(id)).toBe(false);
+});
+
+it('tells an administrator of a new network why the check for other registrations cannot run', async () => {
+  const fresh = new FakeNetwork(backend);
+  const ole = fresh.client(fresh.person('ole'));
+  await ole.people.register({ role: 'patient', home: fresh.nodes[0]!.id, profile: PROFILE });
+  const office = contextOf(fresh.client(fresh.administrators[0]![0]));
+  const shown = await administratorCalls['administrator.look-for'](office, {
+    id: toHex(ole.keys.id),
+    ...PROFILE,
+  }).catch((error) => new CallError(serializeError(error)));
+  expect(shown.what).toMatch(/^No other institution/);
+  expect(shown.action).toMatch(/open their home page/);
 });
 
 describe("a patient's move on the pages", () => {
