@@ -65,11 +65,11 @@ export const SYSTEM_ERROR_TEXTS: Readonly<Record<string, ErrorHelp>> = {
   ],
   EACCES: [
     'The operating system denied this user access.',
-    'Start the node as the user that owns its files. Ports below 1024 need the CAP_NET_BIND_SERVICE capability.',
+    'Run the command as the user that owns the files. Ports below 1024 need the CAP_NET_BIND_SERVICE capability.',
   ],
   EPERM: [
     'The operating system did not permit the operation.',
-    'Start the node as the user that owns its files.',
+    'Run the command as the user that owns the files.',
   ],
   EROFS: [
     'The disk is mounted read-only.',

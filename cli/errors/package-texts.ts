@@ -55,7 +55,7 @@ export const CLI_ERROR_TEXTS: Readonly<
   ],
   'genesis-unreadable': [
     'The genesis file cannot be read.',
-    'Put the network’s genesis file at the path in genesisFile.',
+    'Check the path in --genesis, or in genesisFile for a node, and that this user may read the file.',
   ],
   'certificate-unreadable': [
     'The TLS certificate or its key cannot be read.',
