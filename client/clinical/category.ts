@@ -109,6 +109,12 @@ export function categoryOf(resource: unknown): Category {
   return categoryAsWritten(toR4(resource));
 }
 
+/** The categories in which resources of a type are normally filed. */
+export function categoriesOfType(resourceType: string): Category[] {
+  const isFiledByCode = resourceType === 'Observation' || resourceType === 'DiagnosticReport';
+  return [categoryAsWritten({ resourceType }), ...(isFiledByCode ? Object.values(BY_CODE) : [])];
+}
+
 /** The category without converting other versions of FHIR, which is where earlier releases filed the resource. */
 export function categoryAsWritten(resource: unknown): Category {
   const type = resourceTypeOf(resource);

@@ -6,7 +6,7 @@ export {
   RESOURCE_BYTES_MAX,
   type BundleEntry,
 } from './parse-bundle.ts';
-export { CATEGORIES, categoryAsWritten, categoryOf, type Category } from './category.ts';
+export { CATEGORIES, categoriesOfType, categoryAsWritten, categoryOf, type Category } from './category.ts';
 export { HL7_ID_PREFIX } from './hl7/names.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';

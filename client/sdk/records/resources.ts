@@ -3,6 +3,7 @@ import { toHex, utf8 } from '#crypto';
 import {
   at,
   CATEGORIES,
+  categoriesOfType,
   isInRangesOf,
   isObject,
   parseResource,
@@ -16,6 +17,7 @@ import {
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import { withTextMatches } from '../search/document-text.ts';
+import { withGap } from '../search/search-gaps.ts';
 import type { Hit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { resourceRecord, tryParseResource } from './resource-record.ts';
@@ -111,7 +113,7 @@ export async function searchResources(
           { ...filters, keywords },
           options,
         )
-      : await client.sharing.search({ ...filters, keywords, grant }, options);
+      : await searchSharedRecord(client, type, { ...filters, keywords, grant }, options);
   const hits = found.hits.filter(({ amendedBy }) => amendedBy === null);
   const { records: opened, unavailable } =
     grant === undefined || hits.length === 0
@@ -147,6 +149,22 @@ async function searchOwnRecord(
   });
   const hits = found.hits.slice(0, limit);
   return { ...found, hits, complete: found.complete && hits.length === found.hits.length };
+}
+
+/** Searches under a grant. Finding no allergies in a share of laboratory results must not read as "no allergies". */
+async function searchSharedRecord(
+  { sharing }: ResourceClient,
+  type: string | undefined,
+  query: Parameters<ResourceClient['sharing']['search']>[0],
+  options: CallOptions,
+): Promise<SearchResult> {
+  const found = await sharing.search(query, options);
+  if (type === undefined || !found.complete) return found;
+  const { terms } = await sharing.open(query.grant, options);
+  const shared = new Set(terms.compartments.map(({ compartment }) => compartment.name.category));
+  return categoriesOfType(type).some((category) => shared.has(category))
+    ? found
+    : withGap(found, 'not-shared');
 }
 
 /** A misspelt category would match nothing, which looks like a proof that there is nothing. @throws ClientError */

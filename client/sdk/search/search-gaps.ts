@@ -8,7 +8,7 @@ import type { SearchResult } from './search.ts';
  * The reason why a search is incomplete:
  * - `keys-missing`: the record has entries that none of the searcher's keys list.
  * - `share-outdated`: records were written under keys that the grant does not reach.
- * - `not-shared`: some of the categories or months that were named are outside the grant.
+ * - `not-shared`: the resource type, or some of the categories or months that were named, are outside the grant.
  */
 export type SearchGap = 'keys-missing' | 'share-outdated' | 'not-shared';
 

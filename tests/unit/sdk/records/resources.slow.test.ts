@@ -144,6 +144,19 @@ describe('a grant without months and purpose', () => {
     expect(await failureCode(bob.searchResources({ grant, categories: ['vital-signs'] }))).toBe('no-access');
   });
 
+  it.each([
+    ['laboratory', 'AllergyIntolerance', 'not-shared'],
+    ['laboratory', 'MedicationRequest', 'not-shared'],
+    ['allergy', 'Observation', 'not-shared'],
+    ['allergy', 'AllergyIntolerance', undefined],
+    ['laboratory', 'Observation', undefined],
+    ['laboratory', 'DiagnosticReport', undefined],
+  ])('of %s gives a search for %s the gap %s', async (category, type, expected) => {
+    const { grant } = await clinic.alice.sharing.grant({ ...init(), categories: [category] });
+    const { complete, gap } = await clinic.bob.searchResources({ grant, type });
+    expect({ complete, gap }).toEqual({ complete: expected === undefined, gap: expected });
+  });
+
   it('needs known categories and an end', async () => {
     const { grant } = clinic.maria.sharing;
     await expect(grant({ ...init(), categories: ['labs'] })).rejects.toThrow('CATEGORIES');
