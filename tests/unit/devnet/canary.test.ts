@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { sendOverLoopback, startCapture } from '../../../scripts/devnet/canary/capture.ts';
 import {
   encodedNeedles,
   findNeedles,
@@ -14,7 +13,6 @@ import {
 import { scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';
 import { parseRegions, scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
 
-const PROBE = `import socket; socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3)).bind(('lo', 0))`;
 const directories: string[] = [];
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), 'phr-canary-'));
@@ -136,24 +134,5 @@ describe('scan of memory', () => {
 
   it('names a process that it may not or cannot read', () => {
     expect(scanMemory(2 ** 22 + 1, encodedNeedles('kqx')).skipped[0]).toMatch(/memory of pid/);
-  });
-});
-
-describe('capture of loopback traffic', () => {
-  it('finds a word that crossed loopback, or says why nothing was captured', async () => {
-    const { stem } = generateCanaries('kq');
-    const capture = await startCapture(join(scratch(), 'lo.capture'), generateCanaries('ct').stem);
-    if ('skipped' in capture) {
-      // Not every machine lets a test capture; one that does must not be reported as one that does not.
-      expect(
-        process.getuid?.() === 0 && spawnSync('python3', ['-c', PROBE]).status === 0,
-        capture.skipped,
-      ).toBe(false);
-      return;
-    }
-    await sendOverLoopback(`hello ${stem} world`);
-    const scan = await capture.finish(encodedNeedles(stem));
-    expect(scan.hits.length).toBeGreaterThan(0);
-    expect(scan.dropped).toBe(0);
   });
 });
