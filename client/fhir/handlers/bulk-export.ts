@@ -258,7 +258,7 @@ async function parseExportParameters(records: RecordSet, request: FhirRequest): 
   const unsupported = prefersLenient(request) ? listed('_type').filter((type) => !isSupportedType(type)) : [];
   const types = unsupported.length === 0 ? parseTypes(parameters) : listed('_type').filter(isSupportedType);
   const warnings = [...ignored, ...unsupported].map((name) => `${name.slice(0, 64)} was ignored`);
-  // The guide has no `patient` at this level, but release 0.1.0 accepted it.
+  // The guide has no `patient` at this level, but release 0.2.0 accepted it.
   if (request.path === '$export' && parameters.has('patient'))
     warnings.push('patient was applied, but belongs to Patient/$export');
   for (const type of types ?? []) access.require(type, 'r', 's');

@@ -37,7 +37,7 @@ export type StoredSubscription = z.infer<typeof keptSchema>;
 const storedSchema = z.array(keptSchema.partial({ principal: true, endMs: true }));
 
 /**
- * Reads the stored subscriptions. Those of release 0.1.0 name no principal and no end, and can have a token in their base.
+ * Reads the stored subscriptions. Those of release 0.2.0 name no principal and no end, and can have a token in their base.
  * The ones with all rights go to `owner`; nothing says whose the others are, so they belong to nobody.
  */
 export function readSubscriptions(

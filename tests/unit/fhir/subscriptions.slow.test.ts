@@ -327,7 +327,7 @@ describe('subscriptions at a server with registered programs', () => {
     expect(reasons).toEqual(['ended', 'ended']);
   });
 
-  it('opens the subscriptions of release 0.1.0, and continues those with all rights without their token', async () => {
+  it('opens the subscriptions of release 0.2.0, and continues those with all rights without their token', async () => {
     await stop?.();
     const sinceMs = (await fixture!.alice.head()).time;
     const old = (id: string, scopes: string) => ({
