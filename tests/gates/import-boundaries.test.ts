@@ -35,8 +35,9 @@ async function sourceFiles(folder: string): Promise<string[]> {
 }
 
 describe('where imports lead', () => {
-  it.each(sources)('%s imports only what its folder may import', (path) => {
-    expect(importViolations(path, read(path))).toEqual([]);
+  it('every source file imports only what its folder may import', () => {
+    expect(sources).not.toEqual([]);
+    for (const path of sources) expect.soft(importViolations(path, read(path)), path).toEqual([]);
   });
 
   const planted = sourcesPlanted.filter(({ expected }) =>

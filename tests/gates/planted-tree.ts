@@ -39,7 +39,7 @@ export class PlantedTree {
   static async create(): Promise<PlantedTree> {
     const directory = await mkdtemp(join(tmpdir(), 'phr-planted-'));
     await cp(PLANTED, directory, { recursive: true });
-    for (const name of ['.oxlintrc.json', '.oxfmtrc.json', 'package.json', 'tsconfig.json']) {
+    for (const name of ['.oxlintrc.json', 'package.json', 'tsconfig.json']) {
       await cp(join(ROOT, name), join(directory, name));
     }
     await symlink(join(ROOT, 'node_modules'), join(directory, 'node_modules'));

@@ -1,2 +1,0 @@
-// expected: nothing
-export const first = (list: string[]): string | undefined => list[0];

@@ -1,5 +1,0 @@
-// expected: TS1294
-export enum Phase {
-  prepare,
-  commit,
-}

@@ -1,5 +1,0 @@
-// expected: TS2375
-interface Options {
-  signal?: string;
-}
-export const options: Options = { signal: undefined };

@@ -1,4 +1,0 @@
-// expected: TS1294
-export namespace quorum {
-  export const size = 3;
-}

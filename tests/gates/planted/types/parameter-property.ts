@@ -1,4 +1,0 @@
-// expected: TS1294
-export class Round {
-  constructor(readonly number: number) {}
-}

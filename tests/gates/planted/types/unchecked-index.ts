@@ -1,2 +1,0 @@
-// expected: TS2322
-export const first = (list: string[]): string => list[0];

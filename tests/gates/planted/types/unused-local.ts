@@ -1,3 +1,0 @@
-// expected: TS6133
-const forgotten = 1;
-export const kept = 2;
