@@ -3,14 +3,16 @@ import { t } from '../i18n/translate.ts';
 import { AcknowledgeButton } from '../pages/alerts/acknowledge-button.tsx';
 import { currentPath } from '../router/location.ts';
 import { WORKLIST_PATH } from '../state/tasks.ts';
-import { urgentAlerts } from '../state/worklist.ts';
+import { alertGroups, urgentAlerts } from '../state/worklist.ts';
 import { Banner } from './banner.tsx';
 
 /** Tells a doctor of open alerts on every other page. On the page of an urgent value she can acknowledge it. */
 export function UrgentBanner() {
   const [all, path] = [urgentAlerts.value, currentPath.value];
   if (all.length === 0 || path === WORKLIST_PATH) return null;
-  const here = all.find(({ alert }) => path.endsWith(`/records/${alert.id}`));
+  // A group is acknowledged on the worklist, which shows all of its values.
+  const single = alertGroups.value.filter(({ length }) => length === 1).flat();
+  const here = single.find(({ alert }) => path.endsWith(`/records/${alert.id}`));
 
   return (
     <Banner level="urgent" text={t('urgent.banner', { count: all.length })}>

@@ -1,4 +1,5 @@
 import { computed, signal } from '@preact/signals';
+import type { AlertView } from '../worker/alerts/alert-view.ts';
 import type { ChartScan } from '../worker/alerts/scan-chart.ts';
 import type { Worklist } from '../worker/alerts/worklist.ts';
 import { call } from '../worker/rpc/call.ts';
@@ -7,13 +8,39 @@ import { session } from './session.ts';
 /** The signed-in doctor's worklist. `isStale`: the last attempt to refresh it failed. */
 export const worklist = signal<(Worklist & { isStale?: true }) | undefined>(undefined);
 
+export interface ChartAlert {
+  chart: ChartScan;
+  alert: AlertView;
+}
+
+export type AlertGroup = [ChartAlert, ...ChartAlert[]];
+
 /** Every open alert with its chart, the newest first. Two shares of one patient list an alert once. */
-export const urgentAlerts = computed(() => {
+export const urgentAlerts = computed((): ChartAlert[] => {
   const all = (worklist.value?.charts ?? []).flatMap((chart) =>
     chart.alerts.map((alert) => ({ chart, alert })),
   );
   const distinct = new Map(all.map((one) => [JSON.stringify([one.alert.id, one.alert.read.value]), one]));
   return [...distinct.values()].toSorted((a, b) => b.alert.lastMs - a.alert.lastMs);
+});
+
+/** The ledger acknowledges whole records, so alerts that share a record can only be acknowledged together. */
+export const alertGroups = computed(() => {
+  const remaining = new Set(urgentAlerts.value);
+  const groups: AlertGroup[] = [];
+  for (const first of remaining) {
+    const group: AlertGroup = [first];
+    remaining.delete(first);
+    // The loop also visits the alerts that it appends.
+    for (const { alert } of group) {
+      const records = new Set(alert.records);
+      const linked = [...remaining].filter((other) => other.alert.records.some((id) => records.has(id)));
+      for (const other of linked) remaining.delete(other);
+      group.push(...linked);
+    }
+    groups.push(group);
+  }
+  return groups;
 });
 
 export const chartPath = ({ patient, grant }: ChartScan): string =>

@@ -1,6 +1,6 @@
 /**
  * How long a nurse on a new device waits for names and allergies: `node tests/bench/dashboard/ward-list.ts [--rounds 3]`.
- * The time runs from opening the ward list, after sign-in, to the last of 30 rows. The patients have agreed to alerts, so the
+ * The time runs from opening the ward list, after sign-in, to the last of 30 rows. No patient has chosen about alerts, so the
  * worklist has unlocked none of them beforehand. Watching requests slows the browser, so an extra last round counts them.
  */
 import { loadavg } from 'node:os';
@@ -50,7 +50,6 @@ async function fillWard(doctor: PhrClient, nurse: PhrClient): Promise<void> {
         { resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } },
         { patient },
       );
-      await doctor.alerts.setNotices(patient, true);
     },
     6,
   );
@@ -59,7 +58,7 @@ async function fillWard(doctor: PhrClient, nurse: PhrClient): Promise<void> {
 async function measure(isCounting: boolean): Promise<void> {
   const { page, context } = await fixture.window();
   await signInToHome(page, 'nurse', 'doctor');
-  await page.getByText(uiText('urgent.none')).waitFor();
+  await page.getByText(uiText('urgent.partly-checked')).waitFor();
   const requests: Record<string, number> = {};
   if (isCounting)
     context.on('request', (request) => {

@@ -1,4 +1,5 @@
 import './alerts.css';
+import type { ComponentChildren } from 'preact';
 import { LevelTag, List, ListRow, Literal, Loading, Notice, Panel, Tag } from '../../design/index.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -6,8 +7,7 @@ import { recentTimeText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { connectionState } from '../../state/network.ts';
-import { chartPath, urgentAlerts, worklist } from '../../state/worklist.ts';
-import type { AlertView } from '../../worker/alerts/alert-view.ts';
+import { alertGroups, chartPath, worklist, type AlertGroup, type ChartAlert } from '../../state/worklist.ts';
 import type { HiddenAlert } from '../../worker/alerts/hidden-alerts.ts';
 import type { ChartScan } from '../../worker/alerts/scan-chart.ts';
 import { patientNameText } from '../common/name-text.ts';
@@ -17,7 +17,12 @@ import { Ago, alertValueText } from './alert-value.tsx';
 
 const nameOf = ({ person, patient }: ChartScan | HiddenAlert): string => patientNameText(person, patient);
 
+const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert);
+
 const charts = (): ChartScan[] => worklist.value?.charts ?? [];
+
+const isEverybodyChecked = (): boolean =>
+  worklist.value?.unwatched === undefined && !charts().some(({ isIncomplete }) => isIncomplete);
 
 /** "None" is said only when every record was searched and the list is current. */
 function Nothing({ text }: { text: string }) {
@@ -27,21 +32,23 @@ function Nothing({ text }: { text: string }) {
 }
 
 export function UrgentPanel() {
-  const alerts = urgentAlerts.value;
+  const groups = alertGroups.value;
   const hidden = worklist.value?.hidden ?? [];
   const unwatched = worklist.value?.unwatched ?? 0;
-  const count = alerts.length + hidden.length;
+  const count = groups.length + hidden.length;
   const unchecked = charts().filter(({ isIncomplete }) => isIncomplete);
   const isStale = worklist.value?.isStale === true || connectionState.value === 'lost';
   return (
     <div class={count > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
       <Panel title={t('urgent.title')} icon="urgent">
         {isStale ? <Notice tone="halt" text={t('urgent.stale')} /> : null}
-        {count === 0 && unchecked.length === 0 ? <Nothing text={t('urgent.none')} /> : null}
-        {alerts.length === 0 ? null : (
+        {count === 0 ? (
+          <Nothing text={t(isEverybodyChecked() ? 'urgent.none' : 'urgent.partly-checked')} />
+        ) : null}
+        {groups.length === 0 ? null : (
           <List>
-            {alerts.map(({ chart, alert }) => (
-              <UrgentRow key={alert.id + alertValueText(alert)} chart={chart} alert={alert} />
+            {groups.map((group) => (
+              <UrgentRows key={keyOf(group[0])} group={group} />
             ))}
           </List>
         )}
@@ -72,7 +79,33 @@ function HiddenNotice({ alert }: { alert: HiddenAlert }) {
   );
 }
 
-function UrgentRow({ chart, alert }: { chart: ChartScan; alert: AlertView }) {
+function UrgentRows({ group }: { group: AlertGroup }) {
+  const [first] = group;
+  const button = (
+    <AcknowledgeButton
+      kind="primary"
+      patient={first.chart.patient}
+      records={[...new Set(group.flatMap(({ alert }) => alert.records))]}
+      text={t(group.length === 1 ? 'urgent.acknowledge' : 'urgent.acknowledge.all')}
+      about={listText([nameOf(first.chart), ...group.map(({ alert }) => alertValueText(alert))])}
+    />
+  );
+  if (group.length === 1) return <UrgentRow {...first} action={button} />;
+  return (
+    <li class="list-row">
+      <div class="list-body alert-group">
+        <List>
+          {group.map((one) => (
+            <UrgentRow key={keyOf(one)} {...one} />
+          ))}
+        </List>
+      </div>
+      {button}
+    </li>
+  );
+}
+
+function UrgentRow({ chart, alert, action }: ChartAlert & { action?: ComponentChildren }) {
   const { id, records, timeMs, lastMs, isCorrected } = alert;
   const value = alertValueText(alert);
   const run = t('urgent.run', { count: records.length, time: recentTimeText(lastMs) });
@@ -86,15 +119,7 @@ function UrgentRow({ chart, alert }: { chart: ChartScan; alert: AlertView }) {
       to={`${chartPath(chart)}/records/${id}`}
       time={<Ago atMs={timeMs} />}
       detail={records.length > 1 ? run : undefined}
-      action={
-        <AcknowledgeButton
-          kind="primary"
-          patient={chart.patient}
-          records={records}
-          text={t('urgent.acknowledge')}
-          about={listText([nameOf(chart), value])}
-        />
-      }
+      action={action}
     >
       <a href={chartPath(chart)}>
         <Literal>{nameOf(chart)}</Literal>
@@ -144,7 +169,7 @@ export function ReviewPanel() {
     <div class="worklist">
       <Panel title={t('urgent.review.title')} icon="laboratory">
         {rows.length === 0 ? (
-          <Nothing text={t('urgent.review.none')} />
+          <Nothing text={t(isEverybodyChecked() ? 'urgent.review.none' : 'urgent.partly-checked')} />
         ) : (
           <List>
             {rows.map(({ chart, records, categories, newestMs }) => (

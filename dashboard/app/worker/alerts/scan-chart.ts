@@ -73,6 +73,8 @@ export async function scanChart(
     grant === null && !isCovering && !isCarer ? appointmentsAhead(access, nowMs) : [],
   ]);
   const review = outside.filter(({ recordId }) => !urgent.has(toHex(recordId)));
+  // Appointments and results to review depend on the date, so a scan that can have them is repeated daily.
+  const lifetimeMs = isCarer && complete && review.length === 0 ? Number.POSITIVE_INFINITY : DAY_MS;
   const work: ChartWork = {
     alerts: alerts.map(alertView),
     // Acknowledging the silence would acknowledge the urgent value in the same record, so that comes first.
@@ -92,7 +94,7 @@ export async function scanChart(
     sinceMs: complete
       ? Math.min(nowMs - OVERLAP_MS, ...alerts.map(({ hits }) => hits[0]?.timeMs ?? 0))
       : sinceMs,
-    untilMs: Math.min(nextMs ?? Number.POSITIVE_INFINITY, nowMs + DAY_MS),
+    untilMs: Math.min(nextMs ?? Number.POSITIVE_INFINITY, nowMs + lifetimeMs),
   };
   const isNamed = grant === null && hasWork(work);
   return { ...work, person: isNamed ? await tryLoadPatientIdentity(access) : person };

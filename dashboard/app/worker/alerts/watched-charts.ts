@@ -37,9 +37,10 @@ export async function watchedCharts(
     .filter((patient) => !withKeys.has(patient))
     .map((patient) => ({ patient, grant: null, person: UNNAMED_PATIENT, isCarer: true, isReadable: true }));
   for (const { patient } of cared) withKeys.add(patient);
+  const inCare = new Set([...team.unwatched, ...own.map(({ patient }) => patient)]);
   return {
     watched: [...own, ...cared, ...shared.filter(({ patient }) => !withKeys.has(patient))],
-    unwatched: team.unwatched.filter((patient) => !withKeys.has(patient)).length,
+    unwatched: [...inCare].filter((patient) => !withKeys.has(patient)).length,
   };
 }
 

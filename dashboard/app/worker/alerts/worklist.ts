@@ -3,7 +3,7 @@
  * It is refreshed after every block, so it searches only the records whose change token has moved.
  */
 import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
-import { changeTokens } from '../cache/change-tokens.ts';
+import { changeTokens, haveSameRecords } from '../cache/change-tokens.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -22,7 +22,7 @@ export interface Worklist {
   charts: ChartScan[];
   /** Known only once the list is whole. */
   hidden?: HiddenAlert[];
-  /** How many of her teams' patients are not checked for urgent values. */
+  /** How many patients in her care are not checked for urgent values. */
   unwatched?: number;
   /** False while charts are still being searched. */
   isWhole: boolean;
@@ -43,10 +43,7 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const tokens = await changeTokens(client, patients, options);
   const last = new Map(cached.map((scan) => [keyOf(scan), scan]));
   const scans = charts.map((chart) => last.get(keyOf(chart)));
-  const stale = charts.flatMap((_, i) => {
-    const scan = scans[i];
-    return scan !== undefined && scan.token === tokens[i] && Date.now() < scan.untilMs ? [] : [i];
-  });
+  const stale = charts.flatMap((chart, i) => (isCurrent(chart, scans[i], tokens[i]) ? [] : [i]));
   const listOf = (isWhole: boolean): Worklist => ({
     charts: scans.filter((scan) => scan !== undefined).filter(hasWork),
     isWhole,
@@ -84,6 +81,12 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   if (stale.length > 0 || scans.length !== cached.length) saveCachedView(client, CACHE_KEY, scans);
   const done = scans.filter((scan) => scan !== undefined);
   return { ...listOf(true), hidden: await findHiddenAlerts(client, noticed, done, options) };
+}
+
+function isCurrent({ isCarer }: WatchedChart, scan: ChartScan | undefined, token = ''): boolean {
+  if (scan === undefined || Date.now() >= scan.untilMs || scan.isCarer !== isCarer) return false;
+  // Unlocking a team's patient adds an audit line, which must not make every colleague unlock her again.
+  return isCarer && !hasWork(scan) ? haveSameRecords(scan.token, token) : scan.token === token;
 }
 
 const keyOf = ({ patient, grant }: WatchedChart): string => grant ?? patient;

@@ -20,3 +20,9 @@ export async function changeTokens(
   };
   return patients.map(changeToken);
 }
+
+/** Whether no record was written between two change tokens of one patient. */
+export const haveSameRecords = (a: string, b: string): boolean =>
+  withoutAuditCount(a) === withoutAuditCount(b);
+
+const withoutAuditCount = (token: string): string => token.replace(/^\d+/, '');

@@ -4,8 +4,11 @@ import { readNotices, stateKeys } from '#consensus/ledger';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /**
- * A patient who agreed to notices is opened only while one is open. Without notices, only the record itself shows an urgent
- * value: every admission and referral is opened, the newest first, and a practice's home patients are `unwatched`. Ids are hex.
+ * Every admission and referral with the full record is watched. So is a home patient once alerts have been turned on or off
+ * for her, which cannot be undone. Ids are hex.
+ *
+ * Open notices only decide who comes first, because an urgent value can lack one: it may predate the consent, a withdrawal
+ * deletes all notices, and a full list drops some.
  */
 export async function watchedTeamPatients({
   signedIn,
@@ -14,19 +17,20 @@ export async function watchedTeamPatients({
   const { client } = signedIn();
   const teams = await client.teams.mine({ signal });
   const lists = await Promise.all(teams.map(({ id }) => client.carePeriods.patients(id, { signal })));
-  const periods = lists.flat().filter(({ scope }) => scope === 'full');
+  const periods = lists.flat();
   if (periods.length === 0) return { watched: [], unwatched: [] };
   const { get } = await client.read(
     periods.map(({ patient }) => stateKeys.notices(patient)),
     { signal },
   );
-  const noticed = periods.filter(({ patient }) => readNotices(get, patient).open.length > 0);
-  const withoutNotices = periods.filter(({ patient }) => !readNotices(get, patient).isOn);
-  const admitted = withoutNotices
+  const readable = periods.filter(({ scope }) => scope === 'full');
+  const noticed = readable.filter(({ patient }) => readNotices(get, patient).open.length > 0);
+  const admitted = readable
     .filter(({ untilMs }) => untilMs !== null)
     .toSorted((a, b) => b.consentedAtMs - a.consentedAtMs);
-  const watched = idsOf([...noticed, ...admitted]);
-  return { watched, unwatched: idsOf(withoutNotices).filter((id) => !watched.includes(id)) };
+  const chosen = readable.filter(({ patient }) => get(stateKeys.notices(patient)) !== undefined);
+  const watched = idsOf([...noticed, ...admitted, ...chosen]);
+  return { watched, unwatched: idsOf(periods).filter((id) => !watched.includes(id)) };
 }
 
 const idsOf = (periods: readonly { patient: Uint8Array }[]): string[] => [

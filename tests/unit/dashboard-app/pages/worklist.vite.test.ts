@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest';
+import { HEART_RATE, measure } from '#client/clinical';
+import { Icon, Panel } from '../../../../dashboard/app/design/index.ts';
+import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { AcknowledgeButton } from '../../../../dashboard/app/pages/alerts/acknowledge-button.tsx';
+import { Ago } from '../../../../dashboard/app/pages/alerts/alert-value.tsx';
+import { ReviewPanel, UrgentPanel } from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
+import { worklist } from '../../../../dashboard/app/state/worklist.ts';
+import { alertView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
+import { NO_WORK } from '../../../../dashboard/app/worker/alerts/scan-chart.ts';
+
+/** The texts of an element, and the props of its Acknowledge buttons. Components with hooks are not called. */
+function contentOf(node) {
+  if (Array.isArray(node)) return node.flatMap(contentOf);
+  if (typeof node === 'string') return [node];
+  if (!node || [Ago, Icon].includes(node.type)) return [];
+  if (node.type === AcknowledgeButton) return [node.props];
+  const isCalled = typeof node.type === 'function' && node.type !== Panel;
+  return contentOf(isCalled ? node.type(node.props) : node.props.children);
+}
+
+function pulseAlert(value, ...records) {
+  const hits = records.map((id) => ({ recordId: Uint8Array.of(id), timeMs: 0, amendedBy: null }));
+  const resource = measure(
+    HEART_RATE,
+    { value },
+    { subject: 'Patient/1', effective: '2026-01-01T08:00:00Z' },
+  );
+  return alertView({ resource, timeMs: 0, hit: hits[0], hits });
+}
+
+it.each([
+  ['urgent.none', UrgentPanel],
+  ['urgent.review.none', ReviewPanel],
+])('says %s only when every patient was checked', (key, panel) => {
+  worklist.value = { charts: [], isWhole: true };
+  expect(contentOf(panel())).toContain(t(key));
+  worklist.value = { charts: [], isWhole: true, unwatched: 1 };
+  expect(contentOf(panel())).not.toContain(t(key));
+});
+
+it('gives values that share a record one button, which names them all', () => {
+  const alerts = [pulseAlert(191, 1), pulseAlert(192, 2), pulseAlert(193, 3), pulseAlert(25, 1, 2)];
+  const chart = { ...NO_WORK, patient: '0a', grant: null, person: { name: 'Erna', born: '' }, alerts };
+  worklist.value = { charts: [chart], isWhole: true };
+  expect(contentOf(UrgentPanel()).filter(({ records }) => records)).toMatchObject([
+    { records: ['01', '02'], text: 'Acknowledge all', about: expect.stringMatching(/191.*25.*192/) },
+    { records: ['03'], text: 'Acknowledge' },
+  ]);
+});

@@ -1,0 +1,158 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { NOTICES_MAX } from '#consensus/ledger';
+import { HEART_RATE, measure } from '#client/clinical';
+import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
+import { administratorsAt, DAY_MS, keyHolders, openRegion, wait } from '../../sdk/support/region.ts';
+import { fakeWorkerContext } from './helpers.ts';
+
+const { 'alerts.worklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
+const { network, join, gp, partner, consultant, nightNurse, practice, ward } = await openRegion();
+
+beforeEach(() => void vi.setSystemTime(network.timeMs));
+afterEach(() => vi.useRealTimers());
+
+/** Stands in for the node's store of saved views, which the in-memory network lacks. */
+const savedViews = new Map();
+
+function newDevice(person) {
+  const client = network.client(person.keys);
+  const prefix = toHex(person.keys.id);
+  client.account.keepView = async (name, view) => void savedViews.set(prefix + name, view);
+  client.account.lastView = async (name) => savedViews.get(prefix + name);
+  return fakeWorkerContext(client, person === nightNurse ? 'staff' : 'doctor');
+}
+
+async function putInCharge(owner, doctor) {
+  await administratorsAt(network, 0)[0].care.assign(owner.keys.id, doctor.keys.id);
+  await owner.care.acceptAssignment(doctor.keys.id);
+}
+
+/** Each route puts a patient into care, and returns two clinicians who are responsible for her urgent values. */
+const ROUTES = {
+  'doctors in charge': async (owner) => {
+    for (const doctor of [gp, partner]) await putInCharge(owner, doctor);
+    return [gp, partner];
+  },
+  'named cover': async (owner, patient) => {
+    await putInCharge(owner, gp);
+    await gp.guardians.cover({ patient, doctors: [partner.keys.id], untilMs: network.timeMs + DAY_MS });
+    return [partner, gp];
+  },
+  'a running share': async (owner, patient) => {
+    await putInCharge(owner, gp);
+    const terms = { categories: ['vital-signs'], expiresAtMs: network.timeMs + DAY_MS, includeNew: true };
+    await owner.sharing.grant({ ...terms, patient, delegate: partner.keys.id });
+    return [partner, gp];
+  },
+  'an admission': async (owner, patient) => {
+    await owner.carePeriods.open({ patient, team: ward });
+    return [nightNurse, consultant];
+  },
+  'a referral': async (owner, patient) => {
+    await owner.carePeriods.setHomeTeam({ patient, team: practice });
+    await gp.carePeriods.open({ patient, team: ward });
+    return [nightNurse, consultant];
+  },
+  'a home team': async (owner, patient) => {
+    await owner.carePeriods.setHomeTeam({ patient, team: practice });
+    return [gp, partner];
+  },
+};
+
+let patientCount = 0;
+
+async function newPatient(route) {
+  const owner = await join(`patient ${++patientCount}`, 'patient', 0);
+  const { id } = owner.keys;
+  const patient = toHex(id);
+  const writePulse = async (value) => {
+    const about = { subject: 'Patient/1', effective: new Date().toISOString() };
+    return toHex((await owner.createResource(measure(HEART_RATE, { value }, about))).recordId);
+  };
+  await writePulse(70);
+  const [clinician, colleague] = await route(owner, id);
+  const openPage = newDevice(clinician);
+  return {
+    id,
+    writePulse,
+    setConsent: (isOn) => owner.alerts.setNotices(id, isOn),
+    acknowledge: (...records) => acknowledge(openPage, { patient, records }),
+    /** Checks a page that stays open, the same clinician's new device, and a colleague's. */
+    async expectListed(...records) {
+      for (const device of [openPage, newDevice(clinician), newDevice(colleague)]) {
+        const chart = (await worklist(device)).charts.find((one) => one.patient === patient);
+        expect(new Set(chart?.alerts.flatMap((alert) => alert.records))).toEqual(new Set(records));
+      }
+    },
+  };
+}
+
+describe.each(Object.keys(ROUTES))('with %s, an urgent value stays until it is acknowledged', (route) => {
+  // A home patient who has never chosen is not checked; see the next test.
+  const consents = ['before', 'after', 'withdrawn', route === 'a home team' ? 'declined' : 'never'];
+
+  it.each(consents)('consent to alerts: %s', async (consent) => {
+    const patient = await newPatient(ROUTES[route]);
+    if (['before', 'withdrawn'].includes(consent)) await patient.setConsent(true);
+    const slow = await patient.writePulse(25);
+    if (!['before', 'never'].includes(consent)) await patient.setConsent(consent === 'after');
+    await patient.expectListed(slow);
+    const fast = await patient.writePulse(192);
+    await patient.expectListed(slow, fast);
+    await patient.acknowledge(fast);
+    // The value must be found without the memory of an earlier scan too.
+    savedViews.clear();
+    await patient.expectListed(slow);
+    await patient.acknowledge(slow);
+    await patient.expectListed();
+  });
+});
+
+it.each([
+  ['a home patient who has never chosen about alerts', ROUTES['a home team']],
+  [
+    'a patient of whom the team has only the summary',
+    async (owner, patient) => {
+      await owner.carePeriods.open({ patient, team: practice, scope: 'summary' });
+      return [gp, partner];
+    },
+  ],
+  [
+    'a covered patient whose keys are missing',
+    async (owner, patient) => {
+      await putInCharge(owner, partner);
+      const untilMs = network.timeMs + DAY_MS;
+      await partner.submit('cover.create', { patient, doctors: [gp.keys.id], untilMs });
+      return [gp, partner];
+    },
+  ],
+])('counts %s as not checked, and does not unlock her record', async (_, route) => {
+  const { unwatched = 0 } = await worklist(newDevice(gp));
+  const patient = await newPatient(route);
+  await patient.writePulse(192);
+  expect((await worklist(newDevice(gp))).unwatched).toBe(unwatched + 1);
+  expect(keyHolders(network, patient.id)).toEqual([]);
+});
+
+it('keeps a value whose notice was pushed out of the ledger’s full list', async () => {
+  const patient = await newPatient(ROUTES['a home team']);
+  await patient.setConsent(true);
+  const fast = [];
+  while (fast.length < NOTICES_MAX - 1) fast.push(await patient.writePulse(192));
+  const slow = await patient.writePulse(25);
+  await patient.acknowledge(...fast, await patient.writePulse(192));
+  await patient.expectListed(slow);
+});
+
+it('unlocks a team’s patient with nothing to show again only after a new record', async () => {
+  const patient = await newPatient(ROUTES['a home team']);
+  await patient.setConsent(true);
+  await patient.expectListed();
+  const holders = keyHolders(network, patient.id);
+  wait(network, 2 * DAY_MS);
+  vi.setSystemTime(network.timeMs);
+  await patient.expectListed();
+  expect(keyHolders(network, patient.id)).toHaveLength(holders.length);
+  await patient.expectListed(await patient.writePulse(192));
+});
