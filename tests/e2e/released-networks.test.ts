@@ -1,12 +1,11 @@
-/** Today's nodes start on the data that each release stored, and that release's unchanged program reads all of it. */
-import { readFileSync } from 'node:fs';
+/** Today's nodes start on the data that an older release stored, and that release's unchanged program reads all of it. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   expectFirstProgramOutput,
   expectPatientCanWrite,
+  expectProgramOutput,
   ReleasedNetwork,
   releasedStatusOutput,
-  runNodeProgram,
   unpackFirstPhr,
 } from './support/released-network.ts';
 
@@ -31,22 +30,16 @@ describe('the network stored by release 0.1.0', () => {
   });
 });
 
-describe('the network stored by release 7e0c392', () => {
+describe('the network stored by release 0.2.0', () => {
   let network: ReleasedNetwork;
   beforeAll(async () => {
-    network = new ReleasedNetwork('7e0c392');
+    network = new ReleasedNetwork('0.2.0');
     await network.start();
   });
   afterAll(() => network.stop());
 
   it('makes the program of that release print exactly what it printed then', async () => {
-    const stdout = await runNodeProgram(
-      `--import=${import.meta.resolve('./support/package-from-sources.ts')}`,
-      network.file('program.mjs'),
-      network.dataDir,
-      String(network.plan.basePort),
-    );
-    expect(stdout).toBe(readFileSync(network.file('expected.json'), 'utf8'));
+    await expectProgramOutput(network);
   });
 
   it('lets a patient sign in with her old passphrase and add a record', async () => {

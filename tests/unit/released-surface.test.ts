@@ -15,8 +15,15 @@ import { configSchema } from '#node/config';
 import { listSettings } from '../../node/config-environment.ts';
 import * as records from '#node/records';
 import { EmailSubscriptions } from '../../client/sdk/account/email-notifications.ts';
+import { Alerts } from '../../client/sdk/alerts/alerts.ts';
 import { Files } from '../../client/sdk/files/files.ts';
+import { Outbox } from '../../client/sdk/offline/outbox.ts';
+import { Logins } from '../../client/sdk/people/logins.ts';
+import { Restarts } from '../../client/sdk/restart/restarts.ts';
 import { Consults } from '../../client/sdk/sharing/consults.ts';
+import { Cards } from '../../client/sdk/teams/cards.ts';
+import { CarePeriods } from '../../client/sdk/teams/care-periods.ts';
+import { Teams } from '../../client/sdk/teams/teams.ts';
 import * as sdk from '../../client/index.ts';
 import { DEVNET_COMMAND_LINE } from '../../scripts/devnet/commands/index.ts';
 import { FakeServices } from './dashboard/fake-services.ts';
@@ -29,7 +36,7 @@ const RELEASES = readdirSync(FIXTURES).filter((name) => name !== 'README.md');
 /** The lists were taken from help texts. These two lines are flags of other commands that a help text mentions. */
 const NEVER_OFFERED: Record<string, string[]> = {
   '0.1.0': ['phr keys --administrator'], // phr init --administrator
-  '7e0c392': ['phr devnet env --silent'], // npm run --silent
+  '0.2.0': ['phr devnet env --silent'], // npm run --silent
 };
 
 const MODULES = new Map<string, object>([
@@ -43,8 +50,11 @@ const MODULES = new Map<string, object>([
 const CLIENT_PARTS = {
   account: client.Account,
   advice: Consults,
+  alerts: Alerts,
   audit: client.Audit,
+  cards: Cards,
   care: client.Care,
+  carePeriods: CarePeriods,
   chain: client.Chain,
   consortium: client.Consortium,
   emergencies: client.Emergencies,
@@ -52,13 +62,17 @@ const CLIENT_PARTS = {
   files: Files,
   guardians: client.Guardians,
   identities: client.Identities,
+  logins: Logins,
   mail: EmailSubscriptions,
+  outbox: Outbox,
   people: client.People,
   profiles: client.Profiles,
   records: client.Records,
   recoveries: client.Recoveries,
+  restarts: Restarts,
   rotation: client.Rotation,
   sharing: client.Sharing,
+  teams: Teams,
 };
 const program = buildProgram(phrCommandLine(() => Promise.reject(new Error('no command runs in this test'))));
 const settings = listSettings(configSchema);

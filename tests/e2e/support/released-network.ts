@@ -33,7 +33,7 @@ export class ReleasedNetwork {
   #portLock: Server | undefined;
 
   /** Unpacks the network of a release into a temporary directory. */
-  constructor(release: '0.1.0' | '7e0c392') {
+  constructor(release: '0.1.0' | '0.2.0' | '0.3.0') {
     this.#fixture = join(FIXTURES, release);
     mkdirSync(this.dataDir);
     const input = zstdDecompressSync(readFileSync(this.file('network.tar.zst')));
@@ -142,6 +142,17 @@ export async function expectFirstProgramOutput(network: ReleasedNetwork): Promis
     // Every access is audited, so this list may grow.
     expect(actual[name]!.accesses, name).toBeGreaterThanOrEqual(accesses);
   }
+}
+
+/** Runs the program of a later release, which must print exactly what it printed then. */
+export async function expectProgramOutput(network: ReleasedNetwork): Promise<void> {
+  const stdout = await runNodeProgram(
+    `--import=${import.meta.resolve('./package-from-sources.ts')}`,
+    network.file('program.mjs'),
+    network.dataDir,
+    String(network.plan.basePort),
+  );
+  expect(stdout).toBe(readFileSync(network.file('expected.json'), 'utf8'));
 }
 
 /** Signs a patient in with her stored passphrase, adds a record, and finds it beside her earlier ones. */

@@ -1,0 +1,20 @@
+/** Today's nodes start on the data of the latest release. released-networks.test.ts has the older ones. */
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { expectPatientCanWrite, expectProgramOutput, ReleasedNetwork } from './support/released-network.ts';
+
+describe('the network stored by release 0.3.0', () => {
+  let network: ReleasedNetwork;
+  beforeAll(async () => {
+    network = new ReleasedNetwork('0.3.0');
+    await network.start();
+  });
+  afterAll(() => network.stop());
+
+  it('makes the program of that release print exactly what it printed then', async () => {
+    await expectProgramOutput(network);
+  });
+
+  it('lets a patient sign in with her old passphrase and add a record', async () => {
+    await expectPatientCanWrite(network);
+  });
+});
