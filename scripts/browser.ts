@@ -1,50 +1,39 @@
-import { spawnSync } from 'node:child_process';
-import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
+/** Finds the browsers that tests and screenshots use. It never installs one. */
+import { existsSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
-const INSTALL_TIMEOUT_MS = 15 * 60_000;
+const CHROMIUM_NAMES = [
+  'chromium',
+  'chromium-browser',
+  'google-chrome',
+  'google-chrome-stable',
+  '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
+  String.raw`C:\Program Files\Google\Chrome\Application\chrome.exe`,
+];
 
-function executable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
+/** The program that `CHROMIUM_PATH` names, or else the machine's Chromium or Chrome. Throws if there is none. */
+export function findChromium(): string {
+  const named = process.env['CHROMIUM_PATH'];
+  if (named === undefined) return findProgram(CHROMIUM_NAMES, 'chromium');
+  if (!existsSync(named)) throw new Error(`CHROMIUM_PATH names ${named}, which does not exist.`);
+  return named;
 }
 
-/** The Chromium that tests drive: `CHROMIUM_PATH` when set, else the first one on the PATH; undefined when there is none. */
-export function findBrowser(environment: NodeJS.ProcessEnv = process.env): string | undefined {
-  const named = environment['CHROMIUM_PATH'];
-  if (named !== undefined) return executable(named) ? named : undefined;
-  const directories = (environment['PATH'] ?? '').split(delimiter);
-  return directories.flatMap((directory) => NAMES.map((name) => join(directory, name))).find(executable);
+/** Throws unless all three browser engines can be driven. WebKitGTK has no headless mode, so it needs Xvfb. */
+export function requireBrowsers(): void {
+  findChromium();
+  findProgram(['firefox-esr', 'firefox'], 'firefox-esr');
+  findProgram(['WebKitWebDriver'], 'webkit2gtk-driver');
+  findProgram(['xvfb-run'], 'xvfb xauth');
 }
 
-/** Finds a browser, or brings Debian's with apt-get when this may be done; says what it does, through `say`. */
-export function ensureBrowser(say: (line: string) => void): string | undefined {
-  const found = findBrowser();
-  if (found !== undefined) {
-    say(`browser: ${found}`);
-    return found;
-  }
-  if (process.getuid?.() !== 0 || spawnSync('apt-get', ['--version']).status !== 0) {
-    say('browser: none found; install Chromium (Debian: `apt-get install chromium`) or set CHROMIUM_PATH');
-    return undefined;
-  }
-  say("browser: none found, installing Debian's chromium (about 300 MB on disk)");
-  const apt = (...args: string[]): boolean => {
-    const environment = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
-    const run = spawnSync('apt-get', args, {
-      encoding: 'utf8',
-      timeout: INSTALL_TIMEOUT_MS,
-      env: environment,
-    });
-    if (run.status !== 0) say(`apt-get ${args[0]} failed:\n${run.stderr.slice(-2000)}`);
-    return run.status === 0;
-  };
-  apt('update', '-qq');
-  apt('install', '-y', '-qq', '--no-install-recommends', 'chromium');
-  return findBrowser();
+/** The first of the names, or absolute paths, that is found on the PATH. */
+function findProgram(names: readonly string[], debianPackages: string): string {
+  const folders = (process.env['PATH'] ?? '').split(delimiter);
+  const path = names.flatMap((name) => folders.map((folder) => resolve(folder, name))).find(existsSync);
+  if (path === undefined)
+    throw new Error(
+      `${names[0]} is not on the PATH. Install it (Debian: apt-get install ${debianPackages}).`,
+    );
+  return path;
 }

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { ensureBuilt } from '#dashboard/build';
-import { findBrowser } from './browser.ts';
+import { findChromium } from './browser.ts';
 import { stopNodes } from './devnet/processes/lifecycle.ts';
 import { planDevnet } from './devnet/plan.ts';
 import { findFreeBasePort } from './devnet/ports.ts';
@@ -150,8 +150,7 @@ async function takeAll(browser: Browser, accounts: readonly SeededAccount[], wan
   });
 }
 
-const executablePath = findBrowser();
-if (executablePath === undefined) throw new Error('needs Chromium: install it or set CHROMIUM_PATH');
+const executablePath = findChromium();
 const stop = new AbortController();
 process.once('SIGINT', () => stop.abort());
 const io = { out: (text: string) => void process.stdout.write(text), signal: stop.signal };

@@ -1,21 +1,55 @@
-/** Which test files each command runs. A file's folder and name decide; there is no list to maintain. */
+/** Which test files each command runs. */
 
-/** `npm run check`, `npm test` and `npm run test:long`. Each tier includes the one before it. */
-export type Tier = 'quick' | 'standard' | 'long';
+/** `npm run check`, `npm test`, `npm run test:slow` and `npm run test:long`. */
+export type Tier = 'quick' | 'standard' | 'slow' | 'long';
 
-const TIERS: readonly Tier[] = ['quick', 'standard', 'long'];
+/** The slower files that `npm test` runs. None of them may need a browser, a download or root. */
+export const CHOSEN_FILES: readonly string[] = [
+  // The demo's story on four real nodes, and the data of earlier releases.
+  'tests/e2e/demo.test.ts',
+  'tests/e2e/latest-release.test.ts',
+  'tests/unit/ledger/recorded-chains.slow.test.ts',
+  'tests/vectors/crypto/frozen.test.ts',
+  // Data privacy.
+  'tests/unit/crypto/attacks/fresh-keys.slow.test.ts',
+  'tests/unit/sdk/teams/who-can-read.slow.test.ts',
+  // Conditional authorization. Its attacks, and those on collusion resistance, are quick tests.
+  'tests/unit/sdk/journey.slow.test.ts',
+  'tests/unit/ledger/permissions/role-matrix.slow.test.ts',
+  'tests/unit/ledger/permissions/sender-matrix.slow.test.ts',
+  'tests/unit/ledger/permissions/state-matrix.slow.test.ts',
+  // Condition-hiding.
+  'tests/unit/crypto/attacks/distinguishers.slow.test.ts',
+  // Proxy invisibility.
+  'tests/property/crypto/scheme.slow.test.ts',
+  // An unalterable audit.
+  'tests/unit/sdk/audit/audit-file.slow.test.ts',
+  'tests/unit/sdk/audit/audited-reading.slow.test.ts',
+  'tests/unit/sdk/tampering.slow.test.ts',
+];
 
-function tierOf(file: string): Tier {
+/** The tiers whose files each command runs. CI runs `npm test` first, so `test:slow` does not repeat it. */
+const INCLUDED: Record<Tier, readonly Tier[]> = {
+  quick: ['quick'],
+  standard: ['quick', 'standard'],
+  slow: ['slow'],
+  long: ['quick', 'standard', 'slow', 'long'],
+};
+
+export function tierOf(file: string): Tier {
+  if (CHOSEN_FILES.includes(file)) return 'standard';
   if (file.endsWith('.long.test.ts')) return 'long';
-  return /^tests\/(?:unit|property)\//.test(file) && !file.endsWith('.slow.test.ts') ? 'quick' : 'standard';
+  if (file.endsWith('.slow.test.ts')) return 'slow';
+  if (file.startsWith('tests/gates/')) return 'standard';
+  return /^tests\/(?:unit|property)\//.test(file) ? 'quick' : 'slow';
 }
 
 export function filesOfTier(tier: Tier, files: readonly string[]): string[] {
-  return files.filter((file) => TIERS.indexOf(tierOf(file)) <= TIERS.indexOf(tier));
+  return files.filter((file) => INCLUDED[tier].includes(tierOf(file)));
 }
 
-/** Takes `--quick` or `--long` out of the arguments of the test command. */
+/** Takes `--quick`, `--slow` or `--long` out of the arguments of the test command. */
 export function parseTierArgument(args: readonly string[]): { tier: Tier; rest: string[] } {
-  const tier = args.includes('--long') ? 'long' : args.includes('--quick') ? 'quick' : 'standard';
-  return { tier, rest: args.filter((arg) => arg !== '--long' && arg !== '--quick') };
+  const tier = (['long', 'slow', 'quick'] as const).find((name) => args.includes(`--${name}`)) ?? 'standard';
+  return { tier, rest: args.filter((arg) => arg !== `--${tier}`) };
 }

@@ -1,8 +1,8 @@
 /**
- * The test commands: `npm run check` (`--quick`), `npm test`, and `npm run test:long` (`--long`). Each runs the static
- * checks and the test files of its tier, prints the slowest files and the failures, and ends with `N passed, N failed`.
- * Other arguments go to vitest and replace that selection: `npm test -- tests/unit/crypto`. `--date 2028-02-29` moves
- * the clock of the tests.
+ * The test commands: `npm run check` (`--quick`), `npm test`, `npm run test:slow` (`--slow`) and `npm run test:long`
+ * (`--long`). Each runs the files of its tier, prints the slowest files and the failures, and ends with
+ * `N passed, N failed`. Other arguments go to vitest and replace that selection: `npm test -- tests/unit/crypto`.
+ * `--date 2028-02-29` moves the clock of the tests.
  */
 import { spawn } from 'node:child_process';
 import { globSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { setPriority, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensureBuilt } from '#dashboard/build';
-import { ensureBrowser } from './browser.ts';
+import { requireBrowsers } from './browser.ts';
 import { environmentForDate, futureTestDays, parseDateArgument } from './test-dates.ts';
 import {
   addTallies,
@@ -22,8 +22,8 @@ import {
   type FileTime,
   type TestTally,
 } from './test-report.ts';
-import { filesOfTier, parseTierArgument } from './test-tiers.ts';
-import { ensureWycheproof } from './wycheproof.ts';
+import { CHOSEN_FILES, filesOfTier, parseTierArgument, tierOf, type Tier } from './test-tiers.ts';
+import { findWycheproof } from './wycheproof.ts';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const TOOLS = join(ROOT, 'node_modules/.bin');
@@ -47,6 +47,7 @@ const BACKGROUND = 10;
 const READS_CLOCK = /^tests\/unit\/(?!crypto\/|consensus\/|ledger\/)/;
 
 const say = (line: string): void => console.log(line);
+const failure = (reason: string): TestTally => ({ ...EMPTY_TALLY, failed: 1, failures: [reason] });
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
 
 /** Runs a program with its output passed on as it comes; resolves with the exit code. */
@@ -62,14 +63,15 @@ function run(program: string, args: string[], environment: NodeJS.ProcessEnv, pr
   });
 }
 
+/** Runs the static checks until one fails. */
 async function staticChecks(environment: NodeJS.ProcessEnv): Promise<TestTally> {
   let tally = EMPTY_TALLY;
   for (const { name, command, args } of STATIC_CHECKS) {
     const startMs = performance.now();
-    const ok = (await run(join(TOOLS, command), args, environment, BACKGROUND)) === 0;
+    const ok = (await run(join(TOOLS, command), args, environment)) === 0;
     say(`${ok ? 'passed' : 'FAILED'}  gate: ${name} (${seconds(startMs)})`);
-    const result = ok ? { passed: 1 } : { failed: 1, failures: [`gate: ${name}`] };
-    tally = addTallies(tally, { ...EMPTY_TALLY, ...result });
+    if (!ok) return addTallies(tally, failure(`gate: ${name}`));
+    tally = { ...tally, passed: tally.passed + 1 };
   }
   return tally;
 }
@@ -101,61 +103,71 @@ async function onFutureDate(files: string[], environment: NodeJS.ProcessEnv): Pr
   return await vitest(files, { ...environmentForDate(day, environment, Date.now()), TZ: zone }, BACKGROUND);
 }
 
-/** Builds the package and fetches the browser and the Wycheproof vectors. @returns the variables that name them */
-async function prepare(): Promise<NodeJS.ProcessEnv> {
-  if ((await run(process.execPath, ['scripts/package/build.ts'], process.env)) !== 0) {
-    say('the package could not be built');
-    process.exit(1);
-  }
-  const [browser, vectors] = [ensureBrowser(say), ensureWycheproof(say)];
-  return {
-    // A node starts four times faster from the bundle than from the sources.
-    PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js'),
-    ...(browser !== undefined && { CHROMIUM_PATH: browser }),
-    ...(vectors !== undefined && { WYCHEPROOF_PATH: vectors }),
-  };
+/** Builds what the tier runs, unless it is up to date. @returns the variables that name it */
+async function build(tier: Tier, environment: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
+  // The server's unit tests ask for the pages too.
+  await ensureBuilt(() => say('building the pages of the dashboard'));
+  if (tier === 'quick') return {};
+  if ((await run(process.execPath, ['scripts/package/build.ts'], environment)) !== 0)
+    throw new Error('The package could not be built.');
+  // A node starts four times faster from the bundle than from the sources.
+  return { PHR_DEVNET_ENTRY: join(ROOT, 'lib/node/main.js') };
 }
 
-const startMs = performance.now();
-const { tier, rest: others } = parseTierArgument(process.argv.slice(2));
-const { asked, date, rest } = parseDateArgument(others);
-if (asked && date === undefined) {
-  say('--date takes a day, such as 2028-02-29');
-  process.exit(1);
-}
-// The server's unit tests ask for the pages too.
-await ensureBuilt(() => say('building the pages of the dashboard'));
-const today: NodeJS.ProcessEnv = {
-  ...process.env,
-  ...(tier !== 'quick' && (await prepare())),
-  PHR_TEST_TIER: tier,
-  // Hundreds of processes load the same sources.
-  NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
-  PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
-};
-const environment = date === undefined ? today : environmentForDate(date, today, Date.now());
-
-async function wholeTier(): Promise<TestTally> {
+async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: boolean): Promise<TestTally> {
   const all = globSync('tests/**/*.test.ts', { cwd: ROOT, exclude: ['tests/gates/planted/**'] });
+  const missing = CHOSEN_FILES.find((file) => !all.includes(file));
+  if (missing !== undefined) return failure(`scripts/test-tiers.ts lists ${missing}, which does not exist.`);
   const files = filesOfTier(tier, all);
   const inBackground = async (): Promise<TestTally> => {
     const computing = files.filter((file) => !REAL_TIME.test(file));
     const tally = await vitest(computing, environment, BACKGROUND);
-    if (tier !== 'long' || asked) return tally;
-    const clocked = filesOfTier('standard', all).filter((file) => READS_CLOCK.test(file));
-    return addTallies(tally, await onFutureDate(clocked, today));
+    if (tier !== 'long' || hasDate) return tally;
+    const clocked = files.filter((file) => READS_CLOCK.test(file) && tierOf(file) !== 'long');
+    return addTallies(tally, await onFutureDate(clocked, environment));
   };
   const realTime = files.filter((file) => REAL_TIME.test(file));
   const withBrowser = realTime.filter((file) => BROWSER.test(file));
   const withoutBrowser = realTime.filter((file) => !BROWSER.test(file));
   const inForeground = [vitest(withBrowser, environment), vitest(withoutBrowser, environment)];
-  // Beside both of these, the long tier's full matrices would get too little processor time to finish within their limits.
-  if (tier === 'long') await Promise.race(inForeground);
-  const tallies = await Promise.all([staticChecks(today), inBackground(), ...inForeground]);
-  return tallies.reduce(addTallies);
+  // Beside both of these, the other tests would get too little processor time to finish within their limits.
+  await Promise.race(inForeground);
+  return (await Promise.all([inBackground(), ...inForeground])).reduce(addTallies);
 }
 
-const tally = rest.length === 0 ? await wholeTier() : await vitest(rest, environment);
+async function main(args: string[], scratch: string): Promise<TestTally> {
+  const { tier, rest: others } = parseTierArgument(args);
+  const { asked, date, rest } = parseDateArgument(others);
+  if (asked && date === undefined) return failure('--date takes a day, such as 2028-02-29.');
+  const isWholeTier = rest.length === 0;
+  if (isWholeTier && (tier === 'slow' || tier === 'long')) {
+    requireBrowsers();
+    findWycheproof();
+  }
+  const base: NodeJS.ProcessEnv = {
+    ...process.env,
+    PHR_TEST_TIER: tier,
+    TMPDIR: scratch,
+    // Hundreds of processes load the same sources.
+    NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
+    PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
+  };
+  const checks = isWholeTier && tier !== 'slow' ? await staticChecks(base) : EMPTY_TALLY;
+  if (checks.failed > 0) return checks;
+  const today = { ...base, ...(await build(tier, base)) };
+  const environment = date === undefined ? today : environmentForDate(date, today, Date.now());
+  return addTallies(
+    checks,
+    await (isWholeTier ? runTier(tier, environment, asked) : vitest(rest, environment)),
+  );
+}
+
+const startMs = performance.now();
+// All temporary files go into this folder. Its name is short because the paths of Unix sockets are limited.
+const scratch = await mkdtemp(join(tmpdir(), 'phr-'));
+const tally = await main(process.argv.slice(2), scratch).catch((error: unknown) => failure(String(error)));
+if (tally.failed > 0 && tally.files.length > 0) say(`temporary files are kept in ${scratch}`);
+else await rm(scratch, { recursive: true, force: true, maxRetries: 3 });
 for (const line of slowestFilesReport(tally)) say(line);
 say(`the run took ${seconds(startMs)} on Node ${process.version}`);
 for (const fault of tally.failures) say(`FAILED  ${fault}`);

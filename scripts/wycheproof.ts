@@ -1,183 +1,116 @@
-import { spawnSync } from 'node:child_process';
+/**
+ * The Wycheproof test vectors (Apache-2.0), pinned by commit and checksum. `npm run vectors` downloads them into
+ * node_modules. It needs no root and installs nothing.
+ */
+import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import {
-  cpSync,
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** A package of Debian's that holds suites (Apache-2.0). */
-interface Collection {
-  readonly name: string;
-  readonly type: 'deb' | 'deb-src';
-  /** Where else than in the machine's own release it is. */
-  readonly suite?: string;
-  /** What to unpack of it, all into one folder. */
-  readonly parts: readonly string[];
-  /** Folder in the user's cache. */
-  readonly folder: string;
-  /** What tells a folder with these suites from any other. */
-  readonly mark: string;
-  readonly megabytes: number;
-}
-
-/** What tells a folder with any suites. */
-const MARK = 'x25519_test.json';
-
-const SUITES_V1 = [
-  ['ed25519', 'x25519', 'chacha20_poly1305', 'xchacha20_poly1305', 'aes_gcm', 'hkdf_sha256'],
-  ['mlkem_768', 'mlkem_768_keygen_seed', 'mlkem_768_encaps', 'mlkem_768_semi_expanded_decaps'],
-].flat();
-
-/** The best first: testvectors version 1 with ML-KEM, and version 0, which the stable release has too. */
-const COLLECTIONS: readonly Collection[] = [
-  {
-    name: 'golang-github-c2sp-wycheproof-dev',
-    type: 'deb',
-    suite: 'sid',
-    parts: SUITES_V1.map((name) => `*/testvectors_v1/${name}_test.json`),
-    folder: 'wycheproof-v1',
-    mark: 'mlkem_768_test.json',
-    megabytes: 16,
-  },
-  {
-    name: 'android-platform-external-boringssl',
-    type: 'deb-src',
-    parts: ['*/wycheproof_testvectors/*_test.json', '*/wycheproof_testvectors/LICENSE'],
-    folder: 'wycheproof',
-    mark: MARK,
-    megabytes: 30,
-  },
-];
-
-const APT_SOURCES = ['/etc/apt/sources.list.d', '/etc/apt/sources.list'];
+const COMMIT = 'ee7b4f7';
+const UPSTREAM = `https://raw.githubusercontent.com/C2SP/wycheproof/${COMMIT}/testvectors_v1`;
+/** Debian's package of the same commit. */
+const DEBIAN = {
+  name: 'golang-github-c2sp-wycheproof-dev',
+  version: `0.0~git20260625.${COMMIT}-1`,
+  suite: 'forky',
+  folder: 'usr/share/gocode/src/github.com/c2sp/wycheproof/testvectors_v1',
+};
+const SHA256 = {
+  'ed25519_test.json': '70471c053c711731f2195ef4875b60ea7f5d6793939d99058ac12da810cb8e00',
+  'x25519_test.json': '35c3f5231cf25cc640b524d403461deee9e49441d5d915a3a25b2c8ff5adbe7d',
+  'chacha20_poly1305_test.json': 'fe61d25f90e1bde4461d00eafe61049e5f29bd999f36b766df9cda90906ad53d',
+  'xchacha20_poly1305_test.json': 'a79de072571b90eb40c3a63ce0c7f75dcb4b62323c8870228e1f61dcc61d63a9',
+  'aes_gcm_test.json': '985e5ecc172e181eaf49e89508b9470dcf478002eb7e8559c707eb42dc97dfe7',
+  'hkdf_sha256_test.json': 'bb2b462a38b251cb52a2aede706d6d4b62b26864f4e80c95497507ddb07c5f1e',
+  'mlkem_768_encaps_test.json': '9d4381f94c40853bba430245b94968b7390d9175aacd9f1ae4e250a71c78b713',
+  'mlkem_768_keygen_seed_test.json': 'fde5abe284396f4cb3c4610b90d680f0b57782e94c3365c97aee59e24881ebe4',
+  'mlkem_768_semi_expanded_decaps_test.json':
+    'e4438ab7d4dd7b6ace7165e45aeed4403082f981f86300c8369f69d3d071060a',
+  'mlkem_768_test.json': 'c2bc0264a150c3a4399da72701d154672e9f708420cff8f01340ef0b1f17f4f7',
+};
+const FOLDER = join(import.meta.dirname, '../node_modules/.cache/wycheproof');
 const TIMEOUT_MS = 5 * 60_000;
 
-function home(environment: NodeJS.ProcessEnv, { folder }: Collection): string {
-  const cache = environment['XDG_CACHE_HOME'];
-  return join(cache === undefined || cache === '' ? join(homedir(), '.cache') : cache, 'phr-mesh', folder);
+/** The folder with the vectors. Throws unless every file has its pinned checksum. */
+export function findWycheproof(): string {
+  const [name] = missingFiles();
+  if (name !== undefined)
+    throw new Error(
+      `The Wycheproof file ${name} is missing or has the wrong checksum. Run "npm run vectors".`,
+    );
+  return FOLDER;
 }
 
-function has(folder: string, mark: string): boolean {
-  return existsSync(join(folder, mark));
+function missingFiles(): string[] {
+  return Object.entries(SHA256).flatMap(([name, checksum]) => {
+    const path = join(FOLDER, name);
+    return existsSync(path) && hash('sha256', readFileSync(path)) === checksum ? [] : [name];
+  });
 }
 
-/** The folder with the suites: `WYCHEPROOF_PATH` when set, else the best that was brought before; undefined when there is none. */
-export function findWycheproof(environment: NodeJS.ProcessEnv = process.env): string | undefined {
-  const named = environment['WYCHEPROOF_PATH'];
-  if (named !== undefined) return has(named, MARK) ? named : undefined;
-  const brought = COLLECTIONS.find((one) => has(home(environment, one), one.mark));
-  return brought === undefined ? undefined : home(environment, brought);
+/** Unpacks the package from the machine's own Debian mirror. Package lists go to a temporary folder. */
+function downloadFromDebian(): void {
+  const cwd = mkdtempSync(join(tmpdir(), 'phr-wycheproof-'));
+  const run = (program: string, ...args: string[]): string =>
+    execFileSync(program, args, { cwd, encoding: 'utf8', stdio: 'pipe', timeout: TIMEOUT_MS });
+  try {
+    const mirrors = run('apt-get', 'indextargets', '--no-release-info', '--format', '$(REPO_URI)');
+    const mirror = /^\w+:\/\/[^/]+\/debian\/$/m.exec(mirrors)?.[0];
+    if (mirror === undefined) throw new Error('apt has no Debian mirror');
+    const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
+    writeFileSync(join(cwd, 'sources.list'), `deb [signed-by=${keyring}] ${mirror} ${DEBIAN.suite} main\n`);
+    mkdirSync(join(cwd, 'lists/partial'), { recursive: true });
+    const options = [
+      `Dir::Etc::sourcelist=${cwd}/sources.list`,
+      'Dir::Etc::sourceparts=-',
+      `Dir::State::lists=${cwd}/lists`,
+      `Dir::Cache=${cwd}`,
+      'Acquire::Languages=none',
+    ].flatMap((option) => ['-o', option]);
+    run('apt-get', ...options, 'update');
+    run('apt-get', ...options, 'download', `${DEBIAN.name}=${DEBIAN.version}`);
+    run('dpkg-deb', '--extract', `${DEBIAN.name}_${DEBIAN.version}_all.deb`, '.');
+    for (const name of missingFiles()) copyFileSync(join(cwd, DEBIAN.folder, name), join(FOLDER, name));
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
 }
 
-/**
- * The machine's own apt sources for packages of `type`: the same archives and keys, nothing added. With `suite`, of
- * those that are Debian's main archive, that suite of theirs.
- */
-export function aptSources(text: string, type: Collection['type'], suite?: string): string {
-  const own = text.replaceAll(/^Types:.*$/gm, `Types: ${type}`).replaceAll(/^deb(?:-src)?(?=[ \t])/gm, type);
-  if (suite === undefined) return own;
-  const stanzas = own.split(/\n{2,}/).filter((stanza) => /^URIs:.*\/debian\/?[ \t]*$/m.test(stanza));
-  const lines = own.split('\n').filter((line) => /^deb.*\/debian\/?[ \t]/.test(line));
-  return [
-    ...stanzas.map((stanza) =>
-      stanza.replace(/^Suites:.*$/m, `Suites: ${suite}`).replace(/^Components:.*$/m, 'Components: main'),
-    ),
-    ...lines.map((line) => line.replace(/(\/debian\/?[ \t]+).*$/, `$1${suite} main`)),
-  ].join('\n\n');
+async function downloadFromUpstream(): Promise<void> {
+  for (const name of missingFiles()) {
+    const response = await fetch(`${UPSTREAM}/${name}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    if (!response.ok) throw new Error(`${response.url} answered ${response.status}`);
+    writeFileSync(join(FOLDER, name), await response.bytes());
+  }
 }
 
-function writeSources(directory: string, { type, suite }: Collection): void {
-  for (const path of APT_SOURCES) {
-    if (!existsSync(path)) continue;
-    const files = path.endsWith('.d') ? readdirSync(path).map((name) => join(path, name)) : [path];
-    for (const file of files.filter((each) => /\.(list|sources)$/.test(each))) {
-      const copy = join(directory, file.replaceAll('/', '-').slice(1));
-      writeFileSync(copy, `${aptSources(readFileSync(file, 'utf8'), type, suite)}\n`);
+if (import.meta.main) {
+  mkdirSync(FOLDER, { recursive: true });
+  // Build machines often reach only package mirrors. Debian drops old versions, but the upstream commit stays.
+  const sources = { Debian: downloadFromDebian, GitHub: downloadFromUpstream };
+  for (const [source, download] of Object.entries(sources)) {
+    if (missingFiles().length === 0) break;
+    console.log(`Downloading Wycheproof ${COMMIT} from ${source}.`);
+    try {
+      await download();
+    } catch (error) {
+      console.error(String(error));
     }
   }
-}
-
-/** Runs a tool in `cwd`; says what failed. */
-function run(say: (line: string) => void, cwd: string, command: string, args: string[]): boolean {
-  const done = spawnSync(command, args, { cwd, encoding: 'utf8', timeout: TIMEOUT_MS });
-  if (done.status !== 0) say(`${command} failed:\n${(done.stderr ?? '').slice(-2000)}`);
-  return done.status === 0;
-}
-
-/** The archive with the files, as apt brings it and checks it against Debian's signatures. */
-function fetchArchive(
-  say: (line: string) => void,
-  directory: string,
-  collection: Collection,
-): string | undefined {
-  for (const name of ['sources', 'lists/partial', 'cache']) {
-    mkdirSync(join(directory, name), { recursive: true });
+  const missing = missingFiles();
+  if (missing.length === 0) console.log(`Wycheproof ${COMMIT} is in ${FOLDER}.`);
+  else {
+    console.error(`No source had these files with their pinned checksums: ${missing.join(', ')}.`);
+    process.exitCode = 1;
   }
-  writeSources(join(directory, 'sources'), collection);
-  const options = [
-    'Dir::Etc::sourcelist=/dev/null',
-    `Dir::Etc::sourceparts=${join(directory, 'sources')}`,
-    `Dir::State::lists=${join(directory, 'lists')}`,
-    `Dir::Cache=${join(directory, 'cache')}`,
-    'APT::Sandbox::User=root',
-    'Acquire::Languages=none',
-  ].flatMap((option) => ['-o', option]);
-  if (!run(say, directory, 'apt-get', [...options, 'update', '-qq'])) return undefined;
-  const order = collection.type === 'deb' ? ['download'] : ['source', '--download-only'];
-  if (!run(say, directory, 'apt-get', [...options, ...order, '-qq', collection.name])) return undefined;
-  const archive = readdirSync(directory).find((name) => /\.orig\.tar\.|\.deb$/.test(name));
-  if (archive === undefined || collection.type === 'deb-src') return archive;
-  const args = ['-c', 'dpkg-deb --fsys-tarfile "$0" > files.tar', archive];
-  return run(say, directory, 'sh', args) ? 'files.tar' : undefined;
-}
-
-function download(say: (line: string) => void, collection: Collection): boolean {
-  const directory = mkdtempSync(join(tmpdir(), 'phr-wycheproof-'));
-  try {
-    const archive = fetchArchive(say, directory, collection);
-    if (archive === undefined) return false;
-    mkdirSync(join(directory, 'suites'));
-    const unpack = ['-xf', archive, '-C', 'suites', '--wildcards', '--no-anchored', '--transform', 's,.*/,,'];
-    if (!run(say, directory, 'tar', [...unpack, ...collection.parts])) return false;
-    if (!has(join(directory, 'suites'), collection.mark)) return false;
-    cpSync(join(directory, 'suites'), home(process.env, collection), { recursive: true });
-    return true;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-}
-
-/**
- * Finds the Wycheproof suites, or brings them out of Debian's packages when this may be done (root, apt-get): the best
- * collection that can be had. Says what it does, and that their tests are skipped when there are none. They stay in the
- * user's cache folder.
- */
-export function ensureWycheproof(say: (line: string) => void): string | undefined {
-  const skipped = 'its tests are SKIPPED; WYCHEPROOF_PATH may name a folder with its *_test.json';
-  if (process.env['WYCHEPROOF_PATH'] !== undefined) {
-    const named = findWycheproof();
-    say(
-      named === undefined ? `wycheproof: WYCHEPROOF_PATH has no ${MARK}: ${skipped}` : `wycheproof: ${named}`,
-    );
-    return named;
-  }
-  const mayBring = process.getuid?.() === 0 && spawnSync('apt-get', ['--version']).status === 0;
-  for (const collection of COLLECTIONS) {
-    if (has(home(process.env, collection), collection.mark)) break;
-    if (!mayBring) continue;
-    const { name, megabytes } = collection;
-    say(`wycheproof: not here, bringing Debian's package ${name} (about ${megabytes} MB)`);
-    if (download(say, collection)) break;
-    say(`wycheproof: ${name} could not be brought`);
-  }
-  const found = findWycheproof();
-  say(`wycheproof: ${found ?? `none found and no way to bring Debian's packages: ${skipped}`}`);
-  return found;
 }

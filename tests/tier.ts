@@ -1,8 +1,8 @@
-/** What differs between `npm test` and `npm run test:long`, and between a developer's machine and CI. */
+/** What differs between `npm run test:long` and the other tiers, and between a developer's machine and CI. */
 
 export const IS_LONG = process.env['PHR_TEST_TIER'] === 'long';
 
-/** The size of a matrix or the number of random cases: small in `npm test`, full in `npm run test:long`. */
+/** The size of a matrix or the number of random cases: full in `npm run test:long`, and small otherwise. */
 export const byTier = <T>(standard: T, long: T): T => (IS_LONG ? long : standard);
 
 /**

@@ -13,7 +13,7 @@ import {
   type TestDashboard,
 } from '../../unit/dashboard/harness.ts';
 import { ensureBuilt } from '../../../dashboard/build.ts';
-import { findChromium, launchChromium } from './support/chromium.ts';
+import { launchChromium } from './support/chromium.ts';
 import { measureContrast } from './support/contrast.ts';
 import { uiText } from './support/ui-text.ts';
 
@@ -390,15 +390,5 @@ describe('the browser’s own defences, in a real browser', () => {
     expect(reply?.status()).toBe(421);
     expect(await page.locator('#headline').count()).toBe(0);
     expect((await page.goto(urlOf(served)))?.status()).toBe(200);
-  });
-});
-
-describe('a machine without Chromium', () => {
-  it('is told so in one plain sentence', () => {
-    expect(() => findChromium(['/nowhere/chromium'], null)).toThrow(
-      /^The browser tests need Chromium and found none: /,
-    );
-    expect(() => findChromium([process.execPath], '/nowhere/chromium')).toThrow(/CHROMIUM_PATH/);
-    expect(findChromium(['/nowhere/chromium', process.execPath], null)).toBe(process.execPath);
   });
 });

@@ -94,7 +94,7 @@ async function look(page: Page, pattern: string, path: string, isFirst: boolean)
   }
   note('marked', await faultsOf(page));
   if (/records\/:id$|series\/:code$/.test(pattern)) note('printed', await faultsOnPaper(page));
-  // `npm test` sees the other appearances on each person's first page, the long tier on every page.
+  // The slow tier sees the other appearances on each person's first page, the long tier on every page.
   if (!isFirst && !IS_LONG) return;
   note('marked', await faultsOfAppearances(page, isFirst));
   await switchLanguage(page, 'ar');

@@ -7,8 +7,9 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { statusSchema, type NodeStatus } from '#client/sdk';
+import { findChromium } from '../../../scripts/browser.ts';
 import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
-import { findChromium, launchChromium } from '../dashboard/support/chromium.ts';
+import { launchChromium } from '../dashboard/support/chromium.ts';
 
 const SCRIPT = fileURLToPath(new URL('network-namespaces.sh', import.meta.url));
 /** As the documents have them. */

@@ -1,6 +1,5 @@
 import { createCipheriv } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { chacha20poly1305, xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
@@ -13,15 +12,12 @@ import { Fields } from './operations/fields.ts';
 type Check = (test: Fields, group: Fields) => boolean | Promise<boolean>;
 
 export interface Suite {
-  /** Its file without `.json`, by the name of testvectors version 1 and of version 0. */
-  readonly files: readonly string[];
+  readonly file: string;
   readonly check: Check;
   /** Fewer vectors than this that concern us are no suite. */
   readonly least: number;
   /** Vectors of parameters that the scheme does not have are counted apart. */
   readonly concerns?: (group: Fields) => boolean;
-  /** Not part of the older collection, which Debian's stable release carries. */
-  readonly isRecent?: true;
 }
 
 /** What came of a suite; `faults` names every vector whose verdict differs. */
@@ -57,7 +53,7 @@ const gcm: Check = async (test) => {
 };
 
 const eddsa: Check = (test, group) => {
-  const key = group.fields(group.has('publicKey') ? 'publicKey' : 'key').bytes('pk');
+  const key = group.fields('publicKey').bytes('pk');
   const [ours, theirs] = backends.map(({ signatures }) =>
     signatures.verify(test.bytes('sig'), test.bytes('msg'), key),
   );
@@ -67,32 +63,31 @@ const eddsa: Check = (test, group) => {
 
 /** Every suite of a primitive that the scheme stands on. */
 export const SUITES: Readonly<Record<string, Suite>> = {
-  Ed25519: { files: ['ed25519_test', 'eddsa_test'], least: 140, check: eddsa },
+  Ed25519: { file: 'ed25519_test.json', least: 140, check: eddsa },
   X25519: {
-    files: ['x25519_test'],
+    file: 'x25519_test.json',
     least: 500,
     check: (test) =>
       toHex(x25519.getSharedSecret(test.bytes('private'), test.bytes('public'))) === test.text('shared'),
   },
-  'ChaCha20-Poly1305': { files: ['chacha20_poly1305_test'], least: 300, check: aead(chacha20poly1305) },
-  'XChaCha20-Poly1305': { files: ['xchacha20_poly1305_test'], least: 280, check: aead(xchacha20poly1305) },
+  'ChaCha20-Poly1305': { file: 'chacha20_poly1305_test.json', least: 300, check: aead(chacha20poly1305) },
+  'XChaCha20-Poly1305': { file: 'xchacha20_poly1305_test.json', least: 280, check: aead(xchacha20poly1305) },
   'AES-256-GCM': {
-    files: ['aes_gcm_test'],
+    file: 'aes_gcm_test.json',
     least: 48,
     check: gcm,
     concerns: (group) => group.number('keySize') === 256 && group.number('ivSize') === 96,
   },
   'HKDF-SHA-256': {
-    files: ['hkdf_sha256_test'],
+    file: 'hkdf_sha256_test.json',
     least: 85,
     check: (test) =>
       toHex(hkdfSha256(test.bytes('ikm'), test.bytes('info'), test.number('size'), test.bytes('salt'))) ===
       test.text('okm'),
   },
   'ML-KEM-768, decapsulation': {
-    files: ['mlkem_768_test'],
+    file: 'mlkem_768_test.json',
     least: 100,
-    isRecent: true,
     check: (test) => {
       const { publicKey, secretKey } = ml_kem768.keygen(test.bytes('seed'));
       if (test.has('ek') && toHex(publicKey) !== test.text('ek')) return false;
@@ -100,27 +95,24 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     },
   },
   'ML-KEM-768, decapsulation by an expanded key': {
-    files: ['mlkem_768_semi_expanded_decaps_test'],
+    file: 'mlkem_768_semi_expanded_decaps_test.json',
     least: 8,
-    isRecent: true,
     check: (test) => {
       const secret = ml_kem768.decapsulate(test.bytes('c'), test.bytes('dk'));
       return !test.has('K') || toHex(secret) === test.text('K');
     },
   },
   'ML-KEM-768, keys': {
-    files: ['mlkem_768_keygen_seed_test'],
+    file: 'mlkem_768_keygen_seed_test.json',
     least: 50,
-    isRecent: true,
     check: (test) => {
       const { publicKey, secretKey } = ml_kem768.keygen(test.bytes('seed'));
       return toHex(publicKey) === test.text('ek') && toHex(secretKey) === test.text('dk');
     },
   },
   'ML-KEM-768, encapsulation': {
-    files: ['mlkem_768_encaps_test'],
+    file: 'mlkem_768_encaps_test.json',
     least: 100,
-    isRecent: true,
     check: (test) => {
       const key = test.bytes('ek');
       // The registration check must say the same of the ML-KEM half as the encapsulation does.
@@ -139,11 +131,6 @@ async function verdictOf(check: Check, test: Fields, group: Fields): Promise<'do
     if (error instanceof TypeError && /^\w+: expected/.test(error.message)) throw error;
     return 'refused';
   }
-}
-
-/** The file of a suite in the folder; undefined when it is not there. */
-export function suiteFile(folder: string, { files }: Suite): string | undefined {
-  return files.map((name) => join(folder, `${name}.json`)).find((path) => existsSync(path));
 }
 
 /**

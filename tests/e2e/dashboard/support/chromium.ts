@@ -1,16 +1,6 @@
-import { existsSync } from 'node:fs';
 import { chromium, type Browser } from 'playwright-core';
+import { findChromium } from '../../../../scripts/browser.ts';
 import { WAIT_MS } from '../../../tier.ts';
-
-const CANDIDATES = [
-  '/usr/bin/chromium',
-  '/usr/bin/chromium-browser',
-  '/usr/bin/google-chrome-stable',
-  '/usr/bin/google-chrome',
-  '/snap/bin/chromium',
-  '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome',
-  String.raw`C:\Program Files\Google\Chrome\Application\chrome.exe`,
-];
 
 const FEATURES_OFF = [
   // Playwright's own: of two such lists Chromium takes the last alone.
@@ -35,24 +25,6 @@ const FLAGS = [
   '--disable-domain-reliability',
   `--disable-features=${FEATURES_OFF.join(',')}`,
 ];
-
-/**
- * The Chromium of this machine, or the one that CHROMIUM_PATH names.
- *
- * @throws Error one plain sentence when there is none
- */
-export function findChromium(
-  candidates: readonly string[] = CANDIDATES,
-  named: string | null = process.env['CHROMIUM_PATH'] ?? null,
-): string {
-  const path = named ?? candidates.find((each) => existsSync(each));
-  if (path === undefined || !existsSync(path)) {
-    throw new Error(
-      'The browser tests need Chromium and found none: install it (Debian: apt-get install -y chromium) or let CHROMIUM_PATH name it.',
-    );
-  }
-  return path;
-}
 
 /**
  * A headless browser whose waits end after `WAIT_MS`.

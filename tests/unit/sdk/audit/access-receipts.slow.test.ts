@@ -33,7 +33,7 @@ import {
 import { FakeNetwork } from '../support/fake-network.ts';
 import { byTier } from '../../../tier.ts';
 
-/** The long tier changes every byte, `npm test` a sample of them. */
+/** The long tier changes every byte, `npm run test:slow` a sample of them. */
 const BYTE_STEP = byTier(7, 1);
 
 /** The parts of a proof file, to be put together differently. */
