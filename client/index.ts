@@ -12,6 +12,14 @@ export type { ConnectionInit } from './sdk/connection.ts';
 export { TRUST_NODE } from './sdk/ledger/member-history.ts';
 export type { CallOptions, Progress } from './sdk/transport/call-options.ts';
 
+// The chart
+export type { Chart, ChartEntries, EntryRef } from './sdk/chart/chart.ts';
+export type { ChartTarget } from './sdk/chart/context.ts';
+export type { ChartAuthor, ChartEntry } from './sdk/chart/entry.ts';
+export type { ChartGap, Completeness } from './sdk/chart/gaps.ts';
+export type { KeyInformation, KeyInformationSection } from './sdk/chart/key-information.ts';
+export type { ChartQuery } from './sdk/chart/read-current.ts';
+
 // Errors
 export {
   CLIENT_ERROR_CODES,
@@ -63,12 +71,8 @@ export {
   type Resource,
 } from '#client/clinical';
 export { resourceRecord, type ResourceRecordInit } from './sdk/records/resource-record.ts';
-export type {
-  CreateResourceOptions,
-  ResourceInput,
-  ResourceQuery,
-  ResourceSearchResult,
-} from './sdk/records/resources.ts';
+export type { CreateResourceOptions, FilingOptions, ResourceInput } from './sdk/records/resources.ts';
+export type { ResourceQuery, ResourceSearchResult } from './sdk/chart/search-resources.ts';
 
 // Records
 export type { OpenedRecord } from './sdk/records/open-record.ts';

@@ -7,6 +7,8 @@ export {
   type BundleEntry,
 } from './parse-bundle.ts';
 export { CATEGORIES, categoriesOfType, categoryAsWritten, categoryOf, type Category } from './category.ts';
+export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
+export { findVersions } from './identity/versions.ts';
 export { HL7_ID_PREFIX } from './hl7/names.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';

@@ -44,16 +44,12 @@ import { Cards } from './teams/cards.ts';
 import { CarePeriods } from './teams/care-periods.ts';
 import { Teams } from './teams/teams.ts';
 import { Keyrings } from './keyring/keyring.ts';
-import {
-  createResource,
-  searchResources,
-  type CreateResourceOptions,
-  type ResourceInput,
-  type ResourceQuery,
-  type ResourceSearchResult,
-} from './records/resources.ts';
+import { createResource, type CreateResourceOptions, type ResourceInput } from './records/resources.ts';
 import type { UploadedRecord } from './records/seal-and-upload.ts';
 import { writeOwnerOnce } from './people/owner-resource.ts';
+import { Chart } from './chart/chart.ts';
+import { createChartContext, type ChartTarget } from './chart/context.ts';
+import { searchResources, type ResourceQuery, type ResourceSearchResult } from './chart/search-resources.ts';
 
 /**
  * The client of one person or device. Its keys never leave it. It verifies the node's answers against the genesis, and
@@ -99,9 +95,18 @@ export interface PhrClient {
   /** Asks other institutions to store these records, and returns their signed receipts. */
   receipts(args: { patient: Uint8Array; headers: readonly CID[] }, options?: CallOptions): Promise<Receipt[]>;
   /**
-   * Encrypts and stores a FHIR R4 resource, and resolves when the network has committed it. The category, the month and
-   * the search keywords are derived from the resource, as the pages derive them. The resource is stored as given and is
-   * not validated against the FHIR specification. Repeating a call that failed does not store it twice.
+   * Returns a patient's chart, without contacting the node. The chart caches the records that it opens, so keep it while
+   * you work with this patient, and let it go afterwards.
+   *
+   * @example
+   * const own = maria.chart();
+   * const inCare = alice.chart({ patient });
+   * const shared = bob.chart({ grant });
+   * @throws ClientError `input-invalid`
+   */
+  chart(target?: ChartTarget): Chart;
+  /**
+   * Stores a FHIR R4 resource like `chart.create`, or with `amends` like `chart.update`.
    *
    * @example
    * await client.createResource({
@@ -116,8 +121,8 @@ export interface PhrClient {
    */
   createResource(resource: ResourceInput, options?: CreateResourceOptions): Promise<UploadedRecord>;
   /**
-   * Searches a patient's record, or what a grant shares, and returns the parsed FHIR resources. Reading somebody else's
-   * record is entered in her audit log. Records that are not FHIR are left out; a malformed one makes the result incomplete.
+   * Searches a patient's record, or what a grant shares, like `chart.search`, but without authors or a cache.
+   * Records that are not FHIR are left out; a malformed one makes the result incomplete.
    *
    * @example
    * const { resources, complete } = await client.searchResources({ type: 'Observation', text: 'hemoglobin' });
@@ -187,14 +192,15 @@ type Methods<T> = Pick<T, keyof T>;
  */
 export function createClient(init: ConnectionInit): PhrClient {
   const vault = init.vault ?? emptyVault();
-  return followRestarts((previous) => {
-    const core = createCore({ ...init, vault }, previous);
+  const client: PhrClient = followRestarts((previous) => {
+    const core = createCore({ ...init, vault }, previous, () => client);
     const { connection } = core;
     const createOwnCore = (): ClientCore =>
       createCore({ ...init, vault: { ...core.client.vault, keyrings: [] } }, connection);
     if (connection.hasKeys) connection.repeater = new RevocationRepeater(connection.journal, createOwnCore);
     return core;
   });
+  return client;
 }
 
 /** A client for one term of the network, with its connection. */
@@ -203,7 +209,8 @@ export interface ClientCore {
   readonly connection: Connection;
 }
 
-function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
+/** @param lasting the client that follows restarts, for charts, which outlive a core */
+function createCore(init: ConnectionInit, previous?: Connection, lasting?: () => PhrClient): ClientCore {
   const connection = new Connection(init, previous);
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
@@ -244,6 +251,8 @@ function createCore(init: ConnectionInit, previous?: Connection): ClientCore {
     put: (list, options) => blocks.put(list, options),
     get: (cid, options) => blocks.get(cid, options),
     receipts: (args, options) => blocks.receipts(args, options),
+    chart: (target = {}) =>
+      new Chart(createChartContext(lasting?.() ?? client, target, () => connection.clock.now())),
     createResource: (resource, options) => createResource(client, resource, options),
     searchResources: (query, options) => searchResources(client, query, options),
     account: new Account(connection),

@@ -68,6 +68,20 @@ export {
   readEnrolmentCode,
   type EnrolmentCode,
 } from './care/device-enrolment.ts';
+export type { Chart } from './chart/chart.ts';
+export type { ChartGap } from './chart/gaps.ts';
+export { KEY_INFORMATION_QUERY, openKeyInformation } from './chart/key-information.ts';
+export type { FoundRecords, RecordQuery } from './chart/source.ts';
+export {
+  buildDisplayContext,
+  correctionChains,
+  currentRecords,
+  isReplaced,
+  parseRecordResource,
+  successorOf,
+} from './chart/versions.ts';
+export { readableProfile } from './people/readable-profile.ts';
+export { receivedShare, receivedShares, type ReceivedShare } from './sharing/received-shares.ts';
 export { createClient, type PhrClient } from './client.ts';
 export { connect } from './connect.ts';
 export type { ConsortiumView } from './consortium/consortium.ts';
@@ -90,7 +104,6 @@ export {
 } from './files/attachments.ts';
 export type { StoredFile } from './files/files.ts';
 export { importDocuments } from './files/import-documents.ts';
-export { withTextMatches } from './search/document-text.ts';
 export { blobSource, FILE_BYTES_MAX, fileInUrl, type FileSource } from './files/manifest.ts';
 export type { FileProgress, UploadedFile } from './files/upload.ts';
 export { reviewAccess, type AccessReview } from './key-rotation/access-review.ts';
@@ -120,7 +133,6 @@ export { accountPatient, knownPatients } from './people/patient-lookup.ts';
 export { emptyProfile, type Profile } from './people/profile.ts';
 export { provisionalFrom } from './records/lane-counters.ts';
 export type { OpenedRecord } from './records/open-record.ts';
-export { findDocumentOriginals } from './records/document-originals.ts';
 export { restoreFile } from './files/restore-file.ts';
 export { importedRecord } from './records/imported-record.ts';
 export { resourceRecord } from './records/resource-record.ts';

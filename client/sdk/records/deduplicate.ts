@@ -1,5 +1,5 @@
-import { concatBytes, equalBytes, recordIdOf, toHex, utf8, type Compartment } from '#crypto';
-import { compactJson, isGloballyUnique } from '#client/clinical';
+import { concatBytes, equalBytes, recordIdOf, slotFor, toHex, utf8, type Compartment } from '#crypto';
+import { compactJson, isGloballyUnique, monthAt } from '#client/clinical';
 import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
@@ -7,7 +7,7 @@ import type { Connection } from '../connection.ts';
 import { findUnavailable } from '../restart/lost-records.ts';
 import type { RecordContent } from './content.ts';
 import { contentNonceOf } from './content-nonce.ts';
-import { earlierCompartments } from './earlier-filing.ts';
+import { earlierCompartments, nonceMonthOf } from './earlier-filing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
@@ -64,7 +64,7 @@ export async function findUnanchored(
   const { patient, records, isRestoring = false } = init;
   if (records.length === 0) return { fresh: [], opened: [] };
   const named = records.map((record) => {
-    const compartments = [...keyrings.compartments(patient, [record.category], [record.month])];
+    const compartments = [...keyrings.compartments(patient, [record.category], [nonceMonthOf(record)])];
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     compartments.push(...earlierCompartments(keyrings, patient, record));
     const slots = namesOf(record, isByServer).flatMap((name) =>
@@ -100,7 +100,7 @@ export async function findUnanchored(
     if (isOwn && (isByServer || serverOf(record) === undefined)) return undefined;
     let isTwin = false;
     for (const hit of anchors) {
-      const stored = await contentOf(connection, hit, options);
+      const stored = await contentOf(connection, keyrings, hit, options);
       if (stored === undefined) continue;
       opened.push(hit);
       if (!isSameContent(stored, record)) continue;
@@ -159,16 +159,26 @@ function findAnchors(
   return found;
 }
 
-/** Undefined for what does not open as a record of this compartment. */
+/** Allows for a writer whose clock is not in the month of her block. */
+const CLOCK_MARGIN_MS = 28 * 86_400_000;
+
+/** Opens a record in the compartment that names it, or in its month of entry. Undefined if it is in neither. */
 async function contentOf(
   connection: Connection,
+  keyrings: Keyrings,
   { key, ...hit }: KeyedHit,
   options: CallOptions,
 ): Promise<RecordContent | undefined> {
   try {
     const [anchored] = await fetchVerifiedHeaders(connection, [hit], options);
     if (anchored === undefined) return undefined;
-    return await openContent(connection, anchored.header, { kind: 'owner', compartment: key }, options);
+    const { header } = anchored;
+    const opens = (one: Compartment): boolean => slotFor(header, one) >= 0;
+    const months = [0, -CLOCK_MARGIN_MS, CLOCK_MARGIN_MS].map((offsetMs) => monthAt(hit.timeMs + offsetMs));
+    const compartment = opens(key)
+      ? key
+      : [...keyrings.compartments(hit.patient, [key.name.category], months)].find(opens);
+    return compartment && (await openContent(connection, header, { kind: 'owner', compartment }, options));
   } catch (error) {
     if (error instanceof ClientError && error.code === 'record-invalid') return undefined;
     throw error;

@@ -1,6 +1,6 @@
 /** Records that an import stores, and those that it need not store because they are copies from the patient's own export. */
 import { equalBytes, fromHex, sha256, toHex } from '#crypto';
-import { compactJson, referencesIn, type ImportItem } from '#client/clinical';
+import { compactJson, LIST_CATEGORIES, referencesIn, type ImportItem } from '#client/clinical';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Records } from './records.ts';
 import { resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
@@ -62,7 +62,12 @@ export async function withoutEqualContent(
   const stored = new Set<string>();
   for (const [category, group] of Map.groupBy(compared, (record) => record.category)) {
     const months = [...new Set(group.map(({ month }) => month))];
-    const { hits } = await reader.search({ patient, categories: [category], months, keywords: '*' }, options);
+    // A list entry can be filed under any month in which somebody entered it.
+    const scope = LIST_CATEGORIES.includes(category) ? {} : { months };
+    const { hits } = await reader.search(
+      { patient, categories: [category], ...scope, keywords: '*' },
+      options,
+    );
     for await (const record of reader.openEach(hits, options)) stored.add(digestOf(record));
   }
   const copies = new Set(compared.filter((record) => stored.has(digestOf(record))));

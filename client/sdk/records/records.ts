@@ -40,6 +40,7 @@ import { WritePrefetcher } from './write-prefetcher.ts';
 import { laneStateKeys, listWriters, patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
+import { Filing, placed } from './filing.ts';
 
 /** How often a batch is tried that another import of the same writer takes up at the same time. */
 const IMPORT_ATTEMPTS_MAX = 4;
@@ -59,6 +60,7 @@ export class Records {
   readonly #uploader: Pick<Uploader, 'upload'>;
   readonly #prefetcher: WritePrefetcher;
   readonly #reports: AccessReports;
+  readonly #filing: Filing;
 
   constructor(connection: Connection, keyrings: Keyrings, uploader: Pick<Uploader, 'upload'>) {
     this.#connection = connection;
@@ -66,6 +68,7 @@ export class Records {
     this.#uploader = uploader;
     this.#prefetcher = new WritePrefetcher(connection, keyrings);
     this.#reports = new AccessReports(connection, keyrings);
+    this.#filing = new Filing(connection, keyrings, this);
   }
 
   /**
@@ -79,13 +82,14 @@ export class Records {
    * await client.records.upload({ patient, records: resources.map((resource) => resourceRecord(resource)) });
    */
   async upload(init: UploadInit, options: CallOptions = {}): Promise<UploadedRecord[]> {
+    const records = await this.#filing.place(init, options);
     return await this.#prefetcher.run(init.patient, options, async (mine, prefetched) => {
       if (equalBytes(init.patient, this.#connection.keys.id)) {
-        const names = init.records.flatMap(({ category, labels = [] }) => [category, ...labels]);
+        const names = records.flatMap(({ category, labels = [] }) => [category, ...labels]);
         this.#keyrings.ensureSeeds(init.patient, [...new Set(names)]);
       }
       if (!mine.isPublished) await this.#keyrings.publish(init.patient, { renewed: false }, prefetched);
-      return await this.#uploader.upload(init, prefetched);
+      return await this.#uploader.upload({ ...init, records }, prefetched);
     });
   }
 
@@ -238,6 +242,11 @@ export class Records {
     await state.read([...lanes, ...generations], options);
   }
 
+  /** Returns the hex ids of the records that this client knows to be erased, so that a program can drop its copies. */
+  knownErasures(): ReadonlySet<string> {
+    return this.#connection.erased;
+  }
+
   /** Drops a patient's keys and search state from memory, for a program with many patients. A later call loads them again. */
   forget(patient: Uint8Array): void {
     this.#keyrings.forget(patient);
@@ -284,16 +293,20 @@ export class Records {
     for (const group of Map.groupBy(opened, ({ hit }) => toHex(hit.patient)).values()) {
       const [first] = group;
       if (!first) continue;
-      const records = group.map(({ hit, resource, mediaType, keywords, origin }) => ({
-        resource,
-        mediaType,
-        ...(origin && { origin }),
-        category: hit.compartment.category,
-        month: hit.compartment.period,
-        keywords: keywords.map(({ keyword }) => keyword),
-        labels,
-        amends: { recordId: hit.recordId, header: hit.header },
-      }));
+      const records = await mapConcurrently(group, async (record) => {
+        const { hit, resource, mediaType, keywords, origin } = record;
+        const placement = await this.#filing.placementOf(record, options);
+        const version = {
+          resource,
+          mediaType,
+          ...(origin && { origin }),
+          category: hit.compartment.category,
+          month: hit.compartment.period,
+          keywords: keywords.map(({ keyword }) => keyword),
+          amends: hit,
+        };
+        return placed(version, { ...placement, labels: [...placement.labels, ...labels] });
+      });
       uploaded.push(...(await this.upload({ patient: first.hit.patient, records }, options)));
     }
     return uploaded;

@@ -2,6 +2,7 @@ import { utf8 } from '#crypto';
 import {
   categoryOf,
   clinicalMonthOf,
+  filingMonthOf,
   KEYWORDS_MAX,
   keywordsOf,
   parseResource,
@@ -16,7 +17,7 @@ import type { UploadRecord } from './seal-and-upload.ts';
 export interface ResourceRecordInit extends Pick<UploadRecord, 'labels'> {
   /** Default: `categoryOf(resource)`. */
   readonly category?: string;
-  /** Default: `clinicalMonthOf(resource)`. */
+  /** Default: the month of entry for a current allergy, medicine or condition, and otherwise `clinicalMonthOf(resource)`. */
   readonly month?: string | undefined;
   /** The bytes to store, if the resource was parsed from a file. Default: the resource as compact JSON. */
   readonly bytes?: Uint8Array;
@@ -29,7 +30,7 @@ export interface ResourceRecordInit extends Pick<UploadRecord, 'labels'> {
 }
 
 /**
- * Prepares a FHIR resource for `records.upload`. It derives the category, the clinical month and the search keywords, so
+ * Prepares a FHIR resource for `records.upload`. It derives the category, the month and the search keywords, so
  * every program files and finds a resource the same way.
  *
  * @example
@@ -37,14 +38,33 @@ export interface ResourceRecordInit extends Pick<UploadRecord, 'labels'> {
  * await client.records.uploadOnce({ patient, records });
  */
 export function resourceRecord(resource: unknown, init: ResourceRecordInit = {}): UploadRecord {
-  const { category = categoryOf(resource), month = clinicalMonthOf(resource), labels } = init;
+  const {
+    category = categoryOf(resource),
+    month = filingMonthOf(resource, { nowMs: Date.now() }),
+    labels,
+  } = init;
   // Each label adds a lane with the same keywords, and all lanes share the record's tags.
   const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
-  const derived = keywordsOf(resource, { ...init, category, month, keywordsMax });
+  // A search for a date means when it happened, wherever it is filed.
+  const searchMonth = init.month ?? clinicalMonthOf(resource);
+  const derived = keywordsOf(resource, { ...init, category, month: searchMonth, keywordsMax });
   const keywords = withDocumentWords(resource, [...derived, ...(init.keywords ?? [])], keywordsMax);
   const bytes = init.bytes ?? utf8(JSON.stringify(resource));
-  return { resource: bytes, category, month, keywords, ...(labels && { labels }) };
+  return {
+    resource: bytes,
+    category,
+    month,
+    keywords,
+    ...(labels && { labels }),
+    ...(init.month === undefined && { derivedMonth: month }),
+  };
 }
+
+/** Whether the filing rule chose a record's month, and its writer has not changed it since. */
+export const isFiledByRule = ({
+  month,
+  derivedMonth,
+}: Pick<UploadRecord, 'month' | 'derivedMonth'>): boolean => month === derivedMonth;
 
 /** Undefined for what is not a FHIR resource: one writer's malformed record must not keep the others from being read. */
 export function tryParseResource({

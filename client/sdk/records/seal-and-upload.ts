@@ -63,13 +63,15 @@ export interface UploadRecord {
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;
+  /** Set by `resourceRecord`. While `month` equals it, the filing rule applies; any other month is obeyed. */
+  readonly derivedMonth?: string;
   /** Between 1 and 64 search keywords. `*` is added automatically. */
   readonly keywords: readonly string[];
   /** Omits the `*` keyword, so only the record's own keywords find it. Use it for parts of another record or file. */
   readonly isUnlisted?: boolean;
   /**
    * Up to 7 labels for studies or other uses. Each adds a slot and a lane to the record, so that a grant for the label opens
-   * only labelled records. See `isLabel`.
+   * only labelled records. See `isLabel`. By default a new version keeps the labels of the old one.
    */
   readonly labels?: readonly string[];
   /** The record of which this is a new version. */
@@ -86,6 +88,8 @@ export interface UploadRecord {
 /** A record whose resource may be a part of something larger. */
 export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
   readonly resource: Uint8Array | LazyResource;
+  /** Further categories and months whose readers can open it; see `Filing`. */
+  readonly alsoIn?: { readonly categories: readonly string[]; readonly months: readonly string[] };
   /** Told of every block of a large body when the node has it; the next one waits for the answer. */
   readonly onStored?: (bytes: number) => Promise<void>;
   /** Its anchor tells the nodes that it is urgent. Set only with the patient's consent. */
@@ -198,17 +202,20 @@ export class Uploader {
   }
 
   #prepare(wanted: LaneKeywords, record: QueuedRecord): PreparedRecord {
-    const { category, month, labels = [] } = record;
-    const names = [category, ...new Set(labels)];
-    if (names.length > RECORD_SLOTS_MAX || !labels.every(isLabel))
+    const { category, month, labels = [], alsoIn } = record;
+    const names = [category, ...(alsoIn?.categories ?? []), ...new Set(labels)];
+    const slots = names.flatMap((name) =>
+      [month, ...(alsoIn?.months ?? [])].map((period) => ({ name, period })),
+    );
+    if (slots.length > RECORD_SLOTS_MAX || !labels.every(isLabel))
       throw new ClientError('input-invalid', { what: 'labels' });
     const listed = record.isUnlisted === true ? [] : [LISTING_KEYWORD];
     const keywords = [...new Set([...listed, ...record.keywords].map(normaliseKeyword))];
     if (keywords.length === 0 || keywords.length > RECORD_TAGS_MAX)
       throw new ClientError('input-invalid', { what: 'number of keywords' });
     // Every lane has the same keywords, so that a search in any of them is complete; the last ones give way.
-    const kept = keywords.slice(0, Math.floor(RECORD_TAGS_MAX / names.length));
-    const lanes = names.map((name) => wanted.add(name, month, kept));
+    const kept = keywords.slice(0, Math.floor(RECORD_TAGS_MAX / slots.length));
+    const lanes = slots.map(({ name, period }) => wanted.add(name, period, kept));
     return { record, kits: lanes.map(({ kit }) => kit), keywords: lanes.flatMap((lane) => lane.keywords) };
   }
 

@@ -90,16 +90,15 @@ export async function restoreWithdrawn(
   return records.length === 0 ? [] : await client.records.upload({ patient, records }, options);
 }
 
-/** A version in the place of this one. */
+/** Prepares a new version of a record. `records.upload` files it with the old one. */
 export function buildNextVersion(
   { hit, origin }: Pick<OpenedRecord, 'hit' | 'origin'>,
   resource: Resource,
   author: string,
 ): UploadRecord {
-  const { category, period: month } = hit.compartment;
   return {
-    ...resourceRecord(resource, { category, month, author }),
+    ...resourceRecord(resource, { author }),
     ...(origin && { origin }),
-    amends: { recordId: hit.recordId, header: hit.header },
+    amends: hit,
   };
 }

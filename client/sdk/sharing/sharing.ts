@@ -358,7 +358,7 @@ export class Sharing {
 }
 
 /** Whether each of the named categories is shared in each of the named months. */
-function isAllShared(
+export function isAllShared(
   shared: readonly CompartmentName[],
   named: { readonly categories?: readonly string[]; readonly months?: readonly string[] },
 ): boolean {

@@ -2,7 +2,7 @@
 
 import { fromHex, toHex } from '#crypto';
 import { readPerson, stateKeys, type Person } from '#consensus/ledger';
-import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
+import { ClientError, readableProfile, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { findInstitution } from './institutions.ts';
 
 /** What somebody is called, as far as the reader may know it: empty when not. */
@@ -89,23 +89,6 @@ export async function ownPerson(client: PhrClient, options: CallOptions): Promis
   const person = await client.people.myself(options);
   if (person === undefined) throw new ClientError('not-found', { what: 'person' });
   return person;
-}
-
-/** The profile, as far as the reader may open it; one that its owner spoilt counts as none. */
-export async function readableProfile(
-  client: PhrClient,
-  person: Person,
-  options: CallOptions,
-): Promise<Profile | null> {
-  try {
-    return (await client.profiles.of(person, options)) ?? null;
-  } catch (error) {
-    const isUnreadable =
-      error instanceof ClientError &&
-      (error.code === 'record-invalid' || error.api?.code === 'block-unavailable');
-    if (isUnreadable) return null;
-    throw error;
-  }
 }
 
 /** The name of an institution that belongs or did; its first letters when it is none. */

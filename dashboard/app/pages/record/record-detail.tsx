@@ -63,8 +63,8 @@ function Opened({ record, chart }: { record: RecordView; chart: ChartLocation })
       {read?.struck == null ? null : (
         <Notice tone="halt" title={formatPhrase(read.struck)}>
           <p>{t('record.struck')}</p>
-          {record.amendedBy === '' ? null : (
-            <Link to={`${base}/records/${record.amendedBy}`}>{t('record.newer.open')}</Link>
+          {record.newerVersion === '' ? null : (
+            <Link to={`${base}/records/${record.newerVersion}`}>{t('record.newer.open')}</Link>
           )}
         </Notice>
       )}

@@ -9,14 +9,20 @@ import {
   type PersonRole,
   type TransactionKind,
 } from '#consensus/ledger';
-import { ClientError, mapConcurrently, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
+import {
+  ClientError,
+  mapConcurrently,
+  readableProfile,
+  type CallOptions,
+  type PhrClient,
+  type Profile,
+} from '#client/sdk';
 import {
   institutionDisplayName,
   listedName,
   lookUpPeople,
   ownPerson,
   parseHexId,
-  readableProfile,
   type DirectoryPerson,
 } from '../directory.ts';
 import { allInstitutions } from '../institutions.ts';

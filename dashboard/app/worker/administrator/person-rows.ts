@@ -1,8 +1,14 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import { approvalsNeeded, readPerson, stateKeys, type Person, type PersonRole } from '#consensus/ledger';
-import { mapConcurrently, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
+import {
+  mapConcurrently,
+  readableProfile,
+  type CallOptions,
+  type PhrClient,
+  type Profile,
+} from '#client/sdk';
 import { findInstitution } from '../institutions.ts';
-import { displayName, institutionDisplayName, readableProfile } from '../directory.ts';
+import { displayName, institutionDisplayName } from '../directory.ts';
 
 /** Acts that are looked at for the first one of somebody. */
 const FIRST_ACTS = 8;

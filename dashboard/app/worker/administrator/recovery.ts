@@ -5,16 +5,10 @@ import {
   readRecoveryDispute,
   stateKeys,
 } from '#consensus/ledger';
-import { ClientError, type Submitted } from '#client/sdk';
+import { ClientError, readableProfile, type Submitted } from '#client/sdk';
 import * as z from 'zod/mini';
 import { callerOf, transaction, type Caller, type WorkerContext } from '../rpc/context.ts';
-import {
-  lookUpPeople,
-  lookUpPerson,
-  parseHexId,
-  readableProfile,
-  type DirectoryPerson,
-} from '../directory.ts';
+import { lookUpPeople, lookUpPerson, parseHexId, type DirectoryPerson } from '../directory.ts';
 import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { needsConsent } from '../desk/claim.ts';
 import { peopleWithEvent } from './person-rows.ts';

@@ -1,10 +1,9 @@
 /** Looks through one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
 import { fromHex, toHex, utf8 } from '#crypto';
-import type { Hit, OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, type Hit, type OpenedRecord } from '#client/sdk';
 import { CATEGORIES, upcomingAppointments, type Phrase } from '#client/clinical';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
-import { buildDisplayContext } from '../record/resource-view.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
 const DAY_MS = 24 * 3_600_000;

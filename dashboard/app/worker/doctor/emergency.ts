@@ -1,16 +1,12 @@
 import { toHex } from '#crypto';
 import type { EmergencyReason } from '#consensus/ledger';
+import { buildDisplayContext, parseRecordResource } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import { parseHexId } from '../directory.ts';
 import { emergencyRows, type EmergencyRows } from '../emergencies.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { patientSummaryView, type SummaryView } from '../record/patient-summary.ts';
-import {
-  buildDisplayContext,
-  parseRecordResource,
-  resourceDisplayView,
-  type ResourceDisplayView,
-} from '../record/resource-view.ts';
+import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 import { resourceSourceText } from '../record/safe-content.ts';
 import { listKnownPatients, namesOfPatients, searchedPatient } from './known-patients.ts';
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';

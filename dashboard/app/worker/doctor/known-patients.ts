@@ -1,11 +1,10 @@
 import { toHex } from '#crypto';
-import { mapConcurrently, type PhrClient } from '#client/sdk';
+import { mapConcurrently, receivedShares, type PhrClient } from '#client/sdk';
 import { institutionDisplayName, institutionNames, listedName } from '../directory.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { doctorAssignments, listChartAccess } from '../record/chart-access.ts';
-import { receivedShares } from '../sharing/received-shares.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** Somebody whom this doctor may have to ask about, by name. */

@@ -1,11 +1,17 @@
 import { toHex } from '#crypto';
-import type { PhrClient, SharedOpening } from '#client/sdk';
+import {
+  readableProfile,
+  receivedShare,
+  receivedShares,
+  type PhrClient,
+  type ReceivedShare,
+  type SharedOpening,
+} from '#client/sdk';
 import { purposeOf } from '#client/clinical';
-import { institutionNames, lookUpPerson, parseHexId, readableProfile } from '../directory.ts';
+import { institutionNames, lookUpPerson, parseHexId } from '../directory.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 import { shareState, type ShareState } from '../sharing/given-shares.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
-import { receivedShare, receivedShares, type ReceivedShare } from '../sharing/received-shares.ts';
 import { namesOfPatients } from './known-patients.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { markShareSeen } from './new-shares.ts';
@@ -111,24 +117,26 @@ export async function watchOpenings(
   input: { grant: string },
 ): Promise<OpeningReceipts> {
   const { client, share, options } = await sharedChartAccess(context, input.grant);
+  const { records } = share.chart;
+  const { openings = [], watchers } = records.share ?? {};
   const now = async (): Promise<OpeningReceipts> => ({
     height: (await client.head(options)).height,
-    count: share.opened.size,
-    receipts: share.openings.flatMap(({ receipts, accesses }) =>
+    count: records.opened.size,
+    receipts: openings.flatMap(({ receipts, accesses }) =>
       receipts.map((bytes, i) => ({
         name: `receipt-${toHex(accesses[i] ?? new Uint8Array()).slice(0, 16)}.json`,
         bytes,
       })),
     ),
-    ...proxyFaults(client, share.openings),
+    ...proxyFaults(client, openings),
   });
   const { promise, reject } = Promise.withResolvers<never>();
   const tell = (): void => void now().then(context.part, reject);
   context.signal.throwIfAborted();
   context.signal.addEventListener('abort', () => reject(context.signal.reason), { once: true });
-  share.watchers.add(tell);
+  watchers?.add(tell);
   tell();
-  return await promise.finally(() => share.watchers.delete(tell));
+  return await promise.finally(() => watchers?.delete(tell));
 }
 
 /** Who lied, and who did not take part. */

@@ -1,8 +1,7 @@
-import { ClientError } from '#client/sdk';
+import { ClientError, parseRecordResource } from '#client/sdk';
 import {
   appointmentResource,
   cancelledAppointment,
-  clinicalMonthOf,
   toAppointmentEntry,
   upcomingAppointments,
   type AppointmentEntry,
@@ -16,7 +15,6 @@ import { patientReference } from '../record/chart-access.ts';
 import { openedResource, replaceRecord } from './entries.ts';
 import { toHex, utf8 } from '#crypto';
 import { loadDisplayContext } from '../record/display-context.ts';
-import { parseRecordResource } from '../record/resource-view.ts';
 
 /** `record`: the one that it changes; empty for a new one. */
 export interface SaveAppointmentInput extends RecordLocator {
@@ -51,8 +49,7 @@ export async function saveAppointment(
   if (record !== '') {
     const before = await recordById(chart, record);
     const resource = appointmentResource(entry, by, openedResource(before));
-    // It is looked for in its month.
-    return replaceRecord(chart, before, resource, clinicalMonthOf(resource));
+    return replaceRecord(chart, before, resource);
   }
   return await saveForm(chart, entry, () => {
     const resource = appointmentResource(entry, by);
@@ -80,7 +77,10 @@ export async function listUpcomingAppointments(
   const found = await findHits(chart, { keywords: ['type:Appointment'] });
   // Yesterday is still today somewhere; `all` comes after every month.
   const month = new Date(Date.now() - 86_400_000).toISOString().slice(0, 7);
-  const hits = found.hits.filter(({ compartment }) => compartment.period >= month);
+  // A rescheduled appointment may be found under its former month.
+  const hits = found.hits.filter(
+    ({ compartment, previous }) => compartment.period >= month || previous !== null,
+  );
   const records = await openHits(chart, hits);
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
   return upcomingAppointments(await loadDisplayContext(chart, records)).flatMap(({ resource, ...rest }) => {

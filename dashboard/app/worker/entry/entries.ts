@@ -1,7 +1,7 @@
 /** Reads and writes the allergies, conditions and medicines that people enter by hand. */
 
 import { toHex, utf8 } from '#crypto';
-import { buildNextVersion, ClientError, type OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, ClientError, type OpenedRecord } from '#client/sdk';
 import {
   allergenNames,
   buildKeyInformation,
@@ -20,7 +20,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { chartOf, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import {
   saveOrQueue,
   toUploadRecord,
@@ -30,9 +30,8 @@ import {
   type WriteResult,
 } from '../record/write-records.ts';
 import { pendingResources } from '../record/outbox.ts';
-import { allowingGaps, openedRecordCache, recordById } from '../record/find-and-open.ts';
+import { recordById } from '../record/find-and-open.ts';
 import { keyInformationRecords, loadKeyInformation, patientIdentity } from '../record/key-information.ts';
-import { buildDisplayContext } from '../record/resource-view.ts';
 import { isClinician, requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 
 /** `record`: the one that it corrects; empty for a new entry. */
@@ -79,7 +78,7 @@ export async function listAllergens(
   { patient }: { patient: string },
 ): Promise<AllergenList> {
   const chart = await requireWriteAccess(context, patient);
-  const { records, isComplete } = await keyInformationRecords(allowingGaps(chart));
+  const { records, isComplete } = await keyInformationRecords(chart);
   const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
   // An allergy that waits in the outbox must warn too.
   const pending = buildKeyInformation(
@@ -133,8 +132,7 @@ export async function saveEntry(context: WorkerContext, input: SaveEntryInput): 
     const resource = keyInformationResource(input.entry, by);
     // Checked by the schema of its type.
     const bytes = encodeResource(resource as unknown as Authored<'Condition'>);
-    // Filed under today, when it holds: under the month of its onset, a running share would miss an allergy since 2010.
-    return [toUploadRecord(chart, { bytes, resource, month: by.now.slice(0, 7) })];
+    return [toUploadRecord(chart, { bytes, resource })];
   });
 }
 
@@ -154,24 +152,12 @@ export async function markEnteredInError(context: WorkerContext, input: RecordLo
   );
 }
 
-/** A new version in the place of the old one: whoever may read that reads this. `period`: where its date has changed. */
 export async function replaceRecord(
   chart: ChartAccess,
   before: OpenedRecord,
   resource: Resource,
-  period = before.hit.compartment.period,
 ): Promise<WriteResult> {
-  const { client, patient, options } = chart;
-  const hit = { ...before.hit, compartment: { ...before.hit.compartment, period } };
-  const version = buildNextVersion({ ...before, hit }, resource, toHex(client.keys.id));
-  const [written] = await client.records.upload({ patient, records: [version] }, options);
-  const opened = openedRecordCache(chart);
-  if (written !== undefined)
-    opened.set(toHex(before.hit.recordId), {
-      ...before,
-      hit: { ...before.hit, amendedBy: written.recordId },
-    });
-  return toWriteResult(chart, written);
+  return toWriteResult(chart, await chartOf(chart).update(before.hit, resource, chart.options));
 }
 
 /** Whether what was just saved has not reached the patient's emergency summary. */

@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, type OpenedRecord } from '#client/sdk';
+import { ClientError, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import {
   encodeResource,
   MESSAGE_LENGTH_MAX,
@@ -17,7 +17,6 @@ import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 import { saveForm, toUploadRecord, type WriteResult } from '../record/write-records.ts';
 import { openHits } from '../record/find-and-open.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import { parseRecordResource } from '../record/resource-view.ts';
 import { isClinician, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { findMessages, readMarkKey, UNREAD_WINDOW_MS } from './unread.ts';
 

@@ -6,7 +6,7 @@ import {
   stateKeys,
   type Assignment,
 } from '#consensus/ledger';
-import { ClientError, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
+import { ClientError, isReplaced, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { doctorAssignments } from '../record/chart-access.ts';
@@ -149,5 +149,5 @@ export async function findMessages(
   // The ledger lets another patient's account write here only while it is a guardian's.
   const isGuardian = ({ writer }: Hit): boolean =>
     people !== undefined && readPerson(people.get, writer)?.role === 'patient';
-  return { hits: hits.filter((hit) => hit.amendedBy === null && (isOfPair(hit) || isGuardian(hit))), height };
+  return { hits: hits.filter((hit) => !isReplaced(hit) && (isOfPair(hit) || isGuardian(hit))), height };
 }

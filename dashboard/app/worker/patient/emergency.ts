@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import { SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
+import { isReplaced, SUMMARY_KEYWORD, writeOwnerOnce } from '#client/sdk';
 import { verdictOf, type EmergencyVerdict } from '#consensus/ledger';
 import { tryOpenEmergencyReason } from '../emergencies.ts';
 import { currentInstitutions } from '../institutions.ts';
@@ -45,7 +45,7 @@ export async function getEmergencySummary(
   });
   const records = await openHits(
     chart,
-    hits.filter(({ amendedBy }) => amendedBy === null),
+    hits.filter((hit) => !isReplaced(hit)),
   );
   // Two people may each have written a first one.
   const views = records.flatMap((record) => patientSummaryView(record) ?? []);

@@ -29,7 +29,6 @@ import { loadFastGroup } from '../account/worker-backend.ts';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
-import { openedRecordCache } from '../record/find-and-open.ts';
 import { tryRefreshSummary } from '../record/refresh-summary.ts';
 import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
@@ -146,7 +145,6 @@ export async function undoBrowserImport(
   while (left.length > 0 && !context.signal.aborted) {
     const going = left.slice(0, ERASED_MAX);
     ({ height } = await chart.client.erasure.erase(chart.patient, going.map(fromHex), { summary: 'later' }));
-    for (const id of going) openedRecordCache(chart).delete(id);
     left = left.slice(ERASED_MAX);
     context.progress({ what: 'erased', done: all.length - left.length, total: all.length });
   }

@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { readMove, readPerson, readRecovery, stateKeys } from '#consensus/ledger';
-import { ClientError, emptyProfile, type Profile } from '#client/sdk';
-import { institutionDisplayName, ownPerson, parseHexId, readableProfile } from '../directory.ts';
+import { ClientError, emptyProfile, readableProfile, type Profile } from '#client/sdk';
+import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { currentInstitutions, isCurrentInstitution } from '../institutions.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';

@@ -1,8 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import type { GrantRequest } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#client/sdk';
+import { ClientError, mapConcurrently, readableProfile } from '#client/sdk';
 import type { Study } from '#client/clinical';
-import { lookUpPeople, readableProfile } from '../directory.ts';
+import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest, isForReader, readRequestMessage } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';

@@ -1,9 +1,17 @@
 import { toHex } from '#crypto';
 import type { ShareReader } from '../sharing/share-reader.ts';
 import { unlockRights, type Assignment } from '#consensus/ledger';
-import { ClientError, followState, type CallOptions, type KnownValue, type PhrClient } from '#client/sdk';
+import {
+  ClientError,
+  followState,
+  type CallOptions,
+  type Chart,
+  type KnownValue,
+  type PhrClient,
+} from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { callOptions, type WorkerContext } from '../rpc/context.ts';
+import { mapPerClient } from '../cache/per-client.ts';
 
 /** Access to one patient's chart: the reader's client, the patient's id and the options for network calls. */
 export interface ChartAccess {
@@ -12,6 +20,16 @@ export interface ChartAccess {
   options: Pick<CallOptions, 'reports' | 'known' | 'onProgress'> & { signal: AbortSignal };
   /** The share through which the chart is read, if the reader does not hold its keys. */
   share?: ShareReader;
+}
+
+const charts = mapPerClient<Chart>();
+
+/** The SDK's chart, which is kept with its opened records for as long as the sign-in lasts. */
+export function chartOf({ client, patient, share }: Omit<ChartAccess, 'options'>): Chart {
+  if (share !== undefined) return share.chart;
+  const chart = charts(client).get(toHex(patient)) ?? client.chart({ patient });
+  charts(client).set(toHex(patient), chart);
+  return chart;
 }
 
 export function ownChartAccess(context: WorkerContext): ChartAccess {

@@ -1,13 +1,12 @@
 /** The context in which a chart's values are shown. A mark must not depend on which records happen to be open. */
 import { equalBytes, toHex } from '#crypto';
 import { readLimits, stateKeys } from '#consensus/ledger';
-import { ClientError, type OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, ClientError, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import { LIMITS_RECORD, patientLimitsIn, type PatientLimits, type RecordContext } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import { patientIdentity } from './key-information.ts';
 import { tryLoadPatientIdentity } from './patient-identity.ts';
-import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
 
 const TYPES_WITH_VALUES: ReadonlySet<string | undefined> = new Set(['Observation', 'DiagnosticReport']);
 
@@ -17,10 +16,8 @@ export async function loadDisplayContext(
   records: readonly OpenedRecord[],
   { isFirstLook = false } = {},
 ): Promise<RecordContext> {
-  const { patient, share } = chart;
-  const byId = new Map(
-    [...openedRecordCache(chart)].filter(([, { hit }]) => equalBytes(hit.patient, patient)),
-  );
+  const { share } = chart;
+  const byId = new Map(openedRecordCache(chart));
   for (const record of records) byId.set(toHex(record.hit.recordId), record);
   const all = [...byId.values()];
   const context = buildDisplayContext(all, await patientIdentity(chart, all));
@@ -43,7 +40,7 @@ export async function loadOwnLimits(chart: ChartAccess): Promise<PatientLimits |
   if (id === null) return {};
   try {
     if (share === undefined) return (await client.alerts.writerLimits(patient, options)).limits;
-    const record = share.opened.get(toHex(id)) ?? (await openSharedLimits(chart, id));
+    const record = openedRecordCache(chart).get(toHex(id)) ?? (await openSharedLimits(chart, id));
     return record && patientLimitsIn([parseRecordResource(record)]);
   } catch (error) {
     if (error instanceof ClientError && error.code === 'record-invalid') return undefined;

@@ -1,11 +1,18 @@
 import { equalBytes, toHex } from '#crypto';
-import { ClientError, findDocumentOriginals, isOwner, ownerResource, type OpenedRecord } from '#client/sdk';
+import {
+  buildDisplayContext,
+  ClientError,
+  isOwner,
+  KEY_INFORMATION_QUERY,
+  openKeyInformation,
+  ownerResource,
+  parseRecordResource,
+  type OpenedRecord,
+} from '#client/sdk';
 import {
   at,
   buildKeyInformation,
   buildPatientBanner,
-  KEY_INFORMATION_CATEGORIES,
-  KEY_INFORMATION_KEYWORDS,
   sectionLines,
   type KeyInformationLine,
   type KeyInformationSectionId,
@@ -14,10 +21,9 @@ import {
   type RecordContext,
   type Resource,
 } from '#client/clinical';
-import type { ChartAccess } from './chart-access.ts';
-import { allowingGaps, findAndOpenRecords, findHits, openHits } from './find-and-open.ts';
-import { withUnavailable, type ProofView } from './proof.ts';
-import { buildDisplayContext, parseRecordResource } from './resource-view.ts';
+import { chartOf, type ChartAccess } from './chart-access.ts';
+import { findHits } from './find-and-open.ts';
+import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** Why a list may be silent although there is something: not shared with the reader, out of reach of her keys, it did not come, or it is on its way. */
@@ -58,27 +64,14 @@ export interface KeyInformationView {
 const owners = mapPerClient<Resource>();
 
 /** Everything of a whole life that may hold today, opened. */
-export async function keyInformationRecords(chart: ChartAccess) {
-  const found = await findAndOpenRecords(chart, {
-    categories: KEY_INFORMATION_CATEGORIES,
-    anyOf: KEY_INFORMATION_KEYWORDS,
-    isByPeople: true,
-  });
-  const records = await withDocumentOriginals(chart, found.records);
-  const proof = withUnavailable(found.proof, chart);
-  return { records, proof, isComplete: proof.gap === undefined };
-}
-
-/** Adds the XML originals of the documents among `records`, from which summaries quote. */
-export async function withDocumentOriginals(
+export async function keyInformationRecords(
   chart: ChartAccess,
-  records: OpenedRecord[],
-): Promise<OpenedRecord[]> {
-  const originals = await findDocumentOriginals(
-    records,
-    async (query) => (await findHits(chart, { ...query, isByPeople: true })).hits,
-  );
-  return originals.length === 0 ? records : [...records, ...(await openHits(chart, originals))];
+): Promise<{ records: readonly OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
+  const { client, options } = chart;
+  const found = await findHits(chart, KEY_INFORMATION_QUERY);
+  const { records, missing, complete } = await openKeyInformation(chartOf(chart).records, found, options);
+  const proof = withGaps(await proofAtHeight(client, found.height, options), missing);
+  return { records, proof, isComplete: complete };
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
@@ -95,7 +88,7 @@ export async function patientIdentity(
 /** As far as the reader may open it. */
 export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInformationView> {
   try {
-    const { records, proof, isComplete } = await keyInformationRecords(allowingGaps(chart));
+    const { records, proof, isComplete } = await keyInformationRecords(chart);
     const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
     // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
     const gap = chart.share === undefined ? null : 'unshared';
@@ -128,7 +121,6 @@ function lastNoteId(records: readonly OpenedRecord[]): string | undefined {
       resource['context'] === undefined &&
       at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
       origin?.fullUrl === undefined &&
-      hit.amendedBy === null &&
       !equalBytes(hit.writer, hit.patient)
     );
   });

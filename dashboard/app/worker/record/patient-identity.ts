@@ -1,10 +1,9 @@
 import { utf8 } from '#crypto';
-import { ClientError, OWNER_RECORD, type OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, ClientError, OWNER_RECORD, type OpenedRecord } from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits } from './find-and-open.ts';
 import { patientIdentity, type BannerView } from './key-information.ts';
-import { buildDisplayContext } from './resource-view.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** By which a list names a patient. */

@@ -1,4 +1,4 @@
-import type { OpenedRecord } from '#client/sdk';
+import { parseRecordResource, type OpenedRecord } from '#client/sdk';
 import {
   at,
   createRecordContext,
@@ -11,7 +11,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { buildKeyInformationView, type KeyInformationView } from './key-information.ts';
-import { parseRecordResource, resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
+import { resourceDisplayView, type ResourceDisplayView } from './resource-view.ts';
 
 /** A patient summary as a page shows it: the key information as of its day, and whatever else its writer put in. */
 export interface SummaryView extends Omit<KeyInformationView, 'proof'> {

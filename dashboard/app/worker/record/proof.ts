@@ -1,4 +1,4 @@
-import type { CallOptions, Hit, PhrClient, SearchResult } from '#client/sdk';
+import type { CallOptions, ChartGap, Hit, PhrClient, SearchResult } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import type { ChartAccess } from './chart-access.ts';
 
@@ -21,8 +21,16 @@ export interface ChartWithGaps extends ChartAccess {
 /** Adds the records that could not be opened so far to a proof. */
 export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps): ProofView {
   if (unavailable === undefined || unavailable.size === 0) return proof;
+  return withGaps(proof, [{ reason: 'unavailable', records: [...unavailable.values()] }]);
+}
+
+/** Adds a chart's account of what may be missing to a proof. The first reason is the one that the page explains. */
+export function withGaps(proof: ProofView, missing: readonly ChartGap[]): ProofView {
+  const reason = missing[0]?.reason;
+  if (reason === undefined) return proof;
+  const isExplained = reason === 'keys-missing' || reason === 'share-outdated' || reason === 'unavailable';
   const groups = Map.groupBy(
-    unavailable.values(),
+    missing.find((gap) => gap.reason === 'unavailable')?.records ?? [],
     ({ compartment }) => `${compartment.period}/${compartment.category}`,
   );
   const named = [...groups].map(([key, { length: count }]) => {
@@ -31,8 +39,8 @@ export function withUnavailable(proof: ProofView, { unavailable }: ChartWithGaps
   });
   return {
     ...proof,
-    gap: proof.gap ?? 'unavailable',
-    unavailable: named.toSorted((a, b) => b.month.localeCompare(a.month)),
+    gap: proof.gap ?? (isExplained ? reason : 'partial'),
+    ...(named.length > 0 && { unavailable: named.toSorted((a, b) => b.month.localeCompare(a.month)) }),
   };
 }
 

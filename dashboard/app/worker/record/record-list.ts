@@ -1,5 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
-import type { Hit, OpenedRecord } from '#client/sdk';
+import { parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
 import {
   addedSearchNames,
   at,
@@ -18,7 +18,7 @@ import { allowingGaps, findHits, openedRecordCache, openHits, recentMonths } fro
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation } from './key-information.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
-import { parseRecordResource, recordFacts, type RecordFacts } from './resource-view.ts';
+import { recordFacts, type RecordFacts } from './resource-view.ts';
 import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { dropPartialDay, takeWholeDays } from './day-paging.ts';

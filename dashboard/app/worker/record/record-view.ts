@@ -1,18 +1,12 @@
 import { decodeRecordHeader, toHex } from '#crypto';
-import type { OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, parseRecordResource, successorOf, type OpenedRecord } from '#client/sdk';
 import { objectsOf, PERIOD_ALL, textOf, type JsonObject } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords, recordById } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
-import {
-  buildDisplayContext,
-  parseRecordJson,
-  parseRecordResource,
-  recordFacts,
-  type RecordFacts,
-} from './resource-view.ts';
+import { parseRecordJson, recordFacts, type RecordFacts } from './resource-view.ts';
 import { proofAtHeight, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
 import {
@@ -31,7 +25,7 @@ export interface RecordView extends RecordFacts {
   writerRole: string;
   bytes: number;
   /** The newer version of it, if there is one. */
-  amendedBy: string;
+  newerVersion: string;
   /** Indented, without the narrative: its markup was made by somebody else. Null when it is no JSON. */
   json: string | null;
   /** What stands in it when it is a patient summary; else null. */
@@ -82,7 +76,7 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
     writerName: author.name || (writer === toHex(hit.patient) ? banner.name : ''),
     writerRole: author.role,
     bytes: resource.length,
-    amendedBy: hit.amendedBy === null ? '' : toHex(hit.amendedBy),
+    newerVersion: toHex(successorOf(hit) ?? new Uint8Array()),
     json: json === undefined ? null : resourceSourceText(json),
     summary: patientSummaryView(opened) ?? null,
     attachments,

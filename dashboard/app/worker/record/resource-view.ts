@@ -1,15 +1,11 @@
-import type { OpenedRecord, PhrClient } from '#client/sdk';
+import { isReplaced, parseRecordResource, type OpenedRecord, type PhrClient } from '#client/sdk';
 import {
-  createRecordContext,
   displayResource,
   headPhrase,
   isObject,
-  parseJsonKeepingDecimals,
   performerOf,
   timePhrase,
-  toR4,
   valuePhrase,
-  withOrigin,
   type DisplayPart,
   type JsonObject,
   type Phrase,
@@ -56,40 +52,6 @@ export interface RecordFacts {
   read: ResourceDisplayView | null;
 }
 
-const parsed = new WeakMap<Uint8Array, Resource | null>();
-
-/** The FHIR resource in a record, with its numbers as they were written; undefined when it is none. */
-export function parseRecordResource({ mediaType, resource, origin }: OpenedRecord): Resource | undefined {
-  const known = parsed.get(resource);
-  if (known !== undefined) return known ?? undefined;
-  const json = mediaType.includes('json') ? parse(resource) : undefined;
-  const found = json && withOrigin(json, origin);
-  parsed.set(resource, found ?? null);
-  return found;
-}
-
-function parse(bytes: Uint8Array): Resource | undefined {
-  try {
-    const value = parseJsonKeepingDecimals(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
-    return isObject(value) && typeof value['resourceType'] === 'string' ? toR4(value as Resource) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** What stands around a resource when it is read: the newest versions of everything that was opened with it. */
-export function buildDisplayContext(
-  records: readonly OpenedRecord[],
-  known: Resource | undefined,
-): RecordContext {
-  const current = records.filter(({ hit }) => hit.amendedBy === null);
-  const byHeight = current.toSorted((a, b) => a.hit.height - b.hit.height || a.hit.sequence - b.hit.sequence);
-  return createRecordContext(
-    byHeight.flatMap((record) => parseRecordResource(record) ?? []),
-    { nowMs: Date.now(), ...(known === undefined ? {} : { known }) },
-  );
-}
-
 /** `isAmended`: its writer or somebody else put a newer version in its place. */
 export function resourceDisplayView(
   resource: Resource,
@@ -130,8 +92,7 @@ export function recordFacts(
     category: hit.compartment.category,
     period: hit.compartment.period,
     mediaType,
-    read:
-      resource === undefined ? null : resourceDisplayView(resource, displayContext, hit.amendedBy !== null),
+    read: resource === undefined ? null : resourceDisplayView(resource, displayContext, isReplaced(hit)),
   };
 }
 

@@ -1,10 +1,15 @@
 import { toHex } from '#crypto';
-import { withTextMatches, type Hit, type OpenedRecord } from '#client/sdk';
+import {
+  parseRecordResource,
+  type FoundRecords,
+  type Hit,
+  type OpenedRecord,
+  type RecordQuery,
+} from '#client/sdk';
 import { isInRangesOf, searchableWords, similarWords, splitQueryWords } from '#client/clinical';
-import type { ChartAccess } from './chart-access.ts';
-import { findHits, openedRecordCache, openHits, type ChartHits, type ChartQuery } from './find-and-open.ts';
+import { chartOf, type ChartAccess } from './chart-access.ts';
+import { findHits, openedRecordCache, openHits } from './find-and-open.ts';
 import { keyInformationRecords } from './key-information.ts';
-import { parseRecordResource } from './resource-view.ts';
 
 /** Opened for their words, beside the key information: the others are found by these words as well. */
 const READ_MAX = 500;
@@ -23,9 +28,9 @@ export interface SpellingSuggestion {
  */
 export async function searchChart(
   chart: ChartAccess,
-  init: ChartQuery,
+  init: RecordQuery,
   keywords: readonly string[],
-): Promise<ChartHits & { similar: SpellingSuggestion | null }> {
+): Promise<FoundRecords & { similar: SpellingSuggestion | null }> {
   const exact = await findWithText(chart, init, keywords);
   const { words, others } = splitQueryWords(keywords.join(' '));
   const unknown = exact.hits.length > 0 ? [] : await unknownAmong(chart, init, words);
@@ -41,20 +46,12 @@ export async function searchChart(
 /** Also finds PDFs by all their words, except under a share, where each opening takes all institutions. */
 async function findWithText(
   chart: ChartAccess,
-  init: ChartQuery,
+  init: RecordQuery,
   keywords: readonly string[],
   anyOf: readonly string[] = [],
-): Promise<ChartHits> {
-  const tagged = await findHits(chart, { ...init, keywords, ...(anyOf.length > 0 && { anyOf }) });
-  if (chart.share !== undefined) return tagged;
-  return await withTextMatches(
-    tagged,
-    { keywords, anyOf },
-    {
-      search: (marked) => findHits(chart, { ...init, keywords: marked, isByPeople: true }),
-      open: (hits) => openHits(chart, hits),
-    },
-  );
+): Promise<FoundRecords> {
+  const query = { ...init, keywords, ...(anyOf.length > 0 && { anyOf }) };
+  return await chartOf(chart).records.addTextMatches(await findHits(chart, query), query, chart.options);
 }
 
 /** Leaves out what a search for a range or a day found beside it. */
@@ -65,7 +62,7 @@ export const filterExactMatches = (
 
 async function unknownAmong(
   chart: ChartAccess,
-  init: ChartQuery,
+  init: RecordQuery,
   words: readonly string[],
 ): Promise<string[]> {
   const alone = await Promise.all(
@@ -83,10 +80,8 @@ async function wordsIn(chart: ChartAccess): Promise<{ known: Set<string>; isPart
     await openHits(chart, hits.toSorted((a, b) => monthOf(b).localeCompare(monthOf(a))).slice(0, READ_MAX));
   }
   const opened = openedRecordCache(chart);
-  const patient = toHex(chart.patient);
-  const records = [...opened.values()].filter(({ hit }) => toHex(hit.patient) === patient);
   return {
-    known: new Set(records.flatMap(wordsOfRecord)),
+    known: new Set([...opened.values()].flatMap(wordsOfRecord)),
     isPartly: hits.some(({ recordId }) => !opened.has(toHex(recordId))),
   };
 }
@@ -99,7 +94,7 @@ function wordsOfRecord(record: OpenedRecord): string[] {
   return words;
 }
 
-function inBoth(one: ChartHits, other: ChartHits): ChartHits {
+function inBoth(one: FoundRecords, other: FoundRecords): FoundRecords {
   const ids = new Set(other.hits.map(({ recordId }) => toHex(recordId)));
   const gap = one.gap ?? other.gap;
   return {

@@ -1,5 +1,5 @@
 import { toHex, type CompartmentName } from '#crypto';
-import { monthsUntil, type CoveringLetter } from '#client/sdk';
+import { buildDisplayContext, monthsUntil, parseRecordResource, type CoveringLetter } from '#client/sdk';
 import { consentRecord, studyPurpose } from '#client/clinical';
 import { parseHexId } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -11,7 +11,6 @@ import {
   patientIdentity,
 } from '../record/key-information.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
-import { buildDisplayContext, parseRecordResource } from '../record/resource-view.ts';
 import { grantParts, type SharePart } from './split-share.ts';
 
 /** What is shared with whom: all that a signed grant says, in words that a record can hold. */

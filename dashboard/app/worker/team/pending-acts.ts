@@ -17,8 +17,8 @@ import {
   type Get,
   type Person,
 } from '#consensus/ledger';
-import { ClientError, followState, mapConcurrently, type PendingAct } from '#client/sdk';
-import { listedName, lookUpPeople, lookUpPerson, ownPerson, readableProfile } from '../directory.ts';
+import { ClientError, followState, mapConcurrently, readableProfile, type PendingAct } from '#client/sdk';
+import { listedName, lookUpPeople, lookUpPerson, ownPerson } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';

@@ -1,22 +1,19 @@
 /** The names and allergies of many patients, read in steps that all of them share: keys and logs, then records. */
 import { toHex } from '#crypto';
-import { ALLERGY_KEYWORDS, buildPatientBanner, KEY_INFORMATION_CATEGORIES } from '#client/clinical';
-import { ClientError, type Hit, type KnownValue } from '#client/sdk';
-import { listChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { ALLERGY_KEYWORDS, buildPatientBanner } from '#client/clinical';
 import {
-  allowingGaps,
-  findHits,
-  openedRecordCache,
-  openHits,
-  type ChartHits,
-} from '../record/find-and-open.ts';
-import {
-  identityOnlyView,
-  patientIdentity,
-  withDocumentOriginals,
-  type BannerView,
-} from '../record/key-information.ts';
-import { buildDisplayContext } from '../record/resource-view.ts';
+  buildDisplayContext,
+  ClientError,
+  KEY_INFORMATION_QUERY,
+  openKeyInformation,
+  type Chart,
+  type FoundRecords,
+  type Hit,
+  type KnownValue,
+} from '#client/sdk';
+import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { findHits } from '../record/find-and-open.ts';
+import { identityOnlyView, patientIdentity, type BannerView } from '../record/key-information.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The parts of a banner that `ALLERGY_KEYWORDS` cover. */
@@ -25,7 +22,7 @@ export type WardBanner = Pick<
   'name' | 'identity' | 'allergies' | 'noAllergies' | 'omittedAllergies' | 'gap'
 >;
 
-const QUERY = { categories: KEY_INFORMATION_CATEGORIES, anyOf: ALLERGY_KEYWORDS, isByPeople: true };
+const QUERY = { ...KEY_INFORMATION_QUERY, anyOf: ALLERGY_KEYWORDS };
 
 /** Adds a banner to each row. One record that cannot be read says so, and holds up no other. */
 export async function withWardBanners<Row extends { id: string }>(
@@ -61,18 +58,17 @@ export async function withWardBanners<Row extends { id: string }>(
 /** Decrypts while the audit lines are being committed. No record enters the cache before its line is secured. */
 async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Promise<void> {
   const { client, options } = chart;
-  const cache = openedRecordCache(chart);
-  const fresh = hits.filter(({ recordId }) => !cache.has(toHex(recordId)));
+  const recordsOf = ({ patient }: Hit): Chart['records'] => chartOf({ client, patient }).records;
+  const fresh = hits.filter((hit) => !recordsOf(hit).opened.has(toHex(hit.recordId)));
   const [{ records }] = await Promise.all([
     client.records.openAvailable(fresh, { ...options, reports: 'on-disclosure' }),
     client.records.reopened(hits, options),
   ]);
-  for (const record of records) cache.set(toHex(record.hit.recordId), record);
+  for (const record of records) recordsOf(record.hit).remember([record]);
 }
 
-async function readBanner(access: ChartAccess, { hits, complete }: ChartHits): Promise<BannerView> {
-  const chart = allowingGaps(access);
-  const records = await withDocumentOriginals(chart, await openHits(chart, hits));
+async function readBanner(chart: ChartAccess, found: FoundRecords): Promise<BannerView> {
+  const { records, complete } = await openKeyInformation(chartOf(chart).records, found, chart.options);
   const banner = buildPatientBanner(buildDisplayContext(records, await patientIdentity(chart, records)));
-  return { ...banner, gap: complete && chart.unavailable?.size === 0 ? null : 'incomplete' };
+  return { ...banner, gap: complete ? null : 'incomplete' };
 }

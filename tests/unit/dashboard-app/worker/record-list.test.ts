@@ -1,11 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import { ENGLISH_DISPLAY_MESSAGES, renderPhrase, type Phrase, type Resource } from '#client/clinical';
 import { recentMonths } from '../../../../dashboard/app/worker/record/find-and-open.ts';
 import {
-  buildDisplayContext,
   parseRecordJson,
-  parseRecordResource,
   resourceDisplayView,
 } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import {

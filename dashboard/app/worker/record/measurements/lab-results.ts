@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import type { OpenedRecord } from '#client/sdk';
+import type { OpenedRecord, RecordQuery } from '#client/sdk';
 import {
   isLabResult,
   labResultSeries,
@@ -13,7 +13,7 @@ import {
 } from '#client/clinical';
 import { toSeriesRecord } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
-import { findAndOpenRecords, recordById, type ChartQuery } from '../find-and-open.ts';
+import { findAndOpenRecords, recordById } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
@@ -81,7 +81,7 @@ export async function getTrend(chart: ChartAccess, input: { record: string }): P
   if (anyOf.length === 0) return { sign, found: [], histories: [], isComplete: true };
 
   const records = new Map([[input.record, opened]]);
-  const load = async (query: ChartQuery): Promise<{ tests: LabResultSeries[][]; isComplete: boolean }> => {
+  const load = async (query: RecordQuery): Promise<{ tests: LabResultSeries[][]; isComplete: boolean }> => {
     const found = await findAndOpenRecords(chart, query);
     for (const record of found.records) records.set(toHex(record.hit.recordId), record);
     const all = [...records.values()];

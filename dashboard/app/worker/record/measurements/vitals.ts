@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import type { OpenedRecord } from '#client/sdk';
+import { isReplaced, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import {
   BLOOD_PRESSURE_PANEL,
   latestValuePhrase,
@@ -13,7 +13,6 @@ import {
 } from '#client/clinical';
 import { findAndOpenRecords, recentMonths } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
-import { parseRecordResource } from '../resource-view.ts';
 import type { ChartAccess } from '../chart-access.ts';
 
 /** The newest value of one sign, or of both parts of one blood pressure. */
@@ -72,7 +71,7 @@ export async function loadVitalSeries(
 export const toSeriesRecord = (record: OpenedRecord) => ({
   recordId: toHex(record.hit.recordId),
   writer: toHex(record.hit.writer),
-  isAmended: record.hit.amendedBy !== null,
+  isAmended: isReplaced(record.hit),
   resource: parseRecordResource(record),
 });
 

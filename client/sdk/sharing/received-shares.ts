@@ -1,12 +1,9 @@
 import { equalBytes, toHex, type GrantTerms } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import {
-  ClientError,
-  parseCoveringLetter,
-  type CallOptions,
-  type CoveringLetter,
-  type PhrClient,
-} from '#client/sdk';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { parseCoveringLetter, type CoveringLetter } from './covering-letter.ts';
 
 /** A share as its delegate has it: one grant, or several where it was too large for one. */
 export interface ReceivedShare {

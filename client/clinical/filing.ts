@@ -1,0 +1,52 @@
+/**
+ * The filing rule: the month under which a resource is encrypted, and so which shares can open it.
+ *
+ * Most resources describe an event and are filed under its month. An allergy, medicine or condition describes the present.
+ * Filed under its onset, an allergy since 2010 would never reach a colleague whose share began this year.
+ */
+import { clinicalMonthOf } from './clinical-month.ts';
+import { displayResource } from './display/display-resource.ts';
+import { createRecordContext } from './display/record-context.ts';
+import { absenceStatement } from './display/summary/absence.ts';
+import { toR4 } from './fhir-versions/to-r4.ts';
+import { at, resourceTypeOf, textOf, type Resource } from './resource.ts';
+
+/** The categories of the allergy, medication and problem lists, which are only safe to use when they are complete. */
+export const LIST_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
+
+const LIST_TYPES = new Set(['AllergyIntolerance', 'Condition', 'MedicationRequest', 'MedicationStatement']);
+
+/** Whether a resource is an entry of the allergy, medication or problem list. */
+export const isListEntry = (resource: unknown): resource is Resource =>
+  LIST_TYPES.has(resourceTypeOf(toR4(resource)));
+
+/** Whether a resource is a list entry that has not ended. Paused drugs, "do not give" and "none known" are current. */
+export function isCurrentListEntry(input: unknown, nowMs: number): boolean {
+  const resource = toR4(input);
+  if (!isListEntry(resource)) return false;
+  const { standing } = displayResource(resource, createRecordContext([resource], { nowMs }));
+  if (standing === 'void') return false;
+  if (['active', 'on-hold'].includes(textOf(resource['status']) ?? '')) return true;
+  return absenceStatement(resource) !== undefined || !['ended', 'excluded', 'not-done'].includes(standing);
+}
+
+/** The UTC month of a time, as `YYYY-MM`. */
+export const monthAt = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+
+/** Covers time zones, and an entry that waited in the outbox. */
+const JUST_RECORDED_MS = 31 * 86_400_000;
+
+/**
+ * Returns the month under which a resource is filed if it is entered at `nowMs`. That is the month of entry for a current
+ * list entry, and for an ended one that somebody has just recorded, such as "no longer takes warfarin". Everything else
+ * is filed under its clinical month.
+ */
+export function filingMonthOf(
+  resource: unknown,
+  { nowMs, isImported = false }: { readonly nowMs: number; readonly isImported?: boolean },
+): string {
+  if (!isListEntry(resource)) return clinicalMonthOf(resource);
+  const recordedMs = Date.parse(textOf(at(resource, 'recordedDate') ?? at(resource, 'dateAsserted')) ?? '');
+  const isNews = !isImported && nowMs - recordedMs < JUST_RECORDED_MS;
+  return isNews || isCurrentListEntry(resource, nowMs) ? monthAt(nowMs) : clinicalMonthOf(resource);
+}

@@ -1,0 +1,174 @@
+/** The records behind a chart, and its one cache of those that were opened. */
+import { equalBytes, toHex } from '#crypto';
+import { readRecord, stateKeys } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { withTextMatches } from '../search/document-text.ts';
+import type { Hit } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { SerialQueue } from '../transport/concurrency.ts';
+import { recordGaps, type ChartGap } from './gaps.ts';
+import { ShareSource } from './share-source.ts';
+import type { ChartSource, FoundRecords, OpenedRecords, RecordQuery } from './source.ts';
+import { correctionChains, isReplaced, successorOf } from './versions.ts';
+
+/** Finds and opens records of all versions, for programs that page through a long chart or show its history. */
+export class ChartRecords {
+  readonly source: ChartSource;
+  /** The share through which the chart is read, if the reader does not hold its keys. */
+  readonly share: ShareSource | undefined;
+  readonly #client: PhrClient;
+  readonly #opened = new Map<string, OpenedRecord>();
+  readonly #sharedOpenings = new SerialQueue();
+  #term: number | undefined;
+
+  constructor(client: PhrClient, source: ChartSource) {
+    this.#client = client;
+    this.source = source;
+    this.share = source instanceof ShareSource ? source : undefined;
+  }
+
+  /** The records opened so far, by hex id, without those that this client knows to be erased. */
+  get opened(): ReadonlyMap<string, OpenedRecord> {
+    const { term } = this.#client.vault;
+    // A restart of the network may have undone any of them.
+    if (term !== this.#term) this.clear();
+    this.#term = term;
+    const { erased } = this;
+    if (erased.size > 0) for (const id of this.#opened.keys()) if (erased.has(id)) this.#opened.delete(id);
+    return this.#opened;
+  }
+
+  /** The hex ids of the records that this client knows to be erased. Every search adds to them. */
+  get erased(): ReadonlySet<string> {
+    return this.#client.records.knownErasures();
+  }
+
+  clear(): void {
+    this.#opened.clear();
+  }
+
+  /** Searches by tags and opens nothing. Where the reader has no keys, the result is empty and says why. */
+  async find(query: RecordQuery, options: CallOptions = {}): Promise<FoundRecords> {
+    try {
+      return await this.#search(query, options);
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
+      // A delegate must still learn whether the share is outdated.
+      if (this.share) return { ...(await this.#search({ isByPeople: true }, options)), hits: [] };
+      const { height } = await this.#client.head(options);
+      return { hits: [], height, matched: 'device', complete: false, gap: 'keys-missing' };
+    }
+  }
+
+  async #search(query: RecordQuery, options: CallOptions): Promise<FoundRecords> {
+    const found = await this.source.search(query, options);
+    for (const { previous, recordId } of found.hits) if (previous) this.noteCorrection(previous, recordId);
+    return found;
+  }
+
+  /** Adds long documents that have the words only in their text. A delegate's are not opened, because each costs an access. */
+  async addTextMatches(
+    found: FoundRecords,
+    query: RecordQuery,
+    options: CallOptions = {},
+  ): Promise<FoundRecords> {
+    if (this.share) return found;
+    const { keywords = [], anyOf = [], ...scope } = query;
+    return await withTextMatches(
+      found,
+      { keywords, anyOf },
+      {
+        search: (marked) => this.find({ ...scope, keywords: marked, isByPeople: true }, options),
+        open: (hits) => this.open(hits, options),
+      },
+    );
+  }
+
+  /** Opens records in the order of the hits, leaving out erased ones. Cached ones get a new audit line after an hour. */
+  async open(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecord[]> {
+    return [...(await this.#open(hits, options, false)).records];
+  }
+
+  /** Like `open`, but names the records that the node cannot get instead of failing. */
+  async openAvailable(hits: readonly Hit[], options: CallOptions = {}): Promise<OpenedRecords> {
+    return await this.#open(hits, options, true);
+  }
+
+  async #open(hits: readonly Hit[], options: CallOptions, isTolerant: boolean): Promise<OpenedRecords> {
+    if (hits.length === 0) return { records: [], unavailable: [] };
+    const uncached = (): Hit[] => {
+      const { opened } = this;
+      return hits.filter(({ recordId }) => !opened.has(toHex(recordId)));
+    };
+    const load = async (): Promise<readonly Hit[]> => {
+      const fresh = new Set(uncached());
+      const [{ records, unavailable }] = await Promise.all([
+        this.source.open([...fresh], options, isTolerant),
+        this.source.reopen(
+          hits.filter((hit) => !fresh.has(hit)),
+          options,
+        ),
+      ]);
+      this.remember(records);
+      return unavailable;
+    };
+    // Under a share, overlapping calls take turns, so that a record which both want costs the patient one audit line.
+    const unavailable = await (this.share && uncached().length > 0 ? this.#sharedOpenings.run(load) : load());
+    const records = hits.flatMap((hit) => {
+      const known = this.#opened.get(toHex(hit.recordId));
+      return known ? { ...known, hit } : [];
+    });
+    // The hits are newer than the cache, and may name a correction.
+    this.remember(records);
+    return { records, unavailable };
+  }
+
+  /** Caches records of this chart that were opened elsewhere, with their audit lines. */
+  remember(records: readonly OpenedRecord[]): void {
+    for (const record of records) this.#opened.set(toHex(record.hit.recordId), record);
+  }
+
+  noteCorrection(previous: Uint8Array, amendedBy: Uint8Array): void {
+    const known = this.#opened.get(toHex(previous));
+    if (known) this.remember([{ ...known, hit: { ...known.hit, amendedBy } }]);
+  }
+
+  /** Opens one record of any version. @throws ClientError `not-found` if it is erased or out of reach */
+  async get(id: Uint8Array, options: CallOptions = {}): Promise<OpenedRecord> {
+    const [record] = await this.open(await this.#locate(id, options), options);
+    if (record === undefined) throw new ClientError('not-found', { what: 'record' });
+    return record;
+  }
+
+  async #locate(id: Uint8Array, options: CallOptions): Promise<Hit[]> {
+    const known = this.opened.get(toHex(id));
+    // The ledger does not know a record's compartment, so only a search can tell it.
+    if (!known) return (await this.find({}, options)).hits.filter(({ recordId }) => equalBytes(recordId, id));
+    const entry = readRecord((await this.#client.read([stateKeys.record(id)], options)).get, id);
+    if (entry?.erasedHeight === null) return [{ ...known.hit, amendedBy: entry.amendedBy }];
+    this.#opened.delete(toHex(id));
+    return [];
+  }
+
+  /** Names the replaced records among `hits` whose newest version a delegate cannot find. A key holder's search says so itself. */
+  async replacedOutOfReach(hits: readonly Hit[], options: CallOptions = {}): Promise<ChartGap[]> {
+    const { erased } = this;
+    const looseEnds = (some: readonly Hit[]): Hit[][] =>
+      correctionChains(some).filter((chain) => {
+        const last = chain.at(-1);
+        const successor = last && successorOf(last);
+        return successor !== undefined && !erased.has(toHex(successor));
+      });
+    if (!this.share || looseEnds(hits).length === 0) return [];
+    const all = await this.find({ isByPeople: true }, options);
+    const lost = new Set(
+      looseEnds(all.hits).flatMap((chain) => chain.map(({ recordId }) => toHex(recordId))),
+    );
+    return recordGaps(
+      'replaced',
+      hits.filter((hit) => isReplaced(hit) && lost.has(toHex(hit.recordId))),
+    );
+  }
+}

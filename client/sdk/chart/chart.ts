@@ -1,0 +1,128 @@
+import { at } from '#client/clinical';
+import { ClientError } from '#node/api';
+import { createResource, isId, type FilingOptions, type ResourceInput } from '../records/resources.ts';
+import type { UploadedRecord } from '../records/seal-and-upload.ts';
+import type { ReceivedShare } from '../sharing/received-shares.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { ChartRecords } from './chart-records.ts';
+import { checkShare, patientToChange, type ChartContext } from './context.ts';
+import { readEmergency, searchEmergency } from './emergency-reading.ts';
+import { entriesOf, type ChartEntry } from './entry.ts';
+import type { Completeness } from './gaps.ts';
+import { readHistory } from './history.ts';
+import { readKeyInformation, type KeyInformation } from './key-information.ts';
+import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
+
+/** Entries of a chart, with what may be missing from them. */
+export interface ChartEntries extends Completeness {
+  readonly entries: readonly ChartEntry[];
+}
+
+/** One version of an entry: its record id, the entry itself, or the result of writing it. */
+export type EntryRef = Uint8Array | Pick<ChartEntry, 'id'> | Pick<UploadedRecord, 'recordId'>;
+
+/**
+ * One patient's record, as far as the signed-in person may read it. Every call checks the ledger for changes, and
+ * decrypts only what this object has not opened before. Reading somebody else's chart is entered in her audit log.
+ */
+export class Chart {
+  /** The records behind the entries, with all their versions. */
+  readonly records: ChartRecords;
+  readonly #context: ChartContext;
+
+  constructor(context: ChartContext) {
+    this.#context = context;
+    this.records = context.records;
+  }
+
+  /**
+   * Returns the current version of each matching FHIR resource. A stopped prescription is returned once, as stopped.
+   *
+   * @example
+   * const { entries, complete } = await chart.search({ type: 'Observation', text: 'hemoglobin' });
+   * @throws ClientError `input-invalid`; `no-access` without the patient's keys, or outside the share
+   */
+  async search(query: ChartQuery = {}, options: CallOptions = {}): Promise<ChartEntries> {
+    const { client, emergency } = this.#context;
+    checkQuery(query);
+    await checkShare(this.#context, options);
+    const reading = emergency
+      ? searchEmergency(await readEmergency(client, emergency, options), query)
+      : await readCurrent(this.records, query, options);
+    return await this.#entries(reading, options);
+  }
+
+  /**
+   * Returns the allergies, medicines, conditions, directives and other key information that hold today.
+   *
+   * @example
+   * const { sections, complete } = await chart.keyInformation();
+   * for (const { id, lines } of sections) console.log(id, lines);
+   */
+  async keyInformation(options: CallOptions = {}): Promise<KeyInformation> {
+    await checkShare(this.#context, options);
+    return await readKeyInformation(this.#context, options);
+  }
+
+  /**
+   * Returns all versions of an entry, given any one of them. The current version comes first, unless it is erased or
+   * `missing` says that it is out of reach.
+   * @throws ClientError `not-found`
+   */
+  async history(entry: EntryRef, options: CallOptions = {}): Promise<ChartEntries> {
+    await checkShare(this.#context, options);
+    return await this.#entries(await readHistory(this.records, recordIdOf(entry), options), options);
+  }
+
+  /**
+   * Returns the terms and the covering letter of the share through which this chart is read, or undefined if it is none.
+   * @throws ClientError `no-access` once the share is over
+   */
+  async receivedShare(options: CallOptions = {}): Promise<ReceivedShare | undefined> {
+    return await checkShare(this.#context, options);
+  }
+
+  /**
+   * Encrypts and stores a FHIR R4 resource, and resolves when the network has committed it. The resource is stored as
+   * given, without validation against the FHIR specification. Repeating a call that failed does not store it twice.
+   * @throws ClientError `input-invalid`, `no-access`
+   */
+  async create(resource: ResourceInput, options: FilingOptions & CallOptions = {}): Promise<UploadedRecord> {
+    const patient = await patientToChange(this.#context, options);
+    return await createResource(this.#context.client, resource, { ...options, patient });
+  }
+
+  /**
+   * Stores a new version of an entry. It keeps the entry's readers and study labels, and the old version stays in the history.
+   *
+   * @example
+   * await chart.update(entry, { ...entry.resource, status: 'stopped' });
+   * @throws ClientError `not-found`; `refused` (`previous-amended`) if somebody else has corrected it meanwhile
+   */
+  async update(
+    entry: EntryRef,
+    resource: ResourceInput,
+    options: FilingOptions & CallOptions = {},
+  ): Promise<UploadedRecord> {
+    const patient = await patientToChange(this.#context, options);
+    const { hit } = await this.records.get(recordIdOf(entry), options);
+    const written = await createResource(this.#context.client, resource, {
+      ...options,
+      patient,
+      amends: hit,
+    });
+    this.records.noteCorrection(hit.recordId, written.recordId);
+    return written;
+  }
+
+  async #entries({ records, complete, missing }: Reading, options: CallOptions): Promise<ChartEntries> {
+    const entries = await entriesOf(this.#context.client, records, options);
+    return { entries: [...entries.values()], complete, missing };
+  }
+}
+
+function recordIdOf(entry: EntryRef): Uint8Array {
+  const id: unknown = isId(entry) ? entry : (at(entry, 'recordId') ?? at(entry, 'id'));
+  if (!isId(id)) throw new ClientError('input-invalid', { what: 'give an entry of the chart, or its id' });
+  return id;
+}

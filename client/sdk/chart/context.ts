@@ -1,0 +1,77 @@
+/** The state that a chart's jobs share, and how it follows from the way in which the reader has access. */
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import { isId, resolvePatient } from '../records/resources.ts';
+import type { ReceivedShare } from '../sharing/received-shares.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { ChartRecords } from './chart-records.ts';
+import { ShareSource } from './share-source.ts';
+import { keyHolderSource, type ChartSource } from './source.ts';
+
+/** The argument of `client.chart`. Give at most one field; without any it is the signed-in patient's own chart. */
+export interface ChartTarget {
+  /** The patient, for her guardian, her doctors and the members of her care teams. */
+  readonly patient?: Uint8Array | undefined;
+  /** The grant, for somebody with whom records were shared. */
+  readonly grant?: Uint8Array | undefined;
+  /** An open emergency, for the doctor who requested it. */
+  readonly emergency?: Uint8Array | undefined;
+}
+
+export interface ChartContext {
+  readonly client: PhrClient;
+  readonly records: ChartRecords;
+  readonly emergency: Uint8Array | undefined;
+  /** The client's clock. */
+  readonly now: () => number;
+}
+
+const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
+
+/** @throws ClientError `input-invalid` */
+export function createChartContext(client: PhrClient, target: ChartTarget, now: () => number): ChartContext {
+  const given = Object.entries(target).filter(([, id]) => id !== undefined);
+  if (given.length > 1 || given.some(([name]) => !['patient', 'grant', 'emergency'].includes(name)))
+    throw invalid('give one of { patient }, { grant } or { emergency }');
+  for (const [name, id] of given) if (!isId(id)) throw invalid(`${name} must be an id of 32 bytes`);
+  return {
+    client,
+    records: new ChartRecords(client, sourceOf(client, target)),
+    emergency: target.emergency,
+    now,
+  };
+}
+
+function sourceOf(client: PhrClient, { patient, grant, emergency }: ChartTarget): ChartSource {
+  if (grant !== undefined) return new ShareSource(client, grant);
+  return keyHolderSource(client, async (options) => {
+    if (emergency === undefined) return await resolvePatient(client, patient, options);
+    const found = await client.emergencies.find(emergency, options);
+    if (found === undefined) throw new ClientError('not-found', { what: 'emergency' });
+    return found.patient;
+  });
+}
+
+/**
+ * Call before each reading. It returns the present terms of a delegate's share, and undefined for other readers.
+ * @throws ClientError `no-access` once the share is over; the cache is then emptied
+ */
+export async function checkShare(
+  { records, now }: ChartContext,
+  options: CallOptions,
+): Promise<ReceivedShare | undefined> {
+  const share = await records.share?.refresh(options);
+  if (
+    share?.parts.every(({ revokedHeight, expiresAtMs }) => revokedHeight !== null || expiresAtMs <= now())
+  ) {
+    records.clear();
+    throw new ClientError('no-access', { what: 'share is over' });
+  }
+  return share;
+}
+
+/** Call before each change. It returns the patient. @throws ClientError `no-access` for a delegate */
+export async function patientToChange({ records }: ChartContext, options: CallOptions): Promise<Uint8Array> {
+  if (records.share) throw new ClientError('no-access', { what: 'a shared chart can only be read' });
+  return await records.source.patient(options);
+}

@@ -1,0 +1,82 @@
+/** A chart as an emergency doctor gets it: the entries of the emergency summary, and what was written since. */
+import { utf8 } from '#crypto';
+import {
+  categoryOf,
+  clinicalMonthOf,
+  documentMatches,
+  isInRangesOf,
+  isObject,
+  objectsOf,
+  readEntryOrigin,
+  searchTermsOf,
+  textOf,
+  type Resource,
+} from '#client/clinical';
+import type { PhrClient } from '../client.ts';
+import { newestSummary, SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { completenessOf, searchGaps } from './gaps.ts';
+import type { ChartQuery, Reading } from './read-current.ts';
+import { currentRecords, parseRecordResource } from './versions.ts';
+
+export interface EmergencyReading extends Reading {
+  /** The summary's entries by the URLs through which they refer to each other. */
+  readonly urls: ReadonlyMap<string, Resource>;
+}
+
+/** Whether a record stands for one entry of an emergency summary. */
+export const isQuoted = (record: OpenedRecord): boolean => 'fullUrl' in record;
+
+/** @throws ClientError `no-access` unless the emergency is open */
+export async function readEmergency(
+  client: PhrClient,
+  emergency: Uint8Array,
+  options: CallOptions,
+): Promise<EmergencyReading> {
+  const { records, complete } = await client.emergencies.open(emergency, options);
+  const summaries = records.filter(({ keywords }) =>
+    keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD),
+  );
+  const summary = newestSummary(summaries);
+  const quoted = summary ? quotedRecords(summary) : [];
+  return {
+    records: currentRecords([...quoted, ...records.filter((record) => !summaries.includes(record))]),
+    urls: new Map(
+      quoted.flatMap((record) => {
+        const resource = parseRecordResource(record);
+        return resource ? [[record.fullUrl, resource]] : [];
+      }),
+    ),
+    ...completenessOf(complete ? [] : [{ reason: 'summary-behind', records: [] }]),
+  };
+}
+
+function quotedRecords(summary: OpenedRecord): (OpenedRecord & { fullUrl: string })[] {
+  return objectsOf(parseRecordResource(summary)?.['entry']).flatMap((entry) => {
+    const [{ fullUrl, resource }, { origin }] = [entry, readEntryOrigin(entry)];
+    if (!isObject(resource)) return [];
+    const bytes = utf8(JSON.stringify(resource));
+    return { ...summary, resource: bytes, fullUrl: textOf(fullUrl) ?? '', ...(origin && { origin }) };
+  });
+}
+
+/** A summary leaves out the history, so a search in it is never complete. */
+export function searchEmergency({ records, missing }: Reading, query: ChartQuery): Reading {
+  const { type, text = '', categories, months, limit } = query;
+  const matches = records.filter((record) => {
+    const resource = parseRecordResource(record);
+    const [category, month] = [categoryOf(resource), clinicalMonthOf(resource)];
+    return (
+      (type === undefined || resource?.resourceType === type) &&
+      (categories?.includes(category) ?? true) &&
+      (months?.includes(month) ?? true) &&
+      documentMatches(resource, searchTermsOf(text), { category, month }) &&
+      isInRangesOf(text, resource)
+    );
+  });
+  return {
+    records: matches.slice(0, limit),
+    ...completenessOf(missing, searchGaps({ complete: false, gap: 'not-shared' })),
+  };
+}

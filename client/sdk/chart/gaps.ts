@@ -1,0 +1,44 @@
+/** The account of what may be missing from a chart's answer. */
+import { toHex } from '#crypto';
+import { uniqueBy } from '../collections.ts';
+import type { SearchGap } from '../search/search-gaps.ts';
+import type { Hit, SearchResult } from '../search/search.ts';
+
+/**
+ * One reason why a chart's answer may lack something. Besides those of `SearchGap`:
+ * - `partial`: the search stopped early, for example at its `limit`.
+ * - `unavailable`: the node cannot get these records now, as when it is cut off.
+ * - `unreadable`: these records claim to be FHIR and are not.
+ * - `replaced`: these records have a newer version that the reader cannot open.
+ * - `summary-behind`: the emergency summary may lack recent entries.
+ */
+export interface ChartGap {
+  readonly reason: SearchGap | 'partial' | 'unavailable' | 'unreadable' | 'replaced' | 'summary-behind';
+  /** The records concerned, where they are known. */
+  readonly records: readonly Hit[];
+}
+
+/** The part of every answer that says whether it can be relied on. An empty list means "none" only if it is `complete`. */
+export interface Completeness {
+  readonly complete: boolean;
+  /** Empty exactly when the answer is `complete`. */
+  readonly missing: readonly ChartGap[];
+}
+
+export const searchGaps = ({ complete, gap }: Pick<SearchResult, 'complete' | 'gap'>): ChartGap[] =>
+  complete ? [] : [{ reason: gap ?? 'partial', records: [] }];
+
+export const recordGaps = (reason: ChartGap['reason'], records: readonly Hit[]): ChartGap[] =>
+  records.length === 0 ? [] : [{ reason, records }];
+
+/** Merges the gaps of several steps, so that each reason appears once. */
+export function completenessOf(...gaps: (readonly ChartGap[])[]): Completeness {
+  const missing = [...Map.groupBy(gaps.flat(), ({ reason }) => reason)].map(([reason, same]) => ({
+    reason,
+    records: uniqueBy(
+      same.flatMap(({ records }) => records),
+      ({ recordId }) => toHex(recordId),
+    ),
+  }));
+  return { complete: missing.length === 0, missing };
+}

@@ -1,0 +1,60 @@
+/** `client.searchResources`: a chart's search in one call, which returns the resources as they were stored. */
+import type { Resource } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import { tryParseResource } from '../records/resource-record.ts';
+import type { Hit, SearchResult } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { checkQuery, readCurrent, type ChartQuery } from './read-current.ts';
+
+/** The argument of `client.searchResources`. A resource must match every field that is given. */
+export interface ResourceQuery extends ChartQuery {
+  /** The patient whose record to search, for a doctor in charge or a guardian. Default: the signed-in patient. */
+  readonly patient?: Uint8Array;
+  /** The grant to search under, for somebody with whom records were shared. Give it instead of `patient`. */
+  readonly grant?: Uint8Array;
+}
+
+/** The result of `client.searchResources`. An empty result means "none" only if it is `complete`. */
+export interface ResourceSearchResult extends Pick<SearchResult, 'complete' | 'gap'> {
+  /** The newest version of each matching resource. */
+  readonly resources: readonly Resource[];
+  /** The record of each resource, in the same order, with its id, writer and time. */
+  readonly hits: readonly Hit[];
+  /** Matching records that the node cannot get now, as when it is cut off. Absent when there are none. */
+  readonly unavailable?: readonly Hit[];
+}
+
+const FIELDS = ['type', 'text', 'categories', 'months', 'limit'];
+
+export async function searchResources(
+  client: PhrClient,
+  { patient, grant, ...query }: ResourceQuery = {},
+  options: CallOptions = {},
+): Promise<ResourceSearchResult> {
+  const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
+  if (Object.keys(query).some((field) => !FIELDS.includes(field)))
+    throw invalid('a query has only patient, grant, type, text, categories, months and limit');
+  if (patient !== undefined && grant !== undefined) throw invalid('give either patient or grant');
+  checkQuery(query);
+  const { records, complete, missing } = await readCurrent(
+    client.chart({ patient, grant }).records,
+    query,
+    options,
+  );
+  const parsed = records.flatMap(({ hit, resource: bytes }) => {
+    const resource = tryParseResource({ resource: bytes });
+    return resource ? { hit, resource } : [];
+  });
+  const unavailable = missing.find(({ reason }) => reason === 'unavailable')?.records;
+  const gap = missing
+    .map(({ reason }) => (reason === 'replaced' ? 'not-shared' : reason))
+    .find((reason) => reason === 'keys-missing' || reason === 'share-outdated' || reason === 'not-shared');
+  return {
+    resources: parsed.map(({ resource }) => resource),
+    hits: parsed.map(({ hit }) => hit),
+    complete: complete && parsed.length === records.length,
+    ...(unavailable && { unavailable }),
+    ...(gap && { gap }),
+  };
+}
