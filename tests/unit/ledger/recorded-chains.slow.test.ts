@@ -75,6 +75,16 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 4: { from: 1, kinds: 33 } },
     refusals: 43,
   },
+  'rules-4-disclosures.chain': {
+    root: 'aa9decea6a531d40e24e0b80ecac10c18d282e127bf719cf40e4cb75220fd4c2',
+    versions: { 4: { from: 1, kinds: 10 } },
+    refusals: 2,
+  },
+  'rules-4-clinic.chain': {
+    root: '29d234984f4f0564eedfec9d12cc9f0d52ae802f61a9eaeab48a4906a187a0a2',
+    versions: { 4: { from: 1, kinds: 44 } },
+    refusals: 0,
+  },
 };
 
 const backend = await createNativeBackend();

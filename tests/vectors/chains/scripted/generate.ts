@@ -1,7 +1,7 @@
 /**
- * Records two chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
+ * Records the chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
  * `rules-<version>.chain` begins one version earlier, votes the new one in, and then uses every transaction kind.
- * `rules-<version>-genesis.chain` begins at the new version.
+ * `rules-<version>-genesis.chain` and `rules-<version>-disclosures.chain` begin at the new version.
  *
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
@@ -9,6 +9,7 @@ import { quorum } from '#consensus';
 import { APPOINTMENT_WINDOW_MS, epochAt, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
 import { backend, genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
 import { useCare } from './care.ts';
+import { useDisclosures } from './disclosures.ts';
 import { useEveryKind } from './every-kind.ts';
 import { Recorder } from './recorder.ts';
 
@@ -61,6 +62,11 @@ const late = { version: version + 1, fromHeight: founded.height + 4 };
 founded.agree(founded.must('north-admin-1', 'rules.propose', late), ...INSTITUTIONS);
 if (version >= 4) updateMember(upgraded);
 
+if (version >= 4) {
+  const disclosing = new Recorder(genesisOf('disclosing', version));
+  useDisclosures(disclosing);
+  disclosing.save(`rules-${version}-disclosures`);
+}
 upgraded.save(`rules-${version}`);
 founded.save(`rules-${version}-genesis`);
 
