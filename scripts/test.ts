@@ -30,7 +30,8 @@ const TOOLS = join(ROOT, 'node_modules/.bin');
 
 const STATIC_CHECKS: { name: string; command: string; args: string[] }[] = [
   { name: 'format', command: 'oxfmt', args: ['--check', '.'] },
-  { name: 'types', command: 'tsc', args: ['--noEmit'] },
+  // Parallel checkers each repeat most of the work on shared types.
+  { name: 'types', command: 'tsc', args: ['--noEmit', '--checkers', '1'] },
   { name: 'dead code', command: 'knip', args: ['--no-progress'] },
   { name: 'lint', command: 'oxlint', args: ['--type-aware', '--deny-warnings', '.'] },
 ];
