@@ -1,14 +1,14 @@
-import { portableSha256 } from './sha256.ts';
+import { sha256 } from '@noble/hashes/sha2.js';
 
 /** SHA-256 (FIPS 180-4) of bytes, as a fresh array of 32 bytes. Never throws. */
 export type Sha256 = (bytes: Uint8Array) => Uint8Array;
 
-let current: Sha256 = portableSha256;
+let current: Sha256 = sha256;
 
-/** The SHA-256 behind every hash of the scheme: `portableSha256`, or what `useSha256` put in its place. */
+/** The SHA-256 behind every hash of the scheme: noble's, or what `useSha256` put in its place. */
 export const digest: Sha256 = (bytes) => current(bytes);
 
-/** FIPS 180-4 examples and lengths around a block, each against `portableSha256`. */
+/** FIPS 180-4 examples and lengths around a block, each against noble's. */
 const PROBE_LENGTHS = [0, 1, 3, 31, 32, 55, 56, 63, 64, 65, 119, 120, 200, 1000, 4096, 70_000];
 
 /**
@@ -21,7 +21,7 @@ export function useSha256(implementation: Sha256): void {
   if (implementation === current) return;
   for (const length of PROBE_LENGTHS) {
     const probe = Uint8Array.from({ length }, (_, i) => (i * 131 + length) & 255);
-    if (implementation(probe).join() !== portableSha256(probe).join())
+    if (implementation(probe).join() !== sha256(probe).join())
       throw new Error(`SHA-256 of ${length} bytes differs`);
   }
   current = implementation;

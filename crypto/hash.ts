@@ -1,10 +1,11 @@
 import { expand_message_xmd } from '@noble/curves/abstract/hash-to-curve.js';
-import { sha512 } from '@noble/hashes/sha2.js';
+import { hkdf } from '@noble/hashes/hkdf.js';
+import { hmac } from '@noble/hashes/hmac.js';
+import { sha256 as nobleSha256, sha512 } from '@noble/hashes/sha2.js';
 import { utf8 } from './bytes.ts';
 import { digest } from './digest.ts';
 import type { DomainTag } from './domain-tags.ts';
 import { nonzeroScalar, reduceWide, scalarToBytes } from './scalar.ts';
-import { hkdfSha256, hmacSha256 } from './sha256.ts';
 
 /** 32 bytes. */
 export type Hash = Uint8Array;
@@ -74,12 +75,12 @@ export function hash(tag: DomainTag, ...parts: readonly Uint8Array[]): Hash {
 
 /** The PRF of SCHEME 1: HMAC-SHA-256 (RFC 2104) under `key` over the framed tag and parts. 32 bytes. Never throws. */
 export function prf(tag: DomainTag, key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
-  return withFrame(tag, parts, (message) => hmacSha256(key, message));
+  return withFrame(tag, parts, (message) => hmac(nobleSha256, key, message));
 }
 
 /**
  * The KDF of SCHEME 1: HKDF-SHA-256 (RFC 5869) without salt; `info` is the framed tag and parts. At most 8160 bytes;
- * more throws a RangeError, since lengths are constants of the code.
+ * more throws a plain Error, since lengths are constants of the code.
  */
 export function kdf(
   tag: DomainTag,
@@ -87,7 +88,7 @@ export function kdf(
   parts: readonly Uint8Array[],
   length: number,
 ): Uint8Array {
-  return withFrame(tag, parts, (info) => hkdfSha256(secret, info, length));
+  return withFrame(tag, parts, (info) => hkdf(nobleSha256, secret, undefined, info, length));
 }
 
 /**

@@ -2,10 +2,11 @@ import { createCipheriv } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { chacha20poly1305, xchacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { x25519 } from '@noble/curves/ed25519.js';
+import { hkdf } from '@noble/hashes/hkdf.js';
+import { sha256 } from '@noble/hashes/sha2.js';
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js';
 import { fromHex, isSealPublicKey, nobleBackend, toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { hkdfSha256 } from '../../../crypto/sha256.ts';
 import { Fields } from './operations/fields.ts';
 
 /** True: done as the vector says; false: another result. What throws is a refusal. */
@@ -82,7 +83,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
     file: 'hkdf_sha256_test.json',
     least: 85,
     check: (test) =>
-      toHex(hkdfSha256(test.bytes('ikm'), test.bytes('info'), test.number('size'), test.bytes('salt'))) ===
+      toHex(hkdf(sha256, test.bytes('ikm'), test.bytes('salt'), test.bytes('info'), test.number('size'))) ===
       test.text('okm'),
   },
   'ML-KEM-768, decapsulation': {
