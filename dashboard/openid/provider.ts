@@ -43,7 +43,7 @@ export class OpenIdProvider {
     const scheme = this.#node.publicOrigin === `https://${host}` ? 'https' : 'http';
     // On a shared computer, the provider's own session may be the previous user's.
     const { url, pending } = await this.#party
-      .begin(`${scheme}://${host}${PAGES_CALLBACK_PATH}`, { prompt: 'login' })
+      .begin(`${scheme}://${host}${PAGES_CALLBACK_PATH}`, { prompts: ['login'] })
       .catch((error: unknown) => this.#fail(error));
     return { url, cookie: this.#cookies.issue({ kind: 'pending', pending }) };
   }

@@ -5,6 +5,8 @@
 import * as oidc from 'openid-client';
 
 const PROVIDER_TIMEOUT_SECONDS = 10;
+/** How far the provider's clock may lag behind ours, as in `openid-client`. */
+const CLOCK_LAG_MS_MAX = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
 
@@ -24,6 +26,14 @@ export interface PendingSignIn {
   readonly nonce: string;
   readonly codeVerifier: string;
   readonly redirectUri: string;
+  readonly authenticatedSinceMs?: number | undefined;
+}
+
+interface SignInOptions {
+  /** Values of `prompt`. With `login`, the user must enter her credentials during this attempt. */
+  readonly prompts?: readonly string[];
+  /** The user must have entered her credentials since this time. */
+  readonly authenticatedSinceMs?: number | undefined;
 }
 
 export type OpenIdClaims = Readonly<Record<string, unknown>>;
@@ -58,18 +68,22 @@ export class RelyingParty {
     this.#init = init;
   }
 
-  /** @param parameters further authorization parameters, such as `prompt` */
+  /** The browser can edit the returned address, so `finish` verifies that credentials were entered when required. */
   async begin(
     redirectUri: string,
-    parameters: Readonly<Record<string, string>> = {},
+    { prompts = [], authenticatedSinceMs }: SignInOptions = {},
   ): Promise<{ url: string; pending: PendingSignIn }> {
+    const nowMs = Date.now();
+    const sinceMs = prompts.includes('login') ? nowMs : authenticatedSinceMs;
     const [state, nonce, codeVerifier] = [
       oidc.randomState(),
       oidc.randomNonce(),
       oidc.randomPKCECodeVerifier(),
     ];
     const url = oidc.buildAuthorizationUrl(await this.#discover(), {
-      ...parameters,
+      ...(prompts.length > 0 && { prompt: prompts.join(' ') }),
+      // `max_age` obliges the provider to state `auth_time` (OpenID Connect Core, 3.1.2.1).
+      ...(sinceMs !== undefined && { max_age: String(Math.max(0, Math.ceil((nowMs - sinceMs) / 1000))) }),
       redirect_uri: redirectUri,
       scope: this.#init.scope ?? SCOPE_DEFAULT,
       state,
@@ -77,7 +91,10 @@ export class RelyingParty {
       code_challenge: await oidc.calculatePKCECodeChallenge(codeVerifier),
       code_challenge_method: 'S256',
     });
-    return { url: url.href, pending: { state, nonce, codeVerifier, redirectUri } };
+    return {
+      url: url.href,
+      pending: { state, nonce, codeVerifier, redirectUri, authenticatedSinceMs: sinceMs },
+    };
   }
 
   /** @param query the parameters with which the provider sent the browser back */
@@ -90,9 +107,18 @@ export class RelyingParty {
         pkceCodeVerifier: pending.codeVerifier,
       })
       .catch(throwOpenIdError);
+    if (pending.authenticatedSinceMs !== undefined)
+      requireAuthenticatedSince(pending.authenticatedSinceMs, tokens.claims());
     const subject = tokens.claims()?.sub ?? '';
     const claims = await readClaims(configuration, tokens, subject);
     return this.resume({ subject, claims, refreshToken: tokens.refresh_token });
+  }
+
+  /** The page that ends the browser's session at the provider. Undefined if there is none, or discovery fails. */
+  endSessionUrl(): Promise<string | undefined> {
+    return this.#discover()
+      .then((configuration) => oidc.buildEndSessionUrl(configuration).href)
+      .catch(() => undefined);
   }
 
   /** Checks that the provider answers now, bypassing the cached discovery document. */
@@ -165,6 +191,19 @@ export class ProviderSession {
     this.refreshToken = tokens.refresh_token ?? this.refreshToken;
     this.claims = await readClaims(configuration, tokens, this.subject);
   }
+}
+
+/**
+ * Measures the age of the authentication on the provider's own clock. The library's `maxAge` uses ours, so it accepts a
+ * session that is 30 seconds too old. Our clock only limits the effect of a backdated `iat`.
+ */
+function requireAuthenticatedSince(sinceMs: number, token: oidc.IDToken | undefined): void {
+  if (token?.auth_time === undefined) throw new OpenIdError('refused', 'no_auth_time');
+  const nowMs = Date.now();
+  const issuedMs = Math.max(token.iat * 1000, nowMs - CLOCK_LAG_MS_MAX);
+  // `auth_time` is rounded down to whole seconds.
+  const ageMs = issuedMs - (token.auth_time + 1) * 1000;
+  if (ageMs > nowMs - sinceMs) throw new OpenIdError('refused', 'old_auth_time');
 }
 
 /** Providers differ in which claims go into the ID token and which into UserInfo, so both are read. */

@@ -132,7 +132,19 @@ export class LocalOpenIdProvider {
         email: ['email'],
       },
       // The library's own pages load a font from another host.
-      features: { devInteractions: { enabled: false }, rpInitiatedLogout: { enabled: false } },
+      features: {
+        devInteractions: { enabled: false },
+        rpInitiatedLogout: {
+          logoutSource: (context, form) => {
+            context.body = renderPage(
+              `${form}<button form="op.logoutForm" name="logout" value="yes">Sign out</button>`,
+            );
+          },
+          postLogoutSuccessSource: (context) => {
+            context.body = renderPage('<p>You have signed out.</p>');
+          },
+        },
+      },
       renderError: (context, { error, error_description: description = error }) => {
         context.type = 'html';
         context.body = renderPage(`<p role="alert">${escapeMarkup(description)}</p>`);

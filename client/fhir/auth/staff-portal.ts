@@ -30,7 +30,7 @@ export class StaffPortal {
     const { signIn, pages } = this.#init;
     const [, name, ...rest] = request.path.split('/');
     const form = request.method === 'POST' ? postedForm(request) : undefined;
-    if (name === 'sign-out') return form ? this.#signOut(request) : redirect(staffHome(request));
+    if (name === 'sign-out') return form ? await this.#signOut(request) : redirect(staffHome(request));
     const session = signIn.isServerToken(bearerToken(request))
       ? BEARER_SESSION
       : await signIn.sessionOf(request);
@@ -74,9 +74,9 @@ export class StaffPortal {
     return redirect(this.#init.launches.create(fields, publicBase).launch_url);
   }
 
-  #signOut(request: FhirRequest): FhirResponse {
+  async #signOut(request: FhirRequest): Promise<FhirResponse> {
     const { signIn, approvals } = this.#init;
-    const { ended, page } = signIn.signOut(request);
+    const { ended, page } = await signIn.signOut(request);
     for (const approval of ended === undefined ? [] : approvals.list())
       if (approval.session === ended && !approval.scopes.includes('offline_access'))
         approvals.revoke(approval);

@@ -35,6 +35,8 @@ export class StaffSignIn {
   readonly #provider: { readonly init: OpenIdInit; readonly party: RelyingParty } | undefined;
   readonly #sessions = new TokenStore<StaffSession>(SESSION_MS);
   readonly #attempts = new TokenStore<Attempt>(ATTEMPT_MS, ATTEMPTS_MAX);
+  /** The time of each subject's latest sign-out. Unlike the cookie, the next person at the computer cannot delete it. */
+  readonly #signOuts = new TokenStore<number>(Infinity);
 
   constructor(token: string, init: OpenIdInit | undefined) {
     this.#token = token;
@@ -64,13 +66,19 @@ export class StaffSignIn {
   async challenge(request: FhirRequest): Promise<FhirResponse> {
     const { publicBase, path, query } = request;
     const returnTo = `${publicBase}/${encodeURI(path)}${query.size > 0 ? `?${query}` : ''}`;
+    return await this.#begin(request, returnTo);
+  }
+
+  async #begin(request: FhirRequest, returnTo: string, authenticatedSinceMs?: number): Promise<FhirResponse> {
     if (this.#provider === undefined) return this.#askForToken(request, returnTo);
     const { init, party } = this.#provider;
     const prompts = new Set([init.settings.prompt ?? []].flat());
     if (readCookie(request, 'session') === SIGNED_OUT) prompts.add('login');
     try {
-      const parameters = prompts.size > 0 ? { prompt: [...prompts].join(' ') } : {};
-      const { url, pending } = await party.begin(`${publicBase}/${AUTH_PATHS.callback}`, parameters);
+      const { url, pending } = await party.begin(`${request.publicBase}/${AUTH_PATHS.callback}`, {
+        prompts: [...prompts],
+        authenticatedSinceMs,
+      });
       // Tabs that sign in at the same time share the cookie.
       const browser = readCookie(request, 'attempt') ?? randomSecret();
       this.#attempts.keep(pending.state, { pending, browser, returnTo });
@@ -88,6 +96,10 @@ export class StaffSignIn {
     const { init, party } = this.#provider;
     try {
       const session = await party.finish(attempt.pending, request.query);
+      // The user is known only now. If this attempt proves no credentials since her sign-out, a second one must.
+      const signedOutMs = this.#signOuts.find(session.subject) ?? 0;
+      if (signedOutMs > (attempt.pending.authenticatedSinceMs ?? 0))
+        return await this.#begin(request, attempt.returnTo, signedOutMs);
       // Without a refresh token, the server could not learn that the user has been disabled.
       if (session.refreshToken === undefined) throw new OpenIdError('unreachable', 'no_refresh_token');
       const identity = new StaffIdentity(init, session);
@@ -101,13 +113,14 @@ export class StaffSignIn {
   }
 
   /** Works while the provider is down. */
-  signOut(request: FhirRequest): { ended: StaffSession | undefined; page: FhirResponse } {
+  async signOut(request: FhirRequest): Promise<{ ended: StaffSession | undefined; page: FhirResponse }> {
     const ended = this.#find(request);
     const cookie = readCookie(request, 'session');
     // A cross-site POST has no cookie, and must not overwrite it.
     if (cookie === undefined) return { ended, page: redirect(staffHome(request)) };
     this.#sessions.take(cookie);
-    const page = htmlPage(200, 'You have signed out', `<p>${link(staffHome(request), 'Sign in again')}</p>`);
+    if (ended?.identity) this.#signOuts.keep(ended.identity.user.subject, Date.now());
+    const page = signedOutPage(request, await this.#provider?.party.endSessionUrl());
     return { ended, page: withCookie(page, request, 'session', SIGNED_OUT) };
   }
 
@@ -150,7 +163,9 @@ export class StaffSignIn {
     facts: { subject?: string; reason: string },
   ): FhirResponse {
     this.#provider?.init.onEvent({ event: 'sign-in-refused', ...facts });
-    const text = 'Your account does not have access to this server. Ask your IT service desk for access.';
+    const text = ['no_auth_time', 'old_auth_time'].includes(facts.reason)
+      ? `The hospital’s sign-in service did not confirm a new sign-in (${facts.reason}). If this happens again, tell your IT service desk.`
+      : 'Your account does not have access to this server. Ask your IT service desk for access.';
     return withCookie(failurePage(403, text, returnTo), request, 'session', SIGNED_OUT);
   }
 
@@ -172,6 +187,15 @@ export const sessionHeader = (request: FhirRequest, session: StaffSession): stri
 ${link(staffHome(request), 'PHR Mesh')}<span>${escapeMarkup(session.identity?.user.name ?? 'Operator')}</span>
 <form method="post" action="${escapeMarkup(staffHome(request))}/sign-out">${csrfField(session)}<button>Sign out</button></form>
 </header>`;
+
+/** Ending the provider's session also affects the hospital's other applications, so the user decides. */
+function signedOutPage(request: FhirRequest, endSessionUrl: string | undefined): FhirResponse {
+  const offer =
+    endSessionUrl === undefined
+      ? ''
+      : `<p>Is this a shared computer? ${link(endSessionUrl, 'Sign out of your hospital account too')}.</p>`;
+  return htmlPage(200, 'You have signed out', `${offer}<p>${link(staffHome(request), 'Sign in again')}</p>`);
+}
 
 const failurePage = (status: number, text: string, retryUrl: string): FhirResponse =>
   htmlPage(

@@ -8,7 +8,7 @@ import { diagnoseOpenId } from '../../../../cli/commands/doctor/openid.ts';
 import { ANSWER_REUSE_MS, IDLE_RECHECK_MS, RECHECK_MS } from '../../../../dashboard/openid/login-monitor.ts';
 import type { OpenIdOptions } from '../../../../dashboard/options.ts';
 import { LocalOpenIdProvider } from '../../../../scripts/devnet/openid-provider.ts';
-import { signInAtProvider } from '../../../support/openid.ts';
+import { CookieJar, signInAtProvider, SILENT_EDITS, skipCredentials } from '../../../support/openid.ts';
 import { FakeServices, hexOf, idOf, personOf } from '../fake-services.ts';
 import {
   eventually,
@@ -107,11 +107,23 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   vi.restoreAllMocks();
+  vi.useRealTimers();
   await node.dashboard.stop();
   rmSync(folder, { recursive: true });
 });
 
 describe('a linked account', () => {
+  it.each(SILENT_EDITS)("is not admitted on the provider's earlier session (%s)", async (edit) => {
+    await linked();
+    const [browser, atProvider] = [new Browser(), new CookieJar()];
+    const begin = async () => (await browser.get('/openid/authorization')).json<{ url: string }>().url;
+    await signInAtProvider(await begin(), 'alice', 'password', atProvider);
+    vi.setSystemTime(Date.now() + 5_000);
+    const { search: query } = await skipCredentials(atProvider, await begin(), edit);
+    expect(await browser.post('/openid/callback', { query })).toBe('provider-sign-in-failed');
+    expect(await browser.signIn()).toBe('provider-required');
+  });
+
   it('gets no session from the provider alone', async () => {
     await linked();
     const browser = await admitted();

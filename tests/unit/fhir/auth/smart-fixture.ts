@@ -55,7 +55,7 @@ const ECHO_PAGE: StaffPage = {
 /** A FHIR server with the apps `chart` and `other`. With `access` rules, staff sign in at a real provider. */
 export async function startSmartServer(
   router: FhirRouter,
-  { access, clients = [] }: { access?: object[]; clients?: object[] },
+  { access, clients = [], prompt }: { access?: object[]; clients?: object[]; prompt?: string },
 ) {
   const provider = await LocalOpenIdProvider.start({ users: [] });
   const events: object[] = [];
@@ -77,6 +77,7 @@ export async function startSmartServer(
         client_id: 'fhir',
         client_secret_file: '-',
         access,
+        prompt,
       }),
       clientSecret: SECRET,
       onEvent: (event) => void events.push(event),
@@ -132,9 +133,9 @@ export async function startSmartServer(
     async signIn(username: string, ...groups: string[]): Promise<CookieJar> {
       provider.setUser(staffUser(username, ...groups));
       const browser = new CookieJar();
-      await browser.fetch(
-        await signInAtProvider(locationOf(await browser.fetch(`${base}/staff`)), username, 'password'),
-      );
+      const begun = locationOf(await browser.fetch(`${base}/staff`));
+      let response = await browser.fetch(await signInAtProvider(begun, username, 'password', browser));
+      while (response.status === 303) response = await browser.fetch(locationOf(response));
       return browser;
     },
     stop: async () => void (await Promise.all([server.stop(), provider.stop(), router.close()])),
