@@ -1,8 +1,11 @@
 #!/usr/bin/env node
 import process from 'node:process';
-import { createProcessIo, runCli, type StartNode } from './index.ts';
+import { createProcessIo, EXIT, runCli, type StartNode } from './index.ts';
 import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
+
+/** Earlier versions can corrupt a database that one thread writes while another checkpoints it (storage/checkpoints.ts). */
+const SQLITE_VERSION_MIN = '3.51.3';
 
 /** The composition root: the one place that knows every package. Loaded by `phr start` alone. */
 const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
@@ -95,20 +98,29 @@ function restart(...nodeFlags: string[]): void {
 }
 
 /**
- * On a large machine V8 lets the heap reach four times its live size, and gives new objects another 128 MB. The second limit
- * can only be set when a process starts; an operator's own setting wins.
+ * On a large machine V8 lets the heap reach four times its live size, and gives new objects another 128 MB. Its flags are
+ * safe to set only when a process starts. An operator who sets the size is not overruled.
  */
-function limitGarbage(command: string | undefined): void {
+function restartWithHeapLimits(): void {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');
-  if (command === 'start' && !/max.semi.space.size/.test(flags)) restart('--max-semi-space-size=16');
-  if (command === 'start' || command === 'fhir')
-    process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=50');
+  if (!/max.semi.space.size/.test(flags)) restart('--max-semi-space-size=16', '--heap-growing-percent=50');
+}
+
+/** The launchers choose a suitable Node, but a service unit may start this file directly. */
+function exitIfSqliteIsUnsafe(): void {
+  const { node, sqlite = '0' } = process.versions;
+  if (sqlite.localeCompare(SQLITE_VERSION_MIN, 'en', { numeric: true }) >= 0) return;
+  process.stderr.write(
+    `phr needs SQLite ${SQLITE_VERSION_MIN} or newer, but Node ${node} at ${process.execPath} has ${sqlite}. Nothing was changed. Update Node.\n`,
+  );
+  process.exit(EXIT.error);
 }
 
 const ended = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => ended.abort());
 async function main(): Promise<void> {
-  limitGarbage(process.argv[2]);
+  exitIfSqliteIsUnsafe();
+  if (process.argv[2] === 'start') restartWithHeapLimits();
   process.exitCode = await runCli(process.argv.slice(2), createProcessIo(ended), startNode);
   // A pipe takes 64 KiB at a time, and what is left would end with the process.
   await Promise.all(

@@ -4,8 +4,8 @@
 var childProcess = require('child_process');
 var fs = require('fs');
 var path = require('path');
+var runtime = require('./package/supported-runtime.cjs');
 
-var MAJOR_MIN = 24;
 var bundled = path.join(
   __dirname,
   '..',
@@ -14,7 +14,7 @@ var bundled = path.join(
   process.platform === 'win32' ? 'node.cmd' : 'node',
 );
 
-if (Number(process.versions.node.split('.')[0]) < MAJOR_MIN) {
+if (!runtime.isSupported) {
   var run = { error: new Error('no bundled runtime') };
   if (fs.existsSync(bundled) && !process.env.PHR_RUNTIME_TRIED) {
     // Ctrl-C reaches the child as well (same terminal); this process only waits for its answer.
@@ -26,13 +26,8 @@ if (Number(process.versions.node.split('.')[0]) < MAJOR_MIN) {
   }
   if (run.error) {
     process.stderr.write(
-      'PHR Mesh needs Node ' +
-        MAJOR_MIN +
-        ' or newer and this is ' +
-        process.version +
-        ': run `npm ci` without --omit=optional, which brings it on Linux (x64, arm64) and Windows (x64), or install Node ' +
-        MAJOR_MIN +
-        ' yourself.\n',
+      runtime.problem +
+        ' Update Node, or run `npm ci` without --omit=optional, which installs it on Linux (x64, arm64) and Windows (x64).\n',
     );
     process.exit(1);
   }

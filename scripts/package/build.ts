@@ -156,7 +156,8 @@ async function writePackage(): Promise<void> {
   });
   for (const name of readdirSync(FHIR_FIXTURES).filter((file) => file !== 'hl7'))
     cpSync(join(FHIR_FIXTURES, name), join(STAGED, 'tests/fixtures/fhir', name));
-  cpSync(join(dirname(fileURLToPath(import.meta.url)), 'phr.cjs'), join(STAGED, 'node/phr.cjs'));
+  for (const name of ['phr.cjs', 'supported-runtime.cjs'])
+    cpSync(join(import.meta.dirname, name), join(STAGED, 'node', name));
 }
 
 /** Builds `lib/` unless it is up to date. Programs may be running from an up-to-date `lib/`, so it is left untouched. */

@@ -2,9 +2,9 @@
 'use strict';
 // The installed `phr`: runs the program on this Node, or on the one that came along when this is too old. Plain
 // CommonJS in old syntax on purpose: it must run on whatever Node a machine happens to have.
-var MAJOR_MIN = 24;
 var fs = require('fs');
 var path = require('path');
+var runtime = require('./supported-runtime.cjs');
 var main = path.join(__dirname, 'main.js');
 
 /** Undefined where none comes for this platform. */
@@ -32,20 +32,12 @@ if (isWide && /^(?:--help|-h|help)$/.test(process.argv.slice(2).join(' '))) {
   process.stdout.write(hasColors() ? help : require('util').stripVTControlCharacters(help));
 } else if (process.argv.slice(2).join(' ') === '--version') {
   process.stdout.write(require('../package.json').version + '\n');
-} else if (Number(process.versions.node.split('.')[0]) >= MAJOR_MIN) {
+} else if (runtime.isSupported) {
   void import(require('url').pathToFileURL(main).href);
 } else {
   var node = bundledNode();
   if (node === undefined) {
-    process.stderr.write(
-      'phr needs Node ' +
-        MAJOR_MIN +
-        ' or newer and this is ' +
-        process.version +
-        ': install Node ' +
-        MAJOR_MIN +
-        '.\n',
-    );
+    process.stderr.write(runtime.problem + ' Update Node.\n');
     process.exit(1);
   }
   var child = require('child_process').spawn(node, [main].concat(process.argv.slice(2)), {

@@ -1,63 +1,84 @@
-import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ROOT } from './planted-tree.ts';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-describe('an old runtime', () => {
-  let directory: string;
+const ROOT = join(import.meta.dirname, '../..');
+const UNSUPPORTED = [
+  { node: '20.20.2' },
+  { node: '22.30.0', sqlite: '3.53.0' },
+  { node: '24.9.0', sqlite: '3.53.0' },
+  { node: '24.14.1', sqlite: '3.51.2' },
+  { node: '25.0.0', sqlite: '3.51.2' },
+];
+const SUPPORTED = [
+  { node: '24.15.0', sqlite: '3.51.3' },
+  { node: '26.0.0', sqlite: '3.100.0' },
+];
 
-  beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'phr-runtime-'));
-    const pretend = "Object.defineProperty(process.versions, 'node', { value: process.env.PRETEND });\n";
-    await writeFile(join(directory, 'pretend.cjs'), pretend);
-    await writeFile(join(directory, 'main.ts'), "const word: string = 'started';\nconsole.log(word);\n");
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'phr-runtime-'));
+  for (const file of ['runtime.cjs', 'package/phr.cjs', 'package/supported-runtime.cjs'])
+    cpSync(join(ROOT, 'scripts', file), join(folder, 'scripts', file));
+  writeFileSync(join(folder, 'scripts/package/main.js'), 'process.stdout.write(process.versions.node)');
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+/** Runs a Node that pretends to have these versions. */
+function runAs(versions: object, args: string[]) {
+  const pretend = `for (const name of ['node', 'sqlite'])
+    Object.defineProperty(process.versions, name, { value: ${JSON.stringify(versions)}[name] });`;
+  writeFileSync(join(folder, 'pretend.cjs'), pretend);
+  const env = { ...process.env, PHR_RUNTIME_TRIED: '' };
+  return spawnSync(process.execPath, ['-r', './pretend.cjs', ...args], {
+    cwd: folder,
+    env,
+    encoding: 'utf8',
   });
-  afterAll(() => rm(directory, { recursive: true, force: true }));
+}
 
-  const start = (
-    version: string,
-    more: NodeJS.ProcessEnv,
-  ): Promise<{ code: unknown; out: string; said: string }> =>
-    new Promise((resolve) => {
-      const preload = ['-r', join(directory, 'pretend.cjs'), '-r', join(ROOT, 'scripts/runtime.cjs')];
-      const env = { ...process.env, PRETEND: version, PHR_RUNTIME_TRIED: '', ...more };
-      execFile(
-        process.execPath,
-        [...preload, join(directory, 'main.ts')],
-        { env },
-        (error, stdout, stderr) => {
-          resolve({ code: error === null ? 0 : error.code, out: stdout, said: stderr });
-        },
-      );
-    });
-
-  it('is told in one plain sentence what to do', async () => {
-    const { code, out, said } = await start('20.20.2', { PHR_RUNTIME_TRIED: '1' });
-    expect(code).toBe(1);
-    expect(out).toBe('');
-    expect(said).toMatch(/^PHR Mesh needs Node 24 or newer and this is v[\d.]+: run `npm ci` [^\n]+\.\n$/);
+describe.each([
+  ['an npm script', ['-r', './scripts/runtime.cjs', 'scripts/package/main.js'], '.bin'],
+  ['the installed phr', ['scripts/package/phr.cjs'], `node-${process.platform}-${process.arch}/bin`],
+])('%s', (_, args, bundled) => {
+  it.each(SUPPORTED)('stays on Node $node with SQLite $sqlite', (versions) => {
+    expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: versions.node });
   });
 
-  it.runIf(existsSync(join(ROOT, 'node_modules/.bin/node')))(
-    'hands over to the Node that npm ci brought',
-    async () => {
-      expect(await start('20.20.2', {})).toEqual({ code: 0, out: 'started\n', said: '' });
-    },
-  );
-
-  it('is not disturbed when it is new enough', async () => {
-    expect(await start('24.0.0', { PHR_RUNTIME_TRIED: '1' })).toEqual({
-      code: 0,
-      out: 'started\n',
-      said: '',
-    });
-    expect(await start('26.10.0', { PHR_RUNTIME_TRIED: '1' })).toEqual({
-      code: 0,
-      out: 'started\n',
-      said: '',
-    });
+  it.each(UNSUPPORTED)('leaves Node $node with SQLite $sqlite for the bundled one, or stops', (versions) => {
+    const stderr = expect.stringMatching(/^PHR Mesh needs Node 24\.15\.0 .* Update Node.*\n$/);
+    expect(runAs(versions, args)).toMatchObject({ status: 1, stdout: '', stderr });
+    mkdirSync(join(folder, 'node_modules', bundled), { recursive: true });
+    symlinkSync(process.execPath, join(folder, 'node_modules', bundled, 'node'));
+    expect(runAs(versions, args)).toMatchObject({ status: 0, stdout: process.versions.node });
   });
+});
+
+it('refuses an unsafe SQLite when the program is started without a launcher', () => {
+  const run = (sqlite: string) =>
+    runAs({ ...process.versions, sqlite }, [join(ROOT, 'cli/main.ts'), '--version']);
+  expect(run('3.51.2')).toMatchObject({ status: 1, stderr: expect.stringContaining('needs SQLite 3.51.3') });
+  expect(run('3.51.3').status).toBe(0);
+});
+
+// Node warns that this can crash a process or lose data. The linter's lists would need the ban once for each folder.
+it('sets no V8 flag in a running process', () => {
+  const sources = globSync('{cli,client,consensus,crypto,dashboard,node,scripts,storage}/**/*.{ts,cjs}', {
+    cwd: ROOT,
+  });
+  expect(sources).toContain('cli/main.ts');
+  expect(
+    sources.filter((file) => readFileSync(join(ROOT, file), 'utf8').includes('setFlagsFromString')),
+  ).toEqual([]);
 });

@@ -8,6 +8,8 @@ import { identifyProcess, type ProcessId } from './process-table.ts';
 import { NODE_ENTRY, ROOT } from '../entry-points.ts';
 
 const LAST_LOG_LINES = 8;
+/** `phr start` would restart itself to set these. */
+const HEAP_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=50'];
 
 export interface NodeFiles {
   directory: string;
@@ -65,8 +67,7 @@ export function spawnPhr(
   try {
     const child = spawn(
       process.execPath,
-      // `phr start` would restart itself to set this size.
-      ['--disable-warning=ExperimentalWarning', '--max-semi-space-size=16', ...clock, entry, ...words],
+      ['--disable-warning=ExperimentalWarning', ...HEAP_FLAGS, ...clock, entry, ...words],
       {
         cwd: ROOT,
         detached: true,

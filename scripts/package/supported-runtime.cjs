@@ -1,0 +1,18 @@
+'use strict';
+// Whether this Node can run PHR Mesh. Shared by both launchers, so it must load on any Node.
+
+// Earlier versions can corrupt a database that one thread writes while another checkpoints it, as the ledger does.
+// cli/main.ts checks the same minimum, because a service unit may bypass the launchers.
+var SQLITE_MIN = '3.51.3';
+// The first Node 24 with that SQLite. A higher version of another release line can still have an older one.
+var NODE_MIN = '24.15.0';
+
+function isAtLeast(version, minimum) {
+  return version !== undefined && version.localeCompare(minimum, 'en', { numeric: true }) >= 0;
+}
+
+var versions = process.versions;
+exports.isSupported = isAtLeast(versions.node, NODE_MIN) && isAtLeast(versions.sqlite, SQLITE_MIN);
+exports.problem =
+  `PHR Mesh needs Node ${NODE_MIN} or newer with SQLite ${SQLITE_MIN} or newer, ` +
+  `but this is Node ${versions.node} with ${versions.sqlite ? 'SQLite ' + versions.sqlite : 'no SQLite'}.`;
