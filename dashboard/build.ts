@@ -31,8 +31,9 @@ const STAMP = 'inputs.sha256';
 const MANIFEST = 'manifest.json';
 /** What each script is made of: for tests, never served. */
 const CHUNKS = 'chunks.json';
+const WORKER_SOURCE = 'dashboard/app/worker/worker.ts';
 /** Scripts that the page does not name, but that the offline shell needs: the worker and the start page. */
-const SHELL_SOURCES = ['dashboard/app/worker/worker.ts', 'dashboard/app/pages/public/start.tsx'];
+const SHELL_SOURCES = [WORKER_SOURCE, 'dashboard/app/pages/public/start.tsx'];
 const LOCK = join(DASHBOARD, 'dist.lock');
 const LOCK_POLL_MS = 100;
 /** Far longer than a build takes. */
@@ -160,7 +161,12 @@ async function bundleApp(outDir: string): Promise<Chunks> {
     chunkFileNames: 'assets/[name].[hash:7].js',
     assetFileNames: 'assets/[name].[hash:7][extname]',
     // Everything that an entry imports statically goes into one script, instead of twenty small ones.
-    codeSplitting: { groups: [{ name: 'core', tags: ['$initial' as const] }] },
+    // The worker's entry stays out of it: WebKit runs that file again if another script imports it, and the copy has no keys.
+    codeSplitting: {
+      groups: [
+        { name: 'core', tags: ['$initial' as const], test: (id: string) => !id.endsWith(WORKER_SOURCE) },
+      ],
+    },
   };
   await build({
     configFile: false,

@@ -58,6 +58,13 @@ describe('the build', () => {
     ]);
   });
 
+  it('has no script that imports the worker’s entry, which WebKit would run a second time', async () => {
+    await ensureBuilt();
+    const graph = new BundleGraph();
+    expect(graph.importersOf(WORKER_SOURCE)).toEqual([]);
+    expect(graph.importersOf('dashboard/app/worker/calls.ts')).not.toEqual([]);
+  });
+
   it('puts the start page and the worker into the offline shell', async () => {
     await ensureBuilt();
     const worker = new URL('../../../../dashboard/dist/service-worker.js', import.meta.url);

@@ -47,6 +47,14 @@ export class BundleGraph {
     return found;
   }
 
+  /** Scripts that import the script of this source. */
+  importersOf(source: string): string[] {
+    const own = this.#chunksWith(source);
+    return Object.entries(this.#chunks).flatMap(([name, { imports, dynamicImports }]) =>
+      [...imports, ...dynamicImports].some((imported) => own.includes(imported)) ? [name] : [],
+    );
+  }
+
   /** Sources in all of these scripts. */
   sourcesIn(files: Iterable<string>): Set<string> {
     return new Set([...files].flatMap((name) => this.#chunks[name]?.modules ?? []));
