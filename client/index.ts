@@ -28,6 +28,7 @@ export {
   ledgerRefusalOf,
   verifyTwoCertificates,
   type ClientErrorCode,
+  type ClientErrorReason,
   type ConsultThread,
   type NodeStatus,
   type TwoCertificates,

@@ -1,4 +1,5 @@
 import type { ApiErrorBody } from './schemas/error.ts';
+import { CLIENT_ERROR_REASONS, type ClientErrorReason } from './client-error-reasons.ts';
 
 /** Every `code` of a `ClientError`. docs/ERRORS.md explains each. */
 export const CLIENT_ERROR_CODES = [
@@ -51,6 +52,8 @@ export type ClientFacts = Readonly<Record<string, string | number | boolean | nu
 export class ClientError extends Error {
   override readonly name = 'ClientError';
   readonly code: ClientErrorCode;
+  /** The exact cause, where a code has several that call for different handling. Branch on this, never on a text. */
+  readonly reason: ClientErrorReason | undefined;
   readonly facts: ClientFacts;
   /** The node's own words when `code` is `refused`. */
   readonly api: ApiErrorBody | undefined;
@@ -58,7 +61,7 @@ export class ClientError extends Error {
   constructor(
     code: ClientErrorCode,
     facts: ClientFacts = {},
-    options: { cause?: unknown; api?: ApiErrorBody } = {},
+    options: { cause?: unknown; api?: ApiErrorBody; reason?: ClientErrorReason } = {},
   ) {
     const detail = options.api?.code ?? (typeof facts['what'] === 'string' ? facts['what'] : undefined);
     super(
@@ -67,9 +70,23 @@ export class ClientError extends Error {
     );
     this.code = code;
     this.facts = facts;
+    this.reason = options.reason;
     this.api = options.api;
   }
 }
+
+/** Makes the error for a reason, with that reason's code. */
+export function errorFor(
+  reason: ClientErrorReason,
+  facts: ClientFacts = {},
+  options: { cause?: unknown } = {},
+): ClientError {
+  const [code, what = reason]: readonly [ClientErrorCode, string?] = CLIENT_ERROR_REASONS[reason];
+  return new ClientError(code, { what, ...facts }, { ...options, reason });
+}
+
+export const hasReason = (error: unknown, reason: ClientErrorReason): boolean =>
+  error instanceof ClientError && error.reason === reason;
 
 /** What a proof that did not verify means: a later format is no lie. An error of this class stays what it is. */
 export function toProofError(what: string, cause: unknown): ClientError {

@@ -1,5 +1,6 @@
 /** The HTTP contract that a node's server and its clients share: routes, schemas, signed formats and proofs. Runs in browsers too. */
 export * from './client-error.ts';
+export * from './client-error-reasons.ts';
 export * from './formats/directory-entries.ts';
 export * from './formats/proxy-answer.ts';
 export * from './formats/release-answer.ts';

@@ -1,0 +1,49 @@
+/**
+ * The causes of a `ClientError` that programs and pages tell apart, each with its code. Where a reason has a second
+ * entry, that is the `facts.what` which releases up to 0.3.0 gave it, and which stays for their programs.
+ */
+export const CLIENT_ERROR_REASONS = {
+  // Signing in
+  'other-institutions': ['unreachable'],
+  'known-device': ['unreachable'],
+  'passphrase-upgrade': ['unreachable'],
+  'another-history': ['proof-invalid', 'another history'],
+
+  // Replacing and recovering keys
+  'recovery-code-used': ['input-invalid'],
+  'passphrase-used': ['input-invalid'],
+  'not-active': ['input-invalid'],
+  'record-sealed': ['input-invalid'],
+  'too-many-changes': ['input-invalid'],
+  'former-keys': ['record-invalid'],
+  'keyring-shut': ['record-invalid'],
+  'not-a-reader': ['no-access', 'not a reader'],
+
+  // Searching and writing
+  'no-keyword': ['input-invalid', 'no keyword'],
+  'range-form': ['input-invalid'],
+  'range-code': ['input-invalid'],
+  'range-number': ['input-invalid'],
+  'range-reversed': ['input-invalid'],
+  'entry-erased': ['input-invalid', 'this entry was stored before, and has been erased'],
+
+  // Sharing
+  'share-over': ['no-access', 'share is over'],
+
+  // Cards, teams and duplicates
+  'card-unreadable': ['input-invalid', 'card'],
+  'card-of-another-network': ['input-invalid', 'card of another network'],
+  'card-of-another-patient': ['input-invalid', 'card of another patient'],
+  'card-blocked': ['no-access', 'card blocked'],
+  'record-closed': ['no-access', 'record closed'],
+  'enrolment-unfinished': ['no-access', 'enrolment unfinished'],
+  'act-not-pending': ['not-found', 'pending act'],
+  'same-record': ['input-invalid', 'same record'],
+  'survivor-is-duplicate': ['input-invalid', 'survivor is a duplicate'],
+  'survivor-locked': ['no-access', 'survivor'],
+  'own-tags-unavailable': ['no-access', 'tags of the own institution'],
+  'other-tags-unavailable': ['no-access', 'tags of another institution'],
+} as const;
+
+/** The `reason` of a `ClientError`. */
+export type ClientErrorReason = keyof typeof CLIENT_ERROR_REASONS;
