@@ -8,7 +8,14 @@ import {
   withOrigin,
   type Resource,
 } from '#client/clinical';
-import type { CallOptions, Hit, OpenedRecord, PhrClient } from '#client/sdk';
+import {
+  correctionChains,
+  isReplaced,
+  type CallOptions,
+  type Hit,
+  type OpenedRecord,
+  type PhrClient,
+} from '#client/sdk';
 import type { AccessScopes } from '../auth/access.ts';
 import { parseExactJson } from '../format/exact-json.ts';
 import { marked, withReportedAsSent } from '../write/meta-tags.ts';
@@ -301,25 +308,14 @@ function groupVersions(
   hits: readonly Hit[],
   opened: ReadonlyMap<string, readonly Resource[]>,
 ): StoredResource[] {
-  const byId = new Map(hits.map((hit) => [toHex(hit.recordId), hit]));
-  const versionsOf = (last: Hit): Hit[] => {
-    const versions = [last];
-    for (let hit: Hit | undefined = last; hit?.previous;) {
-      hit = byId.get(toHex(hit.previous));
-      if (hit === undefined || versions.includes(hit)) break;
-      versions.unshift(hit);
-    }
-    return versions;
-  };
-  const heads = hits.filter(({ amendedBy }) => amendedBy === null || !byId.has(toHex(amendedBy)));
-  return heads.flatMap((head) => {
-    const versions = versionsOf(head).flatMap((hit) => {
+  return correctionChains(hits).flatMap((chain) => {
+    const versions = chain.flatMap((hit) => {
       const { recordId, timeMs } = hit;
       const resources = opened.get(toHex(recordId));
       return resources === undefined ? [] : [{ id: toHex(recordId), resources, timeMs, hit }];
     });
     const [first, last] = [versions[0], versions.at(-1)];
-    if (first === undefined || last === undefined) return [];
+    if (first === undefined || last === undefined || isReplaced(last.hit)) return [];
     // A document that is no FHIR comes as its description and its bytes.
     return last.resources.map((_, part) => ({
       id: first.id,

@@ -216,7 +216,7 @@ export class ResourceWriter {
       writes.map((write) => {
         const hit = write.current && newestVersion(write.current.kept).hit;
         const record = resourceRecord(write.resource, { author: toHex(keys.id), patient: person });
-        return [write, { ...record, ...(hit && { amends: { recordId: hit.recordId, header: hit.header } }) }];
+        return [write, { ...record, ...(hit && { amends: hit }) }];
       }),
     );
     const scope = this.#records.repository.account.directory?.scopeOf(patient, this.#request);

@@ -1,6 +1,6 @@
 /** Entries as a chart returns them: a resource with its author and time. */
 import { toHex } from '#crypto';
-import { readPerson, stateKeys, type PersonRole } from '#consensus/ledger';
+import { readPerson, stateKeys, type Person } from '#consensus/ledger';
 import type { Resource } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
 import { uniqueIds } from '../collections.ts';
@@ -15,7 +15,7 @@ import { parseRecordResource } from './versions.ts';
 /** The account that signed a record. The ledger proves its id and role, whatever the resource claims. */
 export interface ChartAuthor {
   readonly id: Uint8Array;
-  readonly role: PersonRole | 'device';
+  readonly role: Person['role'];
   /** Undefined if the reader may not open the author's profile. */
   readonly name: string | undefined;
 }

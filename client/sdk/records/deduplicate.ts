@@ -7,7 +7,7 @@ import type { Connection } from '../connection.ts';
 import { findUnavailable } from '../restart/lost-records.ts';
 import type { RecordContent } from './content.ts';
 import { contentNonceOf } from './content-nonce.ts';
-import { earlierCompartments, nonceMonthOf } from './earlier-filing.ts';
+import { namingCompartments } from './earlier-filing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
@@ -64,9 +64,8 @@ export async function findUnanchored(
   const { patient, records, isRestoring = false } = init;
   if (records.length === 0) return { fresh: [], opened: [] };
   const named = records.map((record) => {
-    const compartments = [...keyrings.compartments(patient, [record.category], [nonceMonthOf(record)])];
+    const compartments = namingCompartments(keyrings, patient, record);
     if (compartments.length === 0) throw new ClientError('no-access', { what: 'no seed' });
-    compartments.push(...earlierCompartments(keyrings, patient, record));
     const slots = namesOf(record, isByServer).flatMap((name) =>
       compartments.map((compartment) => ({ compartment, nonce: contentNonceOf(compartment, name, attempt) })),
     );
@@ -100,7 +99,7 @@ export async function findUnanchored(
     if (isOwn && (isByServer || serverOf(record) === undefined)) return undefined;
     let isTwin = false;
     for (const hit of anchors) {
-      const stored = await contentOf(connection, keyrings, hit, options);
+      const stored = await contentOf(connection, keyrings, hit, record.month, options);
       if (stored === undefined) continue;
       opened.push(hit);
       if (!isSameContent(stored, record)) continue;
@@ -162,11 +161,12 @@ function findAnchors(
 /** Allows for a writer whose clock is not in the month of her block. */
 const CLOCK_MARGIN_MS = 28 * 86_400_000;
 
-/** Opens a record in the compartment that names it, or in its month of entry. Undefined if it is in neither. */
+/** Opens a record in the compartment that names it, in `month`, or in its month of entry. Undefined if it is in none. */
 async function contentOf(
   connection: Connection,
   keyrings: Keyrings,
   { key, ...hit }: KeyedHit,
+  month: string,
   options: CallOptions,
 ): Promise<RecordContent | undefined> {
   try {
@@ -177,7 +177,7 @@ async function contentOf(
     const months = [0, -CLOCK_MARGIN_MS, CLOCK_MARGIN_MS].map((offsetMs) => monthAt(hit.timeMs + offsetMs));
     const compartment = opens(key)
       ? key
-      : [...keyrings.compartments(hit.patient, [key.name.category], months)].find(opens);
+      : [...keyrings.compartments(hit.patient, [key.name.category], [month, ...months])].find(opens);
     return compartment && (await openContent(connection, header, { kind: 'owner', compartment }, options));
   } catch (error) {
     if (error instanceof ClientError && error.code === 'record-invalid') return undefined;

@@ -1,36 +1,26 @@
-import {
-  categoryAsWritten,
-  clinicalMonthAsWritten,
-  clinicalMonthOf,
-  LIST_CATEGORIES,
-  toR4,
-} from '#client/clinical';
+import { categoryAsWritten, clinicalMonthAsWritten, clinicalMonthOf, toR4 } from '#client/clinical';
 import type { Compartment } from '#crypto';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { isFiledByRule, tryParseResource } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
 
 /**
- * Where earlier releases filed a resource of another FHIR version, if not where it is filed now. They did not convert it,
- * so a DSTU2 prescription went under `other` without a month. An import must find it there and not store it twice.
+ * The compartments whose keys may name an imported record, beginning with the one for a new record.
+ *
+ * A record is named under its clinical month even where the filing rule puts it elsewhere, so that an import finds it
+ * whenever, and by whichever release, it was stored. The first releases did not convert other FHIR versions, so a DSTU2
+ * prescription may also be under `other` without a month.
  */
-export function earlierCompartments(
+export function namingCompartments(
   keyrings: Keyrings,
   patient: Uint8Array,
   record: UploadRecord,
 ): Compartment[] {
   const resource = tryParseResource(record);
-  if (toR4(resource) === resource) return [];
-  const [category, month] = [categoryAsWritten(resource), clinicalMonthAsWritten(resource)];
-  const isSame = category === record.category && month === nonceMonthOf(record);
-  return isSame ? [] : [...keyrings.compartments(patient, [category], [month])];
+  const month = resource && isFiledByRule(record) ? clinicalMonthOf(resource) : record.month;
+  const present = [...keyrings.compartments(patient, [record.category], [month])];
+  if (present.length === 0 || toR4(resource) === resource) return present;
+  const earlier = { category: categoryAsWritten(resource), month: clinicalMonthAsWritten(resource) };
+  if (earlier.category === record.category && earlier.month === month) return present;
+  return [...present, ...keyrings.compartments(patient, [earlier.category], [earlier.month])];
 }
-
-/**
- * The month whose key names an imported record. A list entry is filed under the month of entry, but named under its
- * clinical month, where earlier releases filed it. An import therefore finds it whenever and by whom it was stored.
- */
-export const nonceMonthOf = (record: UploadRecord): string =>
-  isFiledByRule(record) && LIST_CATEGORIES.includes(record.category)
-    ? clinicalMonthOf(tryParseResource(record))
-    : record.month;

@@ -3,6 +3,7 @@ import {
   categoryOf,
   clinicalMonthOf,
   filingMonthOf,
+  isListEntry,
   KEYWORDS_MAX,
   keywordsOf,
   parseResource,
@@ -46,7 +47,7 @@ export function resourceRecord(resource: unknown, init: ResourceRecordInit = {})
   // Each label adds a lane with the same keywords, and all lanes share the record's tags.
   const keywordsMax = Math.floor(KEYWORDS_MAX / (1 + new Set(labels).size));
   // A search for a date means when it happened, wherever it is filed.
-  const searchMonth = init.month ?? clinicalMonthOf(resource);
+  const searchMonth = init.month === undefined && isListEntry(resource) ? clinicalMonthOf(resource) : month;
   const derived = keywordsOf(resource, { ...init, category, month: searchMonth, keywordsMax });
   const keywords = withDocumentWords(resource, [...derived, ...(init.keywords ?? [])], keywordsMax);
   const bytes = init.bytes ?? utf8(JSON.stringify(resource));

@@ -195,12 +195,13 @@ function inOrderOf(seeds: readonly SearchSeed[] | undefined, hits: readonly Hit[
   return hits.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** One record can be found in several compartments; the first of them names it. */
+/** One record can be found in several compartments; its first category names it, with its latest month. */
 function distinct(hits: readonly Hit[]): Hit[] {
   const unique = new Map<string, Hit>();
   for (const hit of hits) {
     const name = toHex(hit.recordId);
-    if (!unique.has(name)) unique.set(name, hit);
+    const [known, { category, period }] = [unique.get(name)?.compartment, hit.compartment];
+    if (known === undefined || (known.category === category && known.period < period)) unique.set(name, hit);
   }
   return [...unique.values()];
 }

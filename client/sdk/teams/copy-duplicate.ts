@@ -4,7 +4,7 @@
  */
 import { recordIdOf, toHex, utf8 } from '#crypto';
 import { readRecord, readWriters, STATE, type RecordEntry } from '#consensus/ledger';
-import { CATEGORIES, LIMITS_RECORD, messageKeyword } from '#client/clinical';
+import { CATEGORIES, isListEntry, LIMITS_RECORD, messageKeyword } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { chunks } from '../collections.ts';
 import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
@@ -142,7 +142,9 @@ function copyOf(original: OpenedRecord, survivor: Uint8Array): UploadRecord | un
   const bytes = utf8(
     new TextDecoder().decode(original.resource).replaceAll(toHex(hit.patient), toHex(survivor)),
   );
-  return { ...resourceRecord(resource, { bytes, category, month, keywords }), origin };
+  // The survivor's running shares must get the duplicate's current allergies.
+  const filing = isListEntry(resource) ? { category } : { category, month };
+  return { ...resourceRecord(resource, { ...filing, bytes, keywords }), origin };
 }
 
 /** Copies the file that a record refers to, if any. False if that file is missing. */

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import type { Alert } from '#client/sdk';
+import { isReplaced, type Alert } from '#client/sdk';
 import { createRecordContext } from '#client/clinical';
 import { resourceDisplayView, type ResourceDisplayView } from '../record/resource-view.ts';
 
@@ -25,6 +25,6 @@ export function alertView({ resource, timeMs, hit, hits }: Alert): AlertView {
     records: hits.map(({ recordId }) => toHex(recordId)),
     firstMs: (hits[0] ?? hit).timeMs,
     lastMs: (hits.at(-1) ?? hit).timeMs,
-    isCorrected: hit.amendedBy !== null,
+    isCorrected: isReplaced(hit),
   };
 }

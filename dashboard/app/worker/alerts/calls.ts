@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
 import { ALERT_AGE_MS_MAX, defaultLimits, type PatientLimits } from '#client/clinical';
+import { isReplaced } from '#client/sdk';
 import { lookUpPeople, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
 import { loadOwnLimits } from '../record/display-context.ts';
@@ -64,7 +65,7 @@ async function getPatientAlerts(context: WorkerContext, input: { patient: string
   });
   return {
     alerts: alerts
-      .filter(({ hit }) => hit.amendedBy === null)
+      .filter(({ hit }) => !isReplaced(hit))
       .map((alert) => ({
         ...alertView(alert),
         seenBy: alert.acknowledgement && named(alert.acknowledgement),

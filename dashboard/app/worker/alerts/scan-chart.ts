@@ -1,6 +1,6 @@
 /** Looks through one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
 import { fromHex, toHex, utf8 } from '#crypto';
-import { buildDisplayContext, type Hit, type OpenedRecord } from '#client/sdk';
+import { buildDisplayContext, isReplaced, type Hit, type OpenedRecord } from '#client/sdk';
 import { CATEGORIES, upcomingAppointments, type Phrase } from '#client/clinical';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
@@ -111,9 +111,7 @@ async function unreviewed(
       : await client.sharing.search({ ...wanted, grant: fromHex(grant) }, options);
   // An import of years of results is not news.
   const firstMonth = monthOf(nowMs - 31 * DAY_MS);
-  const recent = hits.filter(
-    ({ amendedBy, compartment }) => amendedBy === null && compartment.period >= firstMonth,
-  );
+  const recent = hits.filter((hit) => !isReplaced(hit) && hit.compartment.period >= firstMonth);
   const seen = await client.alerts.acknowledgements(
     recent.map(({ recordId }) => recordId),
     options,
@@ -135,9 +133,7 @@ async function appointmentsAhead(
     keywords: 'type:Appointment',
     isByPeople: true,
   };
-  const hits = (await client.records.search(wanted, options)).hits.filter(
-    ({ amendedBy }) => amendedBy === null,
-  );
+  const hits = (await client.records.search(wanted, options)).hits.filter((hit) => !isReplaced(hit));
   if (hits.length === 0) return [];
   const read = (records: readonly OpenedRecord[]): Promise<Uint8Array> => {
     const ahead = upcomingAppointments({ ...buildDisplayContext(records, undefined), nowMs: nowMs - DAY_MS });

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { ClientError, type Hit, type PhrClient } from '#client/sdk';
+import { ClientError, isReplaced, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
@@ -119,7 +119,7 @@ async function workListRow(
 async function newsOf({ client, patient, options }: ChartAccess): Promise<News> {
   const months = recentMonths(2, Date.now());
   const newMs = Date.now() - NEW_MS;
-  const isNew = ({ timeMs, amendedBy }: Hit): boolean => timeMs >= newMs && amendedBy === null;
+  const isNew = (hit: Hit): boolean => hit.timeMs >= newMs && !isReplaced(hit);
   // Of a long life the newest part is enough: nothing of these months was anchored before them.
   const init = { patient, categories: CATEGORIES, sinceMs: Date.now() - LISTED_MS } as const;
   let isIncomplete = false;

@@ -145,8 +145,7 @@ export async function sendChatMessage(context: WorkerContext, input: SendMessage
       ...(input.answers === '' ? {} : { answers: input.answers }),
     });
     const words = [messageKeyword(toHex(doctor)), ...wordsOf(text)];
-    const month = resource.sent.slice(0, 7);
-    return [toUploadRecord(chart, { bytes: encodeResource(resource), resource, month, words })];
+    return [toUploadRecord(chart, { bytes: encodeResource(resource), resource, words })];
   });
 }
 
