@@ -19,21 +19,30 @@ export function findChromium(): string {
   return named;
 }
 
-/** Throws unless all three browser engines can be driven. WebKitGTK has no headless mode, so it needs Xvfb. */
+export function findFirefox(): string {
+  return findProgram(['firefox-esr', 'firefox'], 'firefox-esr');
+}
+
+/** WebKitGTK has no headless mode, so it needs Xvfb. */
+export function findWebKit(): { driver: string; xvfb: string } {
+  return {
+    driver: findProgram(['WebKitWebDriver'], 'webkit2gtk-driver'),
+    xvfb: findProgram(['Xvfb'], 'xvfb'),
+  };
+}
+
+/** Throws unless all three browser engines are installed. */
 export function requireBrowsers(): void {
   findChromium();
-  findProgram(['firefox-esr', 'firefox'], 'firefox-esr');
-  findProgram(['WebKitWebDriver'], 'webkit2gtk-driver');
-  findProgram(['xvfb-run'], 'xvfb xauth');
+  findFirefox();
+  findWebKit();
 }
 
 /** The first of the names, or absolute paths, that is found on the PATH. */
-function findProgram(names: readonly string[], debianPackages: string): string {
+function findProgram(names: readonly string[], debianPackage: string): string {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
   const path = names.flatMap((name) => folders.map((folder) => resolve(folder, name))).find(existsSync);
   if (path === undefined)
-    throw new Error(
-      `${names[0]} is not on the PATH. Install it (Debian: apt-get install ${debianPackages}).`,
-    );
+    throw new Error(`${names[0]} is not on the PATH. Install it (Debian: apt-get install ${debianPackage}).`);
   return path;
 }

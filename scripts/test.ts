@@ -42,13 +42,14 @@ const STATIC_CHECKS: { name: string; command: string; args: string[] }[] = [
  */
 const REAL_TIME = /^tests\/(?:e2e|network)\//;
 const BROWSER = /^tests\/e2e\/dashboard\//;
-/** Scheduling priority ("nice") of the work that runs beside them. */
+/** Scheduling priority ("nice") of the work that runs beside browsers. */
 const BACKGROUND = 10;
 /** Unit tests of code that may read the clock; the linter keeps it out of these three packages. */
 const READS_CLOCK = /^tests\/unit\/(?!crypto\/|consensus\/|ledger\/)/;
 
 const say = (line: string): void => console.log(line);
 const failure = (reason: string): TestTally => ({ ...EMPTY_TALLY, failed: 1, failures: [reason] });
+const hasBrowsers = (tier: Tier): boolean => tier === 'slow' || tier === 'long';
 const seconds = (sinceMs: number): string => `${((performance.now() - sinceMs) / 1000).toFixed(1)} s`;
 
 /** Runs a program with its output passed on as it comes; resolves with the exit code. */
@@ -122,7 +123,7 @@ async function runTier(tier: Tier, environment: NodeJS.ProcessEnv, hasDate: bool
   const files = filesOfTier(tier, all);
   const inBackground = async (): Promise<TestTally> => {
     const computing = files.filter((file) => !REAL_TIME.test(file));
-    const tally = await vitest(computing, environment, BACKGROUND);
+    const tally = await vitest(computing, environment, hasBrowsers(tier) ? BACKGROUND : 0);
     if (tier !== 'long' || hasDate) return tally;
     const clocked = files.filter((file) => READS_CLOCK.test(file) && tierOf(file) !== 'long');
     return addTallies(tally, await onFutureDate(clocked, environment));
@@ -141,7 +142,7 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
   const { asked, date, rest } = parseDateArgument(others);
   if (asked && date === undefined) return failure('--date takes a day, such as 2028-02-29.');
   const isWholeTier = rest.length === 0;
-  if (isWholeTier && (tier === 'slow' || tier === 'long')) {
+  if (isWholeTier && hasBrowsers(tier)) {
     requireBrowsers();
     findWycheproof();
   }
