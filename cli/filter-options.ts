@@ -1,4 +1,4 @@
-import { isLabel, type SearchGap } from '#client/sdk';
+import { isLabel, type ChartGap } from '#client/sdk';
 import { monthsBetween, PERIOD_ALL } from '#client/clinical';
 import { UsageError } from './command.ts';
 import type { Options } from './options.ts';
@@ -48,11 +48,17 @@ export function labelsOption(options: Options): string[] {
   return labels;
 }
 
-const GAPS: Record<SearchGap, string> = {
+const GAPS: Record<ChartGap['reason'], string> = {
   'keys-missing': 'some records are sealed under keys that you do not have',
   'share-outdated': 'records were added that this grant does not reach; ask for a new one',
-  'not-shared': 'the grant does not cover all of these months',
+  'not-shared': 'the grant does not cover all of these months or categories',
+  partial: 'the search stopped early; choose fewer months',
+  unavailable: 'the node cannot get some records now',
+  unreadable: 'some records are not valid FHIR and were left out',
+  replaced: 'some records were left out because this grant does not reach their newer versions',
+  'summary-behind': 'the emergency summary may lack recent entries',
 };
 
 /** What to tell somebody whose selection may lack records. */
-export const gapWarning = (gap: SearchGap): string => `Warning: this may be incomplete: ${GAPS[gap]}.\n`;
+export const gapWarning = (gap: ChartGap['reason']): string =>
+  `Warning: this may be incomplete: ${GAPS[gap]}.\n`;

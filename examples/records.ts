@@ -14,7 +14,8 @@ const client = await connect({
   members, // needed once institutions have joined or left: see docs/SDK.md
 });
 
-await client.createResource({
+const chart = client.chart();
+await chart.create({
   resourceType: 'Observation',
   status: 'final',
   code: { coding: [{ system: 'http://loinc.org', code: '29463-7', display: 'Body weight' }] },
@@ -22,5 +23,6 @@ await client.createResource({
   valueQuantity: { value: 71.4, unit: 'kg', system: 'http://unitsofmeasure.org', code: 'kg' },
 });
 
-const { resources } = await client.searchResources({ type: 'Observation', text: 'weight' });
-for (const resource of resources) console.log(JSON.stringify(resource));
+const { entries, complete } = await chart.search({ type: 'Observation', text: 'weight' });
+for (const { resource } of entries) console.log(JSON.stringify(resource));
+if (!complete) console.error('Some measurements may be missing.');

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, toHex } from 'phr-mesh';
+import { connect, parseCoveringLetter, toHex } from 'phr-mesh';
 import { createNativeBackend } from 'phr-mesh/native';
 
 const [folder = '', node = '', genesisFile = '', account = '', passphraseFile = '', members] =
@@ -24,9 +24,11 @@ if (members !== undefined) person.push('--members', members);
 for (const { id, expiresAtMs, revokedHeight } of await client.sharing.received()) {
   if (revokedHeight !== null || expiresAtMs < Date.now()) continue;
   const { terms } = await client.sharing.open(id);
+  // A large share has several grants, and the export of the first covers them all.
+  if (parseCoveringLetter(terms.keywords).partOf !== '') continue;
   const grant = toHex(id);
   const file = join(folder, `${grant}.ndjson`);
-  if (terms.purpose !== 'HRESCH' || existsSync(file)) continue;
+  if (!terms.purpose.startsWith('HRESCH') || existsSync(file)) continue;
   const what = ['--grant', grant, '--format', 'research', '--out', file];
   execFileSync('phr', ['export', ...person, '--passphrase-file', passphraseFile, ...what], {
     stdio: 'inherit',

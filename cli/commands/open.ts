@@ -3,10 +3,9 @@ import {
   listAttachedFiles,
   type AttachedFile,
   type CallOptions,
-  type PhrClient,
-  type SearchGap,
+  type Chart,
+  type ChartGap,
 } from '#client/sdk';
-import { CATEGORIES } from '#client/clinical';
 import {
   EXIT,
   JSON_OPTION,
@@ -41,11 +40,6 @@ A file that fails verification is deleted again. The output is not encrypted, so
   run: openFile,
 };
 
-interface Owner {
-  readonly patient: Uint8Array;
-  readonly grant: Uint8Array | undefined;
-}
-
 async function openFile(args: CommandArgs): Promise<ExitCode> {
   const { options, positionals, io } = args;
   const [wanted] = positionals;
@@ -58,21 +52,22 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
   const { patient, grant, when } = readSelection(options, Date.now());
   const isJson = options.flag('json');
   const client = await connectPerson(args);
-  const owner: Owner = { patient: patient ?? client.keys.id, grant };
+  const chart = client.chart(grant ? { grant } : { patient: patient ?? client.keys.id });
   const callOptions: CallOptions = { signal: io.signal, patienceMs: RETRY_TIMEOUT_MS };
-  const { files, gap } = await listFiles(client, owner, when, callOptions);
-  const found = files.find(({ file }) => file === wanted);
-  if (gap !== undefined && found === undefined) io.err(gapWarning(gap));
+  const { files, missing } = await currentFiles(chart, when, callOptions);
+  const isWanted = ({ file }: AttachedFile): boolean => file === wanted;
+  const current = files.find(isWanted);
+  if (current === undefined) for (const { reason } of missing) io.err(gapWarning(reason));
   if (out === undefined) {
     for (const file of files) io.out(isJson ? jsonLine(file) : formatFileRow(file));
     return EXIT.ok;
   }
+  const found = current ?? (await filesOfAllVersions(chart, when, callOptions)).find(isWanted);
   if (found === undefined) throw new UsageError('no such file in these months');
+  if (current === undefined) io.err('Warning: this file belongs to an entry that has a newer version.\n');
   const begun = performance.now();
   await withProgress(io, isJson, async ({ show }) => {
-    const stored = await (grant
-      ? client.files.openShared({ ...found, grant }, callOptions)
-      : client.files.open({ ...found, patient: owner.patient }, callOptions));
+    const stored = await chart.openFile(found, callOptions);
     await writeFileAtomically(out, async (write) => {
       let done = 0;
       for await (const piece of stored.pieces()) {
@@ -89,21 +84,23 @@ async function openFile(args: CommandArgs): Promise<ExitCode> {
 const formatFileRow = ({ file, title, size, month }: AttachedFile): string =>
   `${file}  ${month.padEnd(7)}  ${String(size).padStart(12)}  ${title}\n`;
 
-/** What the DocumentReferences of the record name as a file, newest first. */
-async function listFiles(
-  client: PhrClient,
-  { patient, grant }: Owner,
+async function currentFiles(
+  chart: Chart,
   when: { readonly months?: readonly string[] },
   options: CallOptions,
-): Promise<{ files: AttachedFile[]; gap: SearchGap | undefined }> {
-  const wanted = { keywords: 'type:DocumentReference', ...when };
-  if (grant) {
-    const { hits, gap } = await client.sharing.search({ grant, ...wanted }, options);
-    return {
-      files: listAttachedFiles((await client.sharing.openShared({ grant, hits }, options)).records),
-      gap,
-    };
-  }
-  const { hits, gap } = await client.records.search({ patient, categories: CATEGORIES, ...wanted }, options);
-  return { files: listAttachedFiles(await client.records.openAll(hits, options)), gap };
+): Promise<{ files: AttachedFile[]; missing: readonly ChartGap[] }> {
+  const { entries, missing } = await chart.search({ type: 'DocumentReference', ...when }, options);
+  // Opening these again fails with the node's error, whose exit code tells a script to try later.
+  await chart.records.open(missing.find(({ reason }) => reason === 'unavailable')?.records ?? [], options);
+  const hits = entries.map(({ hit }) => hit);
+  return { files: listAttachedFiles(await chart.records.open(hits, options)), missing };
+}
+
+async function filesOfAllVersions(
+  { records }: Chart,
+  when: { readonly months?: readonly string[] },
+  options: CallOptions,
+): Promise<AttachedFile[]> {
+  const { hits } = await records.find({ keywords: ['type:DocumentReference'], ...when }, options);
+  return listAttachedFiles(await records.open(hits, options));
 }

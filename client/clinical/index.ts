@@ -127,7 +127,7 @@ export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origi
 export { readEntryOrigin } from './identity/entry-origin.ts';
 export { readByteLines } from './import/streams/byte-lines.ts';
 export { shareBirthDate } from './identity/people.ts';
-export { isGloballyUnique, parseReference, referencesIn } from './identity/reference.ts';
+export { isGloballyUnique, parseReference, referencesIn, resourceKeyOf } from './identity/reference.ts';
 export { compactJson } from './json-bytes.ts';
 export { previewResource } from './import/record-preview.ts';
 export { enteredInErrorCopy, isRetractedBy, retractedAmong, retractionIn } from './import/retraction.ts';

@@ -72,6 +72,8 @@ export {
   type EnrolmentCode,
 } from './care/device-enrolment.ts';
 export type { Chart } from './chart/chart.ts';
+export type { ChartExport } from './chart/export/chart-export.ts';
+export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';
 export type { ChartGap } from './chart/gaps.ts';
 export { KEY_INFORMATION_QUERY, openKeyInformation } from './chart/key-information.ts';
 export type { FoundRecords, RecordQuery } from './chart/source.ts';
@@ -82,6 +84,7 @@ export {
   isReplaced,
   parseRecordResource,
   successorOf,
+  type RecordContent,
 } from './chart/versions.ts';
 export { readableProfile } from './people/readable-profile.ts';
 export { receivedShare, receivedShares, type ReceivedShare } from './sharing/received-shares.ts';

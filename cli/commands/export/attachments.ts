@@ -1,7 +1,7 @@
-import { openAttached, type AttachedFiles } from '#client/sdk';
-import { bundleOf, INLINE_BYTES_MAX, type ExportEntry, type ExportFile } from '#client/clinical';
+import { setImmediate } from 'node:timers/promises';
+import type { AttachedFiles, ChartExport, StoredFile } from '#client/sdk';
+import { INLINE_BYTES_MAX, type ExportEntry } from '#client/clinical';
 import { UsageError } from '../../command.ts';
-import { attachmentChunks, type ExportedRecord } from './records.ts';
 import type { ExportRun } from './run.ts';
 import { TAR_END, tarHeader, tarPadding } from './tar.ts';
 
@@ -22,10 +22,6 @@ export interface AttachmentCounts {
   readonly filesMissing: number;
 }
 
-type Entries = AsyncIterable<ExportEntry> | Iterable<ExportEntry>;
-/** The records that name files, once the entries have been gone through. */
-type AttachmentRecords = () => readonly ExportedRecord[];
-
 const countsOf = ({ found, bytes, missing }: AttachedFiles): AttachmentCounts => ({
   files: found.length,
   fileBytes: bytes,
@@ -38,45 +34,41 @@ const countsOf = ({ found, bytes, missing }: AttachedFiles): AttachmentCounts =>
  */
 export async function writeBundleWithAttachments(
   run: ExportRun,
-  entries: Entries,
-  naming: AttachmentRecords,
+  exported: ChartExport,
+  entries: AsyncIterable<ExportEntry>,
 ): Promise<AttachmentCounts> {
-  const { client, patient, options } = run;
-  let counts: AttachmentCounts = { files: 0, fileBytes: 0, filesMissing: 0 };
-  async function* all(): AsyncGenerator<ExportEntry | ExportFile> {
-    yield* entries;
-    const attached = await openAttached(client.files, { patient, records: naming() }, options);
-    counts = countsOf(attached);
-    if (counts.fileBytes > INLINE_BYTES_MAX) {
-      const megabytes = Math.ceil(counts.fileBytes / 1e6);
-      throw new UsageError(
-        `the attached files have ${megabytes} MB, too much for one JSON file: use --format archive`,
-      );
-    }
-    for (const one of attached.found)
-      yield { fullUrl: one.url, contentType: one.stored.mediaType, pieces: () => attachmentChunks(run, one) };
+  const attached = await exported.openFiles();
+  if (attached.bytes > INLINE_BYTES_MAX) {
+    const megabytes = Math.ceil(attached.bytes / 1e6);
+    throw new UsageError(
+      `the attached files have ${megabytes} MB, too much for one JSON file: use --format archive`,
+    );
   }
-  for await (const part of bundleOf(all(), { timeMs: run.timeMs })) run.write(part);
-  return counts;
+  const files = attached.found.map((one) => ({
+    ...one,
+    stored: { ...one.stored, pieces: () => attachmentChunks(run, one) },
+  }));
+  for await (const part of exported.stream({ entries, files })) run.write(part);
+  return countsOf(attached);
 }
 
 /** A tar archive with the bundle, and each file as it is; a few parts of a file in memory at most. */
 export async function writeTarArchive(
   run: ExportRun,
-  entries: Entries,
-  naming: AttachmentRecords,
+  exported: ChartExport,
+  entries: AsyncIterable<ExportEntry>,
 ): Promise<AttachmentCounts> {
-  const { client, patient, options, timeMs } = run;
+  const { timeMs } = run;
   let size = 0;
   const header = (): Uint8Array => tarHeader({ path: 'bundle.json', size, timeMs });
   run.write(header());
-  for await (const part of bundleOf(entries, { timeMs })) {
+  for await (const part of exported.stream({ entries })) {
     run.write(part);
     size += part.length;
   }
   // Its size is known only now.
   run.write(header(), 0);
-  const attached = await openAttached(client.files, { patient, records: naming() }, options);
+  const attached = await exported.openFiles();
   run.write(tarPadding(size));
   for (const { file, stored } of attached.found) {
     const path = `files/${file}${EXTENSIONS[stored.mediaType] ?? ''}`;
@@ -86,4 +78,24 @@ export async function writeTarArchive(
   }
   run.write(TAR_END);
   return countsOf(attached);
+}
+
+/** The bytes of an attached file: those that an earlier run has, then the rest. */
+async function* attachmentChunks(
+  { spool, options }: ExportRun,
+  { file, stored }: { readonly file: string; readonly stored: StoredFile },
+): AsyncGenerator<Uint8Array> {
+  let from = 0;
+  const name = (): string => `file/${file}/${from}`;
+  for (let piece = spool.get(name()); piece !== undefined; piece = spool.get(name())) {
+    from += piece.length;
+    yield piece;
+    await setImmediate();
+    options.signal?.throwIfAborted();
+  }
+  for await (const piece of stored.pieces({ from })) {
+    spool.put([[name(), piece]]);
+    from += piece.length;
+    yield piece;
+  }
 }

@@ -12,7 +12,7 @@ import {
 } from '../../command.ts';
 import { EXPORT_FORMATS, runExport, type ExportReport } from './run.ts';
 import { requireUnusedPath, writeFileAtomically } from '../../files/atomic-write.ts';
-import { ExportSpool, exportSpoolPath } from './spool.ts';
+import { FileSpool, exportSpoolPath } from './spool.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
 import { ProgressDisplay } from '../../terminal/progress.ts';
 import { gapWarning, readSelection, SELECTION_OPTIONS } from '../../filter-options.ts';
@@ -23,7 +23,7 @@ export const exportCommand: Command = {
   description: `
 Decrypts records on this machine and writes them to a file. The output is not encrypted, so protect it as you would a paper
 record. Exports of someone else's records are logged on the ledger. While it runs, the export needs twice the space of the
-result. If it is interrupted, run the same command again to resume it.
+result. If it is interrupted, run the same command again to resume it. Only the current version of each entry is exported.
 
 Formats: "bundle" is a FHIR collection with every resource exactly as stored. "ndjson" has one resource on each line.
 "bulk" is a FHIR Bulk Data folder. "ips" is an International Patient Summary. "everything" adds grants (Consent), accesses
@@ -68,7 +68,7 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   };
   const patient = named ?? client.keys.id;
   const begun = performance.now();
-  const spool = new ExportSpool(exportSpoolPath(file), client.keys, grant);
+  const spool = new FileSpool(exportSpoolPath(file), client.keys, grant);
   let report: ExportReport;
   try {
     const run = { client, format, patient, ...when, dates, timeMs, options: callOptions, spool, grant };
@@ -90,10 +90,14 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   display.end();
   spool.close({ isKept: false });
   const ms = Math.round(performance.now() - begun);
-  if (report.gap !== undefined) io.err(gapWarning(report.gap));
+  for (const gap of report.gaps) io.err(gapWarning(gap));
   if (dates !== undefined && dates !== 'years')
     io.err('This file keeps more of each date than the year, so it does not meet Safe Harbor.\n');
-  io.out(isJson ? jsonLine({ format, patient: toHex(patient), ...report, ms }) : reportText(report));
+  io.out(
+    isJson
+      ? jsonLine({ format, patient: toHex(patient), ...report, gap: report.gaps[0], ms })
+      : reportText(report),
+  );
   return EXIT.ok;
 }
 

@@ -9,9 +9,13 @@ import {
   openDraft,
   sealDraft,
   toHex,
+  utf8,
   type DraftKeys,
   type PersonKeys,
 } from '#crypto';
+import { REPORT_RECORDS_MAX } from '#consensus/ledger';
+import { parseOrigin, type JsonObject } from '#client/clinical';
+import type { ExportSpool, Hit, RecordContent } from '#client/sdk';
 import { UsageError } from '../../command.ts';
 
 /** https://www.sqlite.org/rescode.html#busy */
@@ -26,7 +30,8 @@ export const exportSpoolPath = (file: string): string => `${file}.phr-export`;
  * What an export has opened so far, by name, until it is whole: a run after a break asks the network only for the rest. Sealed as
  * the person's drafts are, so that nothing stays behind in the clear, and nobody else's run finds anything in it.
  */
-export class ExportSpool {
+export class FileSpool implements ExportSpool {
+  readonly batchSize = REPORT_RECORDS_MAX;
   readonly #file: string;
   readonly #keys: DraftKeys;
   readonly #ground: string;
@@ -59,6 +64,15 @@ export class ExportSpool {
 
   get isEmpty(): boolean {
     return this.#database.prepare('SELECT 1 FROM boxes').get() === undefined;
+  }
+
+  load(hit: Hit): RecordContent | undefined {
+    const bytes = this.get(spoolKey(hit));
+    return bytes && decodeRecord(hit, bytes);
+  }
+
+  save(records: readonly RecordContent[]): void {
+    this.put(records.map((record) => [spoolKey(record.hit), encodeRecord(record)]));
   }
 
   /** @throws UsageError when it is damaged */
@@ -106,4 +120,21 @@ export class ExportSpool {
   #damaged(): UsageError {
     return new UsageError(`${basename(this.#file)} is damaged: delete it, and run the export again`);
   }
+}
+
+const spoolKey = ({ header }: Hit): string => `record/${toHex(header.bytes)}`;
+
+/** u16 length and a head, then the resource. The head is the media type, with the origin on a second line. */
+function encodeRecord({ mediaType, resource, origin }: RecordContent): Uint8Array {
+  const type = utf8(
+    mediaType.replaceAll('\n', ' ') + (origin === undefined ? '' : `\n${JSON.stringify(origin)}`),
+  );
+  return concatBytes(Uint8Array.of(type.length >> 8, type.length & 0xff), type, resource);
+}
+
+function decodeRecord(hit: Hit, bytes: Uint8Array): RecordContent {
+  const end = 2 + (((bytes[0] ?? 0) << 8) | (bytes[1] ?? 0));
+  const [mediaType = '', origin] = new TextDecoder().decode(bytes.subarray(2, end)).split('\n');
+  const record = { hit, mediaType, resource: bytes.subarray(end) };
+  return origin === undefined ? record : { ...record, origin: parseOrigin(JSON.parse(origin) as JsonObject) };
 }

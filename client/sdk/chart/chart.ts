@@ -1,5 +1,6 @@
 import { at } from '#client/clinical';
 import { ClientError } from '#node/api';
+import type { FileLocation, StoredFile } from '../files/files.ts';
 import { createResource, isId, type FilingOptions, type ResourceInput } from '../records/resources.ts';
 import type { UploadedRecord } from '../records/seal-and-upload.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
@@ -8,9 +9,13 @@ import type { ChartRecords } from './chart-records.ts';
 import { checkShare, patientToChange, type ChartContext } from './context.ts';
 import { readEmergency, searchEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
+import type { ChartExport } from './export/chart-export.ts';
+import { exportChart, type ExportOptions } from './export/export.ts';
+import type { ExportScope } from './export/select.ts';
 import type { Completeness } from './gaps.ts';
 import { readHistory } from './history.ts';
 import { readKeyInformation, type KeyInformation } from './key-information.ts';
+import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
 
 /** Entries of a chart, with what may be missing from them. */
@@ -113,6 +118,27 @@ export class Chart {
     });
     this.records.noteCorrection(hit.recordId, written.recordId);
     return written;
+  }
+
+  /**
+   * Opens the current version of every record, to be written as a FHIR Bundle or a patient summary.
+   *
+   * @example
+   * const exported = await chart.export();
+   * console.log(exported.complete, await exported.bundle());
+   * @throws ClientError `input-invalid`, `no-access`, or the node's error if it cannot get a record now
+   */
+  async export(scope: ExportScope = {}, options: ExportOptions = {}): Promise<ChartExport> {
+    return await exportChart(this.#context, scope, options);
+  }
+
+  /**
+   * Opens a file that `listAttachedFiles` or an export lists.
+   * @throws ClientError `not-found` if it is erased, unfinished or outside the share
+   */
+  async openFile(file: FileLocation, options: CallOptions = {}): Promise<StoredFile> {
+    await checkShare(this.#context, options);
+    return await openChartFile(this.#context, file, options);
   }
 
   async #entries({ records, complete, missing }: Reading, options: CallOptions): Promise<ChartEntries> {

@@ -18,6 +18,9 @@ import {
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 
+/** A decrypted record without its keywords. */
+export type RecordContent = Pick<OpenedRecord, 'hit' | 'mediaType' | 'resource' | 'origin'>;
+
 /** The id of the correction that replaced a record, if there is one. */
 export const successorOf = ({ amendedBy }: Hit): Uint8Array | undefined => amendedBy ?? undefined;
 
@@ -29,7 +32,7 @@ export const oldestFirst = (a: Hit, b: Hit): number => a.height - b.height || a.
 const parsed = new WeakMap<Uint8Array, Resource | null>();
 
 /** The resource in a record as FHIR R4, or undefined if it holds none. The object is shared, so do not change it. */
-export function parseRecordResource({ mediaType, resource, origin }: OpenedRecord): Resource | undefined {
+export function parseRecordResource({ mediaType, resource, origin }: RecordContent): Resource | undefined {
   const known = parsed.get(resource);
   if (known !== undefined) return known ?? undefined;
   const json = mediaType.includes('json') ? parse(resource) : undefined;
@@ -47,17 +50,17 @@ function parse(bytes: Uint8Array): Resource | undefined {
   }
 }
 
-const unreplacedResources = (records: readonly OpenedRecord[]): Resource[] =>
+const unreplacedResources = (records: readonly RecordContent[]): Resource[] =>
   records
     .filter(({ hit }) => !isReplaced(hit))
     .toSorted((a, b) => oldestFirst(a.hit, b.hit))
     .flatMap((record) => parseRecordResource(record) ?? []);
 
 /** The current versions among `records`, in their order. `others` are further records that may supersede them. */
-export function currentRecords(
-  records: readonly OpenedRecord[],
-  others: readonly OpenedRecord[] = [],
-): OpenedRecord[] {
+export function currentRecords<T extends RecordContent>(
+  records: readonly T[],
+  others: readonly RecordContent[] = [],
+): T[] {
   const { superseded } = findVersions(unreplacedResources([...records, ...others]));
   return records.filter((record) => !isReplaced(record.hit) && !superseded.has(parseRecordResource(record)));
 }

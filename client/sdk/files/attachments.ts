@@ -16,7 +16,7 @@ export interface AttachedFile extends FileLocation {
   readonly size: number;
 }
 
-/** Lists the files that the DocumentReferences among these records refer to, newest first. */
+/** Lists the files that the DocumentReferences among these records refer to, newest first. Replaced versions count too. */
 export function listAttachedFiles(records: readonly ReferencingRecord[]): AttachedFile[] {
   const newestFirst = records.toSorted((a, b) => b.hit.height - a.hit.height);
   return newestFirst.flatMap(({ resource, hit }) => {

@@ -2,13 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { toHex } from '#crypto';
 import { bundleOf, documentReference, encodeResource, INLINE_BYTES_MAX } from '#client/clinical';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
-import { writeBundleWithAttachments } from '../../../cli/commands/export/attachments.ts';
-import type { ExportFormat, ExportRun } from '../../../cli/commands/export/run.ts';
+import type { ExportFormat } from '../../../cli/commands/export/run.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { runExportIn } from './run-export.ts';
@@ -163,28 +162,13 @@ describe('what is exported with its files', () => {
 
   it('is refused as one JSON text when the files are too large for it, before anything is written', async () => {
     const { maria } = clinic;
-    const { hits } = await maria.records.search({
-      patient: maria.keys.id,
-      categories: ['document'],
-      months,
-      keywords: '*',
-    });
-    const records = await maria.records.openAll(hits);
-    const open = () =>
-      Promise.resolve({ mediaType: 'video/mp4', size: INLINE_BYTES_MAX, pieces: (): never => expect.fail() });
-    const client = Object.create(maria, { files: { value: { open } } }) as typeof maria;
-    const run = {
-      client,
-      format: 'everything',
-      patient: maria.keys.id,
-      months,
-      timeMs: TIME_MS,
-      options: {},
-      write: (bytes: Uint8Array) => expect(Buffer.from(bytes).toString()).not.toContain('Binary'),
-    } as unknown as ExportRun;
-    await expect(writeBundleWithAttachments(run, [], () => records)).rejects.toThrow(
-      /135 MB.*--format archive/,
-    );
+    const open = vi.spyOn(maria.files, 'open');
+    onTestFinished(() => open.mockRestore());
+    open.mockResolvedValue({ mediaType: 'video/mp4', size: INLINE_BYTES_MAX, pieces: () => expect.fail() });
+    const run = { client: maria, patient: maria.keys.id, timeMs: TIME_MS, options: {} };
+    await expect(
+      runExportIn(folder, { ...run, format: 'everything', write: () => expect.fail() }),
+    ).rejects.toThrow(/135 MB.*--format archive/);
   });
 
   it('says which files are not there any more, and holds the others', async () => {

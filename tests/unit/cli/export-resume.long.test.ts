@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { CallOptions, PhrClient, Progress } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
-import { ExportSpool } from '../../../cli/commands/export/spool.ts';
+import { FileSpool } from '../../../cli/commands/export/spool.ts';
 import { CLINIC_MONTHS as months, openClinic, wearableReadings, type Clinic } from '../sdk/support/clinic.ts';
 import { runExportIn } from './run-export.ts';
 
@@ -34,7 +34,7 @@ describe('an export', () => {
     await expect(bundleBy(client, { signal: stop.signal, onProgress })).rejects.toThrow(/abort/);
   };
 
-  it('that is broken off keeps nothing in the clear, opens and reports only the rest, and has the same bytes', async () => {
+  it('that is broken off keeps nothing in the clear, opens only the rest, and has the same bytes', async () => {
     const { maria, alice } = clinic;
     const whole = await bundleBy(alice);
     for (const count of [1, REPORT_RECORDS_MAX + 1, 2 * REPORT_RECORDS_MAX + 1]) await brokenAt(alice, count);
@@ -42,8 +42,9 @@ describe('an export', () => {
     const { length } = (await maria.audit.whoHasSeen(maria.keys.id)).lines;
     expect(await bundleBy(alice)).toEqual(whole);
     const lines = (await maria.audit.whoHasSeen(maria.keys.id)).lines.slice(length);
-    const reported = lines.flatMap(({ action, records }) => (action === 'export' ? records : []));
-    expect(reported).toHaveLength(whole.report.records - 2 * REPORT_RECORDS_MAX);
+    const named = (wanted) => lines.flatMap(({ action, records }) => (action === wanted ? records : []));
+    expect(named('export')).toHaveLength(whole.report.records);
+    expect(named('open')).toHaveLength(whole.report.records - 2 * REPORT_RECORDS_MAX);
   });
 
   it('leaves out what was erased during a break', async () => {
@@ -63,14 +64,14 @@ describe('an export', () => {
     const file = join(folder, 'other spool');
     const large = new Uint8Array(600_000).fill(7);
     const found = (keys: typeof maria.keys, grant?: Uint8Array): number | undefined => {
-      const spool = new ExportSpool(file, keys, grant);
+      const spool = new FileSpool(file, keys, grant);
       try {
         return spool.get('name')?.length;
       } finally {
         spool.close({ isKept: true });
       }
     };
-    const spool = new ExportSpool(file, maria.keys);
+    const spool = new FileSpool(file, maria.keys);
     spool.put([['name', large]]);
     expect(() => found(maria.keys)).toThrow(/another export to this path is running/);
     spool.close({ isKept: true });

@@ -1,8 +1,7 @@
-import { openAttached, type AttachedFiles } from '#client/sdk';
-import { bundleOf, EntryLinker, exportEntriesOf, INLINE_BYTES_MAX, type ExportFile } from '#client/clinical';
-import { findAndOpenRecords } from '../record/find-and-open.ts';
+import type { AttachedFiles } from '#client/sdk';
+import { INLINE_BYTES_MAX } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
+import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 
 export interface RecordDownload {
   name: string;
@@ -16,41 +15,33 @@ export interface RecordDownload {
   isComplete: boolean;
 }
 
-/**
- * Everything that is in the record, as one FHIR bundle: each resource byte for byte as it was kept, documents and attached
- * files as Binary.
- */
+/** The patient's chart as one FHIR Bundle, with as many of its files as fit. */
 export async function downloadAll(context: WorkerContext): Promise<RecordDownload> {
-  const chart = ownChartAccess(context);
-  const { client, patient, options } = chart;
-  const { records: all, isComplete } = await findAndOpenRecords(chart, {});
-  const attached = await openAttached(client.files, { patient, records: all }, options);
+  const access = ownChartAccess(context);
+  const exported = await chartOf(access).export({}, access.options);
+  const attached = await exported.openFiles();
   const files = inlineOf(attached.found);
   const parts: BlobPart[] = [];
-  const stored = all.flatMap(exportEntriesOf);
-  const linker = new EntryLinker();
-  for (const entry of stored) linker.note(entry);
-  const entries = [...stored.map((entry) => linker.link(entry)), ...linker.placeholders(), ...files];
-  for await (const piece of bundleOf(entries, { timeMs: Date.now() })) parts.push(piece as BlobPart);
+  for await (const piece of exported.stream({ files })) parts.push(piece as BlobPart);
   const mediaType = 'application/fhir+json';
   const day = new Date().toISOString().slice(0, 10);
   return {
     name: `health-record-${day}.json`,
     mediaType,
     file: new Blob(parts, { type: mediaType }),
-    records: all.length,
+    records: exported.count,
     files: files.length,
     filesLeft: attached.found.length - files.length + attached.missing,
-    isComplete,
+    isComplete: exported.complete,
   };
 }
 
 /** As many as one text takes, the newest first. */
-function inlineOf(found: AttachedFiles['found']): ExportFile[] {
+function inlineOf(found: AttachedFiles['found']): AttachedFiles['found'] {
   let bytes = 0;
-  return found.flatMap(({ url, stored }) => {
-    if (bytes + stored.size > INLINE_BYTES_MAX) return [];
+  return found.filter(({ stored }) => {
+    if (bytes + stored.size > INLINE_BYTES_MAX) return false;
     bytes += stored.size;
-    return [{ fullUrl: url, contentType: stored.mediaType, pieces: () => stored.pieces() }];
+    return true;
   });
 }

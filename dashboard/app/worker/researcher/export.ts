@@ -1,5 +1,13 @@
-import { fromHex, toHex } from '#crypto';
-import { ClientError, type OpenedRecord } from '#client/sdk';
+import { toHex } from '#crypto';
+import {
+  ClientError,
+  currentRecords,
+  MemorySpool,
+  receivedShares,
+  type CallOptions,
+  type PhrClient,
+  type RecordContent,
+} from '#client/sdk';
 import {
   cohortTable,
   exportForResearch,
@@ -44,7 +52,7 @@ export interface StudyExportResult {
   accesses: number;
   /** Institutions that took no part, each once. */
   withoutNodes: string[];
-  /** Grants that do not reach all records in their categories and months. */
+  /** Shares that do not reach all records in their categories and months. */
   incomplete: number;
 }
 
@@ -60,26 +68,11 @@ export async function exportStudy(
   const study = (await listStudies(context)).find((one) => one.protocol === protocol);
   const live = study?.shared.filter(({ state }) => state === 'live') ?? [];
   if (live.length === 0) throw new ClientError('no-access', { what: 'nothing is shared now' });
-  const opened: { patient: string; record: OpenedRecord }[] = [];
-  const seen = new Set<string>();
-  const refusals = new Set<string>();
-  let [accesses, incomplete] = [0, 0];
-  for (const { grant, patient } of live) {
-    const found = await client.sharing.search({ grant: fromHex(grant), keywords: '*' }, options);
-    if (!found.complete) incomplete += 1;
-    // A patient's shares may overlap, and a record that is exported twice would skew the study.
-    const hits = found.hits.filter(
-      ({ amendedBy, recordId }) => amendedBy === null && !seen.has(toHex(recordId)),
-    );
-    if (hits.length === 0) continue;
-    const opening = await client.sharing.openShared({ grant: fromHex(grant), hits }, options);
-    accesses += opening.accesses.length;
-    for (const { node } of opening.refusals) refusals.add(node);
-    for (const { hit } of opening.records) seen.add(toHex(hit.recordId));
-    opened.push(...opening.records.map((record) => ({ patient, record })));
-  }
+  const grants = new Set(live.map(({ grant }) => grant));
+  const { records, opened, openings, incomplete } = await exportShares(client, grants, options);
+  const refusals = new Set(openings.flatMap((one) => one.refusals.map(({ node }) => node)));
   const parts: Uint8Array[] = [];
-  const resources = opened.flatMap(({ patient, record }) => resourceOf(patient, record));
+  const resources = records.flatMap(resourceOf);
   const report = await exportForResearch(resources, {
     random: (length) => client.backend.random(length),
     timeMs: Date.now(),
@@ -96,16 +89,39 @@ export async function exportStudy(
     name: `${protocol.replaceAll(/[^A-Za-z0-9.-]/g, '-')}.ndjson`,
     bytes: new Uint8Array(await new Blob(parts as BlobPart[]).arrayBuffer()),
     patients: new Set(live.map(({ patient }) => patient)).size,
-    opened: opened.length,
+    opened,
     written: report.written,
     leftOut: Object.entries(report.leftOut).map(([type, count]) => ({ type, count })),
     refused: report.refused.length,
-    notFhir: opened.length - resources.length,
+    notFhir: records.length - resources.length,
     persons: report.persons,
     k: report.k,
-    accesses,
+    accesses: openings.flatMap(({ accesses }) => accesses).length,
     incomplete,
     withoutNodes: allInstitutions(client).flatMap(({ id, name }) => (refusals.has(toHex(id)) ? [name] : [])),
+  };
+}
+
+/** Exports the shares that these grants belong to. Where a patient's shares overlap, each entry is opened and counted once. */
+async function exportShares(client: PhrClient, grants: ReadonlySet<string>, options: CallOptions) {
+  const charts = (await receivedShares(client, options))
+    .filter(({ parts }) => parts.some(({ id }) => grants.has(toHex(id))))
+    .map(({ grant }) => client.chart({ grant: grant.id }));
+  const spool = new MemorySpool();
+  const byId = new Map<string, RecordContent>();
+  let incomplete = 0;
+  for (const chart of charts) {
+    const exported = await chart.export({}, { ...options, spool });
+    if (!exported.complete) incomplete += 1;
+    for await (const record of exported.records()) byId.set(toHex(record.hit.recordId), record);
+  }
+  const byPatient = Map.groupBy(byId.values(), ({ hit }) => toHex(hit.patient));
+  return {
+    // One share may have a later import of an entry in another.
+    records: [...byPatient.values()].flatMap((records) => currentRecords(records)),
+    opened: spool.size,
+    openings: charts.flatMap(({ records }) => records.share?.openings ?? []),
+    incomplete,
   };
 }
 
@@ -113,8 +129,9 @@ export async function exportStudy(
  * The resource under one name for its patient: records of a patient name her in different ways (a chart's number, the
  * gateway's identifier), and all of them become one pseudonym.
  */
-function resourceOf(patient: string, { resource, mediaType }: OpenedRecord): Resource[] {
+function resourceOf({ hit, resource, mediaType }: RecordContent): Resource[] {
   if (mediaType !== FHIR) return [];
+  const patient = toHex(hit.patient);
   const parsed = parseResource(resource);
   const reference = { reference: `Patient/${patient}` };
   if (parsed.resourceType === 'Patient') return [{ ...parsed, id: patient }];

@@ -1,0 +1,176 @@
+/** The formats of an export. Each reads the selected records from the spool, one at a time. */
+import { toHex } from '#crypto';
+import {
+  bundleOf,
+  encodeSummary,
+  EntryLinker,
+  exportEntriesOf,
+  KEY_INFORMATION_CATEGORIES,
+  parseResource,
+  PERSON_SYSTEM,
+  SummaryCollector,
+  withOrigin,
+  type ExportEntry,
+  type ExportFile,
+  type Resource,
+} from '#client/clinical';
+import { chunks } from '../../collections.ts';
+import {
+  listAttachedFiles,
+  openAttached,
+  type AttachedFile,
+  type AttachedFiles,
+} from '../../files/attachments.ts';
+import { accountPatient } from '../../people/patient-lookup.ts';
+import type { Hit } from '../../search/search.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import type { ChartContext } from '../context.ts';
+import { completenessOf, type ChartGap, type Completeness } from '../gaps.ts';
+import { openChartFile } from '../open-file.ts';
+import type { RecordContent } from '../versions.ts';
+import { allowAbort, type Selection } from './select.ts';
+
+const RECORDS_BETWEEN_ABORT_CHECKS = 512;
+
+/** A FHIR R4 Bundle of the type `collection`. An empty one has no `entry`. */
+export type ExportedBundle = Resource & {
+  readonly entry?: readonly { readonly fullUrl: string; readonly resource: Resource }[];
+};
+
+/** What a Bundle holds besides the chart's records. */
+export interface BundleAdditions {
+  /** Further resources, such as grants and audit events. */
+  readonly entries?: AsyncIterable<ExportEntry>;
+  /** Files from `openFiles`, which are included as Binary resources. */
+  readonly files?: AttachedFiles['found'];
+}
+
+interface References {
+  readonly linker: EntryLinker;
+  readonly withFiles: RecordContent[];
+}
+
+const freshUrl = (): string => `urn:uuid:${crypto.randomUUID()}`;
+
+/** The result of `chart.export`: a snapshot of the current records, which can be written in several formats. */
+export class ChartExport implements Completeness {
+  readonly complete: boolean;
+  readonly missing: readonly ChartGap[];
+  /** The number of records. */
+  readonly count: number;
+  readonly #context: ChartContext;
+  readonly #selection: Selection;
+  readonly #timeMs: number;
+  readonly #options: CallOptions;
+  #surveyed: Promise<References> | undefined;
+  #unresolved = 0;
+
+  constructor(context: ChartContext, selection: Selection, timeMs: number, options: CallOptions) {
+    this.complete = selection.complete;
+    this.missing = selection.missing;
+    this.count = selection.hits.length;
+    this.#context = context;
+    this.#selection = selection;
+    this.#timeMs = timeMs;
+    this.#options = options;
+  }
+
+  /** Returns the records as a FHIR Bundle. Use `stream` to save it, because parsing turns the decimal 1.50 into 1.5. */
+  async bundle(additions: BundleAdditions = {}): Promise<ExportedBundle> {
+    const decoder = new TextDecoder();
+    let text = '';
+    for await (const piece of this.stream(additions)) text += decoder.decode(piece);
+    return JSON.parse(text) as ExportedBundle;
+  }
+
+  /** Yields the Bundle's JSON in pieces, with each resource exactly as it is stored. */
+  stream(additions: BundleAdditions = {}): AsyncGenerator<Uint8Array> {
+    return bundleOf(this.#bundleEntries(additions), { timeMs: this.#timeMs });
+  }
+
+  async *#bundleEntries({ entries, files = [] }: BundleAdditions): AsyncGenerator<ExportEntry | ExportFile> {
+    const { linker } = await this.#survey();
+    for await (const record of this.records()) yield* exportEntriesOf(record).map((one) => linker.link(one));
+    for await (const entry of entries ?? []) yield linker.link(entry);
+    yield* linker.placeholders();
+    this.#unresolved = linker.unresolved;
+    for (const { url, stored } of files)
+      yield { fullUrl: url, contentType: stored.mediaType, pieces: () => stored.pieces() };
+  }
+
+  /** Yields resources that stand alone, for NDJSON. One that would be misread without its origin is wrapped in a Bundle. */
+  async *standaloneEntries(): AsyncGenerator<ExportEntry> {
+    const { linker } = await this.#survey();
+    for await (const record of this.records()) yield* exportEntriesOf(record).map((one) => linker.line(one));
+    this.#unresolved = linker.unresolved;
+  }
+
+  /** Once the resources have been written: how many others they refer to that the export does not have. */
+  get unresolved(): number {
+    return this.#unresolved;
+  }
+
+  /** Returns an International Patient Summary as JSON. It is incomplete too if a share lacks key information. */
+  async summary(): Promise<Completeness & { readonly bytes: Uint8Array }> {
+    const [{ client, records }, timeMs, options] = [this.#context, this.#timeMs, this.#options];
+    const collector = new SummaryCollector<Hit>((hit) => resourcesOf(this.#selection.load(hit)), timeMs);
+    for await (const record of this.records()) collector.add(record.hit, resourcesOf(record));
+    const patient = await records.source.patient(options);
+    const known = records.share ? undefined : await accountPatient(client, patient, options);
+    const unknown = {
+      resourceType: 'Patient',
+      identifier: [{ system: PERSON_SYSTEM, value: toHex(patient) }],
+    };
+    const content = await collector.record({ known, unknown, freshUrl }, async (done, total) => {
+      options.onProgress?.({ what: 'read', done, total });
+      await allowAbort(options);
+    });
+    const ids = { documentId: freshUrl(), compositionId: freshUrl(), author: content.patient.fullUrl };
+    const unshared = await records.share?.gapsFor({ categories: KEY_INFORMATION_CATEGORIES }, options);
+    return {
+      bytes: encodeSummary({ ...ids, timeMs, ...content }),
+      ...completenessOf(this.missing, unshared ?? []),
+    };
+  }
+
+  /** Yields the records as they are stored, including documents that are not FHIR. */
+  async *records(): AsyncGenerator<RecordContent> {
+    for (const hits of chunks(this.#selection.hits, RECORDS_BETWEEN_ABORT_CHECKS)) {
+      await allowAbort(this.#options);
+      for (const hit of hits) yield this.#selection.load(hit);
+    }
+  }
+
+  /** Lists the files that the records refer to, newest first. */
+  async listFiles(): Promise<AttachedFile[]> {
+    return listAttachedFiles((await this.#survey()).withFiles);
+  }
+
+  /** Looks up the files that the records refer to. Their contents are fetched when they are read. */
+  async openFiles(): Promise<AttachedFiles> {
+    const [context, options] = [this.#context, this.#options];
+    return await openAttached(
+      { open: (file) => openChartFile(context, file, options) },
+      { patient: await context.records.source.patient(options), records: (await this.#survey()).withFiles },
+    );
+  }
+
+  /** Notes what the records refer to, which must be known before the first of them is written. */
+  #survey(): Promise<References> {
+    return (this.#surveyed ??= survey(this.records()));
+  }
+}
+
+async function survey(records: AsyncIterable<RecordContent>): Promise<References> {
+  const references: References = { linker: new EntryLinker(), withFiles: [] };
+  for await (const record of records) {
+    if (listAttachedFiles([record]).length > 0) references.withFiles.push(record);
+    for (const entry of exportEntriesOf(record)) references.linker.note(entry);
+  }
+  return references;
+}
+
+const resourcesOf = (record: RecordContent): Resource[] =>
+  exportEntriesOf(record).map(({ bytes, origin }) =>
+    withOrigin(parseResource(bytes), { ...origin, record: toHex(record.hit.recordId) }),
+  );

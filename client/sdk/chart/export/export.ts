@@ -1,0 +1,59 @@
+/** The export of a chart: its current records, entered in the patient's audit log before any of them is handed out. */
+import { equalBytes } from '#crypto';
+import { REPORT_RECORDS_MAX } from '#consensus/ledger';
+import { ClientError, isLedgerRefusal } from '#node/api';
+import { chunks } from '../../collections.ts';
+import type { Hit } from '../../search/search.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import { checkShare, type ChartContext } from '../context.ts';
+import { readEmergency } from '../emergency-reading.ts';
+import { checkQuery } from '../read-current.ts';
+import { ChartExport } from './chart-export.ts';
+import { selectCurrent, selectEmergency, type ExportScope } from './select.ts';
+import { MemorySpool, type ExportSpool } from './spool.ts';
+
+const REPORTED_TOGETHER = 32 * REPORT_RECORDS_MAX;
+
+/** The options of `chart.export`. They also apply to the methods of its result. */
+export interface ExportOptions extends CallOptions {
+  /** Where opened records are kept. Default: in memory. */
+  readonly spool?: ExportSpool;
+  /** The time stamp of the output. Default: now. */
+  readonly timeMs?: number;
+}
+
+/** See `Chart.export`. */
+export async function exportChart(
+  context: ChartContext,
+  scope: ExportScope,
+  { spool = new MemorySpool(), timeMs = context.now(), ...options }: ExportOptions,
+): Promise<ChartExport> {
+  const { client, records, emergency } = context;
+  if (Object.keys(scope).some((name) => name !== 'categories' && name !== 'months'))
+    throw new ClientError('input-invalid', { what: 'an export is narrowed only by categories and months' });
+  checkQuery(scope);
+  await checkShare(context, options);
+  const selection = emergency
+    ? selectEmergency(await readEmergency(client, emergency, options), scope)
+    : await selectCurrent(records, scope, spool, options);
+  await reportExport(context, selection.hits, options);
+  return new ChartExport(context, selection, timeMs, options);
+}
+
+/** The ledger takes export lines only from key holders. Those who read through the nodes have a line for each opening. */
+async function reportExport(
+  { client, records, emergency }: ChartContext,
+  hits: readonly Hit[],
+  options: CallOptions,
+): Promise<void> {
+  const patient = await records.source.patient(options);
+  if (records.share || equalBytes(patient, client.keys.id)) return;
+  const ids = hits.map(({ recordId }) => recordId);
+  try {
+    for (const some of chunks(ids, REPORTED_TOGETHER))
+      await client.records.report(patient, some, 'export', options);
+  } catch (error) {
+    // An emergency doctor holds keys only if the patient is cared for by teams.
+    if (!emergency || !isLedgerRefusal(error, 'not-permitted')) throw error;
+  }
+}

@@ -1,0 +1,128 @@
+/** Chooses the records of an export. It holds only their hits and ids, because a wearable's records do not fit in memory. */
+import { toHex } from '#crypto';
+import { isListEntry, resourceKeyOf } from '#client/clinical';
+import { ClientError } from '#node/api';
+import { chunks } from '../../collections.ts';
+import type { Hit } from '../../search/search.ts';
+import { throwIfAborted, type CallOptions } from '../../transport/call-options.ts';
+import type { ChartRecords } from '../chart-records.ts';
+import { searchEmergency, type EmergencyReading } from '../emergency-reading.ts';
+import { completenessOf, recordGaps, searchGaps, type Completeness } from '../gaps.ts';
+import type { ChartQuery } from '../read-current.ts';
+import { currentRecords, isReplaced, parseRecordResource, type RecordContent } from '../versions.ts';
+import type { ExportSpool } from './spool.ts';
+
+/** The part of a chart to export. By default it is all that the reader can open. */
+export type ExportScope = Pick<ChartQuery, 'categories' | 'months'>;
+
+/** The current records of a scope, which have all been opened. */
+export interface Selection extends Completeness {
+  readonly hits: readonly Hit[];
+  readonly load: (hit: Hit) => RecordContent;
+}
+
+export async function selectCurrent(
+  chart: ChartRecords,
+  scope: ExportScope,
+  spool: ExportSpool,
+  options: CallOptions,
+): Promise<Selection> {
+  // A resumed export searches again too, so that it leaves out what was erased or corrected meanwhile.
+  const found = await chart.source.search(scope, options);
+  const [readable, unreadable]: [Hit[], Hit[]] = [[], []];
+  const listTypes = new Set<string>();
+  const byResourceKey = new Map<string, Hit[]>();
+  const index = (record: RecordContent): void => {
+    const resource = parseRecordResource(record);
+    const key = resource && resourceKeyOf(resource);
+    if (resource === undefined || key === undefined) return;
+    if (isListEntry(resource)) listTypes.add(`type:${resource.resourceType}`);
+    const namesakes = byResourceKey.get(key);
+    if (namesakes) namesakes.push(record.hit);
+    else byResourceKey.set(key, [record.hit]);
+  };
+  for await (const record of openUnreplaced(chart, found.hits, spool, options)) {
+    const isBroken = record.mediaType === 'application/fhir+json' && !parseRecordResource(record);
+    (isBroken ? unreadable : readable).push(record.hit);
+    index(record);
+  }
+  // The import that stopped a prescription may be filed under another month.
+  if (scope.months !== undefined && listTypes.size > 0) {
+    const inside = new Set(found.hits.map(({ recordId }) => toHex(recordId)));
+    const { hits } = await chart.find({ anyOf: [...listTypes], isByPeople: true }, options);
+    const outside = hits.filter(({ recordId }) => !inside.has(toHex(recordId)));
+    for await (const record of openUnreplaced(chart, outside, spool, options)) index(record);
+  }
+  const load = loaderOf(spool);
+  const superseded = new Set([...byResourceKey.values()].flatMap((hits) => supersededAmong(hits, load)));
+  return {
+    hits: readable.filter((hit) => !superseded.has(hit)),
+    load,
+    ...completenessOf(
+      searchGaps(found),
+      (await chart.share?.gapsFor(scope, options)) ?? [],
+      recordGaps('unreadable', unreadable),
+      await chart.replacedOutOfReach(found.hits, options),
+    ),
+  };
+}
+
+/** The entries of an emergency summary, under the URLs by which they refer to each other, and what was written since. */
+export function selectEmergency(reading: EmergencyReading, scope: ExportScope): Selection {
+  const { records, complete, missing } = searchEmergency(reading, scope);
+  const urls = new Map<unknown, string>([...reading.urls].map(([url, resource]) => [resource, url]));
+  // The entries of a summary share one hit, so each gets a copy.
+  const byHit = new Map(
+    records.map((record) => {
+      const fullUrl = urls.get(parseRecordResource(record));
+      return [{ ...record.hit }, fullUrl ? { ...record, origin: { ...record.origin, fullUrl } } : record];
+    }),
+  );
+  return { hits: [...byHit.keys()], load: loaderOf({ load: (hit) => byHit.get(hit) }), complete, missing };
+}
+
+function loaderOf(spool: Pick<ExportSpool, 'load'>): Selection['load'] {
+  return (hit) => {
+    const record = spool.load(hit);
+    if (record === undefined) throw new ClientError('not-found', { what: 'record in the spool' });
+    return { ...record, hit };
+  };
+}
+
+function supersededAmong(namesakes: readonly Hit[], load: Selection['load']): Hit[] {
+  if (namesakes.length === 1) return [];
+  const current = new Set(currentRecords(namesakes.map(load)).map(({ hit }) => hit));
+  return namesakes.filter((hit) => !current.has(hit));
+}
+
+/** Opens records into the spool instead of the chart's cache, and leaves out erased ones. */
+async function* openUnreplaced(
+  { source }: ChartRecords,
+  hits: readonly Hit[],
+  spool: ExportSpool,
+  options: CallOptions,
+): AsyncGenerator<RecordContent> {
+  const wanted = hits.filter((hit) => !isReplaced(hit));
+  for (const [i, batch] of chunks(wanted, spool.batchSize).entries()) {
+    const spooled = batch.map((hit) => spool.load(hit));
+    const fresh = batch.filter((_, at) => spooled[at] === undefined);
+    const before = i * spool.batchSize + batch.length - fresh.length;
+    const onProgress: CallOptions['onProgress'] = (step) =>
+      options.onProgress?.(
+        step.what === 'opened' ? { ...step, done: before + step.done, total: wanted.length } : step,
+      );
+    onProgress({ what: 'opened', done: 0, total: fresh.length });
+    const opened =
+      fresh.length === 0 ? [] : (await source.open(fresh, { ...options, onProgress }, false)).records;
+    spool.save(opened);
+    await allowAbort(options);
+    const byId = new Map(opened.map((record) => [toHex(record.hit.recordId), record]));
+    yield* batch.flatMap((hit, at) => spooled[at] ?? byId.get(toHex(hit.recordId)) ?? []);
+  }
+}
+
+/** Returns to the event loop, because an abort cannot arrive while records come from the spool. */
+export async function allowAbort(options: CallOptions): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve));
+  throwIfAborted(options);
+}

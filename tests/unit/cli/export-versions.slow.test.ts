@@ -1,0 +1,128 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { toHex, wrapRoot } from '#crypto';
+import { studyPurpose } from '#client/clinical';
+import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
+import { exportStudy } from '../../../dashboard/app/worker/researcher/export.ts';
+import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
+import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
+import { serveNode } from '../fhir/serve-node.ts';
+import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
+import { CURRENT, dosesIn, shareWith, uploadLetter, writeVersions } from '../sdk/support/versions.ts';
+import { runExportIn } from './run-export.ts';
+import { phr } from './run-phr.ts';
+import { until } from '../../until.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'phr-versions-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
+const OUTDATED = /methotrexate daily|warfarin running/;
+let network, maria, alice, rita, grant;
+
+beforeAll(async () => {
+  ({ network, maria, alice } = await openClinic());
+  rita = await registerAndApprove(network, 'rita', 'researcher');
+  await writeVersions(maria);
+  const purpose = studyPurpose({ protocol: 'PHR-1', title: 'Doses' });
+  grant = await shareWith(maria, rita, { purpose, months: ['2026-09'] });
+  await shareWith(maria, rita, { purpose, months: ['2026-10'], letter: { partOf: toHex(grant) } });
+});
+
+/** Returns a function that runs a command as this person, and expects it to succeed. */
+async function commandsOf({ keys }) {
+  const { url, server } = await serveNode(network);
+  onTestFinished(() => server.close().closeAllConnections());
+  const passphrase = 'an invented passphrase';
+  const files = {
+    genesis: network.genesisBytes,
+    passphrase,
+    keys: await wrapRoot({ root: keys.root, passphrase }),
+  };
+  for (const [name, content] of Object.entries(files))
+    writeFileSync(join(cwd, name), content, { mode: 0o600 });
+  return async (words) => {
+    const line = `${words} --node ${url} --genesis genesis --keystore keys --passphrase-file passphrase`;
+    const result = await phr(line.split(' '), { cwd, stateDir: mkdtempSync(join(cwd, 'state-')) });
+    expect(result.code, result.err).toBe(0);
+    return result;
+  };
+}
+
+async function exported(client, format, more = {}) {
+  const [folder, parts] = [join(cwd, crypto.randomUUID()), []];
+  const run = { client, format, patient: maria.keys.id, timeMs: network.timeMs, options: {}, folder };
+  await runExportIn(cwd, { ...run, ...more, write: (part) => void parts.push(part) });
+  return String(
+    format === 'bulk' ? readFileSync(join(folder, 'MedicationRequest.ndjson')) : Buffer.concat(parts),
+  );
+}
+
+const statusesIn = (ndjson) =>
+  ndjson
+    .trim()
+    .split('\n')
+    .map((line) => String(JSON.parse(line).status))
+    .toSorted();
+
+describe('only current versions are in', () => {
+  it.each(['bundle', 'ndjson', 'bulk', 'everything', 'archive'])('phr export --format %s', async (format) => {
+    expect(dosesIn(await exported(maria, format))).toEqual(CURRENT);
+  });
+
+  it.each(['bundle', 'ndjson', 'bulk'])('the %s of a share in two parts', async (format) => {
+    expect(dosesIn(await exported(rita, format, { grant }))).toEqual(CURRENT);
+  });
+
+  it('a patient summary', async () => {
+    for (const text of [await exported(maria, 'ips'), await exported(rita, 'ips', { grant })]) {
+      expect(text).toContain('methotrexate weekly');
+      expect(text).not.toMatch(OUTDATED);
+    }
+  });
+
+  it('"Download everything"', async () => {
+    const { file } = await downloadAll(fakeWorkerContext(maria));
+    expect(dosesIn(await file.text())).toEqual(CURRENT);
+  });
+
+  it('a research export of a grant that names its study', async () => {
+    expect(statusesIn(await exported(rita, 'research', { grant }))).toEqual(['active', 'stopped']);
+  });
+
+  it("the export of a study's page, from one share or from two", async () => {
+    const purpose = studyPurpose({ protocol: 'PHR-2', title: 'Doses' });
+    for (const month of ['2026-09', '2026-10']) await shareWith(maria, rita, { purpose, months: [month] });
+    for (const protocol of ['PHR-1', 'PHR-2']) {
+      const { bytes } = await exportStudy(fakeWorkerContext(rita, 'researcher'), { protocol });
+      expect(statusesIn(Buffer.from(bytes).toString())).toEqual(['active', 'stopped']);
+    }
+  });
+
+  it('$everything, $summary and $export', async () => {
+    const router = createTestRouter(alice);
+    onTestFinished(() => router.close());
+    const call = createRouterCaller(router);
+    const read = async (operation) =>
+      JSON.stringify(await call('GET', `Patient/${toHex(maria.keys.id)}/${operation}`));
+    expect(dosesIn(await read('$everything'))).toEqual(CURRENT);
+    expect(dosesIn(await read('$summary'))).toEqual(dosesIn(await exported(maria, 'ips')));
+    const begun = await call('GET', '$export?_type=MedicationRequest', {
+      headers: { prefer: 'respond-async' },
+    });
+    const job = begun.headers['content-location'];
+    await until(async () => expect((await call('GET', job)).status).toBe(200));
+    expect(dosesIn((await call('GET', `${job}/0.ndjson`)).text)).toEqual(CURRENT);
+  });
+
+  it('the list of phr open, which still opens a replaced file by its id', async () => {
+    const [kept, wrong] = [await uploadLetter(maria, 'Kept'), await uploadLetter(maria, 'Wrong')];
+    await maria.chart().update(wrong.entry, { ...wrong.entry.resource, content: [{ attachment: {} }] });
+    const run = await commandsOf(rita);
+    expect((await run(`open --grant ${toHex(grant)}`)).out.match(/^\w+/gm)).toEqual([kept.file]);
+    expect((await run(`open ${wrong.file} --out letter --grant ${toHex(grant)}`)).err).toContain(
+      'newer version',
+    );
+    expect(readFileSync(join(cwd, 'letter'), 'utf8')).toBe('Wrong');
+  });
+});
