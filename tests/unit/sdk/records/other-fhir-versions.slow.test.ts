@@ -4,7 +4,7 @@ import { openClinic } from '../support/clinic.ts';
 
 const order = (text: string) => ({
   resourceType: 'MedicationOrder',
-  status: 'active',
+  status: 'completed',
   dateWritten: '2026-11-03',
   medicationCodeableConcept: { text },
 });
