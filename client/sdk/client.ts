@@ -268,9 +268,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
     emergencies: bindMethods(new Emergencies(connection, records, upkeep)),
-    erasure: bindMethods(
-      new Erasure(connection, (patient, options) => upkeep.afterErasure(patient, options)),
-    ),
+    erasure: bindMethods(new Erasure(connection, upkeep, () => client)),
     files: bindMethods(files),
     guardians: bindMethods(new Guardians(connection, keyrings)),
     identities: bindMethods(new Identities(connection)),

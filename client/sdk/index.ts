@@ -72,6 +72,8 @@ export {
   type EnrolmentCode,
 } from './care/device-enrolment.ts';
 export type { Chart } from './chart/chart.ts';
+export { RECORD_VIEW_NAMES } from './chart/erase/cached-views.ts';
+export type { EntryCopy } from './chart/erase/copies.ts';
 export type { ChartExport } from './chart/export/chart-export.ts';
 export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';
 export type { ChartGap } from './chart/gaps.ts';

@@ -9,6 +9,8 @@ import type { ChartRecords } from './chart-records.ts';
 import { checkShare, patientToChange, type ChartContext } from './context.ts';
 import { readEmergency, searchEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
+import { eraseEntry, type ErasureResult } from './erase/erase.ts';
+import type { EraseOptions } from './erase/plan.ts';
 import type { ChartExport } from './export/chart-export.ts';
 import { exportChart, type ExportOptions } from './export/export.ts';
 import type { ExportScope } from './export/select.ts';
@@ -139,6 +141,19 @@ export class Chart {
   async openFile(file: FileLocation, options: CallOptions = {}): Promise<StoredFile> {
     await checkShare(this.#context, options);
     return await openChartFile(this.#context, file, options);
+  }
+
+  /**
+   * Permanently erases an entry with all its versions, its files, its HL7 originals and the emergency summaries that may
+   * quote it. A guardian's call requests the erasure, and the same call completes it after the waiting period. Repeat a
+   * call that was interrupted.
+   *
+   * @example
+   * const { waiting, kept } = await chart.erase(entry);
+   * @throws ClientError `not-found`; `no-access` for anybody but the patient and her guardians
+   */
+  async erase(entry: EntryRef, options: EraseOptions = {}): Promise<ErasureResult> {
+    return await eraseEntry(this.#context, recordIdOf(entry), options);
   }
 
   async #entries({ records, complete, missing }: Reading, options: CallOptions): Promise<ChartEntries> {

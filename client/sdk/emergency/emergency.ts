@@ -101,6 +101,18 @@ export class Emergencies {
     await this.#upkeep.refresh(patient, options);
   }
 
+  /**
+   * Writes a summary without the given records, even if emergency access is off. Erasures call this by themselves.
+   * @returns the summary's record id, or undefined if it cannot take the place of the earlier ones now
+   */
+  async replaceSummary(
+    patient: Uint8Array,
+    without: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<Uint8Array | undefined> {
+    return await this.#upkeep.replace(patient, without, options);
+  }
+
   /** Whether a doctor in an emergency would now find a summary of the whole record. */
   async summaryStatus(patient: Uint8Array, options: CallOptions = {}): Promise<SummaryStatus> {
     return await readSummaryStatus(this.#connection, patient, options);

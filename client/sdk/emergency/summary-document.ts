@@ -27,7 +27,11 @@ const SUMMARY_SOURCE_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEY
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Whether writing this record can change the summary. A new version may replace anything. */
-export function mayChangeSummary({ category, keywords, amends }: QueuedRecord): boolean {
+export function mayChangeSummary({
+  category,
+  keywords,
+  amends,
+}: Pick<QueuedRecord, 'category' | 'keywords' | 'amends'>): boolean {
   if (amends !== undefined || category === EMERGENCY_COMPARTMENT.category) return true;
   // The original of a CDA document may arrive after the document.
   if (keywords.some((one) => normaliseKeyword(one) === 'type:binary')) return true;
@@ -36,6 +40,16 @@ export function mayChangeSummary({ category, keywords, amends }: QueuedRecord): 
     keywords.some((one) => SUMMARY_SOURCE_KEYWORDS.has(normaliseKeyword(one)))
   );
 }
+
+/** Whether a summary can quote a stored record. */
+export const isSummarySource = ({
+  hit: {
+    compartment: { category },
+  },
+  keywords,
+}: OpenedRecord): boolean =>
+  category !== EMERGENCY_COMPARTMENT.category &&
+  mayChangeSummary({ category, keywords: keywords.map(({ keyword }) => keyword) });
 
 /** Whether a summary has no way to show a record that belongs in it, because the record is not FHIR. */
 export const isOmittedFromSummary = (record: OpenedRecord): boolean =>
@@ -48,7 +62,7 @@ export function newestSummary(summaries: readonly OpenedRecord[]): OpenedRecord 
   return summaries.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
 }
 
-interface SummaryInit {
+export interface SummaryInit {
   readonly patient: Uint8Array;
   /** The newest versions of the records with key information. */
   readonly sources: readonly OpenedRecord[];
@@ -74,6 +88,31 @@ export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   // Counts and "none known" are only in the text, and only a client that sees the whole record can tell them.
   const isReworded = before !== undefined && textsOf(before.resource) !== textsOf(resource);
   if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
+  return summaryRecord(resource, before);
+}
+
+/**
+ * The summary without the records that have these hex ids. Undefined if `before` has an entry from a record that this
+ * client cannot find, which the new summary would lose.
+ * @throws RecordsError `profile-violated`
+ */
+export function summaryWithout(init: SummaryInit, ids: ReadonlySet<string>): UploadRecord | undefined {
+  const { before } = init;
+  if (!init.isComplete && before !== undefined) {
+    const explained = new Set(contentsOf(compose(init)));
+    if (!contentsOf(before.resource).every((one) => explained.has(one))) return undefined;
+  }
+  const { erased = [], sources = [] } = Object.groupBy(init.sources, ({ hit }) =>
+    ids.has(toHex(hit.recordId)) ? 'erased' : 'sources',
+  );
+  // Without a record of her details, `compose` would copy them from the earlier summary.
+  const hasOwner = erased
+    .flatMap((one) => entryOf(one) ?? [])
+    .some(({ resource }) => isOwner(resource, init.patient));
+  return summaryRecord(compose({ ...init, sources, before: hasOwner ? undefined : before }), before);
+}
+
+function summaryRecord(resource: Uint8Array, before: OpenedRecord | undefined): UploadRecord {
   return {
     resource,
     category: EMERGENCY_COMPARTMENT.category,

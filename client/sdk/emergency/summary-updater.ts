@@ -10,6 +10,7 @@ import { RecordsError } from '#client/clinical';
 import type { QueuedRecord, UploadedRecord, UploadInit } from '../records/seal-and-upload.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import {
   createEmergencyDeposit,
@@ -35,6 +36,8 @@ const ROUNDS_MAX = 6;
 /** What the ledger says when another reader was faster. */
 const CONFLICT_CODES = ['previous-amended', 'kit-serial-wrong', 'sharing-off'] as const;
 
+type DeferredStep = (options: CallOptions) => Promise<void>;
+
 export class EmergencySummaryUpdater {
   readonly #parts: EmergencyDependencies;
   readonly #writer: SummaryWriter;
@@ -44,6 +47,7 @@ export class EmergencySummaryUpdater {
   readonly #off = new Set<string>();
   /** Patients for whom `deposit` is preparing a deposit, which an automatic renewal would only duplicate. */
   readonly #depositing = new Set<string>();
+  readonly #deferred = new Map<string, DeferredStep>();
 
   constructor(parts: EmergencyDependencies) {
     this.#parts = parts;
@@ -108,6 +112,9 @@ export class EmergencySummaryUpdater {
 
   /** See `Emergencies.refresh`. */
   async refresh(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const step = this.#deferred.get(toHex(patient));
+    this.#deferred.delete(toHex(patient));
+    await step?.(options);
     if ((await this.#read(patient, options)) === undefined) return;
     await this.#parts.keyrings.loadToSeal(patient, options);
     await this.#update(patient, [], options);
@@ -133,8 +140,27 @@ export class EmergencySummaryUpdater {
     await bestEffort(this.#update(patient, records.some(mayChangeSummary) ? [] : uploaded, options));
   }
 
-  async afterErasure(patient: Uint8Array, options: CallOptions): Promise<void> {
-    if (options.summary !== 'later') await bestEffort(this.refresh(patient, options));
+  /** Leaves the last step of a run of erasures to the next `refresh`. */
+  defer(patient: Uint8Array, step: DeferredStep): void {
+    this.#deferred.set(toHex(patient), step);
+  }
+
+  /** See `Emergencies.replaceSummary`. */
+  async replace(
+    patient: Uint8Array,
+    without: readonly Uint8Array[],
+    { onProgress: _progress, known: _known, ...options }: CallOptions,
+  ): Promise<Uint8Array | undefined> {
+    try {
+      await this.#parts.keyrings.loadToSeal(patient, options);
+      // A running emergency holds an outdated deposit, and could not open a summary under the new keys.
+      if ((await this.#read(patient, options))?.isOutdated) return undefined;
+      const write = (): Promise<Uint8Array | undefined> => this.#writer.replace(patient, without, options);
+      return await this.#inTurn(patient, () => retryOnRefusal(['previous-amended'], ROUNDS_MAX, write));
+    } catch (error) {
+      if (isUnwritable(error)) return undefined;
+      throw error;
+    }
   }
 
   /** @param unrelated records just written that cannot change the summary */
@@ -242,8 +268,14 @@ export class EmergencySummaryUpdater {
 /** The record that names the file follows its parts. */
 const isFilePart = ({ isUnlisted }: QueuedRecord): boolean => isUnlisted === true;
 
+/** Whether the record or the caller's keys allow no summary, so that trying again would not help. */
+const isUnwritable = (error: unknown): boolean =>
+  error instanceof RecordsError ||
+  (error instanceof ClientError &&
+    ['no-access', 'record-invalid', 'block-unavailable'].includes(error.api?.code ?? error.code));
+
 /** A failed update must not fail the write that caused it. The summary's status shows it, and the next write tries again. */
-async function bestEffort(update: Promise<void>): Promise<void> {
+export async function bestEffort(update: Promise<void>): Promise<void> {
   try {
     await update;
   } catch (error) {

@@ -2,6 +2,7 @@ import { toHex } from '#crypto';
 import { CATEGORIES, KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from '#client/clinical';
 import { findDocumentOriginals } from '../records/document-originals.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
+import type { UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { EmergencyDependencies } from './deposit.ts';
@@ -12,6 +13,8 @@ import {
   nextSummary,
   SUMMARY_KEYWORD,
   SUMMARY_SOURCE_CATEGORIES,
+  summaryWithout,
+  type SummaryInit,
 } from './summary-document.ts';
 
 /** A hospital stay leaves thousands of these, and a summary shows none. */
@@ -42,7 +45,34 @@ export class SummaryWriter {
    * @throws ClientError, RecordsError
    */
   async write(patient: Uint8Array, options: CallOptions): Promise<{ written: number; isComplete: boolean }> {
-    const { connection, uploader } = this.#parts;
+    const init = await this.#read(patient, options);
+    const id = await this.#store(patient, nextSummary(init), options);
+    return { written: id ? 1 : 0, isComplete: init.isComplete && !init.sources.some(isOmittedFromSummary) };
+  }
+
+  /** Writes a summary without these records and returns its id, or undefined if it would lose anything else. */
+  async replace(
+    patient: Uint8Array,
+    without: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<Uint8Array | undefined> {
+    const ids = new Set(without.map((id) => toHex(id)));
+    const init = await this.#read(patient, options);
+    for (const id of ids) this.#opened.delete(id);
+    return await this.#store(patient, summaryWithout(init, ids), options);
+  }
+
+  async #store(
+    patient: Uint8Array,
+    summary: UploadRecord | undefined,
+    options: CallOptions,
+  ): Promise<Uint8Array | undefined> {
+    return (
+      summary && (await this.#parts.uploader.upload({ patient, records: [summary] }, options))[0]?.recordId
+    );
+  }
+
+  async #read(patient: Uint8Array, options: CallOptions): Promise<SummaryInit> {
     const find = (wanted: SourceQuery) => this.#find(patient, wanted, options);
     const summaries = await find({ categories: [EMERGENCY_COMPARTMENT.category], keywords: SUMMARY_KEYWORD });
     const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf: KEY_INFORMATION_KEYWORDS });
@@ -58,9 +88,7 @@ export class SummaryWriter {
     const sources = opened.filter((record) => !isSummary(record));
     const isComplete = summaries.complete && byKeyword.complete && byCategory.complete;
     const before = newestSummary(opened.filter(isSummary));
-    const next = nextSummary({ patient, sources, isComplete, before, timeMs: connection.clock.now() });
-    const written = next === undefined ? [] : await uploader.upload({ patient, records: [next] }, options);
-    return { written: written.length, isComplete: isComplete && !sources.some(isOmittedFromSummary) };
+    return { patient, sources, isComplete, before, timeMs: this.#parts.connection.clock.now() };
   }
 
   async #find(

@@ -1,10 +1,15 @@
 import { equalBytes, toHex } from '#crypto';
-import { readErasureRequests, stateKeys, type ErasureRequest } from '#consensus/ledger';
+import { ERASE_RECORDS_MAX, readErasureRequests, stateKeys, type ErasureRequest } from '#consensus/ledger';
+import { findSummaries, readEntries } from '../chart/erase/copies.ts';
+import { carryOut } from '../chart/erase/erase.ts';
+import { planErasure, type ErasureContext } from '../chart/erase/plan.ts';
+import { isPatientOrGuardian, withRights } from '../chart/erase/rights.ts';
+import type { PhrClient } from '../client.ts';
 import type { Connection } from '../connection.ts';
+import type { EmergencySummaryUpdater } from '../emergency/summary-updater.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
-
-type ErasureStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
+import { isId } from './resources.ts';
 
 /**
  * Records that a patient wants gone: the ledger keeps a tombstone, nodes delete what it names. A guardian, and a recovered
@@ -13,11 +18,17 @@ type ErasureStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
  */
 export class Erasure {
   readonly #connection: Connection;
-  readonly #afterErasure: ErasureStep;
+  readonly #summaries: EmergencySummaryUpdater;
+  readonly #client: () => PhrClient;
+  /** Copies that went with another record, by hex id. A program that tracks a file's parts may still ask to erase them. */
+  readonly #erasedCopies = new Map<string, Submitted>();
+  /** For each patient, the oldest block of the records erased with `summary: 'later'`. */
+  readonly #quotedSince = new Map<string, number>();
 
-  constructor(connection: Connection, afterErasure: ErasureStep) {
+  constructor(connection: Connection, summaries: EmergencySummaryUpdater, client: () => PhrClient) {
     this.#connection = connection;
-    this.#afterErasure = afterErasure;
+    this.#summaries = summaries;
+    this.#client = client;
   }
 
   /**
@@ -48,17 +59,86 @@ export class Erasure {
     return await this.#connection.submission.submit('erasure.cancel', { patient }, options);
   }
 
-  /** Erases up to 64 records atomically, as the patient or a guardian. Copies that readers made are not affected. */
+  /**
+   * Erases up to 64 records atomically, as the patient or a guardian, with the files that only they use and the emergency
+   * summaries that may quote them. Other versions stay; `chart.erase` takes a whole entry and reports what is left.
+   *
+   * With `summary: 'later'` it opens nothing and erases exactly these records. The summaries then follow at this client's
+   * next `emergencies.refresh`.
+   */
   async erase(
     patient: Uint8Array,
     records: readonly Uint8Array[],
     options: CallOptions = {},
   ): Promise<Submitted> {
+    const client = this.#client();
+    // Whatever is wrong with a call, the transaction's own checks name it.
+    if (records.length > ERASE_RECORDS_MAX || ![patient, ...records].every(isId))
+      return await this.#submit(patient, records, options);
+    const entries = await readEntries(client, records, options);
+    const isGone = (id: Uint8Array): boolean =>
+      this.#erasedCopies.has(toHex(id)) &&
+      entries.some((one) => equalBytes(one.id, id) && one.erasedHeight !== null);
+    const ids = records.filter((id) => !isGone(id));
+    const earlier = ids.length === 0 && records[0] && this.#erasedCopies.get(toHex(records[0]));
+    if (earlier) return earlier;
+    const versions = entries.filter((one) => one.erasedHeight === null && equalBytes(one.patient, patient));
+    if (versions.length < Math.max(1, ids.length)) return await this.#submit(patient, ids, options);
+    if (options.summary === 'later') {
+      const submitted = await this.#submit(patient, ids, options);
+      this.#deferSummaries(patient, Math.min(...versions.map(({ height }) => height)));
+      return submitted;
+    }
+    if (!(await isPatientOrGuardian(client, patient, options)))
+      return await this.#submit(patient, ids, options);
+
+    const context = this.#contextOf(patient);
+    const plan = await planErasure(context, versions, options);
+    const isHeld = plan.copies.some(({ kind, isDue }) => kind === 'version' && !isDue);
+    // This is refused, unless the wait has ended since the last block.
+    const forced = isHeld ? await this.#submit(patient, ids, options) : undefined;
+    const copies = forced ? await withRights(client, patient, plan.copies, options) : plan.copies;
+    const result = await carryOut(context, { ...plan, copies }, options);
+    const submitted = forced ?? result.submitted ?? (await this.#submit(patient, ids, options));
+    for (const { id, kind } of result.erased) {
+      this.#connection.erased.add(toHex(id));
+      if (kind !== 'version') this.#erasedCopies.set(toHex(id), submitted);
+    }
+    return submitted;
+  }
+
+  async #submit(
+    patient: Uint8Array,
+    records: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<Submitted> {
     const { erased, submission } = this.#connection;
     const submitted = await submission.submit('record.erase', { patient, records }, options);
     for (const id of records) erased.add(toHex(id));
-    await this.#afterErasure(patient, options);
     return submitted;
+  }
+
+  #deferSummaries(patient: Uint8Array, height: number): void {
+    const name = toHex(patient);
+    const quotedSince = Math.min(height, this.#quotedSince.get(name) ?? height);
+    this.#quotedSince.set(name, quotedSince);
+    this.#summaries.defer(patient, async (options) => {
+      this.#quotedSince.delete(name);
+      const context = this.#contextOf(patient);
+      try {
+        const summaries = await findSummaries(context.records, quotedSince, options);
+        const copies = await withRights(context.client, patient, summaries, options);
+        await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);
+      } catch (error) {
+        this.#deferSummaries(patient, quotedSince);
+        throw error;
+      }
+    });
+  }
+
+  #contextOf(patient: Uint8Array): ErasureContext {
+    const client = this.#client();
+    return { client, patient, records: client.chart({ patient }).records };
   }
 
   /**

@@ -24,6 +24,8 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { setDuplicateFlag } from './duplicate-flag.ts';
 
 const BATCH_RECORDS = 32;
+/** The `file` in a copy's origin, whose `fileId` is the duplicate's id. */
+export const DUPLICATE_ORIGIN = 'duplicate record';
 
 /** The result of `cards.copyDuplicate`. */
 export interface CopiedRecords {
@@ -120,7 +122,7 @@ async function placeCopies(
 
 /** Undefined for the duplicate's personal details, emergency summary and alert limits, because the survivor keeps its own. */
 function copyOf(original: OpenedRecord, survivor: Uint8Array): UploadRecord | undefined {
-  const { hit, mediaType, origin = { file: 'duplicate record', fileId: toHex(hit.patient) } } = original;
+  const { hit, mediaType, origin = { file: DUPLICATE_ORIGIN, fileId: toHex(hit.patient) } } = original;
   const { category, period: month } = hit.compartment;
   // A conversation names each message's signer as its author, so copied messages stay out of conversations.
   const keywords = [...new Set(original.keywords.map(({ keyword }) => keyword))].filter(

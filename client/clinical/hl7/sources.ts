@@ -1,0 +1,82 @@
+/** Finds the stored messages and reports that repeat a converted entry, without loading the parser. */
+import { at, codingsOf, objectsOf, textOf, type Resource } from '../resource.ts';
+import { HL7_ORIGINAL_SYSTEM, isConvertedOriginal } from './names.ts';
+
+interface Hl7Source {
+  readonly resource: Resource;
+  /** It also holds facts that are not the entry's. */
+  readonly isShared: boolean;
+}
+
+/**
+ * Returns the messages first, and then the reports that lead to them.
+ * @param versions all versions of the entry
+ * @param others all versions of the record's other DocumentReferences and DiagnosticReports
+ */
+export function findHl7Sources(versions: readonly Resource[], others: readonly Resource[]): Hl7Source[] {
+  const own = new Set(versions.map(keyOf));
+  const isOwn = (key: string): boolean => own.has(key);
+  const reports = Map.groupBy(
+    [...versions, ...others].filter(({ resourceType }) => resourceType === 'DiagnosticReport'),
+    keyOf,
+  );
+  const resultsOf = (key: string): string[] =>
+    (reports.get(key) ?? []).flatMap(({ result }) => keysIn(result));
+  const has = (key: string, member: string): boolean =>
+    reports.get(key)?.some((one) => member in one) === true;
+  const parents = [...reports.keys()].filter((key) => resultsOf(key).some(isOwn));
+  const holdsNothingElse = (key: string): boolean =>
+    resultsOf(key).every(isOwn) && (isOwn(key) || (parents.includes(key) && !has(key, 'conclusion')));
+
+  const messages = others.filter(isOriginal).flatMap((resource): Hl7Source[] => {
+    const related = keysIn(at(resource, 'context', 'related'));
+    const isLinked = [...related, ...keysIn(at(resource, 'context', 'encounter'))].some(
+      (key) => isOwn(key) || parents.includes(key),
+    );
+    // A message has no link to its allergies, and none to its results once their report is erased.
+    const isNamed = (entry: Resource): boolean =>
+      entry.resourceType === 'AllergyIntolerance'
+        ? names(resource, 'AL1', entry)
+        : parents.length === 0 && related.some((key) => !reports.has(key)) && names(resource, 'OBX', entry);
+    if (!isLinked && !versions.some(isNamed)) return [];
+    const isSole = isConvertedOriginal(resource) && related.length > 0 && related.every(holdsNothingElse);
+    return [{ resource, isShared: !isSole }];
+  });
+  // A report on several results only refers to them, unless it has their files or a conclusion.
+  const repeating = parents.filter(
+    (key) => holdsNothingElse(key) || has(key, 'presentedForm') || has(key, 'conclusion'),
+  );
+  return [
+    ...messages,
+    ...repeating.flatMap((key) =>
+      (reports.get(key) ?? []).map((resource) => ({ resource, isShared: !holdsNothingElse(key) })),
+    ),
+  ];
+}
+
+const keyOf = ({ resourceType, id }: Resource): string => `${resourceType}/${textOf(id) ?? ''}`;
+
+const keysIn = (references: unknown): string[] =>
+  objectsOf(references).flatMap(({ reference }) => textOf(reference) ?? []);
+
+const isOriginal = ({ type }: Resource): boolean =>
+  codingsOf(type).some(({ system }) => system === HL7_ORIGINAL_SYSTEM);
+
+/** Whether a segment of a message has the entry's code. Only ASCII is compared, since the message's charset is not stored. */
+function names(original: Resource, segment: string, { code }: Resource): boolean {
+  const name = textOf(at(code, 'coding', 'code')) ?? textOf(at(code, 'text'));
+  if (name === undefined) return false;
+  const words = name.match(/[a-z\d]+/gi)?.map((word) => word.toUpperCase()) ?? [];
+  return messageText(original)
+    .toUpperCase()
+    .split(/[\r\n]+/)
+    .some((line) => line.startsWith(segment) && words.every((word) => line.includes(word)));
+}
+
+function messageText(original: Resource): string {
+  try {
+    return atob(textOf(at(original, 'content', 'attachment', 'data')) ?? '');
+  } catch {
+    return '';
+  }
+}

@@ -1,0 +1,76 @@
+/** The records that an erasure concerns, and the search for the versions and summaries among them. */
+import { toHex } from '#crypto';
+import { readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
+import type { PhrClient } from '../../client.ts';
+import { uniqueIds } from '../../collections.ts';
+import { EMERGENCY_COMPARTMENT } from '../../emergency/open-records.ts';
+import { SUMMARY_KEYWORD } from '../../emergency/summary-document.ts';
+import type { Hit } from '../../search/search.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import type { ChartRecords } from '../chart-records.ts';
+
+/** A record that holds an entry, or a copy of it. */
+export interface EntryCopy {
+  readonly id: Uint8Array;
+  /**
+   * - `version`: a version of the entry itself.
+   * - `file`: a Binary, or a part of a stored file, that the entry has as an attachment.
+   * - `original`: an HL7 message that the entry came from, or the report that was made from that message.
+   * - `summary`: an emergency summary that may quote the entry.
+   * - `duplicate`: a closed duplicate from which the entry was copied. `id` is that patient's.
+   */
+  readonly kind: 'version' | 'file' | 'original' | 'summary' | 'duplicate';
+}
+
+/** A copy that was found. A shared one also holds other facts, or belongs to another entry too. */
+export type FoundCopy = EntryCopy & { readonly isShared: boolean };
+
+export const copiesOf = (hits: readonly Hit[], kind: EntryCopy['kind'], isShared = false): FoundCopy[] =>
+  hits.map(({ recordId }) => ({ id: recordId, kind, isShared }));
+
+/** The ledger's entries of these records, including erased ones. */
+export async function readEntries(
+  client: PhrClient,
+  ids: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<RecordEntry[]> {
+  if (ids.length === 0) return [];
+  const { get } = await client.read(ids.map(stateKeys.record), options);
+  return ids.flatMap((id) => readRecord(get, id) ?? []);
+}
+
+/** These records with their corrections and predecessors, oldest first. Unlike a search, the ledger leads past erased ones. */
+export async function readChains(
+  client: PhrClient,
+  ids: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<RecordEntry[]> {
+  const known = new Map<string, RecordEntry>();
+  for (let next = ids; next.length > 0;) {
+    const entries = await readEntries(client, uniqueIds(next), options);
+    for (const entry of entries) known.set(toHex(entry.id), entry);
+    next = entries
+      .flatMap(({ previous, amendedBy }) => [previous, amendedBy])
+      .filter((id) => id !== null)
+      .filter((id) => !known.has(toHex(id)));
+  }
+  return [...known.values()].toSorted((a, b) => a.height - b.height || a.sequence - b.sequence);
+}
+
+/**
+ * The emergency summaries from a block onwards. A summary does not say which records its text came from, so all that
+ * were written after an entry count as quoting it.
+ */
+export async function findSummaries(
+  records: ChartRecords,
+  sinceHeight: number,
+  options: CallOptions,
+): Promise<FoundCopy[]> {
+  const { category, period } = EMERGENCY_COMPARTMENT;
+  const query = { categories: [category], months: [period], keywords: [SUMMARY_KEYWORD], isByPeople: true };
+  const { hits } = await records.find(query, options);
+  return copiesOf(
+    hits.filter(({ height }) => height >= sinceHeight),
+    'summary',
+  );
+}

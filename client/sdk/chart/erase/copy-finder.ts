@@ -1,0 +1,189 @@
+/** Finds the attachments and HL7 originals of some records, and tells which of them other entries still need. */
+import { equalBytes, fromHex, toHex } from '#crypto';
+import {
+  createRecordContext,
+  findHl7Sources,
+  HL7_ID_PREFIX,
+  isGloballyUnique,
+  isObject,
+  parseReference,
+  textOf,
+  type Resource,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import { uniqueBy } from '../../collections.ts';
+import { fileInUrl, manifestKeyword, partKeyword } from '../../files/manifest.ts';
+import type { OpenedRecord } from '../../records/open-record.ts';
+import type { Hit } from '../../search/search.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import type { ChartRecords } from '../chart-records.ts';
+import { recordGaps, searchGaps, type ChartGap } from '../gaps.ts';
+import type { RecordQuery } from '../source.ts';
+import { correctionChains, oldestFirst, parseRecordResource } from '../versions.ts';
+import { copiesOf, type FoundCopy } from './copies.ts';
+
+/** The types that are searched for other users of a file. */
+const ATTACHING_TYPES = [
+  'DocumentReference',
+  'DiagnosticReport',
+  'Media',
+  'Communication',
+  'Consent',
+  'Patient',
+];
+
+interface Attachment {
+  readonly url: string;
+  readonly record: OpenedRecord;
+}
+
+export class CopyFinder {
+  /** Why there may be copies that were not found. */
+  readonly gaps: ChartGap[] = [];
+  readonly #records: ChartRecords;
+  readonly #options: CallOptions;
+  /** The Binaries opened so far, without their data. */
+  readonly #binaries = new Map<Hit, Resource | undefined>();
+  #binaryHits: readonly Hit[] | undefined;
+
+  constructor(records: ChartRecords, options: CallOptions) {
+    this.#records = records;
+    this.#options = options;
+  }
+
+  async find(query: RecordQuery): Promise<readonly Hit[]> {
+    const found = await this.#records.find(query, this.#options);
+    this.gaps.push(...searchGaps(found));
+    return found.hits;
+  }
+
+  /** Leaves out what does not open, because a damaged record must not prevent an erasure. */
+  async open(hits: readonly Hit[], { isCached = true } = {}): Promise<readonly OpenedRecord[]> {
+    try {
+      const { records, unavailable } = isCached
+        ? await this.#records.openAvailable(hits, this.#options)
+        : await this.#records.source.open(hits, this.#options, true);
+      this.gaps.push(...recordGaps('unavailable', unavailable));
+      return records;
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
+      const opened: OpenedRecord[] = [];
+      if (hits.length > 1) for (const hit of hits) opened.push(...(await this.open([hit], { isCached })));
+      return opened;
+    }
+  }
+
+  async files(versions: readonly OpenedRecord[]): Promise<FoundCopy[]> {
+    // Of equal attachments the oldest is kept, because its Binary was written next to it.
+    const attachments = uniqueBy(
+      versions.toSorted((a, b) => oldestFirst(b.hit, a.hit)).flatMap(attachmentsOf),
+      ({ url, record: { hit, origin } }) =>
+        [url, hit.compartment.category, hit.compartment.period, origin?.fileId].join(),
+    );
+    if (attachments.length === 0) return [];
+    const others = (await this.#openOthers(ATTACHING_TYPES, versions)).flatMap(attachmentsOf);
+    const copies: FoundCopy[] = [];
+    for (const attachment of attachments) {
+      const file = fileInUrl(attachment.url);
+      copies.push(
+        ...(file === undefined
+          ? await this.#binaryOf(attachment, others)
+          : await this.#partsOf(fromHex(file), attachment, others)),
+      );
+    }
+    return copies;
+  }
+
+  /** @param isWholeEntry false if other versions of the entry stay, which then still need their originals */
+  async originals(versions: readonly OpenedRecord[], isWholeEntry: boolean): Promise<FoundCopy[]> {
+    const converted = versions
+      .flatMap((record) => parseRecordResource(record) ?? [])
+      .filter(({ id }) => textOf(id)?.startsWith(HL7_ID_PREFIX));
+    if (converted.length === 0) return [];
+    const others = await this.#openOthers(['DocumentReference', 'DiagnosticReport'], versions);
+    const hits = new Map(others.map((record) => [parseRecordResource(record), record.hit]));
+    const sources = findHl7Sources(
+      converted,
+      [...hits.keys()].filter((one) => one !== undefined),
+    );
+    return sources.flatMap(({ resource, isShared }) =>
+      copiesOf([hits.get(resource) ?? []].flat(), 'original', isShared || !isWholeEntry),
+    );
+  }
+
+  async #openOthers(
+    types: readonly string[],
+    own: readonly OpenedRecord[],
+  ): Promise<readonly OpenedRecord[]> {
+    const ids = new Set(own.map(({ hit }) => toHex(hit.recordId)));
+    const hits = await this.find({ anyOf: types.map((type) => `type:${type}`), isByPeople: true });
+    return await this.open(hits.filter(({ recordId }) => !ids.has(toHex(recordId))));
+  }
+
+  /** Documents of one month that have the same bytes share their parts. */
+  async #partsOf(
+    file: Uint8Array,
+    { url, record }: Attachment,
+    others: readonly Attachment[],
+  ): Promise<FoundCopy[]> {
+    const { category, period } = record.hit.compartment;
+    const find = (keyword: string): Promise<readonly Hit[]> =>
+      this.find({ categories: [category], months: [period], keywords: [keyword] });
+    return copiesOf(
+      [...(await find(manifestKeyword(file))), ...(await find(partKeyword(file)))],
+      'file',
+      others.some((other) => other.url === url && other.record.hit.compartment.period === period),
+    );
+  }
+
+  /** A Binary has no keywords and can be large, so they are opened one by one, starting next to the document. */
+  async #binaryOf(attachment: Attachment, others: readonly Attachment[]): Promise<FoundCopy[]> {
+    const { url, record } = attachment;
+    const all = (this.#binaryHits ??= await this.find({ keywords: ['type:Binary'] }));
+    const distance = ({ writer, sequence }: Hit): number =>
+      equalBytes(writer, record.hit.writer)
+        ? Math.abs(sequence - record.hit.sequence - 0.5)
+        : Number.MAX_SAFE_INTEGER;
+    for (const hit of all.toSorted((a, b) => distance(a) - distance(b))) {
+      // An id such as `Binary/1` can come from several sources, and only all of them show which is meant.
+      if (isGloballyUnique(url) && this.#resolve(attachment).length > 0) break;
+      if (this.#binaries.has(hit)) continue;
+      const [opened] = await this.open([hit], { isCached: false });
+      const binary = opened && parseRecordResource(opened);
+      // Binaries that differ only in their data must not look like one.
+      this.#binaries.set(hit, binary && { ...binary, data: toHex(hit.recordId) });
+    }
+    const targets = this.#resolve(attachment);
+    const chains = correctionChains(all).filter((chain) => chain.some((hit) => targets.includes(hit)));
+    const hits = chains.flat();
+    const isShared = others.some((other) => this.#resolve(other).some((hit) => hits.includes(hit)));
+    return copiesOf(hits, 'file', isShared || chains.length > 1);
+  }
+
+  /** The Binaries among those opened that an attachment may name. */
+  #resolve({ url, record }: Attachment): Hit[] {
+    const { key } = parseReference(url);
+    // The FHIR server names a resource by its record.
+    const named = this.#binaryHits?.find(({ recordId }) => key === `Binary/${toHex(recordId)}`);
+    if (named) return [named];
+    const context = createRecordContext([...this.#binaries.values()], { nowMs: 0 });
+    const ids = new Set(context.candidatesFor(url, parseRecordResource(record)).map(({ data }) => data));
+    return [...this.#binaries.keys()].filter(({ recordId }) => ids.has(toHex(recordId)));
+  }
+}
+
+/** The attachments of a record whose contents may be in other records. */
+function attachmentsOf(record: OpenedRecord): Attachment[] {
+  const resource = parseRecordResource(record);
+  // A summary only quotes the attachments of other entries.
+  const pending: unknown[] = resource?.resourceType === 'Bundle' ? [] : [resource];
+  const urls: string[] = [];
+  for (const value of pending) {
+    if (!isObject(value) && !Array.isArray(value)) continue;
+    if (isObject(value) && typeof value['url'] === 'string') urls.push(value['url']);
+    for (const inner of Object.values(value)) if (typeof inner === 'object') pending.push(inner);
+  }
+  return urls
+    .filter((url) => fileInUrl(url) ?? (url.startsWith('urn:uuid:') || parseReference(url).type === 'Binary'))
+    .map((url) => ({ url, record }));
+}

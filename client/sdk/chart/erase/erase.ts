@@ -1,0 +1,143 @@
+/**
+ * Erases an entry with every copy that the product made of it. The replacement emergency summary is written first, so
+ * that there always is one. The entry goes last, so that an interrupted erasure can be repeated from it.
+ */
+import { equalBytes, toHex } from '#crypto';
+import { ERASE_RECORDS_MAX } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import { chunks } from '../../collections.ts';
+import { bestEffort } from '../../emergency/summary-updater.ts';
+import type { Submitted } from '../../ledger/submission.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import { patientToChange, type ChartContext } from '../context.ts';
+import { completenessOf, type Completeness } from '../gaps.ts';
+import { clearRecordViews } from './cached-views.ts';
+import { findSummaries, type EntryCopy } from './copies.ts';
+import {
+  planEntryErasure,
+  type EraseOptions,
+  type ErasureContext,
+  type ErasurePlan,
+  type PlannedCopy,
+} from './plan.ts';
+import { isPatientOrGuardian, withRights } from './rights.ts';
+
+/** Rounds after the first are for summaries that another program wrote during the erasure. */
+const ROUNDS_MAX = 3;
+
+/** The result of `chart.erase`. Nothing is left if it is `complete` and both `waiting` and `kept` are empty. */
+export interface ErasureResult extends Completeness {
+  readonly erased: readonly EntryCopy[];
+  /** Copies whose erasure is requested. Unless somebody objects, repeat the call from `fromMs` on. */
+  readonly waiting: readonly (EntryCopy & { readonly fromMs: number })[];
+  /**
+   * Copies that stay: a `file` that another entry uses, an `original` with other facts (see `includeShared`), a
+   * `summary` that cannot be replaced now, or a `duplicate`.
+   */
+  readonly kept: readonly EntryCopy[];
+  /** The last erasure or request that the call committed. */
+  readonly submitted: Submitted | undefined;
+}
+
+/** See `Chart.erase`. */
+export async function eraseEntry(
+  chart: ChartContext,
+  id: Uint8Array,
+  options: EraseOptions,
+): Promise<ErasureResult> {
+  const { client, records } = chart;
+  const context = { client, records, patient: await patientToChange(chart, options) };
+  if (!(await isPatientOrGuardian(client, context.patient, options)))
+    throw new ClientError('no-access', { what: 'only the patient or a guardian can erase' });
+  const plan = await planEntryErasure(context, id, options);
+  if (options.dryRun) return resultOf(plan, { ...schedule(plan.copies), kept: [], submitted: undefined });
+  const unavailable = plan.gaps.flatMap((gap) => (gap.reason === 'unavailable' ? gap.records : []));
+  if (unavailable.length > 0 && !options.ignoreUnavailable) {
+    // Throws the node's own error, unless the records have come back and the plan is out of date.
+    await records.open(unavailable, options);
+    throw new ClientError('contended', { what: 'erasure' });
+  }
+  return await carryOut(context, plan, options);
+}
+
+interface Outcome {
+  erased: PlannedCopy[];
+  waiting: PlannedCopy[];
+  kept: PlannedCopy[];
+  submitted: Submitted | undefined;
+}
+
+/** Erases what is due and requests the rest. */
+export async function carryOut(
+  context: ErasureContext,
+  plan: ErasurePlan,
+  options: CallOptions,
+): Promise<ErasureResult> {
+  const { client, records, patient } = context;
+  const outcome: Outcome = { erased: [], waiting: [], kept: [], submitted: undefined };
+  const isQuoted = Number.isFinite(plan.quotedSince);
+  const seen = new Set<string>();
+  let { copies } = plan;
+  try {
+    for (let round = 1; round <= ROUNDS_MAX && copies.length > 0; round += 1) {
+      const { erased: due, waiting } = schedule(copies);
+      const unrequested = waiting.filter(({ isRequested }) => !isRequested);
+      for (const ids of batchesOf(unrequested))
+        outcome.submitted = await client.erasure.request(patient, ids, options);
+      outcome.waiting.push(...waiting);
+      if (due.length === 0) return resultOf(plan, outcome);
+
+      const without = copies.map(({ id }) => id);
+      const replacement = isQuoted
+        ? await client.emergencies.replaceSummary(patient, without, options)
+        : undefined;
+      const { going = [], staying = [] } = Object.groupBy(due, ({ kind }) =>
+        kind === 'summary' && replacement === undefined ? 'staying' : 'going',
+      );
+      for (const ids of batchesOf(going))
+        outcome.submitted = await client.submit('record.erase', { patient, records: ids }, options);
+      outcome.erased.push(...going);
+      outcome.kept.push(...staying);
+
+      for (const id of [...without, ...(replacement ? [replacement] : [])]) seen.add(toHex(id));
+      // This search also tells the client's caches what is gone.
+      const summaries = await findSummaries(records, plan.quotedSince, options);
+      const mayHaveRaced = replacement !== undefined && (round > 1 || going.some(isVersion));
+      const added = mayHaveRaced ? summaries.filter(({ id }) => !seen.has(toHex(id))) : [];
+      copies = await withRights(client, patient, added, options);
+    }
+    outcome.kept.push(...copies);
+  } finally {
+    if (equalBytes(patient, client.keys.id)) await bestEffort(clearRecordViews(client, options));
+    // Confirms the new summary. After a failure it puts back what was not erased.
+    await bestEffort(client.emergencies.refresh(patient, options));
+  }
+  return resultOf(plan, outcome);
+}
+
+const isVersion = ({ kind }: EntryCopy): boolean => kind === 'version';
+
+/** While a version must wait, everything waits, so that an objection keeps the entry whole. */
+function schedule(copies: readonly PlannedCopy[]): Pick<Outcome, 'erased' | 'waiting'> {
+  const isHeld = copies.some((copy) => isVersion(copy) && !copy.isDue);
+  const { erased = [], waiting = [] } = Object.groupBy(copies, ({ isDue }) =>
+    isDue && !isHeld ? 'erased' : 'waiting',
+  );
+  return { erased, waiting };
+}
+
+/** The last batch is the full one, so that up to 64 versions go together. */
+const batchesOf = (copies: readonly EntryCopy[]): Uint8Array[][] =>
+  chunks(copies.map(({ id }) => id).toReversed(), ERASE_RECORDS_MAX)
+    .map((batch) => batch.toReversed())
+    .toReversed();
+
+function resultOf(plan: ErasurePlan, { erased, waiting, kept, submitted }: Outcome): ErasureResult {
+  return {
+    erased: erased.map(({ id, kind }) => ({ id, kind })),
+    waiting: waiting.map(({ id, kind, fromMs }) => ({ id, kind, fromMs })),
+    kept: [...plan.kept, ...kept].map(({ id, kind }) => ({ id, kind })),
+    submitted,
+    ...completenessOf(plan.gaps),
+  };
+}

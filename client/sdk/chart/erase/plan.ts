@@ -1,0 +1,113 @@
+/** Works out which records an erasure takes, without changing anything. */
+import { equalBytes, fromHex, toHex } from '#crypto';
+import type { RecordEntry } from '#consensus/ledger';
+import { ClientError } from '#node/api';
+import { uniqueBy } from '../../collections.ts';
+import { isSummarySource } from '../../emergency/summary-document.ts';
+import type { OpenedRecord } from '../../records/open-record.ts';
+import { DUPLICATE_ORIGIN } from '../../teams/copy-duplicate.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import type { ChartContext } from '../context.ts';
+import type { ChartGap } from '../gaps.ts';
+import { readHistory } from '../history.ts';
+import { findSummaries, readChains, type EntryCopy, type FoundCopy } from './copies.ts';
+import { CopyFinder } from './copy-finder.ts';
+import { withRights, type ErasureRight } from './rights.ts';
+
+export interface ErasureContext extends Pick<ChartContext, 'client' | 'records'> {
+  readonly patient: Uint8Array;
+}
+
+/** The options of `chart.erase`. */
+export interface EraseOptions extends Omit<CallOptions, 'summary' | 'known'> {
+  /** Changes nothing, and returns what the call would do. */
+  readonly dryRun?: boolean;
+  /** Also erases the copies that hold other facts or that another entry uses. Those other entries stay. */
+  readonly includeShared?: boolean;
+  /** Goes ahead although the node cannot get some records. Copies that only those records lead to then stay. */
+  readonly ignoreUnavailable?: boolean;
+}
+
+export type PlannedCopy = EntryCopy & ErasureRight;
+
+export interface ErasurePlan {
+  /** In the order of erasure: a record comes after the copies that it leads to, so that a repeated call finds the rest. */
+  readonly copies: readonly PlannedCopy[];
+  readonly kept: readonly EntryCopy[];
+  /** The block from which summaries may quote the records; infinity if none does. */
+  readonly quotedSince: number;
+  readonly gaps: readonly ChartGap[];
+}
+
+/** Plans the erasure of all versions of an entry. `id` may be erased already. @throws ClientError `not-found` */
+export async function planEntryErasure(
+  context: ErasureContext,
+  id: Uint8Array,
+  options: EraseOptions,
+): Promise<ErasurePlan> {
+  const { client, records, patient } = context;
+  const chain = await readChains(client, [id], options);
+  if (!chain.some((entry) => equalBytes(entry.patient, patient)))
+    throw new ClientError('not-found', { what: 'record' });
+  const last = chain.findLast(({ erasedHeight }) => erasedHeight === null);
+  const history =
+    last &&
+    (await readHistory(records, last.id, options).catch((error: unknown) => {
+      // A record that the caller cannot read has only the versions that the ledger shows.
+      if (error instanceof ClientError && ['not-found', 'no-access', 'record-invalid'].includes(error.code))
+        return undefined;
+      throw error;
+    }));
+  const known = history?.records.map(({ hit }) => hit.recordId) ?? [];
+  const versions = await readChains(client, [id, ...known], options);
+  const isLast = (entry: RecordEntry): number => Number(equalBytes(entry.id, last?.id ?? id));
+  const ordered = versions.toSorted((a, b) => isLast(a) - isLast(b));
+  const plan = await planErasure(context, ordered, { ...options, isWholeEntry: true });
+  // With the entry gone, a guardian only completes what he requested. Otherwise each repeat would start another wait.
+  const copies = last ? plan.copies : plan.copies.filter(({ isDue, isRequested }) => isDue || isRequested);
+  return { ...plan, copies, gaps: [...plan.gaps, ...(history?.missing ?? [])] };
+}
+
+/** Plans the erasure of exactly these versions, and of their copies. */
+export async function planErasure(
+  { client, records, patient }: ErasureContext,
+  versions: readonly RecordEntry[],
+  { isWholeEntry = false, includeShared = false, ...options }: EraseOptions & { isWholeEntry?: boolean },
+): Promise<ErasurePlan> {
+  const finder = new CopyFinder(records, options);
+  const ids = new Set(versions.map(({ id }) => toHex(id)));
+  const listed = await finder.find({});
+  const opened = await finder.open(listed.filter(({ recordId }) => ids.has(toHex(recordId))));
+  const isAlone = opened.every(({ hit, origin }) => !hit.previous && !hit.amendedBy && !origin);
+  const found = [
+    ...(await finder.files(opened)),
+    ...(await finder.originals(opened, isWholeEntry || isAlone)),
+  ];
+  const isKept = ({ id, isShared }: FoundCopy): boolean => isShared && !includeShared && !ids.has(toHex(id));
+  const kept = new Map(found.filter(isKept).map((copy) => [toHex(copy.id), copy]));
+  const attached = found.filter(({ id }) => !kept.has(toHex(id)));
+
+  const unquoted = new Set(
+    opened.flatMap((record) => (isSummarySource(record) ? [] : toHex(record.hit.recordId))),
+  );
+  const quotedSince = versions
+    .filter(({ id }) => attached.length > 0 || !unquoted.has(toHex(id)))
+    .reduce((first, { height }) => Math.min(first, height), Number.POSITIVE_INFINITY);
+  const summaries = Number.isFinite(quotedSince) ? await findSummaries(records, quotedSince, options) : [];
+  const own = versions.map(({ id }): EntryCopy => ({ id, kind: 'version' }));
+  const isOther = ({ id }: EntryCopy): boolean => !ids.has(toHex(id));
+  const copies = distinct([...[...summaries, ...attached].filter(isOther), ...own]);
+  return {
+    copies: await withRights(client, patient, copies, options),
+    kept: distinct([...kept.values(), ...opened.flatMap(duplicateOf)]),
+    quotedSince: summaries.length > 0 ? quotedSince : Number.POSITIVE_INFINITY,
+    gaps: finder.gaps,
+  };
+}
+
+const distinct = (copies: readonly EntryCopy[]): EntryCopy[] => uniqueBy(copies, ({ id }) => toHex(id));
+
+const duplicateOf = ({ origin: { file, fileId = '' } = {} }: OpenedRecord): EntryCopy[] =>
+  file === DUPLICATE_ORIGIN && /^[0-9a-f]{64}$/.test(fileId)
+    ? [{ id: fromHex(fileId), kind: 'duplicate' }]
+    : [];

@@ -1,0 +1,90 @@
+/**
+ * Predicts what the ledger's erasure rule (consensus/ledger/rules/erasure.ts) allows the caller. The ledger still decides;
+ * the prediction keeps an entry in the emergency summary for as long as it cannot be erased.
+ */
+import { equalBytes, toHex } from '#crypto';
+import {
+  OBJECTION_WINDOW_MS,
+  readCare,
+  readErasureRequests,
+  readGuardians,
+  readPerson,
+  readRecord,
+  readRecoveredHeight,
+  readRestartHeight,
+  RULES,
+  rulesAt,
+  UNCLAIMED_ERASURE_WINDOW_MS,
+  wasGivenKeys,
+} from '#consensus/ledger';
+import type { PhrClient } from '../../client.ts';
+import { followState } from '../../ledger/follow-state.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+
+export interface ErasureRight {
+  readonly isDue: boolean;
+  /** The caller has an open request for this record. */
+  readonly isRequested: boolean;
+  /** When the wait for that request ends, or would end for a request made now. */
+  readonly fromMs: number;
+}
+
+export async function isPatientOrGuardian(
+  client: PhrClient,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<boolean> {
+  const isCaller = (id: Uint8Array): boolean => equalBytes(id, client.keys.id);
+  return (
+    isCaller(patient) ||
+    (await followState(
+      client,
+      (get, { timeMs }) => readGuardians(get, patient, timeMs).some(isCaller),
+      options,
+    ))
+  );
+}
+
+/** Adds the right of a patient or guardian to each record, and leaves out those that are already erased. */
+export async function withRights<T extends { readonly id: Uint8Array }>(
+  client: PhrClient,
+  patient: Uint8Array,
+  records: readonly T[],
+  options: CallOptions,
+): Promise<(T & ErasureRight)[]> {
+  if (records.length === 0) return [];
+  const caller = client.keys.id;
+  return await followState(
+    client,
+    (get, { timeMs, height }) => {
+      const windowMs =
+        readCare(get, patient).enrolment === null ? OBJECTION_WINDOW_MS : UNCLAIMED_ERASURE_WINDOW_MS;
+      const requestedMs = new Map(
+        readErasureRequests(get, patient, timeMs)
+          .filter(
+            (request) => equalBytes(request.by, caller) && request.height > readRecoveredHeight(get, caller),
+          )
+          .toReversed()
+          .flatMap((request) => (request.records ?? []).map((id) => [toHex(id), request.timeMs])),
+      );
+      const hasObjections = rulesAt(get, height + 1) >= RULES.objections;
+      const isReader = wasGivenKeys(get, patient, caller, timeMs);
+      const keysFrom = readRecoveredHeight(get, patient) === 0 ? 0 : readRestartHeight(get, patient);
+      return records.flatMap((one) => {
+        const record = readRecord(get, one.id);
+        if (record?.erasedHeight !== null) return [];
+        const writer = keysFrom > 0 ? readPerson(get, record.writer) : undefined;
+        const hasKeys =
+          isReader && keysFrom <= (writer?.role === 'device' ? writer.registeredHeight : record.height);
+        const isUndo = equalBytes(record.writer, caller) && timeMs < record.timeMs + OBJECTION_WINDOW_MS;
+        const isImmediate = !hasObjections || (hasKeys && (equalBytes(caller, patient) || isUndo));
+        const sinceMs = requestedMs.get(toHex(one.id));
+        const fromMs = (sinceMs ?? timeMs) + windowMs;
+        return [
+          { ...one, isDue: isImmediate || fromMs <= timeMs, isRequested: sinceMs !== undefined, fromMs },
+        ];
+      });
+    },
+    options,
+  );
+}
