@@ -186,7 +186,7 @@ export class GatewayDevnet {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
         PATH: process.env['PATH'] ?? '',
-        NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
+        NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
       },
     });
   }

@@ -2,7 +2,6 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
@@ -80,8 +79,7 @@ export class NetworkNamespaces {
   spawn(name: string, words: readonly string[], options: { cwd: string; isHeard?: boolean }): ChildProcess {
     const { cwd, isHeard = false } = options;
     const [program = '', ...rest] = [...this.#entranceOf(name, cwd), ...words];
-    const env = { ...process.env, NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache') };
-    const child = spawn(program, rest, { cwd, env, stdio: isHeard ? ['ignore', 'pipe', 'pipe'] : 'ignore' });
+    const child = spawn(program, rest, { cwd, stdio: isHeard ? ['ignore', 'pipe', 'pipe'] : 'ignore' });
     this.#running.push(child);
     return child;
   }
