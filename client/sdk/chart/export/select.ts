@@ -111,7 +111,7 @@ async function* openUnreplaced(
       options.onProgress?.(
         step.what === 'opened' ? { ...step, done: before + step.done, total: wanted.length } : step,
       );
-    onProgress({ what: 'opened', done: 0, total: fresh.length });
+    if (fresh.length === 0) onProgress({ what: 'opened', done: 0, total: 0 });
     const opened =
       fresh.length === 0 ? [] : (await source.open(fresh, { ...options, onProgress }, false)).records;
     spool.save(opened);
