@@ -1,8 +1,10 @@
 /** A writer's check that every other reader was given the secret that she is about to write under. */
-import { verifyKeyBox } from '#crypto';
-import { KEYRING_PLACES, stateKeys, type Person } from '#consensus/ledger';
+import { equalBytes, verifyKeyBox } from '#crypto';
+import { KEYRING_PLACES, readKeyringEntries, stateKeys, type Person } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
+import { followState } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { KeyringContents } from './contents.ts';
 import type { HeldGeneration } from './generation-chain.ts';
 import { boxLinks } from './generation-loader.ts';
 import { readKeyringRecipients } from './recipients.ts';
@@ -34,4 +36,30 @@ export async function hasBoxForEveryReader(
     return false;
   };
   return (await Promise.all(readers.map(hasBox))).every(Boolean);
+}
+
+/** Whether every active device has kits of the generation. Its starter omits a device whose plan is unavailable. */
+export async function hasKitsForEveryDevice(
+  connection: Connection,
+  { patient, serial, entries }: HeldGeneration,
+  { devices, seeds }: KeyringContents,
+  options: CallOptions,
+): Promise<boolean> {
+  const omitted = devices.filter(
+    ({ device, categories, months }) =>
+      !entries.some(({ recipient }) => equalBytes(recipient, device)) &&
+      months.length > 0 &&
+      seeds.some(({ category }) => categories.includes(category)),
+  );
+  const lacking = await followState(
+    connection.state,
+    (get) =>
+      omitted.filter(({ device }) =>
+        readKeyringEntries(get, patient, device).every(({ kitSerial }) => (kitSerial ?? 0) < serial),
+      ),
+    options,
+  );
+  if (lacking.length === 0) return true;
+  const recipients = await readKeyringRecipients(connection, patient, options);
+  return !recipients.some(({ person }) => lacking.some(({ device }) => equalBytes(device, person.id)));
 }

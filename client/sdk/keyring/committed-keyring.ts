@@ -35,7 +35,7 @@ import type { ProvenValues } from '../ledger/proven-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { hasBoxForEveryReader } from './box-audit.ts';
+import { hasBoxForEveryReader, hasKitsForEveryDevice } from './box-audit.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
 import { isSoundChain, type HeldGeneration } from './generation-chain.ts';
 import { generationKeys, loadGenerations, type LoadedGenerations } from './generation-loader.ts';
@@ -154,7 +154,8 @@ export class CommittedKeyring {
       seal === keys.seal;
     const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);
     const hasKeys = this.#mine.seeds.length > 0;
-    const fault = loaded.faults.find(isUnavailable) ?? loaded.faults[0];
+    const outage = loaded.faults.find(isUnavailable);
+    const fault = outage ?? loaded.faults[0];
     if (!hasKeys && fault !== undefined) throw fault;
 
     const serial = loaded.held.at(-1)?.serial ?? this.#earlierSerial;
@@ -165,6 +166,7 @@ export class CommittedKeyring {
     return {
       serial,
       ledgerSerial,
+      outage,
       isSummaryOnly: this.#scope === 'summary',
       cannotRenew: this.#scope === 'summary' || access?.isDesk === true,
       hasGap:
@@ -286,11 +288,12 @@ export class CommittedKeyring {
     return await this.#lockedAudit.check(newest, isChecked, options);
   }
 
-  /** Whether another reader lacks a box or an earlier seed that `reseal` would provide. */
+  /** Whether another reader or a device lacks a box or an earlier seed that `reseal` would provide. */
   async needsResealing(options: CallOptions): Promise<boolean> {
     const newest = this.#loaded?.held.at(-1);
     if (this.#loaded === undefined || newest === undefined) return false;
     if (this.#hasUnsharedSeeds()) return true;
+    if (!(await hasKitsForEveryDevice(this.#connection, newest, this.#mine, options))) return true;
     const { sealedBy, sealedIn } = this.#loaded.generations;
     if (
       equalBytes(sealedBy, this.#connection.keys.id) ||

@@ -10,7 +10,6 @@ import {
   readGenerations,
   readKeyring,
   readKitSerial,
-  readLockedBoxes,
   readPerson,
   readRestartHeight,
   readSignKeysAt,
@@ -18,12 +17,12 @@ import {
   STATE,
   stateKeys,
   trustedSince,
-  type Get,
   type KeyringEntry,
   type KeyringPlace,
 } from '#consensus/ledger';
 import type { VaultKeyring } from '../account/vault.ts';
 import { ClientError } from '#node/api';
+import { uniqueBy } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { ProvenValues } from '../ledger/proven-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -50,6 +49,8 @@ export interface KeyringStatus {
   readonly cannotRenew?: boolean;
   /** It lacks a committed generation. */
   readonly hasGap?: boolean;
+  /** The error for a box or supplement that no node could supply. A later load may find more keys. */
+  readonly outage?: ClientError | undefined;
 }
 
 /** The state keys that loading a keyring reads first. */
@@ -176,14 +177,15 @@ export class KeyringLoader {
     mine.boxes = accepted
       .filter((one) => isInState(one) && !(isSuspect && one === newest && one.opened !== undefined))
       .map(({ entry }) => linkOf(entry));
-    // A device writes with the newest kits of somebody in charge. Other kits would lead its readings past the patient.
-    const isByCarer =
-      newest !== undefined &&
-      !isByInCharge(newest.entry) &&
-      (await this.#isByCarer(get, patient, newest.entry, options));
-    const kits = isByCarer ? newest : newestFirst.find(({ entry }) => isByInCharge(entry));
-    mine.kits = (kits && this.#kits.get(linkOf(kits.entry))) ?? [];
     const serial = serialOf(accepted);
+    // Anchors name this serial, and people who have left hold the older keys, so a device never goes back to those.
+    const current = newestFirst.filter(({ entry }) => (entry.kitSerial ?? 0) === serial);
+    // Kits from somebody in charge come last and so win, because a departing doctor may have planted false ones.
+    const sources = [current[0], current.find(({ entry }) => isByInCharge(entry))];
+    mine.kits = uniqueBy(
+      sources.flatMap((box) => (box && this.#kits.get(linkOf(box.entry))) ?? []),
+      ({ name }) => `${name.category}/${name.period}`,
+    );
     return {
       serial,
       ledgerSerial,
@@ -191,20 +193,6 @@ export class KeyringLoader {
       isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
       isUnconfirmed: mine.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
     };
-  }
-
-  /** Whether a member of a team sealed the box. Her kits stay in use after a discharge, until the next generation. */
-  async #isByCarer(
-    get: Get,
-    patient: Uint8Array,
-    { by, kitSerial }: KeyringEntry,
-    options: CallOptions,
-  ): Promise<boolean> {
-    if (kitSerial === null || get(stateKeys.care(patient)) === undefined) return false;
-    const proven = await this.#connection.state.read([stateKeys.lockedBoxes(patient, kitSerial)], options);
-    return readLockedBoxes(proven.get, patient, kitSerial).requesters.some(({ person }) =>
-      equalBytes(person, by),
-    );
   }
 
   /** Whether the box has the newest seed of every category. One that it lacks was planted on this client alone. */

@@ -44,6 +44,7 @@ const NOTHING_PROVISIONAL: Provisional = { from: null, replaced: 0 };
 /** What one writer anchored for one patient. The ledger counts a lane, so that nothing of it can be left out. */
 export class LaneLog {
   readonly writer: Uint8Array;
+  readonly isDevice: boolean;
   /** By sequence. */
   readonly records: LogRecord[] = [];
   #tags = new TagTable();
@@ -54,8 +55,9 @@ export class LaneLog {
   #length = 0;
   #provisional = NOTHING_PROVISIONAL;
 
-  constructor(writer: Uint8Array) {
+  constructor(writer: Uint8Array, isDevice: boolean) {
     this.writer = writer;
+    this.isDevice = isDevice;
   }
 
   get length(): number {

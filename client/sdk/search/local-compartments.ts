@@ -58,6 +58,7 @@ export interface WrittenRecord {
 /** As much of a lane's log as it takes to know where it was written. */
 export interface LaneHistory {
   readonly writer: Uint8Array;
+  readonly isDevice: boolean;
   readonly tags: TagTable;
   readonly records: readonly WrittenRecord[];
 }
@@ -127,9 +128,13 @@ export class WrittenCompartments {
       const months = [...monthsAround(group), ...found.map(({ compartment }) => compartment.period)];
       this.#look(lane, written, seeds, [...new Set(months)], open);
       for (const { sequence } of found) open.delete(sequence);
+      // Devices of releases up to 0.3.0 can seal under an older generation than their anchors name.
+      const older = lane.isDevice ? this.#seeds.filter((seed) => (seed.serial ?? serial) < serial) : [];
+      const isAnyOpen = (): boolean => sequences.some((sequence) => open.has(sequence));
       for (const year of yearsToTry(group)) {
-        if (!sequences.some((sequence) => open.has(sequence))) break;
+        if (!isAnyOpen()) break;
         lookInYear(seeds, year);
+        if (isAnyOpen()) lookInYear(older, year);
       }
     }
     this.#lookElsewhere(lane, open, lookInYear);

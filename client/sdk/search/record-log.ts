@@ -282,7 +282,7 @@ const isStream = (get: Get, patient: Uint8Array, writer: Uint8Array): boolean =>
 
 function growLane({ lanes, patient }: PatientLog, writer: Uint8Array, get: Get): LaneLog {
   const name = toHex(writer);
-  const lane = lanes.get(name) ?? new LaneLog(writer);
+  const lane = lanes.get(name) ?? new LaneLog(writer, readPerson(get, writer)?.role === 'device');
   lane.growTo(readNextSequence(get, patient, writer), readProvisional(get, patient, writer));
   lanes.set(name, lane);
   return lane;

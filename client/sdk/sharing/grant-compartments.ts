@@ -8,6 +8,7 @@ import {
   type GrantCondition,
 } from '#crypto';
 import { readWriters, stateKeys } from '#consensus/ledger';
+import { readFallbackSeeds } from '../keyring/device-fallback.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { compartmentText, searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchCompartment } from '../search/search.ts';
@@ -33,6 +34,9 @@ export interface GrantCoverage {
   /** Compartments of former generations that were empty in this block were left out. */
   readonly emptyAtHeight?: number;
 }
+
+/** Keyword of a grant that omits empty compartments, but none to which a device may fall back. */
+export const COVERS_FALLBACK = 'keys:fallback';
 
 const COVERAGE = /^keys:(\d{1,15})(?::(\d{1,15}))?$/;
 
@@ -63,20 +67,21 @@ export const compartmentsOfGeneration = (keyrings: Keyrings, wanted: Compartment
 
 /**
  * The compartments of all generations up to `wanted.serial`. If one grant cannot hold them, the empty ones of former
- * generations are left out, and `emptyAtHeight` says as of which block they were empty.
+ * generations are left out, and `emptyAtHeight` says as of which block they were empty. `fallback` lists those of them that
+ * a device may still fill.
  */
 export async function compartmentsUpTo(
   { state }: Connection,
   keyrings: Keyrings,
   wanted: CompartmentQuery,
   options: CallOptions,
-): Promise<{ names: CompartmentName[]; emptyAtHeight?: number }> {
+): Promise<{ names: CompartmentName[]; fallback: CompartmentName[]; emptyAtHeight?: number }> {
   const { patient } = wanted;
   const compartments = matchingCompartments(keyrings, wanted, ({ serial = 0 }) => serial <= wanted.serial);
   const newest = new Set(compartmentsOfGeneration(keyrings, wanted).map(compartmentText));
   const former = compartments.filter(({ name }) => !newest.has(compartmentText(name)));
   if (compartments.length <= GRANT_REKEYS_MAX || former.length === 0)
-    return { names: compartments.map(({ name }) => name) };
+    return { names: compartments.map(({ name }) => name), fallback: [] };
   const first = await state.read([stateKeys.writers(patient)], options);
   const writers = readWriters(first.get, patient);
   const firstRecordsIn = ({ ix }: SearchCompartment): Uint8Array[] =>
@@ -88,7 +93,17 @@ export async function compartmentsUpTo(
   const needed = compartments.filter(
     (compartment) => keys.get(compartment)?.some((key) => get(key) !== undefined) ?? true,
   );
-  return { names: needed.map(({ name }) => name), emptyAtHeight: first.height };
+  const names = needed.map(({ name }) => name);
+  const included = new Set(names.map(compartmentText));
+  const isFallback = await readFallbackSeeds(state, keyrings.remembered(patient), options);
+  const fallback = matchingCompartments(
+    keyrings,
+    wanted,
+    (seed) => (seed.serial ?? 0) < wanted.serial && isFallback(seed),
+  )
+    .map(({ name }) => name)
+    .filter((name) => !included.has(compartmentText(name)));
+  return { names, fallback, emptyAtHeight: first.height };
 }
 
 export const encodeGrantCoverage = (serial: number, emptyAtHeight: number | undefined): string =>

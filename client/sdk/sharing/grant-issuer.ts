@@ -46,7 +46,12 @@ import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { newestSeed } from '../keyring/merge-seeds.ts';
 import { encodeCoveringLetter } from './covering-letter.ts';
-import { compartmentsOfGeneration, compartmentsUpTo, encodeGrantCoverage } from './grant-compartments.ts';
+import {
+  compartmentsOfGeneration,
+  compartmentsUpTo,
+  COVERS_FALLBACK,
+  encodeGrantCoverage,
+} from './grant-compartments.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { followState } from '../ledger/follow-state.ts';
@@ -92,15 +97,19 @@ export class GrantIssuer {
     if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
     const { condition, seed } = await this.#plan(init, options);
     const serial = this.#keyrings.kitSerial(patient);
-    const { names, emptyAtHeight } = await compartmentsUpTo(
+    const { names, fallback, emptyAtHeight } = await compartmentsUpTo(
       this.#connection,
       this.#keyrings,
       { patient, condition, serial },
       options,
     );
     if (names.length === 0) throw new ClientError('no-access', { what: 'no seed' });
-    const parts = Math.ceil(names.length / GRANT_REKEYS_MAX);
     const partsMax = seed === undefined ? 1 : GRANT_PARTS_MAX;
+    if (emptyAtHeight !== undefined && names.length + fallback.length <= partsMax * GRANT_REKEYS_MAX) {
+      names.push(...fallback);
+      keywords.push(COVERS_FALLBACK);
+    }
+    const parts = Math.ceil(names.length / GRANT_REKEYS_MAX);
     if (parts > partsMax)
       throw new ClientError('input-invalid', {
         what: `more than ${partsMax * GRANT_REKEYS_MAX} compartments`,
@@ -267,7 +276,8 @@ export class GrantIssuer {
     const names = serial === running.serial ? [] : compartmentsOfGeneration(this.#keyrings, wanted);
     // A generation that nobody gave this client must not hold up later ones. The delegate sees that it is missing.
     if (names.length > 0) return names;
-    return (await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options)).names;
+    const all = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
+    return [...all.names, ...all.fallback];
   }
 
   /** Makes a grant and stores its boxes. */

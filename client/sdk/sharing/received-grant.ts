@@ -17,7 +17,8 @@ import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { parseGrantCoverage } from './grant-compartments.ts';
+import { mayHaveFallenBack } from '../keyring/device-fallback.ts';
+import { COVERS_FALLBACK, parseGrantCoverage } from './grant-compartments.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 
@@ -56,7 +57,7 @@ export class ReceivedGrants {
   ): Promise<ReceivedGrant & { mayMissRecords: () => Promise<boolean> }> {
     const { received, running, isWhole } = await this.#open(id, options);
     const mayMissRecords = async (): Promise<boolean> => {
-      if (!isWhole) return true;
+      if (!isWhole || (await this.#mayMissDevice(received, options))) return true;
       const next = running === undefined ? undefined : nextExtensionOf(running).serial;
       // The first round holds the past as well.
       if (running !== undefined && next === running.serial) return true;
@@ -67,6 +68,13 @@ export class ReceivedGrants {
       );
     };
     return { ...received, mayMissRecords };
+  }
+
+  /** Whether a device may have filled a compartment that the grant omitted as empty. */
+  async #mayMissDevice({ grant: { patient }, terms }: GrantPart, options: CallOptions): Promise<boolean> {
+    const { serial = 0, emptyAtHeight: height } = parseGrantCoverage(terms.keywords);
+    if (height === undefined || terms.keywords.includes(COVERS_FALLBACK)) return false;
+    return await mayHaveFallenBack(this.#connection.state, { patient, serial, height }, options);
   }
 
   /** The height at which the first generation began that the grant does not cover; undefined when it covers all. */
