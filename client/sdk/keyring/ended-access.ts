@@ -82,6 +82,7 @@ const generations = new WeakMap<Connection, Map<string, Generation>>();
  * cover, guardianship, grant or emergency is over, by whoever's hand or by time, his device was revoked, he is suspended,
  * his institution has left, or his keys were changed because others may have the old ones. All of it is proven state, so
  * everybody in charge comes to the same answer.
+ * Keys from before a restart of the network always count, because the ledger has forgotten who got them in the lost blocks.
  * @param carers people who had the keys through a team, whom `LockedBoxAudit` judges
  */
 export async function hasEndedAccess(
@@ -97,7 +98,7 @@ export async function hasEndedAccess(
   );
   const nowMs = first.header?.time ?? genesis.timeMs;
   const generation = await newestGeneration(connection, patient, first.get, options);
-  if (generation === undefined) return true;
+  if (generation === undefined || (await predatesRestart(connection, generation, options))) return true;
   if (hasExpired(first.get, patient, nowMs, generation)) return true;
   if (await hasEndedEmergency(connection, generation, nowMs, options)) return true;
   const inCharge = inChargeOf(first.get, patient, nowMs);
@@ -154,6 +155,17 @@ async function newestGeneration(
   if (cache.size >= CACHED_PATIENTS_MAX) cache.clear();
   cache.set(toHex(patient), generation);
   return generation;
+}
+
+async function predatesRestart(
+  { state }: Connection,
+  { lines }: Generation,
+  options: CallOptions,
+): Promise<boolean> {
+  // A patient's first generation has no `sinceHeight`, so the first sealing dates it.
+  const begin = lines.findLast(({ kind }) => SEALING_KINDS.has(kind));
+  if (state.term === 0 || begin === undefined) return false;
+  return (await state.restarts(options)).some(({ height }) => begin.height <= height);
 }
 
 /** Covers and guardianships that ran out. Who names a new cover has looked first: that drops those which are over. */
