@@ -112,7 +112,8 @@ export async function loadGenerations(
       const secret =
         rights.some((right) => coversBox(right, box)) &&
         (await unlocker.open(generation, box, position, options));
-      if (secret) return secret;
+      if (secret instanceof ClientError) faults.push(secret);
+      else if (secret) return secret;
     }
     return undefined;
   };

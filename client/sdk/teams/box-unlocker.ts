@@ -13,8 +13,8 @@ import {
   type SealKeyPair,
 } from '#crypto';
 import { EMERGENCY_READER, KEY_REQUEST_ITEMS_MAX, type LockedBox } from '#consensus/ledger';
-import { isLedgerRefusal } from '#node/api';
-import { chunks, uniqueBy } from '../collections.ts';
+import { ClientError, isLedgerRefusal } from '#node/api';
+import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
 import { unlock } from '../threshold/unlock.ts';
@@ -22,7 +22,9 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import { TeamKeys } from './team-keys.ts';
 
-interface Opening extends PromiseWithResolvers<Uint8Array | undefined> {
+type Outcome = Uint8Array | ClientError | undefined;
+
+interface Opening extends PromiseWithResolvers<Outcome> {
   readonly generation: Generation;
   readonly entry: LockedBox;
   readonly position: number;
@@ -35,6 +37,8 @@ export class BoxUnlocker {
   readonly teamKeys: TeamKeys;
   readonly #connection: Connection;
   readonly #cards = new Set<CardKeys>();
+  /** Links of boxes that were unavailable. They are fetched before the next request, so that retries add no audit lines. */
+  readonly #unavailable = new Set<string>();
   #waiting: Opening[] = [];
 
   constructor(connection: Connection) {
@@ -54,23 +58,29 @@ export class BoxUnlocker {
 
   /**
    * The secret in the box at `position` of a generation's locked boxes. Undefined if the box is false, or this client lacks
-   * the key of its first lock. @throws ClientError when the ledger refuses, or too few nodes answer
+   * the key of its first lock. The node's error if a box that it needs is unavailable.
+   * @throws ClientError when the ledger refuses, or too few nodes answer
    */
-  open(
+  async open(
     generation: Generation,
     entry: LockedBox,
     position: number,
-    { signal }: CallOptions,
-  ): Promise<Uint8Array | undefined> {
+    options: CallOptions,
+  ): Promise<Outcome> {
+    if (this.#unavailable.has(entry.box.toString())) {
+      const box = await fetchIfStored(this.#connection, entry.box, options);
+      if (box instanceof ClientError) return box;
+      this.#unavailable.delete(entry.box.toString());
+    }
     const opening = {
-      ...Promise.withResolvers<Uint8Array | undefined>(),
+      ...Promise.withResolvers<Outcome>(),
       generation,
       entry,
       position,
-      signal,
+      signal: options.signal,
     };
     if (this.#waiting.push(opening) === 1) setTimeout(() => this.#flush(), 0);
-    return opening.promise;
+    return await opening.promise;
   }
 
   #flush(): void {
@@ -94,19 +104,19 @@ export class BoxUnlocker {
     }
   }
 
-  async #request(
-    networkKey: number,
-    batch: Opening[],
-    options: CallOptions,
-  ): Promise<Map<Opening, Uint8Array | undefined>> {
+  async #request(networkKey: number, batch: Opening[], options: CallOptions): Promise<Map<Opening, Outcome>> {
+    const outages = new Map<Opening, ClientError>();
     const keys = new Map<string, SealKeyPair | undefined>();
-    for (const one of uniqueBy(batch, keyName))
-      keys.set(keyName(one), await this.#firstKey(one.entry, options));
+    for (const [name, same] of Map.groupBy(batch, keyName)) {
+      const key = same[0] && (await this.#firstKey(same[0].entry, options));
+      if (key instanceof ClientError) for (const one of same) outages.set(one, key);
+      else keys.set(name, key);
+    }
     // The nodes open the first lock of the emergency service's boxes.
     const asked = batch.filter(
       (one) => keys.get(keyName(one)) !== undefined || equalBytes(one.entry.reader, EMERGENCY_READER),
     );
-    if (asked.length === 0) return new Map();
+    if (asked.length === 0) return outages;
     const items = asked.map(({ generation: { patient, serial }, position }) => ({
       patient,
       serial,
@@ -117,7 +127,10 @@ export class BoxUnlocker {
       this.#connection.submission.submit('key.request', { networkKey, items }, options),
       mapConcurrently(asked, async (one) => {
         const box = await fetchIfStored({ blocks }, one.entry.box, options);
-        return box instanceof Uint8Array ? { ...one, box, key: keys.get(keyName(one)) } : undefined;
+        if (box instanceof Uint8Array) return { ...one, box, key: keys.get(keyName(one)) };
+        this.#unavailable.add(one.entry.box.toString());
+        outages.set(one, box);
+        return undefined;
       }),
     ]);
     let innerKeys: (Uint8Array | undefined)[] = [];
@@ -139,11 +152,15 @@ export class BoxUnlocker {
       return fitsCommitment(one.generation, one.entry.scope, secret) ? secret : undefined;
     };
     const secrets = await unlock(this.#connection, hash, openItem, options, openInnerLocks);
-    return new Map(asked.map((one, i) => [one, secrets[i]]));
+    return new Map<Opening, Outcome>([...asked.map((one, i) => [one, secrets[i]] as const), ...outages]);
   }
 
-  async #firstKey({ reader, keyNumber }: LockedBox, options: CallOptions): Promise<SealKeyPair | undefined> {
-    if (keyNumber > 0) return (await this.teamKeys.open(reader, keyNumber, options))?.keys;
-    return [...this.#cards].find(({ id }) => equalBytes(id, reader))?.seal;
+  async #firstKey(
+    { reader, keyNumber }: LockedBox,
+    options: CallOptions,
+  ): Promise<SealKeyPair | ClientError | undefined> {
+    if (keyNumber === 0) return [...this.#cards].find(({ id }) => equalBytes(id, reader))?.seal;
+    const key = await this.teamKeys.open(reader, keyNumber, options);
+    return key instanceof ClientError ? key : key?.keys;
   }
 }

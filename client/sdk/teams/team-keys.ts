@@ -9,6 +9,7 @@ import {
   type SealKeyPair,
 } from '#crypto';
 import { readTeamKey, stateKeys } from '#consensus/ledger';
+import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -28,8 +29,15 @@ export class TeamKeys {
     this.#connection = connection;
   }
 
-  /** A team's key, from this member's own box or through a later key; undefined if neither opens it. */
-  async open(team: Uint8Array, number: number, options: CallOptions): Promise<OpenTeamKey | undefined> {
+  /**
+   * A team's key, from this member's own box or through a later key. Undefined if neither opens it, and the node's error
+   * if a box that might open it is unavailable.
+   */
+  async open(
+    team: Uint8Array,
+    number: number,
+    options: CallOptions,
+  ): Promise<OpenTeamKey | ClientError | undefined> {
     const { state, keys } = this.#connection;
     const entry = readTeamKey(
       (await state.read([stateKeys.teamKey(team, number)], options)).get,
@@ -41,17 +49,20 @@ export class TeamKeys {
     if (this.#opened.has(name)) return this.#opened.get(name);
     const key = { team, number, seal: entry.seal };
     let secret: Uint8Array | undefined;
+    let outage: ClientError | undefined;
     for (const { box: link } of entry.boxes
       .filter(({ person }) => equalBytes(person, keys.id))
       .toReversed()) {
       const box = await fetchIfStored(this.#connection, link, options);
-      secret = box instanceof Uint8Array ? await openTeamSecret(key, keys, box) : undefined;
+      if (box instanceof ClientError) outage = box;
+      else secret = await openTeamSecret(key, keys, box);
       if (secret) break;
     }
     if (secret === undefined) {
       const later = await this.open(team, number + 1, options);
+      if (later instanceof ClientError) return later;
       secret = later && toggleTeamBackLink({ team, number: number + 1 }, later.secret, later.backLink);
-      if (secret === undefined || !isTeamSecret(key, secret)) return undefined;
+      if (secret === undefined || !isTeamSecret(key, secret)) return outage;
     }
     const opened = { secret, keys: deriveTeamKeys(key, secret), backLink: entry.backLink };
     this.#opened.set(name, opened);

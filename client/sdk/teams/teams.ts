@@ -19,13 +19,9 @@ import {
   KINDS,
   presentMembers,
   readCount,
-  readFormerKeys,
   readItem,
-  readPerson,
   readTeam,
-  readTeamKey,
   STATE,
-  TEAM_BOXES_MAX,
   type Bodies,
   type JointKind,
   type Team,
@@ -33,18 +29,21 @@ import {
 import { ClientError, isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
-import { fetchIfStored } from '../keyring/stored-block.ts';
+import { fetchIfStored, isUnavailable } from '../keyring/stored-block.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { TeamKeys } from './team-keys.ts';
+import { readTeamRoster, type TeamRoster } from './team-roster.ts';
 
 const NAME_LENGTH_MAX = 120;
 const PROFILE_BYTES_MAX = 1024;
 const ATTEMPTS_MAX = 3;
 /** How many of the newest joint acts of an institution are looked at. */
 const JOINT_ACTS_MAX = 512;
+/** Fact of the error for a lead who does not have the team's newest key. */
+const LACKS_KEY = 'team-key';
 
 /** A team with its name, which is empty if it cannot be read, and its present members. */
 export interface CareTeam extends Team {
@@ -194,6 +193,7 @@ export class Teams {
   /**
    * Adds approved doctors or staff of the team's institution, as a lead. They can then open all the team's patients, so add
    * only accounts whose holders you know. For people who are members already, it sets `isLead`.
+   * @throws ClientError as `renewKey` does
    */
   async addMembers(
     team: Uint8Array,
@@ -202,7 +202,7 @@ export class Teams {
   ): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await this.#change(team, uniqueIds(people), isLead, options);
+        return await this.#change(team, { added: uniqueIds(people), isLead }, options);
       } catch (error) {
         if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'readers-changed')) throw error;
       }
@@ -211,73 +211,103 @@ export class Teams {
 
   /**
    * Removes a member, as a lead, an administrator or that member. The nodes refuse her from this block on, however many
-   * patients the team has. A lead who stays also renews the team's key.
+   * patients the team has. A lead who stays also renews the team's key if she can open it; `keyStatus` says whether
+   * that is still due.
    */
   async removeMember(team: Uint8Array, person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const submitted = await this.#connection.submission.submit('team.remove', { team, person }, options);
-    await this.renewKey(team, options);
+    await this.renewKey(team, options).catch((error: unknown) => {
+      const lacksKey = error instanceof ClientError && error.facts['what'] === LACKS_KEY;
+      if (!lacksKey && !isUnavailable(error)) throw error;
+    });
     return submitted;
   }
 
-  /** Makes the team's next key if somebody has left or changed keys. It does nothing for anybody but a lead. */
+  /**
+   * Makes the team's next key if somebody has left or changed keys, or the network has restarted. It also gives the key to
+   * members who lack it. It does nothing for anybody but a lead.
+   * @throws ClientError `no-access` if this lead lacks the current key; `refused` while her box of it is unavailable
+   */
   async renewKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
     await this.addMembers(team, [], options);
   }
 
-  async #change(
-    id: Uint8Array,
-    added: readonly Uint8Array[],
-    isLead: boolean | undefined,
-    options: CallOptions,
-  ): Promise<void> {
-    const { backend, blocks, keys, state, submission } = this.#connection;
-    const { team, key, members, people } = await followState(
-      state,
-      (get) => {
-        const found = readTeam(get, id);
-        const present = presentMembers(get, found);
-        // Account keys and recoveries are read in one step, so keys that a recovery installed cannot pass for a member's.
-        const all = uniqueIds([...present.map(({ person }) => person), ...added]).flatMap((one) => {
-          const keysChanged = readFormerKeys(get, one).at(-1)?.untilHeight ?? -1;
-          const person = readPerson(get, one);
-          return person ? { ...person, keysChanged } : [];
-        });
-        return {
-          team: found,
-          key: found && readTeamKey(get, id, found.keyNumber),
-          members: present,
-          people: all,
-        };
-      },
+  /**
+   * Says whether `renewKey` is due, and which active members were given the current key. Only a lead among those holders
+   * can renew it. If there is none, two administrators make a holder a lead with `propose`.
+   */
+  async keyStatus(
+    team: Uint8Array,
+    options: CallOptions = {},
+  ): Promise<{ isDue: boolean; holders: Uint8Array[] }> {
+    const {
+      team: { keyNumber },
+      people,
+      needsNewKey,
+    } = await this.#roster(team, [], options);
+    const active = people.filter(({ status }) => status === 'active');
+    const holders = active.filter(({ hasBox }) => hasBox).map(({ id }) => id);
+    const isDue = needsNewKey || holders.length < active.length;
+    // The caller's box may be false, or sealed to keys that she no longer has.
+    const others = holders.filter((id) => !equalBytes(id, this.#connection.keys.id));
+    const isShutOut =
+      isDue &&
+      others.length < holders.length &&
+      (await this.#keys.open(team, keyNumber, options)) === undefined;
+    return { isDue, holders: isShutOut ? others : holders };
+  }
+
+  /**
+   * Makes a new key even if this lead cannot open the current one. Use it only when no member can. Later members then open
+   * a patient only after somebody who still has her keys has written to her record or called `care.renewKeys`.
+   */
+  async resetKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
+    await this.#change(team, { added: [this.#connection.keys.id], isReset: true }, options);
+  }
+
+  async #roster(id: Uint8Array, added: readonly Uint8Array[], options: CallOptions): Promise<TeamRoster> {
+    const roster = await followState(
+      this.#connection.state,
+      (get) => readTeamRoster(get, id, added),
       options,
     );
+    if (roster === undefined) throw new ClientError('not-found', { what: 'team' });
+    return roster;
+  }
+
+  /** The secret of the newest key. Later members reach all earlier keys only through the next key's link to it. */
+  async #currentSecret({ id, keyNumber }: Team, isReset: boolean, options: CallOptions): Promise<Uint8Array> {
+    const key = await this.#keys.open(id, keyNumber, options);
+    if (key !== undefined && !(key instanceof ClientError)) return key.secret;
+    if (keyNumber === 0 || isReset) return this.#connection.backend.random(32);
+    throw key ?? new ClientError('no-access', { what: LACKS_KEY });
+  }
+
+  async #change(
+    id: Uint8Array,
+    change: { added: readonly Uint8Array[]; isLead?: boolean | undefined; isReset?: boolean },
+    options: CallOptions,
+  ): Promise<void> {
+    const { backend, blocks, keys, submission } = this.#connection;
+    const { added, isLead, isReset = false } = change;
+    const { team, members, people, needsNewKey } = await this.#roster(id, added, options);
     const memberOf = (one: Uint8Array): Team['members'][number] | undefined =>
       members.find(({ person }) => equalBytes(person, one));
     const isAdded = (one: Uint8Array): boolean => added.some((other) => equalBytes(other, one));
-    const hasBox = (one: Uint8Array): boolean =>
-      key?.boxes.some(({ person }) => equalBytes(person, one)) === true;
-    if (team === undefined) throw new ClientError('not-found', { what: 'team' });
     if (people.filter((one) => isAdded(one.id)).length < added.length)
       throw new ClientError('not-found', { what: 'person' });
     if (memberOf(keys.id)?.isLead !== true) {
       if (added.length === 0) return;
       throw new ClientError('no-access', { what: 'not a lead' });
     }
-    const isRenewed =
-      key === undefined ||
-      team.isKeyOutdated ||
-      members.length < team.members.length ||
-      key.boxes.length + people.length > TEAM_BOXES_MAX ||
-      people.some((one) => hasBox(one.id) && (one.keysChanged >= key.height || one.status !== 'active'));
+    const isRenewed = needsNewKey || isReset;
     const recipients = people.filter(
-      (one) => isAdded(one.id) || (one.status === 'active' && (isRenewed || !hasBox(one.id))),
+      (one) => isAdded(one.id) || (one.status === 'active' && (isRenewed || !one.hasBox)),
     );
     if (recipients.length === 0) return;
 
-    // A lead who lacks the newest key still renews it. Members keep their own boxes of the earlier ones.
-    const present = await this.#keys.open(id, team.keyNumber, options);
-    if (!isRenewed && present === undefined) throw new ClientError('no-access', { what: 'team key' });
-    const secret = isRenewed || present === undefined ? backend.random(32) : present.secret;
+    const current = await this.#currentSecret(team, isReset, options);
+    const secret = isRenewed ? backend.random(32) : current;
     const name = { team: id, number: team.keyNumber + Number(isRenewed) };
     const seal = deriveTeamKeys(name, secret).publicKey;
     const sealed = recipients.map((person) => ({
@@ -294,9 +324,7 @@ export class Teams {
         team: id,
         revision: team.revision,
         keyNumber: name.number,
-        key: isRenewed
-          ? { seal, backLink: toggleTeamBackLink(name, secret, present?.secret ?? backend.random(32)) }
-          : null,
+        key: isRenewed ? { seal, backLink: toggleTeamBackLink(name, secret, current) } : null,
         members: sealed.map(({ person, bytes }) => ({
           person: person.id,
           signKey: person.keys.sign,

@@ -1,9 +1,19 @@
 import { useState } from 'preact/hooks';
-import { PageLayout, SelectField, Table, Tag, type DataTableColumn } from '../../design/index.ts';
+import {
+  Literal,
+  Notice,
+  PageLayout,
+  SelectField,
+  Table,
+  Tag,
+  type DataTableColumn,
+} from '../../design/index.ts';
+import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { personNameText } from '../common/name-text.ts';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { ConfirmButton } from './confirm-button.tsx';
 import { OwnTeam } from './own-team.tsx';
@@ -50,10 +60,15 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
   });
   return (
     <CallResult state={state}>
-      {({ members, candidates, canManage, canRemove }) => {
+      {({ members, candidates, canManage, canRemove, renewal }) => {
         const candidate = candidates.find(({ id }) => id === chosen);
         return (
           <>
+            {renewal === null ? null : (
+              <Notice title={t('team.renewal')} text={t(`team.renewal.${renewal.by}`)}>
+                <Literal>{listText(renewal.people.map(({ name, id }) => personNameText(name, id)))}</Literal>
+              </Notice>
+            )}
             <Table
               caption={t('team.members.title')}
               isCaptionHidden

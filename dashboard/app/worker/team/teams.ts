@@ -81,7 +81,24 @@ export async function getMembers(context: WorkerContext, input: { team: string }
     : [];
   const canRemove = canManage || context.signedIn().person.role === 'administrator';
   const members = team.members.map(({ person, role, isLead }) => ({ ...who(person), role, isLead }));
-  return { canManage, canRemove, members: members.toSorted(byName), candidates };
+  members.sort(byName);
+  const renewal = await pendingRenewal(client, team, members, options);
+  return { canManage, canRemove, members, candidates, renewal };
+}
+
+/** Who can renew a team's key that is due. Null if the signed-in person can, because her visit renews it. */
+async function pendingRenewal(
+  client: PhrClient,
+  team: Team,
+  members: readonly { id: string; name: string; isLead: boolean }[],
+  options: CallOptions,
+) {
+  const { isDue, holders } = await client.teams.keyStatus(team.id, options);
+  const people = members.filter(({ id }) => holders.some((holder) => toHex(holder) === id));
+  const leads = people.filter(({ isLead }) => isLead);
+  if (!isDue || team.keyNumber === 0 || leads.some(({ id }) => id === toHex(client.keys.id))) return null;
+  if (leads.length > 0) return { by: 'leads', people: leads } as const;
+  return { by: people.length > 0 ? 'members' : 'nobody', people } as const;
 }
 
 /** An institution's doctors and staff whose hex id `isWanted` accepts, by name. */
@@ -107,10 +124,13 @@ export async function addMember(
   return true;
 }
 
-/** Renews the keys that are due in the teams that the signed-in person leads. */
+/** Renews the keys that are due in the teams that the signed-in person leads. One failure does not stop the others. */
 export async function renewKeys(context: WorkerContext): Promise<true> {
   const { client, options } = callerOf(context);
+  const failures: unknown[] = [];
   for (const team of await client.teams.mine(options))
-    if (isLeadOf(client, team)) await client.teams.renewKey(team.id, options);
+    if (isLeadOf(client, team))
+      await client.teams.renewKey(team.id, options).catch((error: unknown) => failures.push(error));
+  if (failures.length > 0) throw failures[0];
   return true;
 }

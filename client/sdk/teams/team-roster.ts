@@ -1,0 +1,52 @@
+/** A team's members and newest key as the ledger has them, and whether that key must be renewed. */
+import { equalBytes } from '#crypto';
+import {
+  presentMembers,
+  readFormerKeys,
+  readNetworkRestarts,
+  readPerson,
+  readTeam,
+  readTeamKey,
+  TEAM_BOXES_MAX,
+  type Get,
+  type Person,
+  type Team,
+} from '#consensus/ledger';
+import { uniqueIds } from '../collections.ts';
+
+export interface TeamRoster {
+  readonly team: Team;
+  readonly members: Team['members'];
+  /** The members and those about to be added. `hasBox` says whether the newest key was sealed to the person. */
+  readonly people: readonly (Person & { readonly hasBox: boolean })[];
+  readonly needsNewKey: boolean;
+}
+
+/** Undefined for an unknown team. Use it with `followState`. */
+export function readTeamRoster(
+  get: Get,
+  id: Uint8Array,
+  added: readonly Uint8Array[],
+): TeamRoster | undefined {
+  const restarts = readNetworkRestarts(get);
+  const team = readTeam(get, id);
+  const members = presentMembers(get, team);
+  const key = team && readTeamKey(get, id, team.keyNumber);
+  // Account keys and recoveries are read in one step, so keys that a recovery installed cannot pass for a member's.
+  const people = uniqueIds([...members.map(({ person }) => person), ...added]).flatMap((one) => {
+    const keysChanged = readFormerKeys(get, one).at(-1)?.untilHeight ?? -1;
+    const hasBox = key?.boxes.some((box) => equalBytes(box.person, one)) === true;
+    const person = readPerson(get, one);
+    return person ? { ...person, keysChanged, hasBox } : [];
+  });
+  if (team === undefined) return undefined;
+  const needsNewKey =
+    key === undefined ||
+    team.isKeyOutdated ||
+    members.length < team.members.length ||
+    key.boxes.length + people.length > TEAM_BOXES_MAX ||
+    // A restart from a backup forgets the members who got the key in the lost blocks.
+    restarts.some(({ height }) => key.height <= height) ||
+    people.some((one) => one.hasBox && (one.keysChanged >= key.height || one.status !== 'active'));
+  return { team, members, people, needsNewKey };
+}
