@@ -1,23 +1,31 @@
 import { derivePersonKeys, equalBytes, type PersonKeys, type PublicKeys } from '#crypto';
 import {
   hasBoxSince,
+  hasNeverHadKeys,
   KEYRING_PLACES,
+  needsGift,
   readCustodians,
   readerKeys,
   readFormerKeys,
+  readKeyring,
   readKeyringEntries,
+  readRestartHeight,
   recoveredKeys,
+  RULES,
+  rulesAt,
   signKeyChange,
   STATE,
   stateKeys,
   type Recovery,
 } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';
-import { createRecoveryDeposit, recoverRoot } from './recovery-deposit.ts';
+import { BOX_UNOPENABLE } from '../keyring/open-keyring.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { createRecoveryDeposit, hasUsableDeposit, recoverRoot } from './recovery-deposit.ts';
 import type { FalseRelease } from '../threshold/collect-releases.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -51,9 +59,9 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.share', body, options);
   }
 
-  /** Whether a person has a recovery deposit, as the ledger proves. */
+  /** Whether a person has a recovery deposit of her present keys, or one that `regain` can use after her latest recovery. */
   async isDeposited(person: Uint8Array, options: CallOptions = {}): Promise<boolean> {
-    return (await this.#connection.state.entry(STATE.recoverySharing, person, options))?.endedHeight === null;
+    return await followState(this.#connection.state, (get) => hasUsableDeposit(get, person), options);
   }
 
   /** Withdraws the caller's recovery deposit. */
@@ -64,33 +72,64 @@ export class Recoveries {
   /**
    * Restores access from the deposit after a completed recovery. It seals the patient's keyring to the new keys and
    * starts a new generation, since somebody else may have the old device. It also returns the former keys, for grants
-   * made to them.
-   * @throws ClientError as `recoverRoot`
+   * made to them. A patient's deposit is replaced by one of her new keys, under the same passphrase.
+   * @throws ClientError as `recoverRoot` and `regainWith` do
    */
   async regain(
     passphrase: string | null,
-    options: CallOptions = {},
+    { startAnew = false, ...options }: CallOptions & { readonly startAnew?: boolean } = {},
   ): Promise<Resealed & { readonly former: PersonKeys; readonly liars: readonly FalseRelease[] }> {
     const { keys, state } = this.#connection;
     const { keys: former, liars } = await recoverRoot(this.#connection, passphrase, options);
     await this.#prove(former, options);
     if ((await state.entry(STATE.person, keys.id, options))?.role !== 'patient')
       return { former, categories: [], height: null, liars };
-    return { former, ...(await this.#sealAnew(former, options)), liars };
+    const { isWhole, ...resealed } = await this.#sealAnew(former, startAnew, options);
+    const threshold = isWhole ? await this.#formerDepositThreshold(options) : undefined;
+    if (threshold !== undefined) {
+      await this.deposit({ passphrase, threshold }, options).catch(async (error: unknown) => {
+        // The members have changed, and the old deposit has not been re-shared yet.
+        if (!isLedgerRefusal(error, 'threshold-wrong')) throw error;
+        await this.deposit({ passphrase }, options);
+      });
+    }
+    return { former, ...resealed, liars };
   }
 
   /**
-   * Like `regain`, for a patient who has her former root key, for example from an old recovery code.
-   * @throws ClientError `record-invalid` if the account never had this key
+   * Like `regain`, for a patient who has her former root key, for example from an old recovery code. It withdraws a deposit
+   * of former keys.
+   *
+   * A key that is older than the one that the recovery replaced is refused. With `startAnew: true` it starts a new record
+   * instead, as `startAnew` does, and keeps only the records that this key opens. That cannot be undone.
+   * @throws ClientError `record-invalid` if the account never had this key (`former-keys`), or it is too old (`keys-outdated`)
    */
-  async regainWith(root: Uint8Array, options: CallOptions = {}): Promise<Resealed> {
+  async regainWith(
+    root: Uint8Array,
+    { startAnew = false, ...options }: CallOptions & { readonly startAnew?: boolean } = {},
+  ): Promise<Resealed> {
     const { backend, keys, state } = this.#connection;
     const former = keysUnderId(derivePersonKeys(backend, root), keys.id);
     const { get } = await state.read([stateKeys.keyHistory(keys.id)], options);
     const isKnown = readFormerKeys(get, keys.id).some(({ sign }) => equalBytes(sign, former.publicKeys.sign));
     if (!isKnown) throw new ClientError('record-invalid', { what: 'former-keys' });
     await this.#prove(former, options);
-    return await this.#sealAnew(former, options);
+    const { isWhole, ...resealed } = await this.#sealAnew(former, startAnew, options);
+    if (isWhole && (await this.#formerDepositThreshold(options)) !== undefined)
+      await this.withdrawDeposit(options);
+    return resealed;
+  }
+
+  /** The threshold of the caller's deposit, if it holds a former root. */
+  async #formerDepositThreshold(options: CallOptions): Promise<number | undefined> {
+    const { keys, state } = this.#connection;
+    const { get } = await state.read(
+      [stateKeys.recoverySharing(keys.id), stateKeys.keyHistory(keys.id)],
+      options,
+    );
+    const deposit = STATE.recoverySharing.read(get, keys.id);
+    const changedHeight = readFormerKeys(get, keys.id).at(-1)?.untilHeight ?? 0;
+    return deposit?.endedHeight === null && deposit.height <= changedHeight ? deposit.threshold : undefined;
   }
 
   /** Has the keys that the latest recovery replaced vouch for the present ones, which makes these a reader's again. */
@@ -105,14 +144,52 @@ export class Recoveries {
     await submission.submit('recovery.prove', { signature }, options);
   }
 
-  /** What was sealed to the former keys, and a new generation, to the patient's readers. */
-  async #sealAnew(former: PersonKeys, options: CallOptions): Promise<Resealed> {
-    const { id } = this.#connection.keys;
-    const { seeds } = await this.#keyrings.load(id, options, former.seal);
+  /**
+   * Seals what the former keys open, and a new generation, to the patient's readers. `isWhole` is false if a box was
+   * unavailable, so that the former keys may be needed again.
+   */
+  async #sealAnew(
+    former: PersonKeys,
+    startAnew: boolean,
+    options: CallOptions,
+  ): Promise<Resealed & { isWhole: boolean }> {
+    const { keys, state } = this.#connection;
+    const { id } = keys;
+    const { isRestart, isAbandoned, ownSerial } = await followState(
+      state,
+      (get, { timeMs, height }) => ({
+        isRestart:
+          rulesAt(get, height + 1) >= RULES.readers &&
+          needsGift(get, id, id, timeMs) &&
+          !hasNeverHadKeys(get, id),
+        isAbandoned: readFormerKeys(get, id).some(
+          ({ sign, untilHeight }) =>
+            equalBytes(sign, former.publicKeys.sign) && untilHeight < readRestartHeight(get, id),
+        ),
+        ownSerial: readKeyring(get, id, id, 'own')?.kitSerial ?? 0,
+      }),
+      options,
+    );
+    const outdated = new ClientError('record-invalid', { what: 'keys-outdated' });
+    if (isAbandoned) throw new ClientError('record-invalid', { what: BOX_UNOPENABLE });
+    if (isRestart && !startAnew) throw outdated;
+    if (startAnew) await this.#requireNoHelpers(options);
+
+    const seal = { ...former.seal, former: [keys.seal, ...(keys.seal.former ?? [])] };
+    const { seeds } = await this.#keyrings.load(id, options, seal);
+    const { serial, outage } = this.#keyrings.status(id);
+    // Sealing replaces her own box, which may be the only way to the generations that these keys did not open.
+    if (serial < ownSerial && (outage || !startAnew)) {
+      this.#keyrings.forget(id);
+      throw outage ?? outdated;
+    }
     const categories = [...new Set(seeds.map(({ category }) => category))];
-    if (categories.length === 0) return { categories, height: null };
-    const { height } = await this.#keyrings.startGeneration(id, [], options);
-    return { categories, height };
+    const isWhole = outage === undefined;
+    if (categories.length === 0) return { categories, height: null, isWhole };
+    const { height } = await (isRestart
+      ? this.#keyrings.publish(id, { renewed: true, isRestart }, options)
+      : this.#keyrings.startGeneration(id, [], options));
+    return { categories, height, isWhole };
   }
 
   /**
@@ -167,10 +244,13 @@ export class Recoveries {
    * @throws ClientError `contended` while somebody still has the keys, because new keys would lock that person out
    */
   async startAnew(options: CallOptions = {}): Promise<Submitted> {
-    const { id } = this.#connection.keys;
-    if ((await this.helpers(id, options)).length > 0)
+    await this.#requireNoHelpers(options);
+    return await this.#keyrings.restart(this.#connection.keys.id, options);
+  }
+
+  async #requireNoHelpers(options: CallOptions): Promise<void> {
+    if ((await this.helpers(this.#connection.keys.id, options)).length > 0)
       throw new ClientError('contended', { what: 'somebody has the keys' });
-    return await this.#keyrings.restart(id, options);
   }
 
   /**

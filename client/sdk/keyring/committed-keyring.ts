@@ -55,7 +55,7 @@ import { followState } from '../ledger/follow-state.ts';
 import { LockedBoxAudit, sealLockedBoxes, type LockedBoxFindings } from '../teams/locked-boxes.ts';
 import { readTeamAccess, type TeamAccess } from '../teams/team-access.ts';
 
-type SealingInit = Pick<Sealing, 'kitSerial' | 'derive' | 'newReaders'>;
+type SealingInit = Pick<Sealing, 'kitSerial' | 'derive' | 'newReaders' | 'isRestart'>;
 type Secret = Pick<OpenGeneration, 'serial' | 'secret' | 'scope'>;
 
 const STANDARD: ReadonlySet<string> = new Set<string>(CATEGORIES);

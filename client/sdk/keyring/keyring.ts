@@ -58,6 +58,8 @@ interface PublishInit {
   readonly newReaders?: readonly Uint8Array[];
   /** Categories that a new generation has besides the present ones. */
   readonly categories?: readonly string[];
+  /** The patient has chosen to start a new record. Never set by an automatic step. */
+  readonly isRestart?: boolean;
 }
 
 /** Brings something that depends on the newest generation up to date. It must be cheap when there is nothing to do. */
@@ -535,7 +537,7 @@ export class Keyrings {
     const { get } = await this.#connection.state.read([stateKeys.kits(patient)], options);
     this.#statuses.set(toHex(patient), { ...UNLOADED, ledgerSerial: readKitSerial(get, patient) });
     if (!this.#canCommit) this.ensureSeeds(patient, CATEGORIES);
-    return await this.publish(patient, { renewed: true }, options);
+    return await this.publish(patient, { renewed: true, isRestart: true }, options);
   }
 
   /** Makes these people readers, see `Care.giveKeys`. */
@@ -559,7 +561,7 @@ export class Keyrings {
   }
 
   async #seal(mine: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
-    const { renewed, newReaders = [], categories = [] } = init;
+    const { renewed, newReaders = [], categories = [], isRestart = false } = init;
     const { patient } = mine;
     if (!newReaders.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
     if (!(renewed ? this.#startsCommitted(mine) : this.#committed.has(mine)))
@@ -571,6 +573,7 @@ export class Keyrings {
       kitSerial: renewed && !isFirst ? ledgerSerial + 1 : ledgerSerial,
       derive: (seed: GenerationSeed, period: string): Compartment => this.#derive(seed, period),
       newReaders,
+      isRestart,
     };
     const submitted = await (renewed || isFirst
       ? committed.start(sealing, categories, options)
@@ -586,7 +589,7 @@ export class Keyrings {
   }
 
   async #sealSeeds(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
-    const { renewed, newReaders = [] } = init;
+    const { renewed, newReaders = [], isRestart = false } = init;
     const { patient } = contents;
     const { serial, ledgerSerial } = this.status(patient);
     const kitSerial = renewed ? ledgerSerial + 1 : ledgerSerial;
@@ -595,7 +598,7 @@ export class Keyrings {
     const derive = (seed: GenerationSeed, period: string): Compartment => this.#derive(seed, period);
     const { submitted, own } = await sealKeyring(
       this.#connection,
-      { contents, kitSerial, giftSerial, derive, newReaders },
+      { contents, kitSerial, giftSerial, derive, newReaders, isRestart },
       options,
     );
     const mine = this.remembered(patient);

@@ -8,13 +8,14 @@ import {
   type OpenGeneration,
   type WriterKit,
 } from '#crypto';
-import { KEYRING_ENTRIES_MAX, type Bodies, type Person } from '#consensus/ledger';
+import { hasNeverHadKeys, KEYRING_ENTRIES_MAX, type Bodies, type Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { keyringEntryContext } from './open-keyring.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { BOX_UNOPENABLE, keyringEntryContext } from './open-keyring.ts';
 import {
   encodeKeyringContents,
   KEYRING_CONTENTS_BYTES_MAX,
@@ -43,6 +44,8 @@ export interface Sealing {
   readonly start?: Pick<Bodies['keyring.start'], 'commitments' | 'backLinks' | 'supplement' | 'locked'>;
   /** The sender has the keys through a team, and gets no box of her own. */
   readonly isCarer?: boolean;
+  /** The patient has chosen to start a new record. */
+  readonly isRestart: boolean;
 }
 
 /**
@@ -63,6 +66,7 @@ export async function sealKeyring(
     keys.id,
     sealing,
   );
+  if (!sealing.isRestart) await refuseRestart(connection, patient, recipients, options);
   const sealed = recipients.flatMap((recipient) => {
     const bytes = boxFor(connection, sealing, recipient.person);
     return bytes ? { ...recipient, bytes } : [];
@@ -96,6 +100,20 @@ export async function sealKeyring(
   }
   if (submitted === undefined) throw new ClientError('no-access', { what: 'nobody to seal the keys to' });
   return { submitted, own: entries.find(({ recipient }) => equalBytes(recipient, keys.id))?.box };
+}
+
+/** The ledger takes any sealing by a recovered patient who is not yet a reader for the irreversible start of a new record. */
+async function refuseRestart(
+  { keys, state }: Connection,
+  patient: Uint8Array,
+  recipients: readonly KeyringRecipient[],
+  options: CallOptions,
+): Promise<void> {
+  const wouldRestart =
+    equalBytes(patient, keys.id) &&
+    recipients.some(({ person, needsGift }) => needsGift && equalBytes(person.id, patient));
+  if (wouldRestart && !(await followState(state, (get) => hasNeverHadKeys(get, patient), options)))
+    throw new ClientError('record-invalid', { what: BOX_UNOPENABLE });
 }
 
 /** Those of `all` who get a box from `sender`. */

@@ -14,6 +14,7 @@ import {
 } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
+import type { InputOf } from '../../worker/calls.ts';
 import type { SealedView } from '../../worker/patient/unseal.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
@@ -65,6 +66,7 @@ export function Page() {
 function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
   const { view, onDone, onRefresh } = props;
   const { recoveredMs, shares } = view;
+  const canStartAnew = view.helpers.length === 0;
   if (view.claim !== null)
     return (
       <>
@@ -90,10 +92,10 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
         <p>{t('sealed.safe')}</p>
         {shares === 0 ? null : <p>{t('sealed.shares', { count: shares })}</p>}
       </Notice>
-      {view.hasDeposit ? <Deposit onDone={onDone} /> : null}
+      {view.hasDeposit ? <Deposit canStartAnew={canStartAnew} onDone={onDone} /> : null}
       <Helpers view={view} onRefresh={onRefresh} />
-      <OldCode onDone={onDone} />
-      {view.helpers.length === 0 ? <StartNewRecord onDone={onDone} /> : null}
+      <OldCode canStartAnew={canStartAnew} onDone={onDone} />
+      {canStartAnew ? <StartNewRecord onDone={onDone} /> : null}
     </>
   );
 }
@@ -126,7 +128,7 @@ function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void 
   );
 }
 
-function OldCode({ onDone }: { onDone: Done }) {
+function OldCode({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [code, setCode] = useState('');
   const unseal = useAction('patient.unseal-code');
   const submit = async (): Promise<void> => {
@@ -147,11 +149,14 @@ function OldCode({ onDone }: { onDone: Done }) {
         <ActionStatus of={unseal} working={t('sealed.working')} />
         <SubmitRow label={t('sealed.code.action')} kind="secondary" isBusy={unseal.isRunning} />
       </Form>
+      {canStartAnew && unseal.error?.facts['what'] === 'keys-outdated' ? (
+        <KeepOlderRecords call="patient.unseal-code" input={{ code, startAnew: true }} onDone={onDone} />
+      ) : null}
     </Panel>
   );
 }
 
-function Deposit({ onDone }: { onDone: Done }) {
+function Deposit({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
   const [passphrase, setPassphrase] = useState('');
   const unseal = useAction('patient.unseal-deposit');
   const submit = async (): Promise<void> => {
@@ -174,7 +179,42 @@ function Deposit({ onDone }: { onDone: Done }) {
         <ActionStatus of={unseal} working={t('sealed.working')} />
         <SubmitRow label={t('sealed.deposit.action')} isBusy={unseal.isRunning} />
       </Form>
+      {canStartAnew && unseal.error?.facts['what'] === 'keys-outdated' ? (
+        <KeepOlderRecords
+          call="patient.unseal-deposit"
+          input={{ passphrase, startAnew: true }}
+          onDone={onDone}
+        />
+      ) : null}
     </Panel>
+  );
+}
+
+type UnsealCall = 'patient.unseal-code' | 'patient.unseal-deposit';
+
+/** Starts a new record with what an outdated code or deposit opens, after a warning. */
+function KeepOlderRecords(props: { call: UnsealCall; input: InputOf<UnsealCall>; onDone: Done }) {
+  const [isAsked, setAsked] = useState(false);
+  return (
+    <>
+      <div class="actions">
+        <Button kind="danger" onClick={() => setAsked(true)}>
+          {t('sealed.partial.action')}
+        </Button>
+      </div>
+      {isAsked ? (
+        <ConfirmDialog
+          title={t('sealed.partial.title')}
+          call={props.call}
+          input={props.input}
+          action={t('sealed.anew.action')}
+          onClose={() => setAsked(false)}
+          onDone={({ height }) => props.onDone(height)}
+        >
+          <p>{t('sealed.partial.final')}</p>
+        </ConfirmDialog>
+      ) : null}
+    </>
   );
 }
 

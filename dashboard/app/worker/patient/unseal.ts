@@ -1,7 +1,7 @@
 /** Restores a patient's access to records that are still sealed to the keys she had before a recovery. */
 
 import { rootFromRecoveryCode, toHex } from '#crypto';
-import { homeTeamDoctors } from '#consensus/ledger';
+import { homeTeamDoctors, readRecoverySharing } from '#consensus/ledger';
 import { followState, type Resealed } from '#client/sdk';
 import { getClaimStep, type ClaimStep } from '../desk/claim.ts';
 import { lookUpPeople } from '../directory.ts';
@@ -29,7 +29,8 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
     client.recoveries.outdated([{ patient, holder: patient }], options),
     client.recoveries.find(patient, options),
     client.recoveries.helpers(patient, options),
-    client.recoveries.isDeposited(patient, options),
+    // An outdated deposit counts here, because it may still open the older records.
+    followState(client, (get) => readRecoverySharing(get, patient)?.endedHeight === null, options),
     client.sharing.grantsOf(patient, options),
     client.head(options),
     getClaimStep(context),
@@ -56,12 +57,12 @@ export interface UnsealResult {
 /** With the recovery code from before. @throws CryptoError, ClientError `record-invalid` */
 export async function unsealWithCode(
   context: WorkerContext,
-  { code }: { code: string },
+  { code, startAnew = false }: { code: string; startAnew?: boolean },
 ): Promise<UnsealResult> {
   const chart = ownChartAccess(context);
   const root = rootFromRecoveryCode(code);
   try {
-    return opened(await chart.client.recoveries.regainWith(root, chart.options));
+    return opened(await chart.client.recoveries.regainWith(root, { ...chart.options, startAnew }));
   } finally {
     root.fill(0);
   }
@@ -70,10 +71,13 @@ export async function unsealWithCode(
 /** With what was laid down at the institutions; an empty passphrase is none. */
 export async function unsealWithDeposit(
   context: WorkerContext,
-  { passphrase }: { passphrase: string },
+  { passphrase, startAnew = false }: { passphrase: string; startAnew?: boolean },
 ): Promise<UnsealResult> {
   const chart = ownChartAccess(context);
-  const regained = await chart.client.recoveries.regain(passphrase === '' ? null : passphrase, chart.options);
+  const regained = await chart.client.recoveries.regain(passphrase === '' ? null : passphrase, {
+    ...chart.options,
+    startAnew,
+  });
   regained.former.root.fill(0);
   return opened(regained);
 }
