@@ -35,7 +35,10 @@ export {
   consentOf,
   consentRecord,
   PERSON_SYSTEM,
+  readConsent,
+  sealedConsentRecord,
   type GrantFacts,
+  type RecordedConsent,
 } from './fhir/consent.ts';
 export { allergenNames, matchesAllergen } from './fhir/allergy-match.ts';
 export { chartEntryResource, type ChartEntry } from './fhir/chart-entry.ts';

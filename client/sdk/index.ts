@@ -149,7 +149,11 @@ export { buildNextVersion, restoreWithdrawn, withdrawImported } from './records/
 export type { SearchGap } from './search/search-gaps.ts';
 export type { Hit, SearchResult } from './search/search.ts';
 export { parseCoveringLetter, type CoveringLetter } from './sharing/covering-letter.ts';
+export { incompleteLists } from './sharing/complete-lists.ts';
+export { shareState, type GivenShare, type ShareState, type ShareTerms } from './sharing/given-shares.ts';
 export { monthsUntil } from './sharing/grant-issuer.ts';
+export { scopeOf } from './sharing/scope.ts';
+export { shareConsents } from './sharing/share-consents.ts';
 export type { SharedOpening } from './sharing/open-shared.ts';
 export type { GrantPart } from './sharing/received-grant.ts';
 export { purposeCommitment } from './sharing/sealed-note.ts';

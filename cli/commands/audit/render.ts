@@ -127,21 +127,15 @@ async function* auditBundleEntries(
   }
 }
 
-type GrantScope = Pick<Parameters<typeof consentOf>[0], 'categories' | 'months'>;
-
-/** What a grant covers is sealed, so the Consent says it only if the caller knows it. */
-export function consentEntry(
-  grant: Grant,
-  patient: string,
-  timeMs: number,
-  scope: GrantScope = { categories: [], months: [] },
-): ExportEntry {
+/** What a grant covers is sealed, so the Consent does not say it. */
+function consentEntry(grant: Grant, patient: string, timeMs: number): ExportEntry {
   const facts = {
     grant: toHex(grant.id),
     patient,
     delegate: toHex(grant.delegate),
     issuer: toHex(grant.issuer),
-    ...scope,
+    categories: [],
+    months: [],
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
     isRevoked: grant.revokedHeight !== null,

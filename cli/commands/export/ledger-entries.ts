@@ -1,9 +1,7 @@
 /** The patient's grants and accesses, as the FHIR resources that a full export adds to her records. */
-import { equalBytes, toHex } from '#crypto';
-import { readGrant, stateKeys } from '#consensus/ledger';
+import { toHex } from '#crypto';
 import { auditEventsOf, encodeResource, type ExportEntry } from '#client/clinical';
-import { recordedBy, type NumberedAuditLine } from '#client/sdk';
-import { consentEntry } from '../audit/render.ts';
+import { recordedBy, shareConsents, type NumberedAuditLine } from '#client/sdk';
 import type { ExportRun } from './run.ts';
 
 /** Yields the Consents and then the AuditEvents, and adds them up in `counts`. */
@@ -11,9 +9,10 @@ export async function* ledgerEntries(
   run: ExportRun,
   counts: { consents: number; auditEvents: number },
 ): AsyncGenerator<ExportEntry> {
-  const consents = await consentsOf(run);
-  counts.consents = consents.length;
-  yield* consents.map((entry) => ({ ...entry, role: 'ledger' as const }));
+  for await (const consent of shareConsents(run, run.timeMs)) {
+    counts.consents += 1;
+    yield consent;
+  }
   const { client, patient } = run;
   const context = { patient: toHex(patient), chainId: toHex(client.chainId) };
   for await (const line of linesWithRecipients(run)) {
@@ -36,17 +35,4 @@ async function* linesWithRecipients({ client, patient, options }: ExportRun) {
   for await (const line of client.audit.eachLine(patient, options))
     if (lines.push(line) === RECIPIENTS_TOGETHER) yield* await flush();
   yield* await flush();
-}
-
-/** Grants that the vault knows the content of; the ledger has only a commitment to it. */
-async function consentsOf({ client, patient, options, timeMs }: ExportRun): Promise<ExportEntry[]> {
-  const known = client.vault.grants.filter((grant) => equalBytes(grant.patient, patient));
-  const proven = await client.read(
-    known.map(({ grant }) => stateKeys.grant(grant)),
-    options,
-  );
-  return known.flatMap(({ grant: id, categories, months }) => {
-    const grant = readGrant(proven.get, id);
-    return grant ? consentEntry(grant, toHex(patient), timeMs, { categories, months }) : [];
-  });
 }

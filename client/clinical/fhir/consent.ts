@@ -1,3 +1,6 @@
+import { monthsBetween } from '../clinical-month.ts';
+import { at, objectsOf, textOf, type Resource } from '../resource.ts';
+import { toBase64 } from './attachment.ts';
 import { encodeResource, type Authored } from './encode-resource.ts';
 
 const PURPOSES: Readonly<Record<string, string>> = {
@@ -13,6 +16,13 @@ const ACT_REASON = 'http://terminology.hl7.org/CodeSystem/v3-ActReason';
 export const PERSON_SYSTEM = 'urn:phr-mesh:person';
 export const GRANT_SYSTEM = 'urn:phr-mesh:grant';
 const CATEGORY_SYSTEM = 'urn:phr-mesh:category';
+const PRIVACY_CONSENT = {
+  scope: {
+    coding: [{ system: 'http://terminology.hl7.org/CodeSystem/consentscope', code: 'patient-privacy' }],
+  },
+  category: [{ coding: [{ system: 'http://loinc.org', code: '59284-0', display: 'Consent Document' }] }],
+};
+const OPT_IN = { coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-ActCode', code: 'OPTIN' }] };
 
 /** A purpose in v3-ActReason's words when it is one of its codes, as its own text when it is not. */
 export const purposeConcept = (purpose: string) =>
@@ -66,10 +76,7 @@ export function consentOf(facts: GrantFacts, nowMs: number): Authored<'Consent'>
     id: `grant-${facts.grant.slice(0, 32)}`,
     identifier: [facts.grant, ...(facts.parts ?? [])].map((value) => ({ system: GRANT_SYSTEM, value })),
     status: isOver ? 'inactive' : 'active',
-    scope: {
-      coding: [{ system: 'http://terminology.hl7.org/CodeSystem/consentscope', code: 'patient-privacy' }],
-    },
-    category: [{ coding: [{ system: 'http://loinc.org', code: '59284-0', display: 'Consent Document' }] }],
+    ...PRIVACY_CONSENT,
     patient: personReference(facts.patient, 'Patient'),
     dateTime: iso(facts.createdMs),
     performer: [
@@ -77,9 +84,7 @@ export function consentOf(facts: GrantFacts, nowMs: number): Authored<'Consent'>
         ? personReference(facts.patient, 'Patient')
         : personReference(facts.issuer),
     ],
-    policyRule: {
-      coding: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-ActCode', code: 'OPTIN' }],
-    },
+    policyRule: OPT_IN,
     provision: {
       type: 'permit',
       period: { start: iso(facts.createdMs), end: iso(facts.expiresAtMs) },
@@ -108,15 +113,66 @@ export function consentOf(facts: GrantFacts, nowMs: number): Authored<'Consent'>
 /** Where copies of terms lie in a record. */
 export const CONSENT_CATEGORY = 'administrative';
 
-/** A grant as a record of the patient, with the keywords under which lists of shares find its terms. */
-export function consentRecord(
-  facts: GrantFacts,
-  nowMs: number,
-): { resource: Uint8Array; category: string; month: string; keywords: string[] } {
-  return {
-    resource: encodeResource(consentOf(facts, nowMs)),
-    category: CONSENT_CATEGORY,
-    month: 'all',
-    keywords: ['type:consent', `grant:${facts.grant.slice(0, 32)}`],
+interface ConsentRecord {
+  resource: Uint8Array;
+  category: string;
+  month: string;
+  keywords: string[];
+}
+
+const recordOf = (grant: string, resource: Uint8Array): ConsentRecord => ({
+  resource,
+  category: CONSENT_CATEGORY,
+  month: 'all',
+  keywords: ['type:consent', `grant:${grant.slice(0, 32)}`],
+});
+
+/** A grant's terms as a record that every delegate of its category can read. The pages wrote these up to release 0.3.0. */
+export const consentRecord = (facts: GrantFacts, nowMs: number): ConsentRecord =>
+  recordOf(facts.grant, encodeResource(consentOf(facts, nowMs)));
+
+/** A grant's sealed terms as a record. It is written before the grant, so it is only `proposed` and permits nothing. */
+export function sealedConsentRecord(patient: string, grant: string, sealed: Uint8Array): ConsentRecord {
+  const consent = {
+    resourceType: 'Consent',
+    identifier: [{ system: GRANT_SYSTEM, value: grant }],
+    status: 'proposed',
+    ...PRIVACY_CONSENT,
+    patient: personReference(patient, 'Patient'),
+    sourceAttachment: {
+      contentType: 'application/octet-stream',
+      title: 'Encrypted terms of a share',
+      data: toBase64(sealed),
+    },
+    policyRule: OPT_IN,
   };
+  return recordOf(grant, new TextEncoder().encode(JSON.stringify(consent)));
+}
+
+/** The content of a `consentRecord` or a `sealedConsentRecord`. */
+export interface RecordedConsent extends Required<Pick<GrantFacts, 'categories' | 'months' | 'purpose'>> {
+  /** Hex ids, beginning with the grant that names the share. */
+  readonly grants: readonly string[];
+  readonly sealed: Uint8Array | undefined;
+}
+
+/** Undefined if the dates or the attachment are malformed. */
+export function readConsent(consent: Resource | undefined): RecordedConsent | undefined {
+  const [provision] = objectsOf(consent?.['provision']);
+  const [first, last] = ['start', 'end'].map((side) =>
+    textOf(at(provision, 'dataPeriod', side))?.slice(0, 7),
+  );
+  const data = textOf(at(consent, 'sourceAttachment', 'data'));
+  try {
+    return {
+      grants: objectsOf(consent?.['identifier']).flatMap(({ value }) => textOf(value) ?? []),
+      categories: objectsOf(provision?.['code']).flatMap((code) => textOf(at(code, 'coding', 'code')) ?? []),
+      months: first === undefined || last === undefined ? ['all'] : monthsBetween(first, last),
+      purpose: textOf(at(provision, 'purpose', 'code')) ?? '',
+      sealed:
+        data === undefined ? undefined : Uint8Array.from(atob(data), (byte) => byte.codePointAt(0) ?? 0),
+    };
+  } catch {
+    return undefined;
+  }
 }

@@ -1,8 +1,10 @@
 import { at } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { FileLocation, StoredFile } from '../files/files.ts';
+import type { Submitted } from '../ledger/submission.ts';
 import { createResource, isId, type FilingOptions, type ResourceInput } from '../records/resources.ts';
 import type { UploadedRecord } from '../records/seal-and-upload.ts';
+import type { GivenShare } from '../sharing/given-shares.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartRecords } from './chart-records.ts';
@@ -19,6 +21,7 @@ import { readHistory } from './history.ts';
 import { readKeyInformation, type KeyInformation } from './key-information.ts';
 import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
+import { revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
 
 /** Entries of a chart, with what may be missing from them. */
 export interface ChartEntries extends Completeness {
@@ -154,6 +157,31 @@ export class Chart {
    */
   async erase(entry: EntryRef, options: EraseOptions = {}): Promise<ErasureResult> {
     return await eraseEntry(this.#context, recordIdOf(entry), options);
+  }
+
+  /**
+   * Shares categories with a doctor or a researcher. By default it is a treatment share of everything in those categories,
+   * including new records until it ends. If a large share is interrupted, repeat the call to finish it.
+   *
+   * @example
+   * const { grant } = await chart.share({ delegate, categories: ['allergy'], expiresAtMs: Date.now() + 30 * 86_400_000 });
+   * @throws ClientError `input-invalid`, `no-access`, `refused`
+   */
+  async share(init: ShareInit, options: CallOptions = {}): Promise<ShareResult> {
+    return await shareChart(this.#context, init, options);
+  }
+
+  /** Lists the shares of this chart with their terms, newest first, including expired and revoked ones. */
+  async shares(options: CallOptions = {}): Promise<GivenShare[]> {
+    return await this.#context.client.sharing.given(await patientToChange(this.#context, options), options);
+  }
+
+  /**
+   * Ends a share with all its grants. Records that are written afterwards get new keys.
+   * @throws ClientError `not-found`; `refused` (`grant-revoked`) if it was revoked before
+   */
+  async revoke(grant: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    return await revokeShare(this.#context, grant, options);
   }
 
   async #entries({ records, complete, missing }: Reading, options: CallOptions): Promise<ChartEntries> {

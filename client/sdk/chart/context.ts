@@ -36,14 +36,18 @@ export function createChartContext(client: PhrClient, target: ChartTarget, now: 
   for (const [name, id] of given) if (!isId(id)) throw invalid(`${name} must be an id of 32 bytes`);
   return {
     client,
-    records: new ChartRecords(client, sourceOf(client, target)),
+    records: new ChartRecords(client, sourceOf(client, target, now)),
     emergency: target.emergency,
     now,
   };
 }
 
-function sourceOf(client: PhrClient, { patient, grant, emergency }: ChartTarget): ChartSource {
-  if (grant !== undefined) return new ShareSource(client, grant);
+function sourceOf(
+  client: PhrClient,
+  { patient, grant, emergency }: ChartTarget,
+  now: () => number,
+): ChartSource {
+  if (grant !== undefined) return new ShareSource(client, grant, now);
   return keyHolderSource(client, async (options) => {
     if (emergency === undefined) return await resolvePatient(client, patient, options);
     const found = await client.emergencies.find(emergency, options);

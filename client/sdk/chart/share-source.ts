@@ -7,9 +7,10 @@ import { uniqueBy } from '../collections.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 import type { Hit } from '../search/search.ts';
+import { incompleteLists } from '../sharing/complete-lists.ts';
 import type { SharedOpening } from '../sharing/open-shared.ts';
 import { receivedShare, type ReceivedShare } from '../sharing/received-shares.ts';
-import { isAllShared } from '../sharing/sharing.ts';
+import { isAllShared } from '../sharing/scope.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartGap } from './gaps.ts';
 import type { ChartSource, FoundRecords, OpenedRecords, RecordQuery } from './source.ts';
@@ -22,13 +23,15 @@ export class ShareSource implements ChartSource {
   readonly watchers = new Set<() => void>();
   readonly #client: PhrClient;
   readonly #grant: Uint8Array;
+  readonly #now: () => number;
   /** The grant under which each compartment was searched. */
   readonly #grants = new Map<string, Uint8Array>();
   #received: ReceivedShare | undefined;
 
-  constructor(client: PhrClient, grant: Uint8Array) {
+  constructor(client: PhrClient, grant: Uint8Array, now: () => number) {
     this.#client = client;
     this.#grant = grant;
+    this.#now = now;
   }
 
   /** Reads the share again, because it may have gained parts or ended. @throws ClientError `not-found` */
@@ -79,18 +82,25 @@ export class ShareSource implements ChartSource {
     };
   }
 
-  /** Finding no allergies in a share of laboratory results must not read as "no allergies". */
+  /** Finding no allergies in a share of laboratory results, or in one of last year, must not read as "no allergies". */
   async gapsFor(
     question: Pick<RecordQuery, 'categories' | 'months'> & { readonly type?: string },
     options: CallOptions,
   ): Promise<ChartGap[]> {
-    const { terms } = await this.#share(options);
+    const share = await this.#share(options);
+    const { terms } = share;
     const shared: CompartmentName[] = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
-    const { type } = question;
+    const { type, categories, months } = question;
     const hasType =
       type === undefined ||
       categoriesOfType(type).some((name) => shared.some(({ category }) => category === name));
-    return hasType && isAllShared(shared, question) ? [] : [{ reason: 'not-shared', records: [] }];
+    const isAsked = (list: string): boolean =>
+      (categories?.includes(list) ?? true) &&
+      (type === undefined || categoriesOfType(type).some((name) => name === list));
+    const hasLists = months !== undefined || !incompleteLists(share, this.#now()).some(isAsked);
+    return hasType && hasLists && isAllShared(shared, question)
+      ? []
+      : [{ reason: 'not-shared', records: [] }];
   }
 
   async open(wanted: readonly Hit[], options: CallOptions): Promise<OpenedRecords> {

@@ -24,6 +24,9 @@ interface CompartmentQuery {
   readonly serial: number;
 }
 
+/** Keyword of a grant whose issuer could not open some of the patient's records herself. */
+export const LACKS_KEYS = 'keys:partial';
+
 /**
  * Which key generations a grant covers. The issuer writes this into the keywords of the terms, so that the delegate can tell
  * whether a search may miss records.

@@ -5,8 +5,7 @@ import {
   GRANT_NONCE_BYTES,
   GRANT_REKEYS_MAX,
   grantIdOf,
-  openCondition,
-  sealCondition,
+  toHex,
   type CompartmentName,
   type CreateGrantInit,
   type GrantCondition,
@@ -38,30 +37,44 @@ import {
   type Person,
   type RunningGrant,
 } from '#consensus/ledger';
-import { CATEGORIES, monthsBetween } from '#client/clinical';
+import { CATEGORIES, monthsBetween, sealedConsentRecord } from '#client/clinical';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { newestSeed } from '../keyring/merge-seeds.ts';
+import type { Records } from '../records/records.ts';
+import { encodeCompleteLists } from './complete-lists.ts';
 import { encodeCoveringLetter } from './covering-letter.ts';
 import {
   compartmentsOfGeneration,
   compartmentsUpTo,
   COVERS_FALLBACK,
   encodeGrantCoverage,
+  LACKS_KEYS,
 } from './grant-compartments.ts';
+import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
+import { splitScope } from './scope.ts';
 import type { GrantInit } from './sharing.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { followState } from '../ledger/follow-state.ts';
 
 /** The purpose whose grants follow new generations unless the issuer says otherwise. */
 export const TREATMENT = 'TREAT';
-/** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
-const CONDITION_CATEGORY = 'administrative';
+/** The most compartments in one running part of a share. A sealed condition has room to name that many months. */
+const RUNNING_PART_SIZE_MAX = 1536;
 /** A date begins this much earlier in the easternmost time zone. */
 const ZONE_AHEAD_MS = 14 * 3_600_000;
+
+type Granted = Submitted & { grant: Uint8Array };
+
+/** A grant whose issuer may have checked that it holds every current entry of some lists. */
+type CheckedInit = GrantInit & { readonly completeLists?: readonly string[] };
+
+interface Plan {
+  readonly condition: GrantCondition;
+  readonly isRunning: boolean;
+}
 
 interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'padTo'> {
   readonly delegate: Person;
@@ -79,23 +92,58 @@ export function monthsUntil(nowMs: number, expiresAtMs: number): string[] {
 export class GrantIssuer {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
+  readonly #records: Records;
+  /** The parts of shares that were interrupted, by their terms, so that another attempt does not give them twice. */
+  readonly #unfinished = new Map<string, Granted[]>();
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
     this.#connection = connection;
     this.#keyrings = keyrings;
+    this.#records = records;
   }
 
   /** See `Sharing.grant`. */
-  async issue(init: GrantInit, options: CallOptions): Promise<Submitted & { grant: Uint8Array }> {
-    const { backend, keys, submission, vault } = this.#connection;
-    const { patient, expiresAtMs, purpose } = init;
-    const keywords = encodeCoveringLetter(init.letter ?? {});
-    const mine = await this.#keyrings.loadToSeal(patient, options);
+  async issue(init: CheckedInit, options: CallOptions): Promise<Granted> {
+    return await this.#issue(init, await this.#plan(init, options), options);
+  }
+
+  /** See `Sharing.grantInParts`. */
+  async issueInParts(init: CheckedInit, options: CallOptions): Promise<Granted> {
+    const { patient } = init;
+    const plan = await this.#plan(init, options);
+    const wanted = { patient, condition: plan.condition, serial: this.#keyrings.kitSerial(patient) };
+    const { names, fallback } = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
+    const sizeMax = plan.isRunning ? RUNNING_PART_SIZE_MAX : GRANT_REKEYS_MAX;
+    const [first, ...rest] = splitScope([...names, ...fallback], sizeMax);
+    if (first === undefined || rest.length === 0) return await this.#issue(init, plan, options);
+    const key = JSON.stringify([init, wanted.serial, first, rest]);
+    const done = this.#unfinished.get(key) ?? [];
+    this.#unfinished.set(key, done);
+    const head = (done[0] ??= await this.#issue(
+      { ...init, completeLists: [] },
+      { ...plan, condition: first },
+      options,
+    ));
+    const { request: _, ...later } = { ...init, letter: { partOf: toHex(head.grant) } };
+    for (const condition of rest.slice(done.length - 1)) {
+      // Only the last part says that lists are complete, so an interrupted share does not.
+      const part = condition === rest.at(-1) ? later : { ...later, completeLists: [] };
+      done.push(await this.#issue(part, { ...plan, condition }, options));
+    }
+    this.#unfinished.delete(key);
+    return { ...head, ...done.at(-1), grant: head.grant };
+  }
+
+  async #issue(init: CheckedInit, { condition, isRunning }: Plan, options: CallOptions): Promise<Granted> {
+    const { backend, clock, keys, submission, vault } = this.#connection;
+    const { patient, expiresAtMs, purpose, letter = {}, completeLists = [] } = init;
+    const keywords = [
+      ...encodeCoveringLetter(letter),
+      ...((await this.#lacksKeys(init, options))
+        ? [LACKS_KEYS]
+        : encodeCompleteLists(completeLists, clock.now())),
+    ];
     const delegate = await this.#keyrings.person(init.delegate, options);
-    // A category that gets its first record later needs its seed now.
-    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
-    if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
-    const { condition, seed } = await this.#plan(init, options);
     const serial = this.#keyrings.kitSerial(patient);
     const { names, fallback, emptyAtHeight } = await compartmentsUpTo(
       this.#connection,
@@ -104,7 +152,7 @@ export class GrantIssuer {
       options,
     );
     if (names.length === 0) throw new ClientError('no-access', { what: 'no seed' });
-    const partsMax = seed === undefined ? 1 : GRANT_PARTS_MAX;
+    const partsMax = isRunning ? GRANT_PARTS_MAX : 1;
     if (emptyAtHeight !== undefined && names.length + fallback.length <= partsMax * GRANT_REKEYS_MAX) {
       names.push(...fallback);
       keywords.push(COVERS_FALLBACK);
@@ -116,8 +164,6 @@ export class GrantIssuer {
       });
     const nonce = backend.random(GRANT_NONCE_BYTES);
     const grant = grantIdOf(keys.id, patient, nonce);
-    const box = seed && sealCondition(backend, { seed, grantId: grant }, condition);
-    const link = box && (await this.#connection.blocks.putRaw(box, options));
     const sealed = await this.#seal(
       {
         patient,
@@ -129,13 +175,18 @@ export class GrantIssuer {
       },
       options,
     );
+    const seed = conditionSeed(this.#keyrings.remembered(patient));
+    const copy = { condition, purpose, partOf: letter.partOf ?? '' };
+    const box = seed && sealPatientCopy(backend, { seed, grantId: grant }, copy);
+    const link = box && isRunning ? await this.#connection.blocks.putRaw(box, options) : undefined;
+    if (box && !isRunning) await this.#recordCopy(patient, grant, box, options);
     const running = link === undefined ? {} : { running: { condition: link, serial, parts } };
     const body = { ...sealed, expiresAtMs, request: init.request ?? null, ...running };
     const submitted = await submission.submit('grant.create', body, options);
     vault.grants.push({
       grant,
       patient,
-      categories: [...init.categories],
+      categories: [...(condition[0]?.categories ?? [])],
       months: [...(condition[0]?.months ?? [])],
     });
     // The grant stands. If its other parts fail, the next writer adds them, and until then the delegate's searches say so.
@@ -143,15 +194,38 @@ export class GrantIssuer {
     return { ...submitted, grant };
   }
 
-  /** The condition of a new grant and, if it is to run, the seed that seals it. */
-  async #plan(
-    init: GrantInit,
-    options: CallOptions,
-  ): Promise<{ condition: GrantCondition; seed?: Uint8Array }> {
-    const { genesis, state } = this.#connection;
-    const { patient, categories, includeNew } = init;
-    const further = init.further ?? [];
-    if (!(includeNew ?? init.purpose === TREATMENT)) return { condition: [init, ...further] };
+  /** Whether the record has entries under keys that the issuer was not given, and so cannot pass on. */
+  async #lacksKeys({ patient, categories }: GrantInit, options: CallOptions): Promise<boolean> {
+    if (this.#keyrings.status(patient).hasGap !== true) return false;
+    return !(await this.#records.search({ patient, categories, keywords: '*' }, options)).complete;
+  }
+
+  async #recordCopy(
+    patient: Uint8Array,
+    grant: Uint8Array,
+    box: Uint8Array,
+    given: CallOptions,
+  ): Promise<void> {
+    const { onProgress: _, ...options } = given;
+    const records = [sealedConsentRecord(toHex(patient), toHex(grant), box)];
+    try {
+      await this.#records.upload({ patient, records }, options);
+    } catch (error) {
+      // A record that has no room for another writer can still be shared.
+      if (!isLedgerRefusal(error, 'too-many-writers')) throw error;
+    }
+  }
+
+  /** Loads the keys for a new grant, and decides its condition and whether it follows later keys. */
+  async #plan(init: GrantInit, options: CallOptions): Promise<Plan> {
+    const { genesis, keys, state } = this.#connection;
+    const { patient, categories, includeNew, further = [] } = init;
+    const mine = await this.#keyrings.loadToSeal(patient, options);
+    // A category that gets its first record later needs its seed now.
+    if (equalBytes(patient, keys.id)) this.#keyrings.ensureSeeds(patient, CATEGORIES);
+    if (!mine.isPublished) await this.#keyrings.publish(patient, { renewed: false }, options);
+    if (!(includeNew ?? init.purpose === TREATMENT))
+      return { condition: [init, ...further], isRunning: false };
     const { get, header, height } = await state.read(
       [stateKeys.rules(), stateKeys.runningGrants(patient)],
       options,
@@ -162,9 +236,8 @@ export class GrantIssuer {
     const condition = [{ categories, months: [...new Set([...init.months, ...ahead])] }, ...further];
     const isFull = readRunningGrants(get, patient, nowMs).length >= RUNNING_GRANTS_MAX;
     if (rulesAt(get, height + 1) < RULES.runningGrants || (isFull && includeNew !== true))
-      return { condition };
-    const newest = newestSeed(this.#keyrings.remembered(patient).seeds, CONDITION_CATEGORY);
-    return newest === undefined ? { condition } : { condition, seed: newest.seed };
+      return { condition, isRunning: false };
+    return { condition, isRunning: conditionSeed(this.#keyrings.remembered(patient)) !== undefined };
   }
 
   /** See `Sharing.running`. */
@@ -266,11 +339,7 @@ export class GrantIssuer {
   ): Promise<CompartmentName[]> {
     const { patient, id: grantId } = grant;
     const box = await this.#connection.blocks.get(running.condition, options);
-    const condition = this.#keyrings
-      .remembered(patient)
-      .seeds.filter(({ category }) => category === CONDITION_CATEGORY)
-      .map(({ seed }) => openCondition({ seed, grantId }, box))
-      .find((opened) => opened !== undefined);
+    const condition = openPatientCopy(this.#keyrings.remembered(patient), grantId, box)?.condition;
     if (condition === undefined) throw new ClientError('record-invalid', { what: 'condition' });
     const wanted = { patient, condition, serial };
     const names = serial === running.serial ? [] : compartmentsOfGeneration(this.#keyrings, wanted);

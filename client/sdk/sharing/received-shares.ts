@@ -4,13 +4,14 @@ import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { parseCoveringLetter, type CoveringLetter } from './covering-letter.ts';
+import { mayBeOneShare } from './given-shares.ts';
 
 /** A share as its delegate has it: one grant, or several where it was too large for one. */
 export interface ReceivedShare {
   /** The first grant, which names the share. */
   readonly grant: Grant;
   readonly parts: readonly Grant[];
-  /** Undefined when the terms do not open. */
+  /** With the compartments and keywords of all parts. Undefined when the terms do not open. */
   readonly terms: GrantTerms | undefined;
   readonly letter: CoveringLetter;
 }
@@ -35,13 +36,7 @@ export async function receivedShare(
   const all = await client.sharing.received(options);
   const head = all.find(({ id }) => equalBytes(id, grant));
   if (head === undefined) throw new ClientError('not-found', { what: 'grant' });
-  // Parts of one share have the same parties and the same end: only those are opened.
-  const alike = all.filter(
-    ({ issuer, patient, expiresAtMs }) =>
-      expiresAtMs === head.expiresAtMs &&
-      equalBytes(issuer, head.issuer) &&
-      equalBytes(patient, head.patient),
-  );
+  const alike = all.filter((one) => mayBeOneShare(one, head));
   const shares = await together(client, alike, options);
   return (
     shares.find((one) => one.grant === head) ?? { ...(await openedOf(client, head, options)), parts: [head] }
@@ -54,18 +49,21 @@ async function together(
   options: CallOptions,
 ): Promise<ReceivedShare[]> {
   const opened = await Promise.all(grants.map((grant) => openedOf(client, grant, options)));
-  const names = new Set(grants.map(({ id }) => toHex(id)));
-  const headOf = ({ grant, letter }: Opened): string =>
-    names.has(letter.partOf) ? letter.partOf : toHex(grant.id);
+  const byId = new Map(grants.map((grant) => [toHex(grant.id), grant]));
+  const headOf = ({ grant, letter }: Opened): string => {
+    const head = byId.get(letter.partOf);
+    return toHex((head && mayBeOneShare(head, grant) ? head : grant).id);
+  };
   return [...Map.groupBy(opened, headOf)].flatMap(([name, group]) => {
     const head = group.find(({ grant }) => toHex(grant.id) === name);
     if (head === undefined) return [];
     const compartments = group.flatMap(({ terms }) => terms?.compartments ?? []);
+    const keywords = group.flatMap(({ terms }) => terms?.keywords ?? []);
     return [
       {
         ...head,
         parts: group.map(({ grant }) => grant),
-        terms: head.terms === undefined ? undefined : { ...head.terms, compartments },
+        terms: head.terms === undefined ? undefined : { ...head.terms, compartments, keywords },
       },
     ];
   });

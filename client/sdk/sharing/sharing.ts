@@ -1,4 +1,4 @@
-import { toHex, type CID, type CompartmentName } from '#crypto';
+import { toHex, type CID } from '#crypto';
 import {
   ACCESS_ITEMS_MAX,
   readGuardianships,
@@ -7,6 +7,7 @@ import {
   type Grant,
   type GrantRequest,
 } from '#consensus/ledger';
+import { LIST_CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { WritePrefetcher } from '../records/write-prefetcher.ts';
@@ -26,7 +27,9 @@ import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } f
 import type { Submitted } from '../ledger/submission.ts';
 import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
-import { parseGrantCoverage } from './grant-compartments.ts';
+import { GivenShares, type GivenShare } from './given-shares.ts';
+import { isAllShared, scopeOf } from './scope.ts';
+import { LACKS_KEYS, parseGrantCoverage } from './grant-compartments.ts';
 import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
@@ -36,7 +39,7 @@ import { compartmentText } from '../search/search-compartments.ts';
 export interface GrantInit extends RecordSelection {
   readonly delegate: Uint8Array;
   readonly expiresAtMs: number;
-  /** The purpose of use, such as a v3-ActReason code. It is encrypted for the delegate. */
+  /** The purpose of use, such as a v3-ActReason code. Only the delegate and those who hold the patient's keys can read it. */
   readonly purpose: string;
   /**
    * `true`: the grant also covers the months from now until it expires, and follows the patient's keys when they are renewed.
@@ -67,6 +70,7 @@ export class Sharing {
   readonly #keyrings: Keyrings;
   /** When searches under a grant (hex id) were announced last. */
   readonly #announced = new Map<string, number>();
+  readonly #given: GivenShares;
   readonly #issuer: GrantIssuer;
   readonly #received: ReceivedGrants;
   readonly #records: Records;
@@ -75,7 +79,8 @@ export class Sharing {
     this.#records = records;
     this.#connection = connection;
     this.#keyrings = keyrings;
-    this.#issuer = new GrantIssuer(connection, keyrings);
+    this.#issuer = new GrantIssuer(connection, keyrings, records);
+    this.#given = new GivenShares(connection, keyrings, records);
     this.#received = new ReceivedGrants(connection);
     keyrings.afterRenewal((patient, options) => this.#issuer.extendAll(patient, options));
   }
@@ -169,7 +174,7 @@ export class Sharing {
 
   /**
    * Shares categories of a patient's record with another person until `expiresAtMs`. The patient, a guardian or a doctor in
-   * charge can call it. The ledger sees neither the categories nor the months.
+   * charge can call it. The ledger sees neither the categories nor the months. `chart.share` is simpler, and has no size limit.
    *
    * Without `months`, the grant covers the current month and every month in which those categories have records. The default
    * `purpose` is `TREAT`. The delegate learns the patient's name only from `letter.patient` or the category `demographics`.
@@ -194,26 +199,42 @@ export class Sharing {
     return await this.#issuer.issue({ ...init, ...scope, purpose }, options);
   }
 
+  /**
+   * The step of `chart.share` that signs: like `grant`, but with as many grants as the scope needs. `completeLists` tells the
+   * delegate of which list categories the scope holds every current entry, so pass only what you have checked.
+   */
+  async grantInParts(
+    init: GrantInit & { readonly completeLists?: readonly string[] },
+    options: CallOptions = {},
+  ): Promise<Submitted & { grant: Uint8Array }> {
+    return await this.#issuer.issueInParts(init, options);
+  }
+
   /** The current month, and for each category the months in which it has records. */
   async #defaultScope(
     { patient, categories, further = [] }: Pick<GrantInit, 'patient' | 'categories' | 'further'>,
     options: CallOptions,
-  ): Promise<Pick<GrantInit, 'months' | 'further'>> {
+  ): Promise<Pick<GrantInit, 'months' | 'further'> & { completeLists: string[] }> {
     checkCategories(categories);
-    const { hits } = await this.#records.search({ patient, categories, keywords: '*' }, options);
-    const filled = [...Map.groupBy(hits, ({ compartment }) => compartment.category)].map(
-      ([category, some]) => ({
-        categories: [category],
-        months: [...new Set(some.map(({ compartment }) => compartment.period))],
-      }),
-    );
+    const { hits, complete } = await this.#records.search({ patient, categories, keywords: '*' }, options);
+    const filled = scopeOf(hits.map(({ compartment }) => compartment));
+    const completeLists = LIST_CATEGORIES.filter((name) => complete && categories.includes(name));
     const nowMs = this.#connection.clock.now();
-    return { months: monthsUntil(nowMs, nowMs), further: [...filled, ...further] };
+    return { months: monthsUntil(nowMs, nowMs), further: [...filled, ...further], completeLists };
   }
 
   /** Lists the grants of a patient's record, including revoked and expired ones. */
   async grantsOf(patient: Uint8Array, options: CallOptions = {}): Promise<Grant[]> {
     return await readListedEntries(this.#connection, STATE.grant, 'grants-of', patient, options);
+  }
+
+  /** Lists the shares of a patient's record with their terms, as `chart.shares` does. */
+  async given(patient: Uint8Array, options: CallOptions = {}): Promise<GivenShare[]> {
+    const [grants, running] = await Promise.all([
+      this.grantsOf(patient, options),
+      this.running(patient, options),
+    ]);
+    return await this.#given.list(patient, grants, running, options);
   }
 
   /** Lists the ids of the patient's running grants, which will still cover new records after her next key renewal. */
@@ -305,7 +326,8 @@ export class Sharing {
       options,
     );
     // After the search, so that a generation that began meanwhile is seen.
-    if (await mayMissRecords()) return withGap(found, 'share-outdated');
+    if (terms.keywords.includes(LACKS_KEYS) || (await mayMissRecords()))
+      return withGap(found, 'share-outdated');
     // Only an otherwise complete search says `not-shared`, so that a caller who expects that can ignore it.
     return !found.complete ||
       isAllShared(
@@ -355,18 +377,6 @@ export class Sharing {
     const { purpose } = received.terms;
     yield* openSharedEach(this.#connection, { batches: inOrder(received, init.hits), purpose }, options);
   }
-}
-
-/** Whether each of the named categories is shared in each of the named months. */
-export function isAllShared(
-  shared: readonly CompartmentName[],
-  named: { readonly categories?: readonly string[]; readonly months?: readonly string[] },
-): boolean {
-  const byCategory = Map.groupBy(shared, ({ category }) => category);
-  return (named.categories ?? [...byCategory.keys()]).every((category) => {
-    const periods = new Set(byCategory.get(category)?.map(({ period }) => period));
-    return periods.size > 0 && (named.months ?? []).every((month) => periods.has(month));
-  });
 }
 
 /** The part that opens each hit; the grant itself where none does, which then refuses it. */

@@ -23,6 +23,8 @@ export interface PlannedGrant {
   delegate: string;
   categories: string[];
   months: string[];
+  /** What it covers besides `months`; see `ShareInit`. */
+  include?: { includeEarlier?: boolean; includeCurrent?: boolean; includeNew?: boolean };
   purpose: string;
   days: number;
   /** What the delegate asked before; null when it was given unasked. */
@@ -201,8 +203,8 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
       issuer: 'carlos-ferreira',
       delegate: 'alice-berg',
       categories: ['vital-signs', 'medication', 'allergy'],
-      // As on the pages, the months in which his current medicines began are included.
-      months: ['2022-03', '2023-03', ...months, 'all'],
+      months: [...months, 'all'],
+      include: { includeCurrent: true, includeNew: true },
       opens: 4,
     },
     {
@@ -227,6 +229,8 @@ function grantsOf(months: readonly string[]): PlannedGrant[] {
       purpose: studyPurpose(STUDIES.medication),
       categories: ['demographics', 'medication', 'laboratory'],
       months: [...months, 'all'],
+      // Current medicines are filed under the month of entry, so a study of them needs every month.
+      include: { includeEarlier: true, includeNew: true },
     },
   ];
 }
@@ -239,7 +243,7 @@ const REQUESTS: readonly PlannedRequest[] = [
     patient: 'amal-haddad',
     from: 'sana-iqbal',
     to: 'amal-haddad',
-    message: studyMessage(STUDIES.medication, 'medication and laboratory values of this year'),
+    message: studyMessage(STUDIES.medication, 'medication and laboratory values of all months'),
     refusal: null,
   },
   {
@@ -274,7 +278,7 @@ const REQUESTS: readonly PlannedRequest[] = [
     patient: 'grace-okafor',
     from: 'sana-iqbal',
     to: 'grace-okafor',
-    message: studyMessage(STUDIES.medication, 'medication and laboratory values of this year'),
+    message: studyMessage(STUDIES.medication, 'medication and laboratory values of all months'),
     refusal: 'I take part in one study already, and that is enough for now.',
   },
 ];

@@ -1,6 +1,5 @@
 import { toHex, utf8 } from '#crypto';
 import { ClientError } from '#client/sdk';
-import { consentRecord, purposeOf } from '#client/clinical';
 import { DAY_MS } from '../durations.ts';
 import { bankAccess, convert } from '../actor/proxy-requests.ts';
 import type { ScenarioContext } from './play-clinic.ts';
@@ -29,26 +28,11 @@ async function playGrant(context: ScenarioContext, planned: PlannedGrant): Promi
     await cast.waitForHeight(planned.issuer, height, signal);
     answering = { request };
   }
-  const { categories, months, purpose, days, opens } = planned;
+  const { categories, months, include, purpose, days, opens } = planned;
   // Counted from the day of the plan, so that two people who look see the same date.
   const expiresAtMs = plan.endMs + days * DAY_MS;
-  const terms = { patient, delegate, categories, months, purpose, expiresAtMs, ...answering };
-  const { name, born } = listedPatient(planned.patient);
-  // A study never learns who takes part.
-  const letter = purpose === 'TREAT' ? { patient: name, born } : {};
-  const { grant, height } = await issuer.sharing.grant({ ...terms, letter }, { signal });
-  // As the page does, so that the lists of shares have the words of it.
-  const ids = { grant: toHex(grant), patient: toHex(patient), delegate: toHex(delegate) };
-  const facts = {
-    ...ids,
-    categories,
-    months,
-    purpose: purposeOf(purpose)?.code ?? purpose,
-    createdMs: plan.endMs,
-    expiresAtMs,
-    isRevoked: false,
-  };
-  await issuer.records.upload({ patient, records: [consentRecord(facts, plan.endMs)] }, { signal });
+  const terms = { delegate, categories, months, ...include, purpose, expiresAtMs, ...answering };
+  const { grant, height } = await issuer.chart({ patient }).share(terms, { signal });
   await cast.waitForHeight(planned.delegate, height, signal);
   if (opens > 0) {
     const reader = cast.client(planned.delegate);

@@ -14,7 +14,7 @@ import { currentQuery } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { PatientRow } from '../../worker/doctor/patients.ts';
-import type { ShareInput } from '../../worker/sharing/grant-share.ts';
+import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -93,18 +93,16 @@ function DelegateForm(props: { recipients: readonly ShareRecipient[]; patients: 
 
 interface SharedProps {
   height: number;
-  isOnRecord: boolean;
   patient: string;
   /** The recipient's name. */
   name: string;
 }
 
-function Shared({ height, isOnRecord, patient, name }: SharedProps) {
+function Shared({ height, patient, name }: SharedProps) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={t('doctor.delegate.done')} text={t('doctor.delegate.done.text', { name })}>
         <CommitStatus height={height} />
-        {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
         <div class="actions">
           <Link to={`/doctor/patients/${patient}`} kind="primary">
             {t('entry.back')}

@@ -17,7 +17,7 @@ export function Page({ parameters }: PageProps) {
   const list = `${chart.base}/sharing`;
   const recipients = useCall('patient.recipients', undefined);
   const share = useAction('patient.share');
-  const [done, setDone] = useState<{ height: number; isOnRecord: boolean }>();
+  const [done, setDone] = useState<{ height: number }>();
   return (
     <PageLayout title={t(patient ? 'ties.guardian.share' : 'patient.share.title')} isWide>
       <WardBar chart={chart} />
@@ -45,22 +45,11 @@ export function Page({ parameters }: PageProps) {
   );
 }
 
-function Shared({
-  height,
-  isOnRecord,
-  list,
-  patient,
-}: {
-  patient: string;
-  height: number;
-  isOnRecord: boolean;
-  list: string;
-}) {
+function Shared({ height, list, patient }: { patient: string; height: number; list: string }) {
   return (
     <FocusOnMount>
       <Notice tone="good" title={textFor(patient, 'patient.share.done')}>
         <CommitStatus height={height} isSaved={false} />
-        {isOnRecord ? null : <p>{t('sharing.new.done.copy')}</p>}
         <p>
           <Link to={list}>{t('patient.share.done.list')}</Link>
         </p>

@@ -19,7 +19,7 @@ import type { PageProps } from '../../router/route.ts';
 import { chartLocation } from '../record/chart-location.ts';
 import { WardBar } from './ward-bar.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { sharePeriodText } from '../sharing/share-period.ts';
+import { recordedPeriodLines } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { studyRow } from '../sharing/request-details.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
@@ -142,7 +142,10 @@ function GrantPanel({
       <SummaryList
         rows={[
           { label: t('patient.sharing.what'), value: what },
-          grant.months.length !== 0 && { label: t('sharing.new.months'), value: sharePeriodText(grant) },
+          grant.scope.length !== 0 && {
+            label: t('sharing.new.months'),
+            value: recordedPeriodLines(grant).map((line) => <div key={line}>{line}</div>),
+          },
           grant.state === 'running' && {
             label: t('sharing.new.later.label'),
             value: t(grant.includesNew ? 'sharing.later.yes' : 'sharing.later.no'),

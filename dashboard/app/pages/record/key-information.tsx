@@ -68,7 +68,7 @@ export function KeyInformationSections({ sections, gap = null, ...rest }: KeyInf
 }
 
 function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: KeyInformationSectionView }) {
-  const { section, lines, gap } = view;
+  const { section, lines, gap, isPartial = false } = view;
   const isGrave = GRAVE.includes(section);
   const [isExpanded, setExpanded] = useState(false);
   const items = lines.filter(({ isItem }) => isItem);
@@ -87,6 +87,7 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
   return (
     <Panel title={title} actions={add} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
+      {isPartial && gap === null ? <Notice tone="busy" text={t('record.partial')} /> : null}
       {items.length + remarks.length === 0 ? null : (
         <ul class="held" data-section={section} data-grave={isGrave && items.length > 0 ? '' : undefined}>
           {[...items, ...remarks].map(({ kind, text, head, record, isItem }, i) => (

@@ -4,6 +4,7 @@ import {
   FocusOnMount,
   FormWizard,
   Literal,
+  Notice,
   PageLayout,
   RadiosField,
   TextArea,
@@ -210,12 +211,15 @@ function RecipientFields(props: {
 const whyStep = (): WizardStep<RequestValues> => ({
   title: t('researcher.ask.message'),
   fields: ({ bind }) => (
-    <TextArea
-      {...bind('message')}
-      label={t('researcher.ask.message')}
-      hint={t('researcher.ask.message.hint')}
-      lengthMax={2000}
-    />
+    <>
+      <TextArea
+        {...bind('message')}
+        label={t('researcher.ask.message')}
+        hint={t('researcher.ask.message.hint')}
+        lengthMax={2000}
+      />
+      <Notice text={t('researcher.lists.advice')} />
+    </>
   ),
   check: ({ message }) => fieldErrorIf(message.trim() === '', 'message', t('researcher.ask.message.missing')),
   answers: ({ message }) => [{ label: t('researcher.ask.message'), value: answer(message) }],

@@ -2,6 +2,7 @@ import {
   EmptyState,
   Link,
   Literal,
+  Notice,
   PageLayout,
   Panel,
   SummaryList,
@@ -20,7 +21,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { StudyExportPanel } from './study-export.tsx';
 import { purposeText } from './studies.tsx';
 import { participantText } from './participant.ts';
-import { categoryName } from '../../i18n/clinical-names.ts';
+import { categoryName, categoryNames } from '../../i18n/clinical-names.ts';
 import { partialDateText } from '../../i18n/format.ts';
 
 type Study = OutputOf<'researcher.studies'>[number];
@@ -76,6 +77,9 @@ function StudyDetails({ study }: { study: Study }) {
           { label: t('researcher.study.purpose'), value: purposeText(code) },
         ]}
       />
+      {live.some(({ incompleteLists }) => incompleteLists.length > 0) ? (
+        <Notice tone="busy" title={t('researcher.lists.title')} text={t('researcher.lists.advice')} />
+      ) : null}
       <Panel title={t('researcher.shared.title')}>
         <p class="soft">{t('researcher.shared.text')}</p>
         <Table
@@ -100,7 +104,19 @@ const columns = (): DataTableColumn<Shared>[] => [
         ? t('researcher.shared.unreadable')
         : listText(categories.map(exportCategoryText)),
   },
-  { label: t('researcher.shared.when'), cell: ({ months }) => exportMonthsText(months) },
+  {
+    label: t('researcher.shared.when'),
+    cell: ({ months, incompleteLists }) => (
+      <>
+        {exportMonthsText(months)}
+        {incompleteLists.length === 0 ? null : (
+          <div>
+            <strong>{t('researcher.lists.row', { names: categoryNames(incompleteLists) })}</strong>
+          </div>
+        )}
+      </>
+    ),
+  },
   { label: t('researcher.shared.since'), cell: ({ grantedAtMs }) => <Time atMs={grantedAtMs} /> },
   {
     label: t('researcher.shared.until'),

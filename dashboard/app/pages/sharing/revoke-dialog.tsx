@@ -1,6 +1,6 @@
 import type { ConfirmationState } from '../../state/use-confirmation.ts';
 import type { InputOf } from '../../worker/calls.ts';
-import type { GivenShare } from '../../worker/sharing/given-shares.ts';
+import type { ShareRow } from '../../worker/sharing/share-calls.ts';
 import { t } from '../../i18n/translate.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 
@@ -24,7 +24,7 @@ export function RevokeDialog<N extends 'patient.revoke' | 'doctor.revoke'>({
 }
 
 /** Those that run and those that do not; `ended`: taken back on this page, which the list may not say yet. */
-export function splitActiveAndPast<T extends GivenShare>(
+export function splitActiveAndPast<T extends ShareRow>(
   shares: readonly T[],
   ended: readonly T[],
 ): [T[], T[]] {

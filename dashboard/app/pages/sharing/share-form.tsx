@@ -16,7 +16,7 @@ import {
   type FieldError,
 } from '../../design/index.ts';
 import { currentQuery } from '../../router/location.ts';
-import type { ShareInput } from '../../worker/sharing/grant-share.ts';
+import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 import type { ShareRecipient } from '../../worker/sharing/recipients.ts';
 import { currentLocale, listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';

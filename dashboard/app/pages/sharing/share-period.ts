@@ -1,9 +1,13 @@
+import type { ShareTerms } from '#client/sdk';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { monthText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
+import { includesCurrentEntries } from './share-values.ts';
 
-/** Of these a share for care has all that still holds, whatever its date: see `currentCompartments` where it is signed. */
+/** Beyond this many separate periods, a list of shares gives only their range. */
+const PERIODS_NAMED_MAX = 6;
+/** The categories to which `ShareInit.includeCurrent` applies. */
 const WHOLE: ReadonlySet<string> = new Set(['allergy', 'condition', 'medication', 'immunization']);
 
 /** `November 2026 to December 2026`, of months as the ledger has them; empty when there is none. */
@@ -32,12 +36,37 @@ export function sharePeriodText(
   },
   range = monthRangeText(share.months),
 ): string {
-  const { months, categories, purpose } = share;
-  const whole = purpose === 'HRESCH' ? [] : categories.filter((category) => WHOLE.has(category));
+  const { months, categories } = share;
+  const whole = includesCurrentEntries(share) ? categories.filter((category) => WHOLE.has(category)) : [];
   const parts = [
     range,
     ...(months.includes('all') ? [t('clinical.period.all')] : []),
     ...(whole.length === 0 ? [] : [t('sharing.new.whole', { names: categoryNames(whole) })]),
+    ...(whole.length === 0 || months.includes('all') ? [] : [t('sharing.new.whole.undated')]),
   ];
   return listText(parts, '; ');
+}
+
+/** The months of a given share: a line for those of all its categories, then one for each group that has more. */
+export function recordedPeriodLines(terms: ShareTerms): string[] {
+  const { scope } = terms;
+  const common = (scope[0]?.months ?? []).filter((month) =>
+    scope.every(({ months }) => months.includes(month)),
+  );
+  if (!terms.isExact) return [sharePeriodText({ ...terms, months: common })];
+  const further = scope.flatMap(({ categories, months }) => {
+    const own = months.filter((month) => !common.includes(month));
+    return own.length === 0
+      ? []
+      : t('sharing.months.further', { names: categoryNames(categories), months: briefMonthsText(own) });
+  });
+  return common.length === 0 ? further : [briefMonthsText(common), ...further];
+}
+
+function briefMonthsText(months: readonly string[]): string {
+  const dated = months.filter((month) => month !== 'all');
+  if (new Set(dated.map((month, i) => numberOf(month) - i)).size <= PERIODS_NAMED_MAX)
+    return exactMonthsText(months);
+  const undated = dated.length < months.length ? [t('clinical.period.all')] : [];
+  return listText([t('sharing.months.some', { range: monthRangeText(dated) }), ...undated]);
 }

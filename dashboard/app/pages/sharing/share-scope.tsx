@@ -128,7 +128,7 @@ function periodText(values: ShareValues, nowMs: number): string {
   const months = shareMonths(values);
   if (values.from !== FIRST_RECORD) return sharePeriodText({ ...values, months });
   const range = t('sharing.months', { first: t('sharing.new.from.first'), last: monthText(values.to) });
-  // A range from the first record until now already holds every current entry.
-  const categories = includesCurrentMonth(values, nowMs) ? [] : values.categories;
+  // A range from the first record until now already holds every current entry that has a date.
+  const categories = includesCurrentMonth(values, nowMs) && values.withUndated ? [] : values.categories;
   return sharePeriodText({ ...values, months, categories }, range);
 }

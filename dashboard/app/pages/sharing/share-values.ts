@@ -1,5 +1,5 @@
 /** The values of the share form, its presets, and the call that they become. */
-import type { ShareInput } from '../../worker/sharing/grant-share.ts';
+import type { ShareInput } from '../../worker/sharing/share-calls.ts';
 
 export interface ShareValues {
   /** Hex id of the recipient; empty until one is chosen. */
@@ -111,6 +111,9 @@ export const withPurpose = (purpose: string): Pick<ShareValues, 'purpose' | 'inc
   includeNew: purpose === 'TREAT',
 });
 
+/** A study gets only the chosen months. Every other share also gets those with current entries, and its summary says so. */
+export const includesCurrentEntries = ({ purpose }: { purpose: string }): boolean => purpose !== 'HRESCH';
+
 /** Whether the months go up to the present one. A share of an earlier period has no new records to include. */
 export const includesCurrentMonth = ({ to }: ShareValues, nowMs: number): boolean => to >= monthOf(nowMs);
 
@@ -122,7 +125,7 @@ export function recentMonthOptions(nowMs: number, count: number): string[] {
   );
 }
 
-/** Months of the range, oldest first, with `all` for undated records. For `FIRST_RECORD` the worker adds the earlier ones. */
+/** Months of the range, oldest first, with `all` for undated records. For `FIRST_RECORD` the SDK adds the earlier ones. */
 export function shareMonths({ from, to, withUndated }: ShareValues): string[] {
   const months: string[] = [];
   const [year = 0, month = 1] = (from === FIRST_RECORD ? to : from).split('-').map(Number);
@@ -145,6 +148,7 @@ export function toShareInput(values: ShareValues, request: string | undefined, n
     categories: values.categories,
     months: shareMonths(values),
     includeEarlier: values.from === FIRST_RECORD,
+    includeCurrent: includesCurrentEntries(values),
     purpose: values.purpose,
     includeNew: values.includeNew && includesCurrentMonth(values, nowMs),
     message: values.message,

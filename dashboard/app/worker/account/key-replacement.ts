@@ -3,6 +3,7 @@ import {
   keysUnderId,
   newRecoveryCode,
   reviewAccess,
+  shareState,
   type PhrClient,
   type ReplacementObstacle,
 } from '#client/sdk';
@@ -19,7 +20,6 @@ import {
 import { teamRow, type TeamRow } from '../team/teams.ts';
 import { getServingNode } from './serving-node.ts';
 import { wipeKeys } from './state.ts';
-import { shareState } from '../sharing/given-shares.ts';
 
 /** A replacement that is about to happen. Nobody is signed in meanwhile, because it ends every session of the old keys. */
 export interface PreparedReplacement {

@@ -1,11 +1,10 @@
 /** The patients on a clinician's worklist: her own, her teams', those she covers for, and those of her running shares. */
 import { toHex } from '#crypto';
 import { readRunningGrants, stateKeys } from '#consensus/ledger';
-import { receivedShares } from '#client/sdk';
+import { receivedShares, shareState } from '#client/sdk';
 import { doctorAssignments } from '../record/chart-access.ts';
 import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { shareState } from '../sharing/given-shares.ts';
 import type { WatchedChart } from './scan-chart.ts';
 import { watchedTeamPatients } from '../team/watched-patients.ts';
 

@@ -12,8 +12,7 @@ import * as emergency from './emergency.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientChartAccess, requireInCharge } from '../record/chart-access.ts';
-import { revokeShare } from '../sharing/given-shares.ts';
-import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
+import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 
 /** What a doctor does. */
 export const doctorCalls = {
@@ -30,8 +29,10 @@ export const doctorCalls = {
   'doctor.refuse-request': refuseRequest,
   'doctor.recipients': listShareRecipients,
   'doctor.delegations': delegations.listDelegations,
-  'doctor.delegate': async (context: WorkerContext, input: ShareInput & { patient: string }) =>
-    grantAndRecordShare(await requireInCharge(context, input.patient), input),
+  'doctor.delegate': async (
+    context: WorkerContext,
+    { patient, ...input }: ShareInput & { patient: string },
+  ) => giveShare(await requireInCharge(context, patient), input),
   'doctor.revoke': async (context: WorkerContext, input: { patient: string; grant: string }) =>
     revokeShare(patientChartAccess(context, input.patient), input.grant),
   'doctor.known-patients': knownPatients.listKnownPatients,

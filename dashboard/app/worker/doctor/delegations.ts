@@ -1,12 +1,12 @@
 import { toHex } from '#crypto';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { groupGrantsIntoShares, loadRecordedTerms, type GivenShare } from '../sharing/given-shares.ts';
-import { doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
+import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
+import { chartOf, doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 
 /** A grant that this doctor gave for one of her patients. */
-export interface Delegation extends GivenShare {
+export interface Delegation extends ShareRow {
   patient: string;
   patientName: string;
 }
@@ -23,17 +23,18 @@ export async function listDelegations(context: WorkerContext): Promise<Delegatio
       );
       if (grants.length === 0) return [];
       const delegates = grants.map(({ delegate }) => delegate);
-      const [running, person, terms, who] = await Promise.all([
-        client.sharing.running(patient, chart.options),
+      const [shares, person, who] = await Promise.all([
+        chartOf(chart).shares(chart.options),
         hasKeys ? tryLoadPatientIdentity(chart) : UNNAMED_PATIENT,
-        hasKeys ? loadRecordedTerms(chart) : new Map<string, never>(),
         lookUpPeople(client, delegates, chart.options),
       ]);
-      return groupGrantsIntoShares(grants, terms, who, running).map((share) => ({
-        ...share,
-        patient: toHex(patient),
-        patientName: person.name,
-      }));
+      return shares
+        .filter(({ issuer }) => toHex(issuer) === own)
+        .map((share) => ({
+          ...shareRow(share, who),
+          patient: toHex(patient),
+          patientName: person.name,
+        }));
     }),
   );
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);

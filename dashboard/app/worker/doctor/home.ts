@@ -1,10 +1,10 @@
 import { equalBytes } from '#crypto';
+import { shareState } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import { cachedWorkList, workList, type WorkListRow } from './work-list.ts';
-import { shareState } from '../sharing/given-shares.ts';
 
 export interface DoctorHome {
   /** Null until something of it is known. */

@@ -1,9 +1,8 @@
 import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import type { PhrClient } from '#client/sdk';
+import { shareState, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
-import { shareState } from '../sharing/given-shares.ts';
 
 /** Where marks were lost, a share that was looked at long ago is not new again. */
 const NEW_MS = 7 * 86_400_000;

@@ -3,14 +3,17 @@ import {
   readableProfile,
   receivedShare,
   receivedShares,
+  scopeOf,
+  shareState,
   type PhrClient,
   type ReceivedShare,
   type SharedOpening,
+  type ShareState,
+  type ShareTerms,
 } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
 import { institutionNames, lookUpPerson, parseHexId } from '../directory.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
-import { shareState, type ShareState } from '../sharing/given-shares.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { namesOfPatients } from './known-patients.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
@@ -36,7 +39,7 @@ export interface SharedGrant {
   threshold: number;
   categories: string[];
   /** Categories that have the same months, with these in order: what still holds comes along from further back. */
-  periods: { categories: string[]; months: string[] }[];
+  periods: ShareTerms['scope'];
   /** v3-ActReason, or what the issuer wrote. */
   purpose: string;
 }
@@ -95,20 +98,9 @@ async function shareRow(
     state: shareState(parts.find((part) => shareState(part) === 'running') ?? grant),
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],
-    periods: periodsOf(compartments),
+    periods: scopeOf(compartments),
     purpose: purposeOf(terms?.purpose ?? '')?.code ?? terms?.purpose ?? '',
   };
-}
-
-function periodsOf(compartments: readonly { category: string; period: string }[]): SharedGrant['periods'] {
-  const each = [...Map.groupBy(compartments, ({ category }) => category)].map(([category, own]) => ({
-    category,
-    months: [...new Set(own.map(({ period }) => period))].toSorted(),
-  }));
-  return [...Map.groupBy(each, ({ months }) => months.join()).values()].map((same) => ({
-    categories: same.map(({ category }) => category),
-    months: same[0]?.months ?? [],
-  }));
 }
 
 /** Says what was opened under a share in this sign-in, and again after each opening, until the page is left. */

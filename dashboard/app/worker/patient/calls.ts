@@ -15,8 +15,7 @@ import * as devices from './devices.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { revokeShare } from '../sharing/given-shares.ts';
-import { grantAndRecordShare, type ShareInput } from '../sharing/grant-share.ts';
+import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
 
 /** What a patient does with her own record. */
 export const patientCalls = {
@@ -38,7 +37,7 @@ export const patientCalls = {
   'patient.grants': sharing.listGrants,
   'patient.recipients': listShareRecipients,
   'patient.share': async (context: WorkerContext, { patient, ...input }: ShareInput & WriteTarget) =>
-    grantAndRecordShare(await requireWriteAccess(context, patient), input),
+    giveShare(await requireWriteAccess(context, patient), input),
   'patient.revoke': async (context: WorkerContext, { grant, patient }: WriteTarget & { grant: string }) =>
     revokeShare(await requireWriteAccess(context, patient), grant),
   'patient.requests': sharing.listPatientRequests,

@@ -1,4 +1,4 @@
-import type { AttachedFiles } from '#client/sdk';
+import { shareConsents, type AttachedFiles } from '#client/sdk';
 import { INLINE_BYTES_MAX } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
 import { chartOf, ownChartAccess } from '../record/chart-access.ts';
@@ -15,14 +15,15 @@ export interface RecordDownload {
   isComplete: boolean;
 }
 
-/** The patient's chart as one FHIR Bundle, with as many of its files as fit. */
+/** The patient's chart as one FHIR Bundle, with her shares and as many of its files as fit. */
 export async function downloadAll(context: WorkerContext): Promise<RecordDownload> {
   const access = ownChartAccess(context);
   const exported = await chartOf(access).export({}, access.options);
   const attached = await exported.openFiles();
   const files = inlineOf(attached.found);
+  const entries = shareConsents(access, Date.now());
   const parts: BlobPart[] = [];
-  for await (const piece of exported.stream({ files })) parts.push(piece as BlobPart);
+  for await (const piece of exported.stream({ entries, files })) parts.push(piece as BlobPart);
   const mediaType = 'application/fhir+json';
   const day = new Date().toISOString().slice(0, 10);
   return {

@@ -1,21 +1,20 @@
 import { equalBytes, toHex } from '#crypto';
 import type { GrantRequest } from '#consensus/ledger';
-import { ClientError, mapConcurrently, readableProfile } from '#client/sdk';
-import type { Study } from '#client/clinical';
+import { ClientError, mapConcurrently, readableProfile, type GivenShare } from '#client/sdk';
+import { purposeOf, type Study } from '#client/clinical';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getIncomingRequest, isForReader, readRequestMessage } from '../sharing/incoming-requests.ts';
-import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { chartOf, ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { requestedStudy, splitStudyMessage } from '../sharing/study-request.ts';
-import { groupGrantsIntoShares, loadRecordedTerms, type GivenShare } from '../sharing/given-shares.ts';
+import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
 
-/** A grant as the patient sees it. What was granted is known where a copy of it lies in her record. */
-export interface GrantRow extends GivenShare {
+/** A share as the patient sees it. */
+export interface GrantRow extends ShareRow {
   delegateRole: string;
   issuerName: string;
   isOwn: boolean;
-  /** Known of a running share with a researcher that answered a request to the reader. */
   study: Study | null;
 }
 
@@ -38,28 +37,23 @@ export interface RequestRow {
 
 export async function listGrants(context: WorkerContext, whose?: WriteTarget): Promise<GrantRow[]> {
   const chart = await requireWriteAccess(context, whose?.patient);
-  const { client, patient, options } = chart;
-  const [all, running, terms] = await Promise.all([
-    client.sharing.grantsOf(patient, options),
-    client.sharing.running(patient, options),
-    loadRecordedTerms(chart),
-  ]);
+  const { client, options } = chart;
+  const all = await chartOf(chart).shares(options);
   const ids = all.flatMap(({ delegate, issuer }) => [delegate, issuer]);
   const who = await lookUpPeople(client, ids, options);
-  const studyOf = async ({ id, delegate, state }: GivenShare): Promise<Study | null> => {
-    if (state !== 'running' || who(delegate).role !== 'researcher') return null;
-    const asked = all.find((one) => toHex(one.id) === id)?.request ?? null;
-    // A share is listed, and can be taken back, also when its request went to a doctor or can not be read.
-    return asked === null ? null : await requestedStudy(client, toHex(asked), options).catch(() => null);
+  const studyOf = async ({ terms, request, delegate, state }: GivenShare): Promise<Study | null> => {
+    const study = purposeOf(terms?.purpose ?? '')?.study ?? null;
+    if (study || request === null || state !== 'running' || who(delegate).role !== 'researcher') return study;
+    // Earlier releases did not record the study. The request names it, if the reader can open that.
+    return await requestedStudy(client, toHex(request), options).catch(() => null);
   };
-  const rows = await mapConcurrently(groupGrantsIntoShares(all, terms, who, running), async (share) => ({
-    ...share,
+  return await mapConcurrently(all, async (share) => ({
+    ...shareRow(share, who),
     study: await studyOf(share),
     delegateRole: who(share.delegate).role,
     issuerName: who(share.issuer).name,
-    isOwn: share.issuer === toHex(client.keys.id),
+    isOwn: equalBytes(share.issuer, client.keys.id),
   }));
-  return rows.toSorted((a, b) => b.createdMs - a.createdMs);
 }
 
 /** The newest requests to see something, answered ones too, and those that went to her doctors. */

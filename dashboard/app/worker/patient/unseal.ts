@@ -2,12 +2,11 @@
 
 import { rootFromRecoveryCode, toHex } from '#crypto';
 import { homeTeamDoctors, readRecoverySharing } from '#consensus/ledger';
-import { followState, type Resealed } from '#client/sdk';
+import { followState, shareState, type Resealed } from '#client/sdk';
 import { getClaimStep, type ClaimStep } from '../desk/claim.ts';
 import { lookUpPeople } from '../directory.ts';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess } from '../record/chart-access.ts';
-import { shareState } from '../sharing/given-shares.ts';
 
 /** Whether a patient can open her own record, and who or what helps when she can not. Ids are hex. */
 export interface SealedView {

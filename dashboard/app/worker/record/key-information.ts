@@ -49,6 +49,8 @@ export interface KeyInformationSectionView {
   }[];
   /** Why nothing stands here, when that does not mean that there is nothing. */
   gap: MissingReason | null;
+  /** Set on a delegate's allergy, medication or problem list if the share may lack a current entry. */
+  isPartial?: boolean;
 }
 
 /** The key information of a patient, whatever the date of its entries. */
@@ -60,6 +62,13 @@ export interface KeyInformationView {
   /** Hex id of the newest note that a doctor wrote. */
   lastNote?: string | undefined;
 }
+
+/** The category that each list is drawn from. */
+const LIST_SECTIONS: Partial<Record<KeyInformationSectionId, string>> = {
+  allergies: 'allergy',
+  drugs: 'medication',
+  conditions: 'condition',
+};
 
 const owners = mapPerClient<Resource>();
 
@@ -99,7 +108,7 @@ export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInforma
     );
     return {
       banner: chart.share?.withPatientName(banner) ?? banner,
-      sections,
+      sections: await Promise.all(sections.map((view) => markPartialList(chart, view, isComplete))),
       proof,
       lastNote: lastNoteId(records),
     };
@@ -108,6 +117,17 @@ export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInforma
     // A page is worth more without it than not at all, as long as it says so.
     return await identityOnlyView(chart, 'unread');
   }
+}
+
+async function markPartialList(
+  chart: ChartAccess,
+  view: KeyInformationSectionView,
+  isComplete: boolean,
+): Promise<KeyInformationSectionView> {
+  const [{ share }, category] = [chartOf(chart).records, LIST_SECTIONS[view.section]];
+  if (share === undefined || category === undefined) return view;
+  const gaps = await share.gapsFor({ categories: [category] }, chart.options);
+  return { ...view, isPartial: !isComplete || gaps.length > 0 };
 }
 
 /** A note is plain text that was written here; uploaded files have a period, and imported ones an origin. */

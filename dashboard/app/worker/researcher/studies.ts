@@ -1,16 +1,17 @@
 import { toHex } from '#crypto';
-import type { Grant } from '#consensus/ledger';
-import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
+import { incompleteLists, receivedShares, shareState, type ReceivedShare } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
-/** A grant for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */
+/** A share for research as its delegate sees it. Patients are pseudonyms here; ids are hex. */
 export interface StudyShareRow {
   grant: string;
   patient: string;
   categories: string[];
   /** `YYYY-MM`, and `all` for what has no month. */
   months: string[];
+  /** Those of the allergy, medication and problem lists whose current entries may be in other months. */
+  incompleteLists: string[];
   grantedAtMs: number;
   grantedHeight: number;
   expiresAtMs: number;
@@ -32,8 +33,7 @@ export interface StudyView {
 /** Everything that was ever shared with this researcher, by study; live ones first. */
 export async function listStudies(context: WorkerContext): Promise<StudyView[]> {
   const { client, options } = callerOf(context);
-  const grants = await client.sharing.received(options);
-  const rows = await Promise.all(grants.map((grant) => studyShareRow(client, grant, options)));
+  const rows = (await receivedShares(client, options)).map(studyShareRow);
   const byStudy = Map.groupBy(rows, ({ code, protocol, title }) => `${code} ${protocol} ${title}`);
   const views = [...byStudy.values()].flatMap((group) => {
     const [first] = group;
@@ -49,32 +49,25 @@ export async function listStudies(context: WorkerContext): Promise<StudyView[]> 
 
 const rank = ({ state }: StudyShareRow): number => (state === 'live' ? 0 : 1);
 
-async function studyShareRow(client: PhrClient, grant: Grant, options: CallOptions) {
-  const base = {
+const STATES = { running: 'live', over: 'expired', revoked: 'revoked' } as const;
+
+function studyShareRow(share: ReceivedShare): Omit<StudyView, 'shared'> & { row: StudyShareRow } {
+  const { grant, parts, terms } = share;
+  const names = terms?.compartments.map(({ compartment: { name } }) => name) ?? [];
+  const state = STATES[shareState(parts.find(({ revokedHeight }) => revokedHeight === null) ?? grant)];
+  const row: StudyShareRow = {
     grant: toHex(grant.id),
     patient: toHex(grant.patient),
+    categories: [...new Set(names.map(({ category }) => category))],
+    months: [...new Set(names.map(({ period }) => period))].toSorted(),
+    incompleteLists: state === 'live' ? incompleteLists(share, Date.now()) : [],
     grantedAtMs: grant.timeMs,
     grantedHeight: grant.height,
     expiresAtMs: grant.expiresAtMs,
+    state: state === 'live' && terms === undefined ? 'unreadable' : state,
     threshold: grant.threshold,
   };
-  const over =
-    grant.revokedHeight === null ? (grant.expiresAtMs <= Date.now() ? 'expired' : undefined) : 'revoked';
-  try {
-    const { terms } = await client.sharing.open(grant.id, options);
-    const names = terms.compartments.map(({ compartment: { name } }) => name);
-    const purpose = purposeOf(terms.purpose);
-    const row: StudyShareRow = {
-      ...base,
-      categories: [...new Set(names.map(({ category }) => category))],
-      months: [...new Set(names.map(({ period }) => period))].toSorted(),
-      state: over ?? 'live',
-    };
-    const { protocol = '', title = '' } = purpose?.study ?? {};
-    return { row, code: purpose?.code ?? '', protocol, title };
-  } catch (error) {
-    if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-    const row: StudyShareRow = { ...base, categories: [], months: [], state: over ?? 'unreadable' };
-    return { row, code: '', protocol: '', title: '' };
-  }
+  const purpose = purposeOf(terms?.purpose ?? '');
+  const { protocol = '', title = '' } = purpose?.study ?? {};
+  return { row, code: purpose?.code ?? '', protocol, title };
 }

@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { timePhrase } from '../../../../client/clinical/display/line.ts';
 import { resourceTitleText } from '../../../../dashboard/app/pages/record/resource-row.tsx';
-import { exactMonthsText, sharePeriodText } from '../../../../dashboard/app/pages/sharing/share-period.ts';
+import {
+  exactMonthsText,
+  recordedPeriodLines,
+  sharePeriodText,
+} from '../../../../dashboard/app/pages/sharing/share-period.ts';
 import { referenceRangeText } from '../../../../dashboard/app/pages/record/measurements/reference-range.ts';
 import type { ResourceDisplayView } from '../../../../dashboard/app/worker/record/resource-view.ts';
 import { t } from '../../../../dashboard/app/i18n/translate.ts';
@@ -13,6 +17,17 @@ describe('what a share covers', () => {
     const text = sharePeriodText({ ...share, purpose: 'TREAT' });
     expect(text).toContain(t('sharing.months', { first: 'November 2026', last: 'December 2026' }));
     expect(text).toContain(t('sharing.new.whole', { names: t('clinical.category.allergy') }));
+  });
+
+  it('shows the patient the months that were added for one category', () => {
+    const scope = [
+      { categories: ['allergy'], months: ['2010-05', '2026-11'] },
+      { categories: ['laboratory'], months: ['2026-11'] },
+    ];
+    expect(recordedPeriodLines({ ...share, scope, isExact: true, purpose: 'TREAT' })).toEqual([
+      'November 2026',
+      t('sharing.months.further', { names: t('clinical.category.allergy'), months: 'May 2010' }),
+    ]);
   });
 
   it('shows a colleague the gaps between its months', () => {

@@ -316,13 +316,11 @@ describe('the study of a request', () => {
       study,
       message: asked.message,
     });
+    const recipients = await patientCalls['patient.recipients'](patient);
+    const { delegate, purpose } = withRecipient(defaultShare(0), recipients, toHex(rita.keys.id), 0);
     const { grant } = await patientCalls['patient.share'](patient, {
-      ...withRecipient(
-        defaultShare(0),
-        await patientCalls['patient.recipients'](patient),
-        toHex(rita.keys.id),
-        0,
-      ),
+      delegate,
+      purpose,
       categories: ['vital-signs'],
       months: ['2026-11'],
       expiresAtMs: clinic.network.timeMs + 400 * 24 * 3_600_000,

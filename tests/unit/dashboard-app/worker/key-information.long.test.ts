@@ -285,6 +285,7 @@ describe('a share that is too large for one grant', () => {
         delegate: toHex(clinic.bob.keys.id),
         categories: ['allergy', 'condition', 'vital-signs'],
         months,
+        includeCurrent: true,
         purpose: 'TREAT',
         expiresAtMs: clinic.network.timeMs + 86_400_000,
         message: 'Please call her.',
@@ -296,7 +297,7 @@ describe('a share that is too large for one grant', () => {
       expect(await shares()).toMatchObject([
         { id: grant, state: 'running', message: 'Please call her.', person, categories },
       ]);
-      expect(await clinic.bob.sharing.received()).toHaveLength(3);
+      expect(await clinic.bob.sharing.received()).toHaveLength(2);
       const shared = { patient: '', grant };
       const { sections, banner } = await recordCalls['record.holds'](bob, shared);
       expect(banner.name).toBe('KELLER, Maria');
@@ -319,9 +320,7 @@ describe('a share that is too large for one grant', () => {
       await expect(entryCalls['entry.strike'](bob, { ...page, patient })).rejects.toMatchObject({
         code: 'no-access',
       });
-      expect(await patientCalls['patient.grants'](maria)).toMatchObject([
-        { id: grant, months: expect.anything() },
-      ]);
+      expect(await patientCalls['patient.grants'](maria)).toMatchObject([{ id: grant, categories }]);
       await patientCalls['patient.revoke'](maria, { grant });
       expect(await shares()).toMatchObject([{ id: grant, state: 'revoked' }]);
       // Not even what he had opened.

@@ -1,0 +1,107 @@
+/** Works out the months of a new share, and which of the allergy, medication and problem lists they hold completely. */
+import { toHex } from '#crypto';
+import {
+  buildKeyInformation,
+  categoryOf,
+  isCurrentListEntry,
+  LIST_CATEGORIES,
+  monthAt,
+  PERIOD_ALL,
+} from '#client/clinical';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { monthsUntil } from '../sharing/grant-issuer.ts';
+import { scopeOf } from '../sharing/scope.ts';
+import type { GrantInit } from '../sharing/sharing.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { ChartContext } from './context.ts';
+import { KEY_INFORMATION_QUERY } from './key-information.ts';
+import type { ShareInit } from './share.ts';
+import { buildDisplayContext, currentRecords, isReplaced, parseRecordResource } from './versions.ts';
+
+/** The categories to which `includeCurrent` applies. */
+const LASTING_CATEGORIES = [...LIST_CATEGORIES, 'immunization'];
+
+interface PlannedScope extends Pick<GrantInit, 'months' | 'further'> {
+  readonly completeLists: readonly string[];
+  readonly incompleteLists: readonly string[];
+}
+
+export async function planScope(
+  context: ChartContext,
+  init: ShareInit,
+  options: CallOptions,
+): Promise<PlannedScope> {
+  const { source } = context.records;
+  const { categories, includeEarlier = false, includeCurrent = false } = init;
+  const nowMs = context.now();
+  const ahead = init.includeNew === true ? monthsUntil(nowMs, init.expiresAtMs) : [];
+  const months = [...new Set([...(init.months ?? defaultMonths(nowMs)), ...ahead])];
+  const isEverything = init.months === undefined;
+  const [first = ''] = months.filter((month) => month !== PERIOD_ALL).toSorted();
+  const isAdded = (month: string): boolean => isEverything || (includeEarlier && month < first);
+
+  const query = { categories, isByPeople: !isEverything && !includeEarlier };
+  const all = await source.search(query, options);
+  // A hit names only one of its record's months.
+  const inside = await source.search({ ...query, months }, options);
+  const covered = new Set(inside.hits.map(({ recordId }) => toHex(recordId)));
+  const { added = [], left = [] } = Object.groupBy(
+    all.hits.filter(({ recordId }) => !covered.has(toHex(recordId))),
+    ({ compartment }) => (isAdded(compartment.period) ? 'added' : 'left'),
+  );
+
+  const candidates = left.filter(({ compartment }) => LASTING_CATEGORIES.includes(compartment.category));
+  const current = candidates.length === 0 ? undefined : await readCurrentEntries(context, options);
+  const lacking = new Set<string>();
+  for (const hit of candidates) {
+    const record = current?.records.get(toHex(hit.recordId));
+    if (record === undefined) continue;
+    if (includeCurrent) added.push(hit);
+    else lacking.add(hit.compartment.category).add(categoryOf(parseRecordResource(record)));
+  }
+
+  const isSure = all.complete && current?.complete !== false && months.includes(monthAt(nowMs));
+  const { completeLists = [], incompleteLists = [] } = Object.groupBy(
+    LIST_CATEGORIES.filter((name) => categories.includes(name)),
+    (name) => (isSure && !lacking.has(name) ? 'completeLists' : 'incompleteLists'),
+  );
+  const further = scopeOf(added.map(({ compartment }) => compartment));
+  return { months, further, completeLists, incompleteLists };
+}
+
+/** Where a new record may be filed even if there is none yet. A result can arrive in the month after its sample. */
+const defaultMonths = (nowMs: number): string[] => [
+  monthAt(new Date(nowMs).setUTCDate(0)),
+  ...monthsUntil(nowMs, nowMs),
+  PERIOD_ALL,
+];
+
+/**
+ * The records behind today's lists, by hex id. All lists are opened whichever are shared, so that the node cannot tell from
+ * the downloads which were chosen.
+ */
+async function readCurrentEntries(
+  { records: chart, now }: ChartContext,
+  options: CallOptions,
+): Promise<{ records: Map<string, OpenedRecord>; complete: boolean }> {
+  const nowMs = now();
+  const found = await chart.find({ ...KEY_INFORMATION_QUERY, categories: LASTING_CATEGORIES }, options);
+  const opened = await chart.openAvailable(
+    found.hits.filter((hit) => !isReplaced(hit)),
+    options,
+  );
+  const records = currentRecords(opened.records);
+  const display = buildDisplayContext(records, undefined, { nowMs });
+  const shown = buildKeyInformation(display).flatMap(({ items }) => items.flatMap(({ entries }) => entries));
+  const entries = [
+    ...shown.map(({ resource }) => resource),
+    ...display.resources.filter((resource) => isCurrentListEntry(resource, nowMs)),
+  ];
+  const drugs = entries.flatMap((entry) => display.candidatesFor(entry['medicationReference'], entry));
+  const needed = new Set<unknown>([...entries, ...drugs]);
+  const kept = records.filter((record) => needed.has(parseRecordResource(record)));
+  return {
+    records: new Map(kept.map((record) => [toHex(record.hit.recordId), record])),
+    complete: found.complete && opened.unavailable.length === 0,
+  };
+}

@@ -1,0 +1,134 @@
+/** Gives and ends the shares of a chart. */
+import { equalBytes } from '#crypto';
+import { GRANT_LIFETIME_MS_MAX } from '#consensus/ledger';
+import { buildPatientBanner, purposeOf, textOf } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { Submitted } from '../ledger/submission.ts';
+import { isOwner, ownerResource } from '../people/owner-resource.ts';
+import { readableProfile } from '../people/readable-profile.ts';
+import { checkCategories, isId } from '../records/resources.ts';
+import type { CoveringLetter } from '../sharing/covering-letter.ts';
+import { mayBeOneShare } from '../sharing/given-shares.ts';
+import { TREATMENT } from '../sharing/grant-issuer.ts';
+import type { GrantInit } from '../sharing/sharing.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { patientToChange, type ChartContext } from './context.ts';
+import { checkQuery } from './read-current.ts';
+import { planScope } from './share-scope.ts';
+import { buildDisplayContext, isReplaced, parseRecordResource } from './versions.ts';
+
+/** The argument of `chart.share`. */
+export interface ShareInit extends Pick<
+  GrantInit,
+  'delegate' | 'categories' | 'expiresAtMs' | 'request' | 'threshold'
+> {
+  /** Shares only these months, as `YYYY-MM`, and `all` for undated entries. Default: everything in the categories. */
+  readonly months?: readonly string[];
+  /** Adds every month before `months` that has records. */
+  readonly includeEarlier?: boolean;
+  /**
+   * Adds each month outside `months` that has a current allergy, medicine, condition or vaccination, or a Medication to which
+   * one of them refers. This shares the category's other entries of that month too.
+   */
+  readonly includeCurrent?: boolean;
+  /** See `GrantInit.includeNew`. It defaults to true for a treatment share without `months`. */
+  readonly includeNew?: boolean;
+  /** One of `PURPOSES`, or a study's `studyPurpose`. Default: `TREAT`. */
+  readonly purpose?: string;
+  /** For the delegate alone. By default it tells a doctor the patient's name and date of birth, except for research. */
+  readonly letter?: Partial<Omit<CoveringLetter, 'partOf'>>;
+}
+
+/** The result of `chart.share`. */
+export interface ShareResult extends Submitted {
+  /** The id that the delegate passes to `client.chart`. */
+  readonly grant: Uint8Array;
+  /** Those of the shared categories `allergy`, `medication` and `condition` that may lack a current entry. */
+  readonly incompleteLists: readonly string[];
+}
+
+const FLAGS = ['includeEarlier', 'includeCurrent', 'includeNew'] as const;
+const FIELDS = new Set([
+  ...FLAGS,
+  ...'delegate categories expiresAtMs months purpose letter request threshold'.split(' '),
+]);
+
+const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
+
+/** See `Chart.share`. */
+export async function shareChart(
+  context: ChartContext,
+  init: ShareInit,
+  options: CallOptions,
+): Promise<ShareResult> {
+  checkInit(init, context.now());
+  const patient = await patientToChange(context, options);
+  const { months, purpose = TREATMENT } = init;
+  const includeNew = init.includeNew ?? (months === undefined && purpose === TREATMENT ? true : undefined);
+  const wanted = { ...init, patient, purpose, ...(includeNew !== undefined && { includeNew }) };
+  const letter = { ...(await patientInLetter(context, wanted, options)), ...init.letter };
+  const { incompleteLists, ...scope } = await planScope(context, wanted, options);
+  const granted = await context.client.sharing.grantInParts({ ...wanted, ...scope, letter }, options);
+  return { ...granted, incompleteLists };
+}
+
+function checkInit(init: ShareInit, nowMs: number): void {
+  const { delegate, categories, months, expiresAtMs } = init;
+  // A misspelt `months` would share a whole life.
+  if (Object.keys(init).some((field) => !FIELDS.has(field)))
+    throw invalid(`a share has only ${[...FIELDS].join(', ')}`);
+  for (const flag of FLAGS)
+    if (typeof (init[flag] ?? false) !== 'boolean') throw invalid(`${flag} must be true or false`);
+  if (!isId(delegate)) throw invalid('delegate must be an id of 32 bytes');
+  checkCategories(categories);
+  if (months !== undefined) checkQuery({ months });
+  if (
+    !Number.isSafeInteger(expiresAtMs) ||
+    expiresAtMs <= nowMs ||
+    expiresAtMs > nowMs + GRANT_LIFETIME_MS_MAX
+  )
+    throw invalid('expiresAtMs must be a time in milliseconds within the next five years');
+}
+
+/** A doctor must know whose records these are. A study must not. */
+async function patientInLetter(
+  { client, records: chart }: ChartContext,
+  { patient, delegate, purpose }: Pick<GrantInit, 'patient' | 'delegate' | 'purpose'>,
+  options: CallOptions,
+): Promise<Partial<CoveringLetter>> {
+  const [person, recipient] = await Promise.all(
+    [patient, delegate].map((id) => client.people.find(id, options)),
+  );
+  if (recipient?.role !== 'doctor' || purposeOf(purpose)?.code === 'HRESCH') return {};
+  const query = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
+  const hits = (await chart.find(query, options)).hits.filter((hit) => !isReplaced(hit));
+  const { records } = await chart.openAvailable(hits, options);
+  const owner = records.map(parseRecordResource).find((resource) => resource && isOwner(resource, patient));
+  const profile = owner === undefined && person && (await readableProfile(client, person, options));
+  const display = buildDisplayContext(records, profile ? ownerResource(patient, profile) : owner);
+  return { patient: buildPatientBanner(display).name, born: textOf(display.patient?.['birthDate']) ?? '' };
+}
+
+/** See `Chart.revoke`. */
+export async function revokeShare(
+  context: ChartContext,
+  grant: Uint8Array,
+  options: CallOptions,
+): Promise<Submitted> {
+  if (!isId(grant)) throw invalid('grant must be an id of 32 bytes');
+  const { sharing } = context.client;
+  const patient = await patientToChange(context, options);
+  const grants = await sharing.grantsOf(patient, options);
+  const named = grants.find(({ id }) => equalBytes(id, grant));
+  if (named === undefined) throw new ClientError('not-found', { what: 'grant' });
+  let parts = grants.filter((one) => one.revokedHeight === null && mayBeOneShare(one, named));
+  if (parts.some((one) => one !== named)) {
+    // Where the terms cannot be read, it is safer to end a similar share than to leave a part of this one.
+    const separate = (await sharing.given(patient, options))
+      .filter((share) => share.terms && !share.parts.some(({ id }) => equalBytes(id, grant)))
+      .flatMap((share) => share.parts);
+    parts = parts.filter((part) => !separate.some(({ id }) => equalBytes(id, part.id)));
+  }
+  const [first = grant, ...others] = parts.map(({ id }) => id);
+  return await sharing.revoke(first, { ...options, others });
+}

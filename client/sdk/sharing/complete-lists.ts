@@ -1,0 +1,29 @@
+/**
+ * Whether a share has the whole allergy, medication or problem list. A delegate cannot see what the other months hold, so
+ * the issuer notes in the terms which lists had all their current entries in the share, and in which month she checked.
+ */
+import { LIST_CATEGORIES, monthAt } from '#client/clinical';
+import type { ReceivedShare } from './received-shares.ts';
+import { isAllShared } from './scope.ts';
+
+const NOTE = /^lists:(\d{4}-(?:0[1-9]|1[0-2])):(.*)$/;
+
+export const encodeCompleteLists = (lists: readonly string[], nowMs: number): string[] =>
+  lists.length === 0 ? [] : [`lists:${monthAt(nowMs)}:${lists.join()}`];
+
+/** The list categories that a share covers, but of which it may lack a current entry. */
+export function incompleteLists({ terms, parts, letter }: ReceivedShare, nowMs: number): string[] {
+  const shared = terms?.compartments.map(({ compartment }) => compartment.name) ?? [];
+  const lists = LIST_CATEGORIES.filter((name) => shared.some(({ category }) => category === name));
+  const [, checked, noted = ''] = terms?.keywords.map((keyword) => NOTE.exec(keyword)).find(Boolean) ?? [];
+  // The note is about all parts together.
+  const isWhole = letter.partOf === '' && parts.every(({ revokedHeight }) => revokedHeight === null);
+  if (checked === undefined || !isWhole) return lists;
+  // New entries are filed under the month of entry.
+  const months = [checked];
+  const date = new Date(checked);
+  while (date.setUTCMonth(date.getUTCMonth() + 1) <= nowMs) months.push(monthAt(date.getTime()));
+  return lists.filter(
+    (name) => !noted.split(',').includes(name) || !isAllShared(shared, { categories: [name], months }),
+  );
+}

@@ -1,0 +1,180 @@
+/** The shares of a patient's record, as she and the others who hold her keys see them. */
+import { equalBytes, toHex, type GrantCondition } from '#crypto';
+import { readRunningGrant, stateKeys, type Grant } from '#consensus/ledger';
+import { CONSENT_CATEGORY, monthAt, PERIOD_ALL, readConsent, type RecordedConsent } from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { Connection } from '../connection.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
+import type { Records } from '../records/records.ts';
+import { tryParseResource } from '../records/resource-record.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import { openPatientCopy, type PatientCopy } from './patient-copy.ts';
+import { expandScope, scopeOf } from './scope.ts';
+
+/** Whether a share is in force, has expired or was revoked. */
+export type ShareState = 'running' | 'over' | 'revoked';
+
+/** What a share covers and why, as its issuer recorded it. */
+export interface ShareTerms {
+  readonly categories: readonly string[];
+  /** The months of each category, as `YYYY-MM` and `all`. Categories with the same months are listed together. */
+  readonly scope: readonly { readonly categories: readonly string[]; readonly months: readonly string[] }[];
+  /** False if an earlier release recorded only the first and last month, without undated or older current entries. */
+  readonly isExact: boolean;
+  /** Empty if an earlier release did not record it. */
+  readonly purpose: string;
+}
+
+/** A share of a patient's record. */
+export interface GivenShare extends Pick<
+  Grant,
+  'issuer' | 'delegate' | 'timeMs' | 'expiresAtMs' | 'request'
+> {
+  /** The id of its first grant, which names the share. */
+  readonly grant: Uint8Array;
+  /** Its grants: several if it was too large for one. */
+  readonly parts: readonly Grant[];
+  readonly state: ShareState;
+  /** Whether it covers the months until it ends, and follows the patient's keys. */
+  readonly includesNew: boolean;
+  /** Undefined if the issuer recorded none, or if the caller cannot open them now. */
+  readonly terms: ShareTerms | undefined;
+}
+
+interface KnownTerms extends PatientCopy {
+  readonly isExact: boolean;
+}
+
+export const shareState = ({ revokedHeight, expiresAtMs }: Grant, nowMs = Date.now()): ShareState =>
+  revokedHeight !== null ? 'revoked' : expiresAtMs <= nowMs ? 'over' : 'running';
+
+/** The parts of one share have the same parties and the same end. */
+export const mayBeOneShare = (a: Grant, b: Grant): boolean =>
+  a.expiresAtMs === b.expiresAtMs &&
+  (['patient', 'issuer', 'delegate'] as const).every((party) => equalBytes(a[party], b[party]));
+
+export class GivenShares {
+  readonly #connection: Connection;
+  readonly #keyrings: Keyrings;
+  readonly #records: Records;
+  /** By the grant's hex id. Terms never change. */
+  readonly #terms = new Map<string, KnownTerms>();
+
+  constructor(connection: Connection, keyrings: Keyrings, records: Records) {
+    this.#connection = connection;
+    this.#keyrings = keyrings;
+    this.#records = records;
+  }
+
+  /** Groups a patient's grants into shares, newest first. `running` are those that follow her keys. */
+  async list(
+    patient: Uint8Array,
+    grants: readonly Grant[],
+    running: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<GivenShare[]> {
+    await this.#load(patient, grants, options).catch(ignoreUnreadable);
+    const nowMs = this.#connection.clock.now();
+    const byId = new Map(grants.map((grant) => [toHex(grant.id), grant]));
+    const headOf = (grant: Grant): Grant => {
+      const head = byId.get(this.#terms.get(toHex(grant.id))?.partOf ?? '');
+      return head && mayBeOneShare(head, grant) ? head : grant;
+    };
+    return [...Map.groupBy(grants, headOf)].toReversed().map(([head, parts]) => {
+      const { id, issuer, delegate, timeMs, expiresAtMs, request } = head;
+      const state = shareState(parts.find(({ revokedHeight }) => revokedHeight === null) ?? head, nowMs);
+      const terms = this.#termsOf(parts);
+      const includesNew =
+        running.some((one) => equalBytes(one, id)) && (!terms || reaches(terms.scope, expiresAtMs));
+      return { grant: id, parts, issuer, delegate, timeMs, expiresAtMs, request, state, includesNew, terms };
+    });
+  }
+
+  #termsOf(parts: readonly Grant[]): ShareTerms | undefined {
+    const known = parts.flatMap(({ id }) => this.#terms.get(toHex(id)) ?? []);
+    if (known.length < parts.length) return undefined;
+    const conditions = known.flatMap(({ condition }) => condition);
+    return {
+      categories: [...new Set(conditions.flatMap(({ categories }) => categories))],
+      scope: scopeOf(expandScope(conditions)),
+      isExact: known.every(({ isExact }) => isExact),
+      purpose: known[0]?.purpose ?? '',
+    };
+  }
+
+  async #load(patient: Uint8Array, all: readonly Grant[], options: CallOptions): Promise<void> {
+    const { blocks, state } = this.#connection;
+    const grants = all.filter(({ id }) => !this.#terms.has(toHex(id)));
+    if (grants.length === 0) return;
+    const [keyring, { get }] = await Promise.all([
+      this.#keyrings.load(patient, options),
+      state.read(
+        grants.map(({ id }) => stateKeys.runningGrant(id)),
+        options,
+      ),
+    ]);
+    let consents: Promise<Map<Grant, RecordedConsent>> | undefined;
+    const read = async (grant: Grant): Promise<KnownTerms | undefined> => {
+      const link = readRunningGrant(get, grant.id)?.condition;
+      const linked = link && openPatientCopy(keyring, grant.id, await blocks.get(link, options));
+      if (linked && linked.purpose !== '') return { ...linked, isExact: true };
+      const consent = (await (consents ??= this.#consents(patient, grants, options))).get(grant);
+      if (consent === undefined || consent.sealed !== undefined) {
+        const copy = linked ?? (consent?.sealed && openPatientCopy(keyring, grant.id, consent.sealed));
+        return copy && { ...copy, isExact: true };
+      }
+      // The pages of releases up to 0.3.0 wrote one readable Consent for a whole share.
+      const {
+        purpose,
+        grants: [partOf = ''],
+      } = consent;
+      return { condition: linked?.condition ?? [consent], purpose, partOf, isExact: linked !== undefined };
+    };
+    await mapConcurrently(grants, async (grant) => {
+      const terms = await read(grant).catch(ignoreUnreadable);
+      if (terms) this.#terms.set(toHex(grant.id), terms);
+    });
+  }
+
+  /** For each grant, the first Consent that its issuer wrote about it. Imports and later versions do not count. */
+  async #consents(
+    patient: Uint8Array,
+    grants: readonly Grant[],
+    options: CallOptions,
+  ): Promise<Map<Grant, RecordedConsent>> {
+    const { hits } = await this.#records.search(
+      {
+        patient,
+        categories: [CONSENT_CATEGORY],
+        months: [PERIOD_ALL],
+        keywords: 'type:Consent',
+        isByPeople: true,
+      },
+      options,
+    );
+    const { records } = await this.#records.openAvailable(
+      hits.filter(({ writer }) => grants.some(({ issuer }) => equalBytes(issuer, writer))),
+      options,
+    );
+    const found = new Map<Grant, RecordedConsent>();
+    for (const record of records.toSorted((a, b) => b.hit.sequence - a.hit.sequence)) {
+      if (record.origin !== undefined) continue;
+      const consent = readConsent(tryParseResource(record));
+      for (const grant of grants)
+        if (equalBytes(grant.issuer, record.hit.writer) && consent?.grants.includes(toHex(grant.id)))
+          found.set(grant, consent);
+    }
+    return found;
+  }
+}
+
+const reaches = (scope: GrantCondition, timeMs: number): boolean =>
+  scope.some(({ months }) => months.includes(monthAt(timeMs)));
+
+/** A share must be listed, so that it can be revoked, even if its terms cannot be read. */
+function ignoreUnreadable(error: unknown): undefined {
+  const codes = ['no-access', 'not-found', 'record-invalid', 'refused'];
+  if (error instanceof ClientError && codes.includes(error.code)) return undefined;
+  throw error;
+}

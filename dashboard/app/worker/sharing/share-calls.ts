@@ -1,0 +1,76 @@
+/** Translates between the pages and the chart's `share`, `shares` and `revoke`. Ids are hex. */
+import { toHex } from '#crypto';
+import type { GivenShare, ShareState, ShareTerms } from '#client/sdk';
+import { purposeOf, studyPurpose } from '#client/clinical';
+import { parseHexId, type Directory } from '../directory.ts';
+import { chartOf, type ChartAccess } from '../record/chart-access.ts';
+import { requestedStudy } from './study-request.ts';
+
+/** What the share form submits; see `ShareInit`. */
+export interface ShareInput {
+  delegate: string;
+  categories: string[];
+  months: string[];
+  includeEarlier?: boolean;
+  includeCurrent?: boolean;
+  includeNew?: boolean;
+  purpose: string;
+  expiresAtMs: number;
+  message: string;
+  request?: string;
+}
+
+/** A share in the list of a patient or of its issuer. Its terms are empty where they are unknown. */
+export interface ShareRow extends ShareTerms {
+  id: string;
+  issuer: string;
+  delegate: string;
+  delegateName: string;
+  createdMs: number;
+  expiresAtMs: number;
+  state: ShareState;
+  includesNew: boolean;
+}
+
+export async function giveShare(
+  chart: ChartAccess,
+  input: ShareInput,
+): Promise<{ grant: string; height: number }> {
+  const { client, options } = chart;
+  const { delegate, purpose, message, request, ...scope } = input;
+  // The researcher's pages list and export a share under the study that its purpose names.
+  const study =
+    purpose === 'HRESCH' && request !== undefined ? await requestedStudy(client, request, options) : null;
+  const init = {
+    includeNew: false,
+    ...scope,
+    delegate: parseHexId(delegate),
+    purpose: study === null ? purpose : studyPurpose(study),
+    letter: { message: message.trim() },
+    ...(request !== undefined && { request: parseHexId(request) }),
+  };
+  const { grant, height } = await chartOf(chart).share(init, options);
+  return { grant: toHex(grant), height };
+}
+
+export function shareRow(share: GivenShare, who: Directory): ShareRow {
+  const { expiresAtMs, state, includesNew } = share;
+  const terms = share.terms ?? { categories: [], scope: [], isExact: false, purpose: '' };
+  return {
+    ...terms,
+    purpose: purposeOf(terms.purpose)?.code ?? terms.purpose,
+    id: toHex(share.grant),
+    issuer: toHex(share.issuer),
+    delegate: toHex(share.delegate),
+    delegateName: who(share.delegate).name,
+    createdMs: share.timeMs,
+    expiresAtMs,
+    state,
+    includesNew,
+  };
+}
+
+export async function revokeShare(chart: ChartAccess, grant: string): Promise<{ height: number }> {
+  const { height } = await chartOf(chart).revoke(parseHexId(grant), chart.options);
+  return { height };
+}
