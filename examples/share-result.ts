@@ -58,12 +58,11 @@ const result = {
 await alice.createResource(result, { patient });
 
 // 5. Share the laboratory results with Bob for 30 days.
-const { grant } = await alice.sharing.grant({
-  patient,
+const { grant } = await alice.chart({ patient }).share({
   delegate: bob.keys.id,
   categories: ['laboratory'],
   expiresAtMs: Date.now() + 30 * 86_400_000,
-  letter: { patient: 'ROSSI, Maria', message: 'Please review her HbA1c.' },
+  letter: { message: 'Please review her HbA1c.' },
 });
 
 // 6. Open. Maria's audit log now shows that Bob read the result.
