@@ -9,7 +9,10 @@ const ENTRY = fileURLToPath(new URL('../../client/index.ts', import.meta.url));
 const DOCS = fileURLToPath(new URL('../../docs', import.meta.url));
 
 /** Types that a caller must write out, which are therefore shown with their fields. */
-const ARGUMENT_TYPE = /(?:Init|Options|Query)$|^(?:FileUpload|Profile|Unlock|UploadRecord)$/;
+const ARGUMENT_TYPE = /(?:Init|Options|Query)$|^(?:ChartTarget|FileUpload|Profile|Unlock|UploadRecord)$/;
+
+/** Classes whose instances a call returns, by the name that the examples give them. */
+const RETURNED_CLASSES = { chart: 'Chart', exported: 'ChartExport' };
 
 export function sdkReference(): string {
   const entry = SourceFile.open(ENTRY);
@@ -33,6 +36,10 @@ export function sdkReference(): string {
     ]);
   return [
     ...clientSections(requireDeclaration(entry, 'PhrClient')),
+    ...Object.entries(RETURNED_CLASSES).flatMap(([instance, name]) => {
+      const declaration = requireDeclaration(entry, name);
+      return [`## ${instance}`, oneLine(declaration.comment), ...methodSections(instance, declaration)];
+    }),
     '## Functions',
     ...functions,
     '## Argument types',
