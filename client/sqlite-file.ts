@@ -13,6 +13,12 @@ const SETTINGS = `
   PRAGMA fullfsync = ON;
   PRAGMA checkpoint_fullfsync = ON;`;
 
+const SQLITE_BUSY = 5;
+
+/** Whether SQLite refused because another process has the file open. The low byte is the primary result code. */
+export const isFileInUse = (error: unknown): boolean =>
+  error instanceof Error && 'errcode' in error && Number(error.errcode) % 256 === SQLITE_BUSY;
+
 /** Each commit is on disk when it returns, unless the schema lowers `synchronous`. */
 export class SqliteFile {
   readonly #database: DatabaseSync;

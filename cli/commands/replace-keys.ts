@@ -5,6 +5,7 @@ import {
   newRecoveryCode,
   reviewAccess,
   type AccessReview,
+  type ClientErrorReason,
   type PhrClient,
   type ReplacedKeys,
 } from '#client/sdk';
@@ -21,8 +22,8 @@ import { obtainPassphrase, PASSPHRASE_CHARACTERS_MIN } from '../passphrase.ts';
 import { connectAs, connectPerson, PERSON_OPTIONS } from '../connect.ts';
 import { readFirstLine, writeNewPrivateFile } from '../files/small-file.ts';
 
-/** By `facts.what` of the errors with which a replacement is refused before anything changes. */
-const REFUSALS: Readonly<Record<string, string>> = {
+/** Messages for the reasons why a replacement is refused before anything changes. */
+const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
   'recovery-code-used': '--code-out holds a code that this account has used: choose another file',
   'passphrase-used': 'the new passphrase already opens this account: choose another one',
   'not-active': 'only an active account can replace its keys',
@@ -74,7 +75,7 @@ If the command is interrupted, run it again with the same options to resume it.`
         { signal: io.signal, onProgress: ({ done, total }) => io.err(`${done} of ${total} patients\n`) },
       )
       .catch((error: unknown) => {
-        const refusal = error instanceof ClientError ? REFUSALS[String(error.facts['what'])] : undefined;
+        const refusal = error instanceof ClientError && error.reason ? REFUSALS[error.reason] : undefined;
         if (refusal !== undefined) throw new UsageError(refusal);
         io.err('The keys may have changed already. Keep --code-out and run the same command again.\n');
         throw error;

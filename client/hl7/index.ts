@@ -5,3 +5,4 @@ export { MllpServer } from './mllp.ts';
 export { QueuePage } from './queue-page.ts';
 export type { HeldDetail, HeldList, HeldMessage } from './queue-views.ts';
 export { UrgentAlarm } from './urgent-alarm.ts';
+export { isFileInUse } from '../sqlite-file.ts';

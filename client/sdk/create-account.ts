@@ -9,7 +9,7 @@ import {
   utf8,
 } from '#crypto';
 import { PERSON_ROLES, type PersonRole } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError, hasReason, isLedgerRefusal } from '#node/api';
 import { checkAccountName } from './account/account.ts';
 import type { PhrClient } from './client.ts';
 import { connect, type ConnectInit } from './connect.ts';
@@ -102,7 +102,7 @@ async function tryUnlock(
     return await connect({ ...node, unlock: { kind: 'passphrase', ...credential } }, options);
   } catch (error) {
     if (error instanceof CryptoError && error.code === 'open-failed') return undefined;
-    if (error instanceof ClientError && error.facts['what'] === 'passphrase-upgrade') return undefined;
+    if (hasReason(error, 'passphrase-upgrade')) return undefined;
     throw error;
   }
 }

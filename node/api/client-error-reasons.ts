@@ -16,6 +16,7 @@ export const CLIENT_ERROR_REASONS = {
   'record-sealed': ['input-invalid'],
   'too-many-changes': ['input-invalid'],
   'former-keys': ['record-invalid'],
+  'keys-outdated': ['record-invalid'],
   'keyring-shut': ['record-invalid'],
   'not-a-reader': ['no-access', 'not a reader'],
 
@@ -37,6 +38,7 @@ export const CLIENT_ERROR_REASONS = {
   'card-blocked': ['no-access', 'card blocked'],
   'record-closed': ['no-access', 'record closed'],
   'enrolment-unfinished': ['no-access', 'enrolment unfinished'],
+  'team-key': ['no-access'],
   'act-not-pending': ['not-found', 'pending act'],
   'same-record': ['input-invalid', 'same record'],
   'survivor-is-duplicate': ['input-invalid', 'survivor is a duplicate'],

@@ -177,8 +177,7 @@ async function openInbox(directory: string, { keys }: PhrClient): Promise<Inbox>
     const advice = 'give each server a directory of its own';
     if (error instanceof CryptoError)
       throw new UsageError(`this account cannot decrypt --hl7-inbox: ${advice}`);
-    if (error instanceof Error && error.message.includes('is locked'))
-      throw new UsageError(`--hl7-inbox is in use: ${advice}`);
+    if (hl7.isFileInUse(error)) throw new UsageError(`--hl7-inbox is in use: ${advice}`);
     throw error;
   }
 }

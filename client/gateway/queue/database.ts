@@ -1,6 +1,6 @@
 import type { SQLInputValue } from 'node:sqlite';
 import type { MemberTrust } from '#client/sdk';
-import { SqliteFile } from '../../sqlite-file.ts';
+import { isFileInUse, SqliteFile } from '../../sqlite-file.ts';
 import { GatewayError } from '../gateway-error.ts';
 
 /** In the directory of a gateway. */
@@ -61,8 +61,7 @@ export class QueueDatabase extends SqliteFile {
     try {
       super(file, `${SCHEMA} BEGIN IMMEDIATE; INSERT OR IGNORE INTO meta VALUES ('opened', 1); COMMIT`);
     } catch (cause) {
-      const isLocked = cause instanceof Error && /locked|busy/i.test(cause.message);
-      throw new GatewayError(isLocked ? 'already-running' : 'queue-failed', {}, { cause });
+      throw new GatewayError(isFileInUse(cause) ? 'already-running' : 'queue-failed', {}, { cause });
     }
   }
 

@@ -12,7 +12,7 @@ import {
   type Backend,
 } from '#crypto';
 import { blindSecrets, finishHardening, type Hardening } from '#crypto/hardening';
-import { ClientError, hardeningKeyStatement, hardeningSchema } from '#node/api';
+import { ClientError, errorFor, hardeningKeyStatement, hardeningSchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
@@ -103,7 +103,7 @@ export async function hardenPassphrase(
   return { hardened: [first, ...rest], hasFormer: answer.hasFormer, mayRenew };
 }
 
-const noOtherInstitution = (): ClientError => new ClientError('unreachable', { what: 'other-institutions' });
+const noOtherInstitution = (): ClientError => errorFor('other-institutions');
 
 /** A node that could claim another member's id would pass off its own evaluation as that of another institution. */
 function verifyNodeId(

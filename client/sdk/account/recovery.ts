@@ -18,12 +18,11 @@ import {
   stateKeys,
   type Recovery,
 } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';
-import { BOX_UNOPENABLE } from '../keyring/open-keyring.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { createRecoveryDeposit, hasUsableDeposit, recoverRoot } from './recovery-deposit.ts';
 import type { FalseRelease } from '../threshold/collect-releases.ts';
@@ -112,7 +111,7 @@ export class Recoveries {
     const former = keysUnderId(derivePersonKeys(backend, root), keys.id);
     const { get } = await state.read([stateKeys.keyHistory(keys.id)], options);
     const isKnown = readFormerKeys(get, keys.id).some(({ sign }) => equalBytes(sign, former.publicKeys.sign));
-    if (!isKnown) throw new ClientError('record-invalid', { what: 'former-keys' });
+    if (!isKnown) throw errorFor('former-keys');
     await this.#prove(former, options);
     const { isWhole, ...resealed } = await this.#sealAnew(former, startAnew, options);
     if (isWhole && (await this.#formerDepositThreshold(options)) !== undefined)
@@ -170,8 +169,8 @@ export class Recoveries {
       }),
       options,
     );
-    const outdated = new ClientError('record-invalid', { what: 'keys-outdated' });
-    if (isAbandoned) throw new ClientError('record-invalid', { what: BOX_UNOPENABLE });
+    const outdated = errorFor('keys-outdated');
+    if (isAbandoned) throw errorFor('keyring-shut');
     if (isRestart && !startAnew) throw outdated;
     if (startAnew) await this.#requireNoHelpers(options);
 

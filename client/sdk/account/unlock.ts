@@ -19,7 +19,7 @@ import {
   type PersonKeys,
 } from '#crypto';
 import { secretsOfHardening, type Hardening } from '#crypto/hardening';
-import { ClientError, genesisSchema, recoveredSchema, unlockedSchema } from '#node/api';
+import { ClientError, errorFor, genesisSchema, hasReason, recoveredSchema, unlockedSchema } from '#node/api';
 import { Connection, type ConnectionInit } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { NodeHttpClient } from '../transport/http-client.ts';
@@ -157,11 +157,11 @@ async function unlockWithHardening(
   try {
     answer = await hardenPassphrase(context, secrets, { isNew: false }, options);
   } catch (error) {
-    const isCutOff = error instanceof ClientError && error.facts['what'] === 'other-institutions';
+    const isCutOff = hasReason(error, 'other-institutions');
     const known = isCutOff ? await recallHardening(node, secrets) : undefined;
     if (known === undefined) throw error;
     const opened = await open(known);
-    if (opened === undefined) throw new ClientError('unreachable', { what: 'known-device' });
+    if (opened === undefined) throw errorFor('known-device');
     return opened;
   }
   for (const hardening of answer.hardened) {
@@ -170,7 +170,7 @@ async function unlockWithHardening(
     await rememberHardening(node, secrets, hardening);
     return { ...opened, isFormer: opened.isFormer || (answer.mayRenew && hardening !== answer.hardened[0]) };
   }
-  if (answer.hasFormer) throw new ClientError('unreachable', { what: 'passphrase-upgrade' });
+  if (answer.hasFormer) throw errorFor('passphrase-upgrade');
   throw new CryptoError('open-failed');
 }
 

@@ -1,5 +1,5 @@
 /** The state that a chart's jobs share, and how it follows from the way in which the reader has access. */
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import { isId, resolvePatient } from '../records/resources.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
@@ -69,7 +69,7 @@ export async function checkShare(
     share?.parts.every(({ revokedHeight, expiresAtMs }) => revokedHeight !== null || expiresAtMs <= now())
   ) {
     records.clear();
-    throw new ClientError('no-access', { what: 'share is over' });
+    throw errorFor('share-over');
   }
   return share;
 }

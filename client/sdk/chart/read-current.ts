@@ -1,6 +1,6 @@
 /** Answers a query with the current versions of the matching FHIR resources. */
 import { isInRangesOf, isListEntry, rangeFaultOf, searchTermsOf, type Category } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { checkCategories, MONTH, RESOURCE_TYPE } from '../records/resources.ts';
 import type { Hit } from '../search/search.ts';
@@ -38,7 +38,7 @@ export function checkQuery({ type, text, categories, months, limit, ...unknown }
     throw invalid('a query has only type, text, categories, months and limit');
   if (type !== undefined && !RESOURCE_TYPE.test(type)) throw invalid('type must be a FHIR resource type');
   const rangeFault = text === undefined ? undefined : rangeFaultOf(text);
-  if (rangeFault !== undefined) throw invalid(rangeFault);
+  if (rangeFault !== undefined) throw errorFor(rangeFault);
   if (text !== undefined && text !== '' && searchTermsOf(text).length === 0)
     throw invalid('text has nothing to search for');
   if (categories !== undefined) checkCategories(categories);

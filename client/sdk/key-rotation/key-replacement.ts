@@ -24,7 +24,7 @@ import {
   wasGivenKeys,
 } from '#consensus/ledger';
 import type { PhrClient } from '../client.ts';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { CredentialInfo } from '../account/account.ts';
 import type { Unlock } from '../account/unlock.ts';
@@ -94,12 +94,12 @@ export async function runKeyReplacement(
   const next = await nextKeys(access, keys, recoveryCode, options);
   const [previous] = next.former ?? [];
   if (previous === undefined || next.former?.some(({ root }) => equalBytes(root, next.root)))
-    throw new ClientError('input-invalid', { what: 'recovery-code-used' });
+    throw errorFor('recovery-code-used');
   const old = access.clientOf(previous);
   let staged: string | undefined;
   if (await holdsAccount(old, options)) {
     const obstacle = await findReplacementObstacle(old, options);
-    if (obstacle !== undefined) throw new ClientError('input-invalid', { what: obstacle });
+    if (obstacle !== undefined) throw errorFor(obstacle);
     if (credential !== undefined) await requireNewPassphrase(access, old, next, credential, options);
     // The old keys still sign for the account; what they store is the new root.
     const staging = access.clientOf({ ...previous, root: next.root, former: next.former ?? [] });
@@ -190,7 +190,7 @@ async function requireNewPassphrase(
         throw error;
       });
     if (opened !== undefined && former.some(({ root }) => equalBytes(root, opened.root)))
-      throw new ClientError('input-invalid', { what: 'passphrase-used' });
+      throw errorFor('passphrase-used');
   }
 }
 

@@ -36,7 +36,7 @@ export class Rotation {
    * recovery deposit is withdrawn. What was sealed to her stays readable, but shares that she received must be given again.
    *
    * After an interruption, call it again with the same code, on a client of the old keys or the new ones.
-   * @throws ClientError `input-invalid` before anything changes; `facts.what` is `recovery-code-used`, `passphrase-used`
+   * @throws ClientError `input-invalid` before anything changes; `reason` is `recovery-code-used`, `passphrase-used`
    * or an `obstacle`
    */
   async replaceKeys(init: ReplaceKeysInit, options: CallOptions = {}): Promise<ReplacedKeys> {

@@ -22,12 +22,11 @@ import {
   type Get,
   type UnlockRight,
 } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { openGenerationChain, type GenerationChain, type LedgerGeneration } from './generation-chain.ts';
-import { BOX_UNOPENABLE } from './open-keyring.ts';
 import { decryptSupplement, type AuthoredSupplement } from './supplements.ts';
 import { fetchIfStored } from './stored-block.ts';
 
@@ -98,9 +97,7 @@ export async function loadGenerations(
       const secret =
         box instanceof ClientError ? undefined : await openKeyBox(generation, { id: keys.id, seal }, box);
       if (secret !== undefined) return secret;
-      faults.push(
-        box instanceof ClientError ? box : new ClientError('record-invalid', { what: BOX_UNOPENABLE }),
-      );
+      faults.push(box instanceof ClientError ? box : errorFor('keyring-shut'));
     }
     return undefined;
   };

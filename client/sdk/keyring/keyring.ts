@@ -26,7 +26,7 @@ import {
   type Person,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError, hasReason, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { findSeed, isWiped, newestSeed } from './merge-seeds.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
@@ -38,7 +38,7 @@ import { CommittedKeyring } from './committed-keyring.ts';
 import { hasEndedAccess } from './ended-access.ts';
 import { keyringKeys, KeyringLoader, type KeyringStatus } from './loader.ts';
 import { findFirstKeyringBox } from './recipients.ts';
-import { NOT_A_READER, sealKeyring } from './seal-keyring.ts';
+import { sealKeyring } from './seal-keyring.ts';
 import { snapshotOf } from '../ledger/state-snapshot.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { BoxUnlocker } from '../teams/box-unlocker.ts';
@@ -552,7 +552,7 @@ export class Keyrings {
     if (!isConfirming) {
       await this.loadToSeal(patient, options).catch((error: unknown) => {
         // A doctor who is assigned again cannot renew keys, but can hand the old ones back.
-        if (!(error instanceof ClientError) || error.facts['what'] !== NOT_A_READER) throw error;
+        if (!hasReason(error, 'not-a-reader')) throw error;
       });
     }
     if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);

@@ -26,7 +26,7 @@ import { uniqueBy } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { ProvenValues } from '../ledger/proven-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { BOX_UNOPENABLE, openKeyring } from './open-keyring.ts';
+import { openKeyring } from './open-keyring.ts';
 import type { GenerationSeed } from './contents.ts';
 import { assertSeedCapacity, FOREIGN_GENERATIONS_MAX, hasNewestSeeds, mergeSeeds } from './merge-seeds.ts';
 import { findFirstKeyringBox, isIdentityUnconfirmed } from './recipients.ts';
@@ -159,7 +159,7 @@ export class KeyringLoader {
       }
       const taken = await this.take(mine, entry, seal, options);
       if (!(taken instanceof ClientError)) accepted.push(taken);
-      else if (taken.facts['what'] !== BOX_UNOPENABLE && place !== 'custodian') throw taken;
+      else if (taken.reason !== 'keyring-shut' && place !== 'custodian') throw taken;
       else fault ??= taken;
     }
     if (accepted.length === 0 && fault !== undefined && mine.seeds.length === 0) throw fault;

@@ -1,13 +1,10 @@
 import { capsuleIn, DOMAIN, equalBytes, hash, toHex, unsealBox, type SealKeyPair } from '#crypto';
 import type { KeyringEntry } from '#consensus/ledger';
 import { openedCapsule } from '#crypto/words';
-import { assertProof, ClientError } from '#node/api';
+import { assertProof, errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeKeyringContents, type KeyringContents } from './contents.ts';
-
-/** Fact of a box that does not open, as one sealed to a former key does not. */
-export const BOX_UNOPENABLE = 'keyring-shut';
 
 /**
  * Where a device keeps what was in the keyrings of others between sessions, sealed by itself: a doctor has hundreds, and
@@ -95,6 +92,6 @@ async function openKeyringBox(
     void keeper?.keep(name, plaintext);
     return contents;
   } catch (cause) {
-    throw new ClientError('record-invalid', { what: BOX_UNOPENABLE }, { cause });
+    throw errorFor('keyring-shut', {}, { cause });
   }
 }

@@ -9,13 +9,13 @@ import {
   type WriterKit,
 } from '#crypto';
 import { hasNeverHadKeys, KEYRING_ENTRIES_MAX, type Bodies, type Person } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { followState } from '../ledger/follow-state.ts';
-import { BOX_UNOPENABLE, keyringEntryContext } from './open-keyring.ts';
+import { keyringEntryContext } from './open-keyring.ts';
 import {
   encodeKeyringContents,
   KEYRING_CONTENTS_BYTES_MAX,
@@ -26,9 +26,6 @@ import {
 } from './contents.ts';
 import { isWiped, newestSeed } from './merge-seeds.ts';
 import { readKeyringRecipients, type KeyringRecipient } from './recipients.ts';
-
-/** Fact of the error for a sender who is in charge but was not given the keys. */
-export const NOT_A_READER = 'not a reader';
 
 export interface Sealing {
   readonly contents: KeyringContents;
@@ -113,7 +110,7 @@ async function refuseRestart(
     equalBytes(patient, keys.id) &&
     recipients.some(({ person, needsGift }) => needsGift && equalBytes(person.id, patient));
   if (wouldRestart && !(await followState(state, (get) => hasNeverHadKeys(get, patient), options)))
-    throw new ClientError('record-invalid', { what: BOX_UNOPENABLE });
+    throw errorFor('keyring-shut');
 }
 
 /** Those of `all` who get a box from `sender`. */
@@ -135,7 +132,7 @@ function selectRecipients(
   const handedBack = named.filter(
     ({ person, hasKeys }) => !hasKeys && equalBytes(person.id, contents.patient),
   );
-  if (handedBack.length === 0) throw new ClientError('no-access', { what: NOT_A_READER });
+  if (handedBack.length === 0) throw errorFor('not-a-reader');
   return handedBack;
 }
 

@@ -9,7 +9,7 @@ import {
   type ValidatorSet,
 } from '#consensus';
 import { LedgerError, ValidatorHistory, type Genesis, type SetChange } from '#consensus/ledger';
-import { ClientError, setChangesSchema, toProofError } from '#node/api';
+import { ClientError, errorFor, setChangesSchema, toProofError } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { SignaturePreverifier } from './signature-preverifier.ts';
 import type { NodeHttpClient } from '../transport/http-client.ts';
@@ -165,8 +165,7 @@ export class MemberHistory {
   async #follow(options: CallOptions): Promise<void> {
     const { vault } = this.#init;
     const history = await this.#fetchHistory(() => this.changes, options);
-    if (vault.trust !== null && !containsTrustedSet(history, vault.trust))
-      throw new ClientError('proof-invalid', { what: 'another history' });
+    if (vault.trust !== null && !containsTrustedSet(history, vault.trust)) throw errorFor('another-history');
     this.#requireTrust(history);
     this.#history = history;
   }

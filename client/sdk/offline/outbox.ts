@@ -1,6 +1,6 @@
 import { CryptoError, draftSlot, recordIdOf, toHex } from '#crypto';
 import { faultBound } from '#consensus';
-import { ClientError, ledgerRefusalOf } from '#node/api';
+import { ClientError, errorFor, ledgerRefusalOf } from '#node/api';
 import type { LimitsStore } from '../alerts/limits-store.ts';
 import { hasUrgentValue } from '../alerts/screen-upload.ts';
 import type { PhrClient } from '../client.ts';
@@ -45,7 +45,6 @@ interface Row {
 
 /** "outbox" in hex. */
 const TAG = '6f7574626f78';
-const ERASED = 'this entry was stored before, and has been erased';
 const ID_LENGTH = 32;
 /** Refusals that only mean that the ledger changed during an attempt. */
 const RACE =
@@ -231,7 +230,7 @@ export class Outbox {
     const ids = records.map(({ nonce }) => recordIdOf(patient, keys.id, nonce));
     const before = await client.records.anchored(ids, options);
     if (before.some((entry) => entry !== undefined && entry.erasedHeight !== null))
-      throw new ClientError('input-invalid', { what: ERASED });
+      throw errorFor('entry-erased');
     const missing = records.filter((_, i) => before[i] === undefined);
     let failure: unknown = new ClientError('proof-invalid', { what: 'the record is not in the state' });
     let uploaded: UploadedRecord[] = [];
@@ -264,7 +263,7 @@ export class Outbox {
 function refusalOf(error: unknown): string | undefined {
   if (error instanceof CryptoError) return error.code;
   if (!(error instanceof ClientError)) return undefined;
-  if (error.facts['what'] === ERASED) return 'record-erased';
+  if (error.reason === 'entry-erased') return 'record-erased';
   const refusal = ledgerRefusalOf(error);
   if (refusal !== undefined) return RACE.test(refusal) ? undefined : refusal;
   const code = error.api?.code ?? error.code;

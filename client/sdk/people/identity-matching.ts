@@ -7,7 +7,7 @@ import {
   type IdentityEvaluation,
 } from '#crypto/identity';
 import { readFormerNodeKeys, readIdentified, readIdentityKey, stateKeys } from '#consensus/ledger';
-import { ClientError, identitiesSchema, identityKeySchema } from '#node/api';
+import { errorFor, identitiesSchema, identityKeySchema } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -77,11 +77,10 @@ export class Identities {
     const own = asked.tagged.find(({ institution }) => toHex(institution) === nodeId);
     if (own === undefined) {
       const code = asked.unchecked.find(({ institution }) => toHex(institution) === nodeId)?.code ?? 'no-key';
-      throw new ClientError('no-access', { what: 'tags of the own institution', code });
+      throw errorFor('own-tags-unavailable', { code });
     }
     const identifiers = witnessedTags(asked.tagged, own);
-    if (identifiers.length === 0)
-      throw new ClientError('no-access', { what: 'tags of another institution', code: 'no-key' });
+    if (identifiers.length === 0) throw errorFor('other-tags-unavailable', { code: 'no-key' });
     return { identifiers, ...(await this.#matches(applicant, asked, options)) };
   }
 

@@ -7,7 +7,7 @@ import type { SearchGap } from './search-gaps.ts';
 import type { SearchSeed } from './tag-match.ts';
 import { searchLocally } from './local-search.ts';
 import { searchRemotely } from './remote-search.ts';
-import { ClientError } from '#node/api';
+import { errorFor } from '#node/api';
 import { uniqueBy } from '../collections.ts';
 
 /** One line in the patient's audit list stands for the searches of one person for so long. */
@@ -103,7 +103,7 @@ export interface SearchTask extends Pick<
  * by the counts of all lanes, and tags are compared here.
  * A range is found by buckets: `isInRangesOf` of what was opened makes it exact.
  * @throws ClientError `input-invalid` when nothing in the keywords can be searched, or for a range that is none
- * (`facts.what`: `range-form`, `range-code`, `range-number`, `range-reversed`); `proof-invalid`
+ * (`reason`: `range-form`, `range-code`, `range-number`, `range-reversed`); `proof-invalid`
  */
 export async function search(
   connection: Connection,
@@ -150,10 +150,10 @@ function parseTerms({ keywords, anyOf = [] }: SearchInit): SearchTask['terms'] {
 function parseTypedTerms(texts: readonly string[], anyOf: readonly string[]): string[][] {
   // A range that is none would be searched for as words, find nothing and look like a proof that nothing is there.
   const fault = texts.map(rangeFaultOf).find((one) => one !== undefined);
-  if (fault !== undefined) throw new ClientError('input-invalid', { what: fault });
+  if (fault !== undefined) throw errorFor(fault);
   const listed = texts.flatMap(searchTermsOf);
   const either = anyOf.length === 0 ? [] : [anyOf.flatMap(searchKeywordsOf)];
   const terms = uniqueBy([...listed, ...either], (term) => term.join(' '));
-  if (terms.length === 0) throw new ClientError('input-invalid', { what: 'no keyword' });
+  if (terms.length === 0) throw errorFor('no-keyword');
   return terms;
 }

@@ -1,7 +1,7 @@
 import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes, recordIdOf } from '#crypto';
 import { isEnrolling, isFullCarer, isSameId, readWriters, STATE, type Bodies } from '#consensus/ledger';
 import { resourceRecord } from '../records/resource-record.ts';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -102,7 +102,7 @@ export class Cards {
     // A desk outside the team cannot look for the name, but writes nothing else.
     if (hasWritten && !isCarer) return;
     if (!(isCarer || isDesk) || (await this.#keyrings.loadToSeal(patient, options)).seeds.length === 0)
-      throw new ClientError('no-access', { what: 'enrolment unfinished' });
+      throw errorFor('enrolment-unfinished');
     const { hit, nonce } = await this.#records.named({ patient, ...OWNER_RECORD }, options);
     const [own] = await this.#records.anchored([recordIdOf(patient, keys.id, nonce)], options);
     if (hit === undefined && own === undefined)
@@ -166,8 +166,7 @@ export class Cards {
   ): Promise<Submitted> {
     const { patient, subject } = init;
     const card = init.card === undefined ? undefined : await scanCard(this.#connection, init.card, options);
-    if (card && !equalBytes(card.patient, patient))
-      throw new ClientError('input-invalid', { what: 'card of another patient' });
+    if (card && !equalBytes(card.patient, patient)) throw errorFor('card-of-another-patient');
     return await this.#connection.submission.submit(
       'card.consent',
       withConsent(this.#connection, card, 'card.consent', { patient, subject }),
@@ -178,8 +177,7 @@ export class Cards {
   /** Opens the record with the card that consented to the claim, as the patient, once her recovery is finished. */
   async claimKeys(text: string, options: CallOptions = {}): Promise<Submitted> {
     const card = await scanCard(this.#connection, text, options);
-    if (!equalBytes(card.patient, this.#connection.keys.id))
-      throw new ClientError('input-invalid', { what: 'card of another patient' });
+    if (!equalBytes(card.patient, this.#connection.keys.id)) throw errorFor('card-of-another-patient');
     return await this.#keyrings.unlocker.withCard(card.keys, () => this.#keyrings.keepUnlocked(options));
   }
 

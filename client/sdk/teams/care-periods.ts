@@ -10,7 +10,7 @@ import {
   type CarePeriod,
   type PatientCare,
 } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -127,8 +127,7 @@ export class CarePeriods {
   ): Promise<Submitted> {
     const { patient, team } = init;
     const card = init.card === undefined ? undefined : await scanCard(this.#connection, init.card, options);
-    if (card && !equalBytes(card.patient, patient))
-      throw new ClientError('input-invalid', { what: 'card of another patient' });
+    if (card && !equalBytes(card.patient, patient)) throw errorFor('card-of-another-patient');
     const terms = { team, scope: 'full', untilMs: null } as const;
     return await this.#keyrings.addLockedReader(
       patient,

@@ -5,7 +5,7 @@
 import { recordIdOf, toHex, utf8 } from '#crypto';
 import { readRecord, readWriters, STATE, type RecordEntry } from '#consensus/ledger';
 import { CATEGORIES, isListEntry, LIMITS_RECORD, messageKeyword } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { chunks } from '../collections.ts';
 import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
 import { openAttached } from '../files/attachments.ts';
@@ -49,10 +49,10 @@ export async function copyDuplicate(
   const survivor = (await connection.state.entry(STATE.care, duplicate, options))?.closure?.survivor;
   if (!survivor) throw new ClientError('input-invalid', { what: 'not closed as a duplicate' });
   if ((await connection.state.entry(STATE.care, survivor, options))?.closure?.survivor)
-    throw new ClientError('input-invalid', { what: 'survivor is a duplicate' });
+    throw errorFor('survivor-is-duplicate');
   const { seeds } = await keyrings.loadToSeal(survivor, options);
   const { hasGap, isSummaryOnly } = keyrings.status(survivor);
-  if (seeds.length === 0 || hasGap || isSummaryOnly) throw new ClientError('no-access', { what: 'survivor' });
+  if (seeds.length === 0 || hasGap || isSummaryOnly) throw errorFor('survivor-locked');
 
   const found = await records.search({ patient: duplicate, categories: CATEGORIES, keywords: '*' }, options);
   const previousOf = new Map(found.hits.map(({ recordId, previous }) => [toHex(recordId), previous]));
@@ -95,7 +95,7 @@ async function placeCopies(
 ): Promise<Map<string, Pick<UploadRecord, 'nonce' | 'amends'>>> {
   // The oldest generation gives the same nonces after the keys have changed.
   const key = keyrings.compartments(survivor, ['administrative'], ['all']).at(-1);
-  if (key === undefined) throw new ClientError('no-access', { what: 'survivor' });
+  if (key === undefined) throw errorFor('survivor-locked');
   const places = await followState(
     connection.state,
     (get) => {

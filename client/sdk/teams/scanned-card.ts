@@ -1,7 +1,7 @@
 /** A patient's card in the hands of a desk or a ward. */
 import { decodeCard, deriveCardKeys, DOMAIN, signTagged, type CardKeys } from '#crypto';
 import { cardConsentBytes, isSameId, STATE, type PatientCare } from '#consensus/ledger';
-import { ClientError } from '#node/api';
+import { errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
@@ -19,13 +19,11 @@ export async function scanCard(
 ): Promise<ScannedCard> {
   const read = decodeCard(chainId, text);
   if (typeof read === 'string')
-    throw new ClientError('input-invalid', {
-      what: read === 'unreadable' ? 'card' : 'card of another network',
-    });
+    throw errorFor(read === 'unreadable' ? 'card-unreadable' : 'card-of-another-network');
   const keys = deriveCardKeys(backend, read.root);
   const care = await state.entry(STATE.care, read.patient, options);
   if (care === undefined || !isSameId(care.card, keys.id))
-    throw new ClientError('no-access', { what: care?.closure ? 'record closed' : 'card blocked' });
+    throw errorFor(care?.closure ? 'record-closed' : 'card-blocked');
   return { patient: read.patient, keys, care };
 }
 

@@ -26,7 +26,7 @@ import {
   type JointKind,
   type Team,
 } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import { ClientError, errorFor, hasReason, isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import { fetchIfStored, isUnavailable } from '../keyring/stored-block.ts';
@@ -42,8 +42,6 @@ const PROFILE_BYTES_MAX = 1024;
 const ATTEMPTS_MAX = 3;
 /** How many of the newest joint acts of an institution are looked at. */
 const JOINT_ACTS_MAX = 512;
-/** Fact of the error for a lead who does not have the team's newest key. */
-const LACKS_KEY = 'team-key';
 
 /** A team with its name, which is empty if it cannot be read, and its present members. */
 export interface CareTeam extends Team {
@@ -217,7 +215,7 @@ export class Teams {
   async removeMember(team: Uint8Array, person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const submitted = await this.#connection.submission.submit('team.remove', { team, person }, options);
     await this.renewKey(team, options).catch((error: unknown) => {
-      const lacksKey = error instanceof ClientError && error.facts['what'] === LACKS_KEY;
+      const lacksKey = hasReason(error, 'team-key');
       if (!lacksKey && !isUnavailable(error)) throw error;
     });
     return submitted;
@@ -280,7 +278,7 @@ export class Teams {
     const key = await this.#keys.open(id, keyNumber, options);
     if (key !== undefined && !(key instanceof ClientError)) return key.secret;
     if (keyNumber === 0 || isReset) return this.#connection.backend.random(32);
-    throw key ?? new ClientError('no-access', { what: LACKS_KEY });
+    throw key ?? errorFor('team-key');
   }
 
   async #change(

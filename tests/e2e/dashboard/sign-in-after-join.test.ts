@@ -71,6 +71,6 @@ it('people sign in, recover and register after a member joins a network older th
   // A browser that has verified other members refuses this node's history.
   await expect.poll(() => alterStoredMembers(returning)).toBe(true);
   await signInWithForm(returning, name, JOURNEY_PASSPHRASE);
-  await returning.getByText(uiText('error.proof-invalid.another history.message')).waitFor();
+  await returning.getByText(uiText('error.proof-invalid.another-history.message')).waitFor();
   expect(fixture.complaints).toEqual([]);
 });

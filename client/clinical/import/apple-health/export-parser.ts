@@ -184,6 +184,7 @@ export async function* parseAppleHealthExport(
   });
   parser.on('closetag', ({ name }) => reader.close(name));
   parser.on('error', (error) => {
+    // The errors of saxes have no codes.
     if (!STRANGE_ATTRIBUTE.test(error.message) || error.message.includes('duplicate')) throw error;
   });
   let failure: RecordsError | undefined;

@@ -104,7 +104,7 @@ function PassphraseForm(props: {
     if (replaced !== undefined) props.onDone(replaced);
   };
   const { error, step } = replace;
-  const isReused = error?.facts['what'] === 'passphrase-used';
+  const isReused = error?.reason === 'passphrase-used';
   const shown = fieldErrorIf(isReused, 'new-passphrase', t('keys.passphrase.used'));
   const all = problems.length > 0 ? problems : shown;
   const working =

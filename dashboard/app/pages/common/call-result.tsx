@@ -6,7 +6,7 @@ import { t } from '../../i18n/translate.ts';
 
 /** Whether a call failed because the record is encrypted for keys that the account has lost. */
 export const isLockedOut = (state: CallState<unknown>): boolean =>
-  state.kind === 'failed' && state.error.facts['what'] === 'keyring-shut';
+  state.kind === 'failed' && state.error.reason === 'keyring-shut';
 
 /** Shows what was asked for when it is there; until then that it comes, or why it does not. */
 export function CallResult<T>({

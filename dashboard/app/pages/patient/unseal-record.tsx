@@ -149,7 +149,7 @@ function OldCode({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done
         <ActionStatus of={unseal} working={t('sealed.working')} />
         <SubmitRow label={t('sealed.code.action')} kind="secondary" isBusy={unseal.isRunning} />
       </Form>
-      {canStartAnew && unseal.error?.facts['what'] === 'keys-outdated' ? (
+      {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
         <KeepOlderRecords call="patient.unseal-code" input={{ code, startAnew: true }} onDone={onDone} />
       ) : null}
     </Panel>
@@ -179,7 +179,7 @@ function Deposit({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done
         <ActionStatus of={unseal} working={t('sealed.working')} />
         <SubmitRow label={t('sealed.deposit.action')} isBusy={unseal.isRunning} />
       </Form>
-      {canStartAnew && unseal.error?.facts['what'] === 'keys-outdated' ? (
+      {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
         <KeepOlderRecords
           call="patient.unseal-deposit"
           input={{ passphrase, startAnew: true }}

@@ -11,7 +11,7 @@ import {
   type Get,
   type Recovery,
 } from '#consensus/ledger';
-import { ClientError } from '#client/sdk';
+import { errorFor } from '#client/sdk';
 import { requestRecovery, type PreparedRecovery } from '../account/recovery-request.ts';
 import { getServingNode } from '../account/serving-node.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
@@ -24,9 +24,7 @@ export async function requestClaim(
   if ('person' in input) return await requestRecovery(context, input);
   const card = decodeCard((await getServingNode(context.signal)).chainId, input.card);
   if (typeof card === 'string')
-    throw new ClientError('input-invalid', {
-      what: card === 'unreadable' ? 'card' : 'card of another network',
-    });
+    throw errorFor(card === 'unreadable' ? 'card-unreadable' : 'card-of-another-network');
   return await requestRecovery(context, { person: toHex(card.patient) });
 }
 

@@ -1,7 +1,7 @@
 /** Enrolment at the desk. Each one is kept as a sealed draft in this browser until the patient has her card. */
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
-import { ClientError, type Profile } from '#client/sdk';
+import { ClientError, hasReason, type Profile } from '#client/sdk';
 import { draftCalls } from '../browser-store/drafts.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
@@ -97,7 +97,7 @@ export async function enrol(
     await client.cards.enrol(init, options);
   } catch (error) {
     // She is enrolled and needs her card, even though her team must now write her name.
-    if (!(error instanceof ClientError) || error.facts['what'] !== 'enrolment unfinished') throw error;
+    if (!hasReason(error, 'enrolment-unfinished')) throw error;
     isNamed = false;
   }
   const card = encodeCard(client.chainId, deriveCardKeys(client.backend, root).id, root);

@@ -9,7 +9,7 @@ import {
   wasGivenKeys,
 } from '#consensus/ledger';
 import { objectsOf } from '#client/clinical';
-import { ClientError, followState, isOwner } from '#client/sdk';
+import { ClientError, errorFor, followState, isOwner } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
 import { loadPatientIdentity } from '../record/patient-identity.ts';
@@ -72,7 +72,7 @@ export async function issueCard(context: WorkerContext, { patient }: { patient: 
   const { client, options } = callerOf(context);
   const { card } = await client.cards.issue(parseHexId(patient), options);
   const decoded = decodeCard(client.chainId, card);
-  if (typeof decoded === 'string') throw new ClientError('input-invalid', { what: 'card' });
+  if (typeof decoded === 'string') throw errorFor('card-unreadable');
   return {
     card,
     letters: toHex(cardIdOf(deriveCardKeys(client.backend, decoded.root).publicKeys)).slice(0, 8),
@@ -84,13 +84,13 @@ export async function compareRecords(context: WorkerContext, input: { patient: s
   const { client, options } = callerOf(context);
   const isNumber = /^[0-9a-f]{64}$/.test(input.survivor);
   const survivor = isNumber ? input.survivor : toHex(await client.cards.patientOf(input.survivor, options));
-  if (survivor === input.patient) throw new ClientError('input-invalid', { what: 'same record' });
+  if (survivor === input.patient) throw errorFor('same-record');
   const describe = async (id: string) => {
     const chart = await requireInCharge(context, id).catch((error: unknown) => {
       if (error instanceof ClientError && error.code === 'no-access') return undefined;
       throw error;
     });
-    if (chart === undefined || chart.isSummary) throw new ClientError('no-access', { what: 'survivor' });
+    if (chart === undefined || chart.isSummary) throw errorFor('survivor-locked');
     return { id, ...(await loadPatientIdentity(chart)) };
   };
   return { duplicate: await describe(input.patient), survivor: await describe(survivor) };

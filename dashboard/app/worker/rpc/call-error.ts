@@ -5,12 +5,14 @@ import type { ErrorDetails, SerializedError } from './protocol.ts';
 export class CallError extends Error {
   override readonly name = 'CallError';
   readonly code: string;
+  readonly reason: SerializedError['reason'];
   readonly facts: ErrorDetails;
   readonly #api: SerializedError['api'];
 
   constructor(serialized: SerializedError) {
     super(serialized.code);
     this.code = serialized.code;
+    this.reason = serialized.reason;
     this.facts = serialized.facts;
     this.#api = serialized.api;
   }
@@ -42,8 +44,9 @@ export class CallError extends Error {
 
   /** Our own words by code, in the language of the reader; else those of the node; else what always holds. */
   #words(part: 'message' | 'safe' | 'action'): string {
-    const { what } = this.facts;
-    const narrower = `error.${this.code}.${typeof what === 'string' ? what : ''}.${part}`;
+    // In the HTTP API, the fact `what` is a fixed name for the service that refused, such as `mail`.
+    const subject = this.#api === undefined ? this.reason : this.facts['what'];
+    const narrower = `error.${this.code}.${typeof subject === 'string' ? subject : ''}.${part}`;
     if (hasTranslation(narrower)) return t(narrower);
     const key = `error.${this.code}.${part}`;
     if (hasTranslation(key)) return t(key);

@@ -1,4 +1,5 @@
 import type { PersonRole } from '#consensus/ledger';
+import type { ClientErrorReason } from '#client/sdk';
 
 /** Who is signed in, as the page may know it: no key ever leaves the worker. */
 export type SessionView =
@@ -43,6 +44,7 @@ export type ErrorDetails = Readonly<Record<string, string | number | boolean | n
 /** An error on its way out of the worker. `api` holds the words of the node when it was the node that refused. */
 export interface SerializedError {
   code: string;
+  reason?: ClientErrorReason;
   facts: ErrorDetails;
   api?: { code: string; message: string; safe: string; action: string };
 }

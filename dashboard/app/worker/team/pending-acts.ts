@@ -17,7 +17,7 @@ import {
   type Get,
   type Person,
 } from '#consensus/ledger';
-import { ClientError, followState, mapConcurrently, readableProfile, type PendingAct } from '#client/sdk';
+import { errorFor, followState, mapConcurrently, readableProfile, type PendingAct } from '#client/sdk';
 import { listedName, lookUpPeople, lookUpPerson, ownPerson } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
 import { listChartAccess } from '../record/chart-access.ts';
@@ -48,7 +48,7 @@ export async function approveAct(context: WorkerContext, input: { id: string }) 
   const { client, options } = callerOf(context);
   // Sending an act that a colleague has just approved would propose it again.
   const act = (await findActs(context)).find(({ id, canApprove }) => canApprove && toHex(id) === input.id);
-  if (act === undefined) throw new ClientError('not-found', { what: 'pending act' });
+  if (act === undefined) throw errorFor('act-not-pending');
   const { height } = await (act.kind === 'card.set'
     ? client.cards.approve(act.body, options)
     : client.teams.approve(act, options));

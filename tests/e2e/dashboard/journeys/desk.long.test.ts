@@ -92,7 +92,7 @@ it('warns of a duplicate, and copies its entries once two people have closed it'
   await see(doctor, 'FOGEL, Erna');
   await click(doctor, uiText('desk.compare'));
   await scan(doctor, doctor.url());
-  await see(doctor, uiText('error.input-invalid.same record.message'));
+  await see(doctor, uiText('error.input-invalid.same-record.message'));
   await scan(doctor, card);
   await see(doctor, uiText('desk.compare.differs'));
   await inspect(doctor, 'compare');

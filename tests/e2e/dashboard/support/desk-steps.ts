@@ -63,7 +63,7 @@ export async function startClaim(page: Page, office: Page, cardOrLink: string): 
   await page.goto('/');
   await page.getByRole('link', { name: uiText('public.start.claim') }).click();
   await scan(page, 'PHR1 1234');
-  await see(page, uiText('error.input-invalid.card.message'));
+  await see(page, uiText('error.input-invalid.card-unreadable.message'));
   await inspect(page, 'claim');
   await scan(page, cardOrLink);
   const [download] = await Promise.all([
