@@ -2,7 +2,13 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '#crypto';
 import { EMERGENCY_REASONS, EMERGENCY_VERDICTS, verdictOf } from '#consensus/ledger';
-import { mapConcurrently, type PhrClient, type SummaryStatus } from '#client/sdk';
+import {
+  currentRecords,
+  mapConcurrently,
+  SUMMARY_KEYWORD,
+  type PhrClient,
+  type SummaryStatus,
+} from '#client/sdk';
 import {
   EXIT,
   JSON_OPTION,
@@ -111,10 +117,15 @@ const open: Subcommand = async (client, { options, io }) => {
   const given = options.list('keyword');
   const keywords = given.length === 0 ? '*' : given;
   const opened = await client.emergencies.open(emergency, { signal: io.signal, keywords });
+  // An outdated summary is better than none, and comes with a warning.
+  const summaries = opened.records.filter((one) =>
+    one.keywords.some(({ keyword }) => keyword === SUMMARY_KEYWORD),
+  );
+  const records = new Set([...summaries, ...currentRecords(opened.records)]);
   mkdirSync(directory, { mode: PRIVATE_DIRECTORY_MODE });
   const write = (name: string, bytes: Uint8Array): void =>
     writeFileSync(join(directory, name), bytes, { flag: 'wx', mode: PRIVATE_MODE });
-  for (const { hit, resource, mediaType } of opened.records)
+  for (const { hit, resource, mediaType } of records)
     write(`${toHex(hit.recordId).slice(0, 16)}.${mediaType.includes('json') ? 'json' : 'bin'}`, resource);
   for (const [i, receipt] of opened.receipts.entries()) write(`receipt-${i + 1}.json`, receipt);
   for (const { node, code } of opened.refusals) io.err(`${node.slice(0, 16)} did not release: ${code}\n`);
@@ -122,7 +133,7 @@ const open: Subcommand = async (client, { options, io }) => {
   const { complete, summary } = opened;
   if (!complete) io.err(`warning: ${GAPS[summary]}\n`);
   const report = {
-    records: opened.records.length,
+    records: records.size,
     receipts: opened.receipts.length,
     complete,
     summary,

@@ -1,15 +1,18 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { Options } from '#cli';
 import { toHex, wrapRoot } from '#crypto';
 import { studyPurpose } from '#client/clinical';
+import { EMERGENCY_ACTIONS } from '../../../cli/commands/emergency.ts';
 import { downloadAll } from '../../../dashboard/app/worker/patient/download.ts';
 import { exportStudy } from '../../../dashboard/app/worker/researcher/export.ts';
 import { fakeWorkerContext } from '../dashboard-app/worker/helpers.ts';
 import { createRouterCaller, createTestRouter } from '../fhir/router-fixture.ts';
 import { serveNode } from '../fhir/serve-node.ts';
 import { openClinic, registerAndApprove } from '../sdk/support/clinic.ts';
+import { administratorsAt, openRegion } from '../sdk/support/region.ts';
 import { CURRENT, dosesIn, shareWith, uploadLetter, writeVersions } from '../sdk/support/versions.ts';
 import { runExportIn } from './run-export.ts';
 import { phr } from './run-phr.ts';
@@ -113,6 +116,19 @@ describe('only current versions are in', () => {
     const job = begun.headers['content-location'];
     await until(async () => expect((await call('GET', job)).status).toBe(200));
     expect(dosesIn((await call('GET', `${job}/0.ndjson`)).text)).toEqual(CURRENT);
+  });
+
+  it('the folder of phr emergency open, while the summary is behind', async () => {
+    const { gp, consultant, patient, ...region } = await openRegion();
+    await writeVersions(gp, patient, { summary: 'later' });
+    const request = { patient, reason: 'ETREAT', text: 'unconscious', lifetimeMs: 3_600_000 };
+    const { emergency } = await consultant.emergencies.request(request);
+    await administratorsAt(region.network, 1)[0].emergencies.countersign(emergency);
+    const out = join(cwd, 'emergency');
+    const options = new Options({ emergency: toHex(emergency), out }, cwd);
+    await EMERGENCY_ACTIONS.open(consultant, { options, io: { out() {}, err() {} } });
+    const texts = readdirSync(out).map((name) => readFileSync(join(out, name), 'utf8'));
+    expect(dosesIn(texts.join())).toEqual(CURRENT);
   });
 
   it('the list of phr open, which still opens a replaced file by its id', async () => {

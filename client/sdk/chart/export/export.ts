@@ -26,13 +26,14 @@ export interface ExportOptions extends CallOptions {
 export async function exportChart(
   context: ChartContext,
   scope: ExportScope,
-  { spool = new MemorySpool(), timeMs = context.now(), ...options }: ExportOptions,
+  { spool = new MemorySpool(), timeMs = context.now(), known, ...options }: ExportOptions,
 ): Promise<ChartExport> {
   const { client, records, emergency } = context;
   if (Object.keys(scope).some((name) => name !== 'categories' && name !== 'months'))
     throw new ClientError('input-invalid', { what: 'an export is narrowed only by categories and months' });
   checkQuery(scope);
-  await checkShare(context, options);
+  // Cached state spares a study from listing all its grants for each patient. The later steps write, so they cannot use it.
+  await checkShare(context, { ...options, ...(known && { known }) });
   const selection = emergency
     ? selectEmergency(await readEmergency(client, emergency, options), scope)
     : await selectCurrent(records, scope, spool, options);

@@ -5,6 +5,7 @@ import {
   MemorySpool,
   receivedShares,
   type CallOptions,
+  type KnownValue,
   type PhrClient,
   type RecordContent,
 } from '#client/sdk';
@@ -104,14 +105,15 @@ export async function exportStudy(
 
 /** Exports the shares that these grants belong to. Where a patient's shares overlap, each entry is opened and counted once. */
 async function exportShares(client: PhrClient, grants: ReadonlySet<string>, options: CallOptions) {
-  const charts = (await receivedShares(client, options))
+  const known = new Map<string, KnownValue>();
+  const charts = (await receivedShares(client, { ...options, known }))
     .filter(({ parts }) => parts.some(({ id }) => grants.has(toHex(id))))
     .map(({ grant }) => client.chart({ grant: grant.id }));
   const spool = new MemorySpool();
   const byId = new Map<string, RecordContent>();
   let incomplete = 0;
   for (const chart of charts) {
-    const exported = await chart.export({}, { ...options, spool });
+    const exported = await chart.export({}, { ...options, known, spool });
     if (!exported.complete) incomplete += 1;
     for await (const record of exported.records()) byId.set(toHex(record.hit.recordId), record);
   }

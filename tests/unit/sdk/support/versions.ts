@@ -26,18 +26,27 @@ export const prescription = (dose, more = {}) => ({
 export const dosesIn = (json) =>
   [...json.matchAll(/"dosageInstruction":\[\{"text":"([^"]+)"/g)].map(([, dose]) => String(dose)).toSorted();
 
-export async function writeVersions(writer, patient = writer.keys.id) {
+export async function writeVersions(writer, patient = writer.keys.id, options = {}) {
   const chart = writer.chart({ patient });
   const subject = { reference: `Patient/${toHex(patient)}` };
-  const daily = await chart.create(prescription('methotrexate daily', { subject }), { month: '2026-09' });
-  await chart.update(daily, prescription('methotrexate weekly', { subject }), { month: '2026-10' });
+  const daily = await chart.create(prescription('methotrexate daily', { subject }), {
+    ...options,
+    month: '2026-09',
+  });
+  await chart.update(daily, prescription('methotrexate weekly', { subject }), {
+    ...options,
+    month: '2026-10',
+  });
   const origin = { server: 'https://portal.example', fullUrl: 'https://portal.example/MedicationRequest/1' };
   for (const [dose, status, versionId, month] of [
     ['warfarin running', 'active', '1', '2026-09'],
     ['warfarin stopped', 'stopped', '2', '2026-10'],
   ]) {
     const resource = prescription(dose, { id: '1', meta: { versionId }, status, subject });
-    await writer.records.upload({ patient, records: [{ ...resourceRecord(resource, { month }), origin }] });
+    await writer.records.upload(
+      { patient, records: [{ ...resourceRecord(resource, { month }), origin }] },
+      options,
+    );
   }
 }
 
