@@ -14,6 +14,12 @@ export type { CallOptions, Progress } from './sdk/transport/call-options.ts';
 
 // The chart
 export type { Chart, ChartEntries, EntryRef } from './sdk/chart/chart.ts';
+export type { AddDocumentOptions, AddedDocument } from './sdk/chart/add-document.ts';
+export type { ImportOptions, ImportProgress, PreviewImportOptions } from './sdk/chart/import/import.ts';
+export type { ImportFolder, ImportInput } from './sdk/chart/import/input.ts';
+export type { ImportJournal } from './sdk/chart/import/journal.ts';
+export type { ImportReport } from './sdk/chart/import/report.ts';
+export type { UndoImportOptions, UndoneImport } from './sdk/chart/import/undo.ts';
 export type { ChartTarget } from './sdk/chart/context.ts';
 export type { ChartAuthor, ChartEntry } from './sdk/chart/entry.ts';
 export type { EntryCopy } from './sdk/chart/erase/copies.ts';
@@ -42,6 +48,7 @@ export {
   type TwoCertificates,
 } from '#node/api';
 export { CryptoError } from '#crypto';
+export { RecordsError } from '#client/clinical';
 
 // Keys and credentials
 export { derivePersonKeys, nobleBackend, rootFromRecoveryCode, unwrapRoot } from '#crypto';

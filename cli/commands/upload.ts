@@ -1,24 +1,9 @@
-import { randomUUID } from 'node:crypto';
+import assert from 'node:assert';
 import { accessSync, constants, statSync, type Stats } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { toHex } from '#crypto';
-import {
-  FILE_BYTES_MAX,
-  resourceRecord,
-  type FileProgress,
-  type PhrClient,
-  type UploadedFile,
-  type UploadRecord,
-} from '#client/sdk';
-import {
-  documentReference,
-  encodeResource,
-  FILE_TITLE_LENGTH_MAX,
-  mediaTypeFromPath,
-  readPdf,
-  titleFromPath,
-  type DocumentText,
-} from '#client/clinical';
+import { FILE_BYTES_MAX, type FileProgress, type UploadedFile } from '#client/sdk';
+import { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath, type TextCoverage } from '#client/clinical';
 import { localFile } from '../files/local-file.ts';
 import { TEXT_COVERAGE_NOTES } from './import/documents.ts';
 import {
@@ -68,7 +53,7 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
   const isJson = options.flag('json');
   const named = options.id('patient');
   const client = await connectPerson(args);
-  const patient = named ?? client.keys.id;
+  const chart = client.chart({ patient: named ?? client.keys.id });
   for (const name of positionals) {
     const path = resolve(io.cwd, name);
     const { size, mtime } = statReadable(path);
@@ -79,30 +64,20 @@ async function uploadFiles(args: CommandArgs): Promise<ExitCode> {
     try {
       if (size < 1 || size > FILE_BYTES_MAX)
         throw new UsageError(`${basename(path)} is empty, or larger than ${FILE_BYTES_MAX} bytes`);
-      const source = localFile(path, size);
-      const text = (await readPdf(source))?.text;
-      const uploaded = await client.files.upload(
-        {
-          patient,
-          source,
-          mediaType,
-          describe: (place) =>
-            recordOf(client, {
-              ...place,
-              patient,
-              title: title ?? titleFromPath(path),
-              contentType: mediaType,
-              date: new Date(dateMs ?? mtime).toISOString(),
-              labels,
-              text,
-            }),
-          onProgress: (progress) => {
-            last = progress;
-            display.show(() => formatProgressLine(progress.stored, size, uploadKeywords(progress)));
-          },
+      const { upload: uploaded, text } = await chart.addDocument(localFile(path, size), {
+        title: title ?? titleFromPath(path),
+        date: new Date(dateMs ?? mtime).toISOString(),
+        mediaType,
+        labels,
+        isFile: true,
+        onProgress: (progress) => {
+          last = progress;
+          display.show(() => formatProgressLine(progress.stored, size, uploadKeywords(progress)));
         },
-        { signal: io.signal, patienceMs },
-      );
+        signal: io.signal,
+        patienceMs,
+      });
+      assert(uploaded !== undefined);
       display.end();
       const ms = Math.round(performance.now() - begun);
       io.out(isJson ? jsonOf(name, size, uploaded, { ms, text }) : reportOf(name, size, uploaded, text));
@@ -137,29 +112,6 @@ function statReadable(path: string): Stats {
   return stat;
 }
 
-function recordOf(
-  client: PhrClient,
-  init: {
-    patient: Uint8Array;
-    url: string;
-    size: number;
-    title: string;
-    contentType: string;
-    date: string;
-    labels: readonly string[];
-    text: DocumentText | undefined;
-  },
-): UploadRecord {
-  const { patient, labels, ...shown } = init;
-  const subject = `Patient/${toHex(patient)}`;
-  const reference = documentReference({ ...shown, id: randomUUID(), subject });
-  return resourceRecord(reference, {
-    bytes: encodeResource(reference),
-    author: toHex(client.keys.id),
-    labels,
-  });
-}
-
 function uploadKeywords({ phase, holders, institutions }: FileProgress): string {
   if (phase === 'reading') return 'reading the file';
   if (phase === 'waiting') return 'waiting for the node';
@@ -170,13 +122,13 @@ function reportOf(
   name: string,
   size: number,
   uploaded: UploadedFile,
-  text: DocumentText | undefined,
+  text: TextCoverage | undefined,
 ): string {
   const { file, height, holders, institutions, known } = uploaded;
   return [
     `${basename(name)}: ${size} bytes${known === 0 ? '' : `, of which ${known} were there`}, block ${height}`,
     ...(holders === null ? [] : [`stored on ${holders} of ${institutions} nodes`]),
-    ...(text === undefined ? [] : [TEXT_COVERAGE_NOTES[text.coverage]]),
+    ...(text === undefined ? [] : [TEXT_COVERAGE_NOTES[text]]),
     `file ${file}\n`,
   ].join('\n');
 }
@@ -185,10 +137,10 @@ function jsonOf(
   name: string,
   bytes: number,
   uploaded: UploadedFile,
-  { ms, text }: { ms: number; text: DocumentText | undefined },
+  { ms, text }: { ms: number; text: TextCoverage | undefined },
 ): string {
   const { file, height, holders, institutions: nodes, known, recordId } = uploaded;
   const rssBytes = peakMemoryBytes();
   const line = { name: basename(name), file, record: toHex(recordId), bytes, known, height, holders, nodes };
-  return jsonLine({ ...line, text: text?.coverage, ms, rssBytes });
+  return jsonLine({ ...line, text, ms, rssBytes });
 }

@@ -97,6 +97,8 @@ export {
   type RejectDetails,
 } from './import/import-item.ts';
 export { openFolder, openRecords, type OpenedFile } from './import/open-records.ts';
+export type { OpenRecordsOptions } from './import/parse-file.ts';
+export { seekable } from './import/streams/seekable-file.ts';
 export { sortFolder, type SortedFolder } from './import/archive/sort-folder.ts';
 export { FILE_TITLE_LENGTH_MAX, mediaTypeFromPath, titleFromPath } from './import/documents/file-names.ts';
 export {

@@ -111,7 +111,14 @@ export {
   type AttachedFiles,
 } from './files/attachments.ts';
 export type { StoredFile } from './files/files.ts';
-export { importDocuments } from './files/import-documents.ts';
+export { canBeInline, discardDocumentFile, noteRecords } from './files/documents.ts';
+export type { ImportProgress } from './chart/import/import.ts';
+export type { ImportFolder } from './chart/import/input.ts';
+export { readLastImport, type ImportJournal } from './chart/import/journal.ts';
+export { findPeopleInFiles } from './chart/import/people.ts';
+export type { ImportReport } from './chart/import/report.ts';
+export { countLastImport, type UndoneImport } from './chart/import/undo.ts';
+export { SealedTable } from './offline/offline-store.ts';
 export { blobSource, FILE_BYTES_MAX, fileInUrl, type FileSource } from './files/manifest.ts';
 export type { FileProgress, UploadedFile } from './files/upload.ts';
 export { reviewAccess, type AccessReview } from './key-rotation/access-review.ts';
@@ -141,8 +148,6 @@ export { accountPatient, knownPatients } from './people/patient-lookup.ts';
 export { emptyProfile, type Profile } from './people/profile.ts';
 export { provisionalFrom } from './records/lane-counters.ts';
 export type { OpenedRecord } from './records/open-record.ts';
-export { restoreFile } from './files/restore-file.ts';
-export { importedRecord } from './records/imported-record.ts';
 export { resourceRecord } from './records/resource-record.ts';
 export { isLabel, type UploadedRecord, type UploadRecord } from './records/seal-and-upload.ts';
 export { buildNextVersion, restoreWithdrawn, withdrawImported } from './records/withdrawal.ts';

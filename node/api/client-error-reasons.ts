@@ -20,6 +20,10 @@ export const CLIENT_ERROR_REASONS = {
   'keyring-shut': ['record-invalid'],
   'not-a-reader': ['no-access', 'not a reader'],
 
+  // Undoing an import
+  'nothing-to-undo': ['not-found', 'import to undo'],
+  'summary-remains': ['contended', 'an emergency summary that quotes the import cannot be erased yet'],
+
   // Searching and writing
   'no-keyword': ['input-invalid', 'no keyword'],
   'range-form': ['input-invalid'],

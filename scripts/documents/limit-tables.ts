@@ -4,7 +4,7 @@ import { BUNDLE_BYTES_MAX, BUNDLE_ENTRIES_MAX, RESOURCE_BYTES_MAX } from '#clien
 import { PENDING_UPLOAD_BYTES_MAX, PENDING_UPLOAD_TTL_MS } from '#node/retention/pending-uploads.ts';
 import { DISK_RESERVE_BYTES } from '#storage';
 import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
-import { INLINE_DOCUMENT_BYTES_MAX } from '../../dashboard/app/worker/record/write-records.ts';
+import { INLINE_DOCUMENT_BYTES_MAX } from '../../client/sdk/files/documents.ts';
 import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
 import { CHALLENGE_LIFETIME_MS } from '../../dashboard/security/challenges.ts';
 import { PASSPHRASE_POOLS, PASSPHRASE_SHARES } from '../../dashboard/security/passphrase-budget.ts';

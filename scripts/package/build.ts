@@ -44,6 +44,15 @@ const SHARE_ERROR_CLASS = {
   resolveId: (id: string) =>
     id.endsWith('/crypto-error.ts') ? { id: '../client/index.js', external: true } : null,
 };
+const PDF_ENTRY = 'client/clinical/import/documents/pdf-library.ts';
+/** Every bundle with the SDK can read PDFs. They share one copy of PDF.js, which is loaded with the first PDF. */
+const sharePdfLibrary = (outputFolder: string) => ({
+  name: 'share-pdf-library',
+  resolveId: (id: string) =>
+    id === './pdf-library.ts'
+      ? { id: `./${relative(outputFolder, 'client/pdf-library.js').replaceAll(sep, '/')}`, external: true }
+      : null,
+});
 /** The program brings its own Node; the SDK runs on the one of its user. */
 const POLYFILLS_FILE = fileURLToPath(new URL('polyfills.ts', import.meta.url));
 const POLYFILLS: Record<string, [string, string]> = {
@@ -77,7 +86,11 @@ async function bundle(
     input: join(ROOT, entry),
     platform,
     external: isExternal,
-    plugins: [SKIP_DASHBOARD_BUILD, entry === NATIVE_ENTRY && SHARE_ERROR_CLASS],
+    plugins: [
+      SKIP_DASHBOARD_BUILD,
+      sharePdfLibrary(outputFolder),
+      entry === NATIVE_ENTRY && SHARE_ERROR_CLASS,
+    ],
     ...(platform === 'browser' && { transform: { inject: POLYFILLS } }),
     logLevel: 'silent',
   });
@@ -140,6 +153,7 @@ async function writePackage(): Promise<void> {
     // Installed service units start the program in `lib/node/`.
     bundle('cli/main.ts', 'node', CODE_SPLITTING, 'node'),
     bundle('client/index.ts', 'browser'),
+    bundle(PDF_ENTRY, 'browser', false, 'client'),
     bundle(NATIVE_ENTRY, 'node'),
     bundle('scripts/devnet/main.ts', 'node'),
     bundle('scripts/devnet/actor/main.ts', 'node'),

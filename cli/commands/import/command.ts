@@ -1,22 +1,24 @@
-import { basename } from 'node:path';
+import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { fromHex, toHex } from '#crypto';
-import { knownPatients, writeOwnerOnce, type PhrClient } from '#client/sdk';
+import {
+  findPeopleInFiles,
+  hasReason,
+  knownPatients,
+  readLastImport,
+  type Chart,
+  type ImportReport,
+  type PhrClient,
+} from '#client/sdk';
 import {
   buildImportOverview,
-  FilePeople,
   filePersonIds,
   HL7_ID_PREFIX,
-  Readability,
   RecordsError,
-  REJECT_TEXTS,
   selectPeople,
-  settleSubjects,
-  type Checkpoint,
   type FilePerson,
   type ImportAnswers,
-  type ImportItem,
-  type RejectCode,
+  type Resource,
 } from '#client/clinical';
 import {
   EXIT,
@@ -30,30 +32,21 @@ import {
 import { IMPORT_OPTIONS, parseImportOptions, pickImportOptions } from './options.ts';
 import { promptForImport } from './prompts.ts';
 import { listImportInputs, type ImportInputFile } from './input-files.ts';
-import { formatDocument } from './documents.ts';
-import { canUndoImport, ImportJournal, undoImport } from './undo-journal.ts';
+import { openJournalFile } from './undo-journal.ts';
 import {
   fileErrorAsSkipped,
   formatImportPreview,
-  formatPersonOutcome,
-  formatSkippedItem,
   openImportFile,
-  placeOf,
   printPreviewJson,
   readabilityLines,
   type ImportFileOptions,
   surveySteps,
 } from './preview.ts';
-import { matchPeopleInFiles } from './patient-matching.ts';
-import {
-  emptyImportReport,
-  readImportCheckpoint,
-  runImport,
-  type ImportProgress,
-  type ImportReport,
-} from './run.ts';
+import { readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
+import { formatImportProgress, formatImportReport, formatUndoneImport, reportJson } from './report.ts';
+import { localFile } from '../../files/local-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
-import { formatProgressLine, ProgressDisplay } from '../../terminal/progress.ts';
+import { ProgressDisplay } from '../../terminal/progress.ts';
 import { wrapLine } from '../../terminal/text.ts';
 import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../../filter-options.ts';
 
@@ -120,27 +113,22 @@ export async function importFilesAs(
 ): Promise<ExitCode> {
   const { options, io } = args;
   const patientId = options.text('patient') ?? toHex(client.keys.id);
+  const chart = client.chart({ patient: fromHex(patientId) });
+  if (options.flag('undo')) return await undoFiles(args, chart, patientId, files);
   const init = {
     ...answers,
     subject: `Patient/${patientId}`,
     signal: io.signal,
     stepDays: await surveySteps(files, answers, io.signal),
   };
-  const isUndone = options.flag('undo');
   const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
-  const people = await matchPeopleInFiles(isUndone ? [] : files, init, () =>
+  const people = await matchPeopleInFiles(files, init, () =>
     knownPatients(client, fromHex(patientId), waiting),
   );
   let failed = 0;
-  // Of a folder, only some files have stored anything.
-  const undoable = isUndone ? files.filter((file) => canUndoImport(file, patientId)) : [];
-  for (const file of undoable.length > 0 ? undoable : files) {
+  for (const file of files) {
     try {
-      if (isUndone) {
-        const { erased, restored } = await undoImport(client, patientId, file, io.signal);
-        const back = restored === 0 ? '' : `, ${restored} that it had withdrawn brought back`;
-        io.out(`${file.name}: ${erased} records taken back${back}\n`);
-      } else await importOne(args, client, { patientId, file, people: people.get(file) ?? [] }, init);
+      await importOne(args, chart, { patientId, file, people: people.get(file) ?? [] }, init);
     } catch (error) {
       // One file that is wrong does not keep the others out.
       if (files.length === 1 || !(error instanceof RecordsError)) throw error;
@@ -151,6 +139,55 @@ export async function importFilesAs(
     }
   }
   return failed === 0 ? EXIT.ok : EXIT.error;
+}
+
+async function undoFiles(
+  { options, io }: CommandArgs,
+  chart: Chart,
+  patientId: string,
+  files: readonly ImportInputFile[],
+): Promise<ExitCode> {
+  let isFound = false;
+  for (const file of files) {
+    const journal = await openJournalFile(file, patientId, io);
+    // In a folder, only some files have stored anything.
+    if ((await readLastImport(journal)) === undefined) continue;
+    isFound = true;
+    rmSync(checkpointPath(options, file), { force: true });
+    try {
+      const undone = await chart.undoImport({
+        journal,
+        signal: io.signal,
+        patienceMs: retryTimeoutOption(options),
+      });
+      io.out(formatUndoneImport(file.name, undone));
+    } catch (error) {
+      if (hasReason(error, 'summary-remains'))
+        io.out(
+          `${file.name}: the records are erased, but an emergency summary that quotes them cannot be erased yet.\nA guardian must repeat --undo after the waiting period.\n`,
+        );
+      throw error;
+    }
+  }
+  if (!isFound)
+    throw new UsageError(
+      `there is nothing to undo: no import journal of ${files[0]?.name} was found beside it`,
+    );
+  return EXIT.ok;
+}
+
+const checkpointPath = (options: CommandArgs['options'], { path, rest }: ImportInputFile): string =>
+  (rest ? undefined : options.path('checkpoint')) ?? `${path}.phr-checkpoint`;
+
+async function matchPeopleInFiles(
+  files: readonly ImportInputFile[],
+  init: ImportFileOptions,
+  knownOf: () => Promise<readonly Resource[]>,
+): Promise<ReadonlyMap<ImportInputFile, readonly FilePerson[] | undefined>> {
+  const { people: _, stepDays: __, ...everybody } = init;
+  const readers = files.map((file) => () => openImportFile(file, everybody));
+  const found = await findPeopleInFiles(readers, everybody.subject, knownOf);
+  return new Map(files.map((file, i) => [file, found[i]]));
 }
 
 async function dryRun(
@@ -204,8 +241,7 @@ async function resolveFileOptions(
   { patientId, file, people }: FileImport,
   said: ImportFileOptions,
 ) {
-  const checkpointFile =
-    (file.rest ? undefined : options.path('checkpoint')) ?? `${file.path}.phr-checkpoint`;
+  const checkpointFile = checkpointPath(options, file);
   const place = readImportCheckpoint(checkpointFile, patientId);
   const before = place && { ...place.answers, ...pickImportOptions(said) };
   // Read otherwise than before, the file is another one: it begins anew, and what is stored is found.
@@ -223,16 +259,13 @@ async function resolveFileOptions(
     io.err(
       `Warning: the person in ${file.name} does not match the patient of this record. The file is imported anyway; --undo reverses the import.\n`,
     );
-  const init =
-    people.length === 0
-      ? answered
-      : { ...answered, people: filePersonIds(taken), subjects: settleSubjects(taken) };
+  const init = people.length === 0 ? answered : { ...answered, people: filePersonIds(taken) };
   return { checkpointFile, checkpoint, taken, init };
 }
 
 async function importOne(
   args: CommandArgs,
-  client: PhrClient,
+  chart: Chart,
   one: FileImport,
   said: ImportFileOptions,
 ): Promise<void> {
@@ -243,145 +276,39 @@ async function importOne(
   const how = await resolveFileOptions(args, one, said);
   if (how === undefined) return io.out(`${file.name}: nothing was stored\n`);
   const { checkpointFile, checkpoint, taken, init } = how;
-  const { format, items, documents } = await openImportFile(file, {
-    ...init,
-    ...(checkpoint === undefined ? {} : { checkpoint }),
-  });
   const display = new ProgressDisplay(io, isJson);
-  const report = emptyImportReport();
   const begun = performance.now();
-  const journal = new ImportJournal(file, patientId);
-  const called = new FilePeople();
-  const readability = new Readability();
-  let isDone = false;
+  let report: ImportReport | undefined;
   try {
-    if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
-    const waiting = { signal: io.signal, patienceMs: retryTimeoutOption(options) };
-    // Else her doctors would take the Patient of the file for her, and her own allergies for somebody else's.
-    if (taken.some(({ isOther }) => isOther === true))
-      await writeOwnerOnce(client, fromHex(patientId), waiting);
-    await runImport(
-      {
-        client,
-        patient: fromHex(patientId),
-        patientId,
-        labels,
-        items: trackRecords(items, called, readability),
-        documents,
-        checkpointFile,
-        answers: pickImportOptions(init),
-        ...waiting,
-        isAgain: journal.wasUndone,
-        onStored: (ids) => journal.add(ids),
-        onWithdrawn: (versions) => journal.add(versions, 'withdrawn'),
-        onPart: (id) => journal.add([id], 'part'),
-        onDocumentProgress: ({ name, size }, stored) =>
-          display.show(() =>
-            formatProgressLine(
-              Math.min(stored, size),
-              size,
-              `${countsOf(report)}, storing ${basename(name)}`,
-            ),
-          ),
-        onProgress: (now, { safeBytes, step }) =>
-          display.show(() =>
-            formatProgressLine(safeBytes, file.size, step === null ? countsOf(now) : stepOf(now, step)),
-          ),
+    report = await chart.import(file.rest ?? localFile(file.path, file.size), {
+      ...init,
+      name: file.name,
+      peopleInFile: people,
+      labels,
+      patienceMs: retryTimeoutOption(options),
+      journal: await openJournalFile(file, patientId, io),
+      resume: checkpoint && { checkpoint },
+      onCheckpoint: (next) => writeImportCheckpoint(checkpointFile, patientId, next, pickImportOptions(init)),
+      onProgress: (progress) => {
+        ({ report } = progress);
+        display.show(() => formatImportProgress(progress, file.size));
       },
-      report,
-    );
-    isDone = true;
+    });
   } finally {
-    const about = [
-      ...people.map((person) => ({ ...person, isTaken: taken.includes(person) })),
-      ...called.list().filter(({ id }) => !people.some((person) => person.id === id)),
-    ];
     display.end();
-    await items.return(undefined);
-    const ms = Math.round(performance.now() - begun);
-    io.out(
-      isJson
-        ? jsonLine({
-            file: file.name,
-            format,
-            ...report,
-            people: about,
-            ms,
-            resumed: checkpoint !== undefined,
-          })
-        : `${file.rest ? `${file.name}: documents and other files\n` : ''}` +
-            reportText(report, { checkpoint, people: about, columns: io.columns }),
-    );
-    for (const line of readabilityLines(readability)) io.err(`${file.name}: ${line}\n`);
-    if (!isDone && !isJson && taken.length === people.length)
-      io.out(`Not finished. Uploaded records are kept; run the same command to resume.\n`);
+    if (report !== undefined) {
+      const [json, ms] = [reportJson(report), Math.round(performance.now() - begun)];
+      const heading = file.rest ? `${file.name}: documents and other files\n` : '';
+      io.out(
+        isJson
+          ? jsonLine({ file: file.name, ...json, ms, resumed: checkpoint !== undefined })
+          : heading + formatImportReport(json, checkpoint, io.columns),
+      );
+      for (const line of readabilityLines(report.readability)) io.err(`${file.name}: ${line}\n`);
+      if ((!report.isDone || report.failure) && !isJson && taken.length === people.length)
+        io.out(`Not finished. Uploaded records are kept; run the same command to resume.\n`);
+    }
   }
-  if (checkpoint === undefined && foundIn(report) === 0 && !file.rest)
-    throw new RecordsError('nothing-found');
-}
-
-/** The same items, noting whom tables name and which records are not plain R4. */
-async function* trackRecords(
-  items: AsyncIterable<ImportItem>,
-  called: FilePeople,
-  readability: Readability,
-): AsyncGenerator<ImportItem> {
-  for await (const item of items) {
-    if (item.kind === 'record' && item.person !== undefined) called.add(item);
-    if (item.kind === 'record') readability.add(item.resource);
-    yield item;
-  }
-}
-
-const foundIn = (report: ImportReport): number =>
-  report.uploaded + report.anchoredBefore + report.duplicates + report.withdrawn;
-const rejectsOf = ({ rejected }: ImportReport): number =>
-  Object.values(rejected).reduce((sum, n) => sum + n, 0);
-const countsOf = (report: ImportReport): string =>
-  `${report.uploaded} records, ${report.anchoredBefore + report.duplicates} known, ${rejectsOf(report)} left out`;
-
-const stepOf = (
-  { uploaded }: ImportReport,
-  { what, done, total }: NonNullable<ImportProgress['step']>,
-): string =>
-  what === 'waiting' ? 'waiting for the node' : `${uploaded} records, ${what} ${done} of ${total}`;
-
-const lineText = ({ line, what, about }: ImportReport['listed'][number]): string => {
-  const skipped = { line, code: what as RejectCode, ...(about ? { about } : {}) };
-  return `  ${placeOf(skipped)}: ${what === 'duplicate' ? 'is there twice' : formatSkippedItem(skipped)}`;
-};
-
-function reportText(
-  report: ImportReport,
-  {
-    checkpoint,
-    people,
-    columns,
-  }: {
-    checkpoint: Checkpoint | undefined;
-    people: readonly FilePerson[];
-    columns: number | undefined;
-  },
-): string {
-  const { uploaded, duplicates, rejected, listed, height } = report;
-  const rows = [
-    ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
-    ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
-    `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
-    ...(report.documents ?? []).map((document) => wrapLine(formatDocument(document), columns)),
-    `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
-    ...(report.withdrawn === 0
-      ? []
-      : [`withdrawn   ${report.withdrawn} (deleted or entered in error since an earlier import)`]),
-    `duplicates  ${duplicates}${duplicates === 0 ? '' : ' (twice in this file)'}`,
-    `left out    ${rejectsOf(report)}`,
-    ...Object.entries(rejected).map(
-      ([code, count]) =>
-        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{\w+\}|, and it could be \{choices\}|, because of "\{qualifier\}")$/, '')}`,
-    ),
-    ...listed.map((one) => wrapLine(lineText(one), columns)),
-  ];
-  const beyond = report.unlisted;
-  if (beyond > 0) rows.push(`  and ${beyond} more`);
-  return `${rows.join('\n')}\n`;
+  const found = report.stored + report.alreadyPresent + report.duplicates + report.withdrawn;
+  if (checkpoint === undefined && found === 0 && !file.rest) throw new RecordsError('nothing-found');
 }

@@ -1,4 +1,4 @@
-import { at } from '#client/clinical';
+import { at, type ImportOverview } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -7,6 +7,8 @@ import type { UploadedRecord } from '../records/seal-and-upload.ts';
 import type { GivenShare } from '../sharing/given-shares.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { FileInput } from '../files/file-input.ts';
+import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
 import type { ChartRecords } from './chart-records.ts';
 import { checkShare, patientToChange, type ChartContext } from './context.ts';
 import { readEmergency, searchEmergency } from './emergency-reading.ts';
@@ -18,6 +20,11 @@ import { exportChart, type ExportOptions } from './export/export.ts';
 import type { ExportScope } from './export/select.ts';
 import type { Completeness } from './gaps.ts';
 import { readHistory } from './history.ts';
+import type { ImportOptions, PreviewImportOptions } from './import/import.ts';
+import type { ImportInput } from './import/input.ts';
+import { MemoryJournals } from './import/journal.ts';
+import type { ImportReport } from './import/report.ts';
+import { undoImport, type UndoImportOptions, type UndoneImport } from './import/undo.ts';
 import { readKeyInformation, type KeyInformation } from './key-information.ts';
 import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
@@ -39,6 +46,7 @@ export class Chart {
   /** The records behind the entries, with all their versions. */
   readonly records: ChartRecords;
   readonly #context: ChartContext;
+  readonly #journals = new MemoryJournals();
 
   constructor(context: ChartContext) {
     this.#context = context;
@@ -182,6 +190,49 @@ export class Chart {
    */
   async revoke(grant: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     return await revokeShare(this.#context, grant, options);
+  }
+
+  /**
+   * Stores a PDF, a picture or any other file of up to 2 GiB, with a DocumentReference that describes it. The words in a
+   * PDF can be searched afterwards. Repeating a call that failed resumes it.
+   *
+   * @example
+   * await chart.addDocument(file, { title: 'Discharge letter', date: '2026-03-14' });
+   * @throws ClientError `input-invalid`, `no-access`, `file-changed`
+   */
+  async addDocument(file: FileInput, options: AddDocumentOptions = {}): Promise<AddedDocument> {
+    const { addDocument } = await import('./add-document.ts');
+    return await addDocument(this.#context, file, options);
+  }
+
+  /**
+   * Imports a FHIR Bundle, or a file or folder in any format of `phr import`. It stores only records that are about the
+   * patient and not in the chart yet, so repeating a call that failed resumes it.
+   *
+   * @example
+   * const { stored, alreadyPresent, rejected } = await chart.import(bundle);
+   * @throws RecordsError `somebody-else` if the file is about another person, and nothing is stored; `format-unknown`;
+   * `breaks-off`, after storing what came before the break
+   */
+  async import(input: ImportInput, options: ImportOptions = {}): Promise<ImportReport> {
+    const { importIntoChart } = await import('./import/import.ts');
+    return await importIntoChart(this.#context, input, options, this.#journals);
+  }
+
+  /** Lists what a file contains, whom it is about and what an import would skip. It stores nothing. */
+  async previewImport(input: ImportInput, options: PreviewImportOptions = {}): Promise<ImportOverview> {
+    const { previewImport } = await import('./import/import.ts');
+    return await previewImport(this.#context, input, options);
+  }
+
+  /**
+   * Erases what the last import stored, even if it was interrupted, and restores what it withdrew. The patient can do
+   * this at any time, and a guardian for seven days. It resolves only when nothing is left; if it fails, call it again.
+   * @throws ClientError `not-found` (`nothing-to-undo`); `no-access` or `refused` for somebody who may not erase;
+   * `contended` (`summary-remains`) while the erasure of an emergency summary must wait
+   */
+  async undoImport(options: UndoImportOptions = {}): Promise<UndoneImport> {
+    return await undoImport(this.#context, { ...options, journal: options.journal ?? this.#journals.last });
   }
 
   async #entries({ records, complete, missing }: Reading, options: CallOptions): Promise<ChartEntries> {

@@ -7,7 +7,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { fileInUrl } from './manifest.ts';
 import type { FileUpload } from './upload.ts';
 
-export interface FileRestore extends Pick<FileUpload, 'patient' | 'onPart'> {
+export interface FileRestore extends Pick<FileUpload, 'patient' | 'beforeSend'> {
   readonly item: Extract<ImportItem, { kind: 'record' }>;
   /** What `importedRecord` made of the item. The caller stores it afterwards, like any other. */
   readonly record: UploadRecord;

@@ -69,9 +69,11 @@ export interface FileUpload {
   readonly gate?: () => Promise<void>;
   readonly onProgress?: (progress: FileProgress) => void;
   /**
-   * Called for each part and for the manifest once it is committed, or is found already committed. To undo the upload, erase
-   * these records.
+   * Awaited before anything is sent, with the ids of the records that are not stored yet: the parts with their manifest, and
+   * the record from `describe`. To undo the upload, erase those that have arrived.
    */
+  readonly beforeSend?: (kind: 'part' | 'record', recordIds: readonly Uint8Array[]) => Promise<void>;
+  /** Called for each part and for the manifest once it is committed, or is found already committed. */
   readonly onPart?: (recordId: Uint8Array) => void;
 }
 
@@ -157,6 +159,12 @@ export class FileUploadTask {
     const outcome = { file: toHex(file), recordId: record.recordId, institutions: this.#institutions, known };
     if (record.height !== undefined && manifest.height !== undefined && known === size)
       return { ...outcome, height: record.height, holders: null };
+    const newParts = [...locations.values()].flatMap((one) =>
+      one !== record && one.height === undefined ? [one.recordId] : [],
+    );
+    await this.#init.beforeSend?.('part', newParts);
+    if (record.height === undefined && this.#init.isContentsOnly !== true)
+      await this.#init.beforeSend?.('record', [record.recordId]);
     await this.#sendParts(file, shown, digests, locations);
     const contents = encodeManifest({
       mediaType: this.#init.mediaType,

@@ -25,6 +25,19 @@ export async function withdrawImported(
   items: readonly ImportItem[],
   options: CallOptions = {},
 ): Promise<Uint8Array[]> {
+  const records = await prepareWithdrawals(client, patient, items, options);
+  if (records.length === 0) return [];
+  const uploaded = await client.records.upload({ patient, records }, options);
+  return uploaded.map(({ recordId }) => recordId);
+}
+
+/** Prepares the new versions that `withdrawImported` stores. */
+export async function prepareWithdrawals(
+  client: Pick<PhrClient, 'keys' | 'records'>,
+  patient: Uint8Array,
+  items: readonly ImportItem[],
+  options: CallOptions,
+): Promise<UploadRecord[]> {
   const withdrawn = Map.groupBy(
     items.flatMap((item) => retractionIn(item) ?? []),
     ({ resourceType }) => resourceType,
@@ -50,9 +63,7 @@ export async function withdrawImported(
       if (by) records.push(buildNextVersion(opened, enteredInErrorCopy(stored, by), author));
     }
   }
-  if (records.length === 0) return [];
-  const uploaded = await client.records.upload({ patient, records }, options);
-  return uploaded.map(({ recordId }) => recordId);
+  return records;
 }
 
 /**

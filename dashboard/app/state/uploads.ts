@@ -154,7 +154,7 @@ export function resumeUpload(id: string): void {
 export async function discardUpload(id: string): Promise<void> {
   const upload = find(id);
   if (upload === undefined) return;
-  const { title, date, size, step } = upload;
+  const { date, step } = upload;
   change(id, { state: 'discarding', error: undefined });
   running.get(id)?.controller.abort();
   await running.get(id)?.ended;
@@ -162,7 +162,7 @@ export async function discardUpload(id: string): Promise<void> {
   try {
     // One record at most, or nothing yet, when nobody knows what the file is.
     if (step?.file !== undefined && upload.patient === '')
-      ({ height } = await call('patient.discard-upload', { file: step.file, size, title, date }));
+      ({ height } = await call('patient.discard-upload', { file: step.file, date }));
   } catch (error) {
     change(id, { state: upload.file === undefined ? 'left' : 'stopped', error: error as CallError });
     return;

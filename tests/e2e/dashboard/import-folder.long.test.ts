@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { zipSync } from 'fflate';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { FOLDER } from '../../unit/clinical/import/document-inputs.ts';
-import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
-import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
+import { DashboardFixture, navigateInApp, signInWithForm } from './support/dashboard-fixture.ts';
+import { openPatientFixture, PATIENT_PASSPHRASE, type PatientFixture } from './support/patient-fixture.ts';
 import { uiText } from './support/ui-text.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'phr-e2e-folder-'));
@@ -56,4 +56,20 @@ it('imports a folder under the content policy, and finds the text of its PDFs', 
   await page.keyboard.press('Enter');
   await page.getByText(/date estimated/).waitFor();
   expect([...origins]).toEqual([new URL(page.url()).origin]);
+});
+
+it('undoes the import after a reload, and says that a correction stays', async () => {
+  const { page, maria } = all;
+  const chart = maria.chart();
+  const [reading] = (await chart.search({ type: 'Observation' })).entries;
+  await chart.update(reading, { ...reading.resource, status: 'corrected' });
+  await page.reload();
+  await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
+  await page.waitForURL((url) => url.pathname.startsWith('/patient'));
+  await navigateInApp(page, '/patient/add');
+  await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
+  await page.getByRole('button', { name: uiText('patient.import.undo') }).click();
+  await page.getByRole('button', { name: uiText('patient.import.last.erase') }).click();
+  await page.getByText(/changed after the import: 1/).waitFor();
+  expect((await chart.search({ type: 'DocumentReference' })).entries).toEqual([]);
 });

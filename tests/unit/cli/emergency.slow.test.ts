@@ -5,9 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Options } from '#cli';
 import { nobleBackend, toHex, utf8 } from '#crypto';
 import { verifyEmergencyReceipt, type PhrClient } from '#client/sdk';
-import { importBundle } from '#client/clinical';
 import { EMERGENCY_ACTIONS } from '../../../cli/commands/emergency.ts';
-import { emptyImportReport, runImport } from '../../../cli/commands/import/run.ts';
 import { allergyFixture, uploadRecordFixture } from '../dashboard-app/worker/helpers.ts';
 import { openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { phr } from './run-phr.ts';
@@ -113,15 +111,7 @@ describe('phr emergency', () => {
       type: 'collection',
       entry: [{ resource: allergyFixture('Penicillin') }],
     };
-    const items = importBundle([utf8(JSON.stringify(bundle))]);
-    const run = {
-      client: alice,
-      patient,
-      patientId: toHex(patient),
-      items,
-      signal: new AbortController().signal,
-    };
-    await runImport({ ...run, checkpointFile: join(folder, 'checkpoint') }, emptyImportReport());
+    await alice.chart({ patient }).import(bundle);
     const out = join(folder, 'current');
     expect((await step(bob, 'open', { emergency, out })).err).toBe('');
     const texts = readdirSync(out).map((name) => readFileSync(join(out, name), 'utf8'));

@@ -2,18 +2,13 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { importBundle, monthsBetween, parseBundle } from '#client/clinical';
+import { monthsBetween, parseBundle } from '#client/clinical';
 import { toHex } from '#crypto';
 import { REPORT_RECORDS_MAX } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import type { ExportFormat, ExportReport, ExportRun } from '../../../cli/commands/export/run.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
-import {
-  emptyImportReport,
-  readImportCheckpoint,
-  runImport,
-  type ImportProgress,
-} from '../../../cli/commands/import/run.ts';
+import { readImportCheckpoint } from '../../../cli/commands/import/checkpoint.ts';
 import { formatProgressLine, ProgressDisplay } from '../../../cli/terminal/progress.ts';
 import { openClinic, registerAndApprove, type Clinic } from '../sdk/support/clinic.ts';
 import { readBundleEntries, SYNTHEA_BUNDLES } from '../clinical/synthea.ts';
@@ -24,7 +19,6 @@ const folder = mkdtempSync(join(tmpdir(), 'phr-import-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const [luna] = SYNTHEA_BUNDLES;
 const source = readFileSync(luna.url);
-const checkpointFile = join(folder, 'place');
 const months = [...monthsBetween('1930-01', '2026-12'), 'all'];
 let clinic: Clinic;
 beforeAll(async () => {
@@ -35,32 +29,21 @@ const importAs = async (
   client: PhrClient,
   patient: Uint8Array,
   signal = new AbortController().signal,
-  resume = true,
-  onProgress: (progress: ImportProgress) => void = () => undefined,
+  onProgress = (_progress) => undefined,
 ) => {
-  const report = emptyImportReport();
-  const patientId = toHex(patient);
-  const checkpoint = resume ? readImportCheckpoint(checkpointFile, patientId) : undefined;
-  const items = importBundle([source], { signal, ...(checkpoint ? { checkpoint } : {}) });
-  const run = runImport(
-    {
-      client,
-      patient,
-      patientId,
-      items,
-      checkpointFile,
-      signal,
-      onProgress: (_, progress) => onProgress(progress),
-    },
-    report,
-  );
-  return {
-    report,
-    failure: await run.then(
+  let report;
+  const watch = (progress) => {
+    ({ report } = progress);
+    onProgress(progress);
+  };
+  const failure = await client
+    .chart({ patient })
+    .import(source, { signal, onProgress: watch })
+    .then(
       () => undefined,
       (error: unknown) => error,
-    ),
-  };
+    );
+  return { report, failure };
 };
 
 const exportAs = async (client: PhrClient, format: ExportFormat, init: Partial<ExportRun> = {}) => {
@@ -85,15 +68,14 @@ describe('an import into the network', () => {
     network.tampering = { isStopped: true };
     const stopped = await importAs(maria, patient);
     expect(stopped.failure).toMatchObject({ code: 'refused' });
-    expect(stopped.report.uploaded).toBe(0);
+    expect(stopped.report.stored).toBe(0);
     network.tampering = {};
     const { report, failure } = await importAs(maria, patient);
     expect(failure).toBeUndefined();
-    expect(report.uploaded + report.duplicates).toBe(luna.entries);
-    expect(existsSync(checkpointFile)).toBe(false);
+    expect(report.stored + report.duplicates).toBe(luna.entries);
 
     const { text, report: exported } = await exportAs(maria, 'bundle');
-    expect(exported.records).toBe(report.uploaded);
+    expect(exported.records).toBe(report.stored);
     const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
     expect(
       parseBundle(Buffer.from(text))
@@ -118,14 +100,14 @@ describe('an import into the network', () => {
     for (const client of [maria, onPhone, alice]) {
       const { report, failure } = await importAs(client, patient);
       expect(failure).toBeUndefined();
-      expect(report).toMatchObject({ uploaded: 0, height: null });
-      expect(report.anchoredBefore + report.duplicates).toBe(luna.entries);
+      expect(report).toMatchObject({ stored: 0, height: null });
+      expect(report.alreadyPresent + report.duplicates).toBe(luna.entries);
     }
     // The control: another patient's ids of the same bytes are others, so hers are all new.
     const paul = await registerAndApprove(network, 'paul', 'patient');
     const { report } = await importAs(paul, paul.keys.id);
-    expect(report).toMatchObject({ anchoredBefore: 0 });
-    expect(report.uploaded + report.duplicates).toBe(luna.entries);
+    expect(report).toMatchObject({ alreadyPresent: 0 });
+    expect(report.stored + report.duplicates).toBe(luna.entries);
   });
 
   it('stopped again and again, anchors every record once, and counts right in every run', async () => {
@@ -134,18 +116,18 @@ describe('an import into the network', () => {
     let told = 0;
     for (const stage of ['sealed', 'stored', 'anchored']) {
       const stop = new AbortController();
-      const { report, failure } = await importAs(peter, patient, stop.signal, true, (progress) => {
+      const { report, failure } = await importAs(peter, patient, stop.signal, (progress) => {
         if (progress.step?.what === stage) stop.abort();
       });
       expect(failure).toMatchObject({ code: 'aborted' });
-      if (stage === 'anchored') expect(report.uploaded).toBeGreaterThan(0);
-      told += report.uploaded;
+      if (stage === 'anchored') expect(report.stored).toBeGreaterThan(0);
+      told += report.stored;
     }
     const { report, failure } = await importAs(peter, patient);
     expect(failure).toBeUndefined();
     // What the runs before were told; an answer that nobody waited for any more may make it more.
-    expect(report.anchoredBefore).toBeGreaterThanOrEqual(told);
-    expect(report.anchoredBefore + report.uploaded + report.duplicates).toBe(luna.entries);
+    expect(report.alreadyPresent).toBeGreaterThanOrEqual(told);
+    expect(report.alreadyPresent + report.stored + report.duplicates).toBe(luna.entries);
     const { report: exported } = await exportAs(peter, 'ndjson', { patient });
     expect(exported.records).toBe(luna.entries - report.duplicates);
   });

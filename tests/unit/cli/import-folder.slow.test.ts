@@ -8,7 +8,7 @@ import { CATEGORIES } from '#client/clinical';
 import { listAttachedFiles, type PhrClient } from '#client/sdk';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
-import type { ImportReport } from '../../../cli/commands/import/run.ts';
+import type { ImportReportJson } from '../../../cli/commands/import/report.ts';
 import { FOLDER, FOLDER_DOCUMENTS } from '../clinical/import/document-inputs.ts';
 import { openClinic } from '../sdk/support/clinic.ts';
 
@@ -37,7 +37,7 @@ async function run(client: PhrClient, names: string[], undo = false) {
     : out
         .trim()
         .split('\n')
-        .map((line) => JSON.parse(line) as ImportReport);
+        .map((line) => JSON.parse(line) as ImportReportJson);
   const sum = (key: 'uploaded' | 'anchoredBefore'): number => reports.reduce((all, one) => all + one[key], 0);
   return { uploaded: sum('uploaded'), known: sum('anchoredBefore'), reports };
 }

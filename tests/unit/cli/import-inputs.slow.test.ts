@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { Options } from '#cli';
+import { Chart } from '../../../client/sdk/chart/chart.ts';
+import { createChartContext } from '../../../client/sdk/chart/context.ts';
 import { previewImport } from '../../../dashboard/app/worker/patient/import.ts';
 import type { WorkerContext } from '../../../dashboard/app/worker/rpc/context.ts';
 import { parseImportOptions } from '../../../cli/commands/import/options.ts';
@@ -38,10 +40,15 @@ const onPage = async (name: string, content: string | Uint8Array, answers: reado
     people: { find: () => Promise.resolve(undefined) },
     records: { search: () => Promise.resolve({ hits: [] }), openAll: () => Promise.resolve([]) },
   };
+  const client = {
+    keys: { id: new Uint8Array(32) },
+    ...nobody,
+    chart: (target) => new Chart(createChartContext(client, target, Date.now)),
+  };
   const context = {
     signedIn: () => ({
       person: { role: 'patient' },
-      client: { keys: { id: new Uint8Array(32) }, ...nobody },
+      client,
     }),
     signal: new AbortController().signal,
     progress: () => undefined,

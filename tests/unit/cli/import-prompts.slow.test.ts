@@ -134,8 +134,8 @@ it('a run that goes on reads the file by what was answered at the terminal befor
   );
   const table = ['time,pulse', ...rows].join('\n');
   const stop = new AbortController();
-  const upload = client.records.uploadOnce.bind(client.records);
-  const spy = vi.spyOn(client.records, 'uploadOnce').mockImplementation(async (...init) => {
+  const upload = client.records.upload.bind(client.records);
+  const spy = vi.spyOn(client.records, 'upload').mockImplementation(async (...init) => {
     const done = await upload(...init);
     stop.abort();
     return done;

@@ -19,7 +19,7 @@ import { toHex, utf8 } from '#crypto';
 import type { ExportFormat } from '../../../cli/commands/export/run.ts';
 import { importFilesAs } from '../../../cli/commands/import/command.ts';
 import { listImportInputs } from '../../../cli/commands/import/input-files.ts';
-import type { ImportReport } from '../../../cli/commands/import/run.ts';
+import type { ImportReportJson } from '../../../cli/commands/import/report.ts';
 import { writeFileAtomically } from '../../../cli/files/atomic-write.ts';
 import { fc } from '../../seeded.ts';
 import { fhirPackageErrors, medplumErrors } from '../clinical/fhir-validators.ts';
@@ -78,12 +78,12 @@ async function importInto(
   client: PhrClient,
   name: string,
 ): Promise<{ uploaded: number; filesMissing: number }> {
-  const reports: ImportReport[] = [];
-  const out = (text: string): void => void reports.push(JSON.parse(text) as ImportReport);
+  const reports: ImportReportJson[] = [];
+  const out = (text: string): void => void reports.push(JSON.parse(text) as ImportReportJson);
   const io = { out, err: () => undefined, cwd, signal: new AbortController().signal };
   const args = { options: new Options({ json: true }, cwd), positionals: [name], io };
   expect(await importFilesAs(args, client, await listImportInputs(cwd, [name]), {})).toBe(0);
-  const sum = (count: (report: ImportReport) => number): number =>
+  const sum = (count: (report: ImportReportJson) => number): number =>
     reports.reduce((all, one) => all + count(one), 0);
   return {
     uploaded: sum((one) => one.uploaded),

@@ -1,9 +1,7 @@
-import { ClientError } from '#client/sdk';
-import { wordsOf } from '#client/clinical';
-import { utf8 } from '#crypto';
+import { ClientError, noteRecords } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { requireInCharge } from '../record/chart-access.ts';
-import { documentRecords, saveOrQueue, type FormInput, type FormResult } from '../record/write-records.ts';
+import { saveOrQueue, type FormInput, type FormResult } from '../record/write-records.ts';
 
 export interface NoteInput extends FormInput {
   patient: string;
@@ -19,13 +17,12 @@ export async function addNote(context: WorkerContext, input: NoteInput): Promise
   const [title, text] = [input.title.trim(), input.text.trim()];
   if (title === '' || text === '' || text.length > CLINICAL_NOTE_LENGTH_MAX)
     throw new ClientError('input-invalid', { what: 'note' });
-  const content = { contentType: 'text/plain', title, bytes: utf8(text), date: new Date().toISOString() };
-  // The words of a note are found as the words of any other record.
-  const words = [...wordsOf(title), ...wordsOf(text)];
-  // The summary scope has no keys for documents.
-  return await saveOrQueue(chart, input, () =>
-    documentRecords(chart, content, words).map((record) =>
-      chart.isSummary ? { ...record, category: 'emergency' } : record,
-    ),
-  );
+  const note = {
+    patient: chart.patient,
+    title,
+    text,
+    date: new Date().toISOString(),
+    isSummaryScope: chart.isSummary,
+  };
+  return await saveOrQueue(chart, input, () => noteRecords(chart.client, note));
 }

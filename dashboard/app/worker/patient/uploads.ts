@@ -1,19 +1,12 @@
 import { toHex } from '#crypto';
-import {
-  blobSource,
-  ClientError,
-  FILE_BYTES_MAX,
-  resourceRecord,
-  type FileProgress,
-  type UploadRecord,
-} from '#client/sdk';
-import { documentReference, encodeResource, type DocumentText, type TextCoverage } from '#client/clinical';
+import { canBeInline, discardDocumentFile, type FileProgress } from '#client/sdk';
+import type { TextCoverage } from '#client/clinical';
+import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess, patientReference, type ChartAccess } from '../record/chart-access.ts';
+import { chartOf, ownChartAccess } from '../record/chart-access.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
-import { addDocument, isInlineDocument, singleDayPeriod, type WriteResult } from '../record/write-records.ts';
+import type { WriteResult } from '../record/write-records.ts';
 
-const UNNAMED_TYPE = 'application/octet-stream';
 /** A node that is away for longer is left to the person: what is stored stays, and she goes on later. */
 const PATIENCE_MS = 15 * 60_000;
 
@@ -27,15 +20,10 @@ export interface DocumentInput extends WriteTarget {
   resumes?: string;
 }
 
-type IndexedInput = DocumentInput & { text: DocumentText | undefined };
-
 export interface UploadResult extends WriteResult {
   /** Of a PDF: how much of its text can be searched. */
   text?: TextCoverage;
 }
-
-/** What a file that is on its way is known by. */
-export type DiscardInput = Pick<DocumentInput, 'title' | 'date'> & { file: string; size: number };
 
 /** Uploads that wait until the person goes on, by the name that the page gave them. */
 const paused = new Map<string, PromiseWithResolvers<void>>();
@@ -53,103 +41,46 @@ export function setUploadPaused(
   paused.delete(upload);
 }
 
-/**
- * A document of the patient: short ones that the page can show as one record, everything else as a file in parts. The
- * same file again goes on behind what is stored.
- */
-export async function uploadDocument(context: WorkerContext, input: DocumentInput): Promise<UploadResult> {
-  const chart = await requireWriteAccess(context, input.patient ?? '');
-  const text = await pdfText(input.file);
-  const written = await storeDocument(context, chart, { ...input, text });
-  return { ...written, ...(text && { text: text.coverage }) };
-}
+/** The form asks only for a day, and gives it as noon UTC. */
+const dayOf = (date: string): string => date.slice(0, 10);
 
-/** Undefined for a file that is not a PDF. */
-async function pdfText(file: File): Promise<DocumentText | undefined> {
-  if (file.type !== 'application/pdf' && file.type !== '') return undefined;
-  const { readPdf } = await import('./importers.ts');
-  return (await readPdf(blobSource(file)))?.text;
-}
-
-async function storeDocument(
+/** Stores a document. Sending the same file again resumes its upload. */
+export async function uploadDocument(
   context: WorkerContext,
-  chart: ChartAccess,
-  input: IndexedInput,
-): Promise<WriteResult> {
-  const { file, upload } = input;
-  if (isInlineDocument(file)) return await addDocument(chart, input);
-  if (file.size === 0 || file.size > FILE_BYTES_MAX)
-    throw new ClientError('input-invalid', { what: 'size of the file' });
+  { patient, upload, file, title, date, resumes }: DocumentInput,
+): Promise<UploadResult> {
+  const access = await requireWriteAccess(context, patient);
   const { signal } = context;
-  // Who stops or locks is not kept waiting by a pause.
-  const onAbort = (): void => setUploadPaused(context, { upload, isPaused: false });
-  signal.addEventListener('abort', onAbort, { once: true });
+  // A pause must not delay stopping or locking.
+  const unpause = (): void => setUploadPaused(context, { upload, isPaused: false });
+  signal.addEventListener('abort', unpause, { once: true });
   try {
-    return await send(context, chart, input);
+    const added = await chartOf(access).addDocument(file, {
+      title,
+      date: dayOf(date),
+      ...(resumes !== undefined && { resumes }),
+      gate: async () => await paused.get(upload)?.promise,
+      onProgress: (progress) => context.progress(stepOf(progress)),
+      signal,
+      // Only an upload in parts shows that it is waiting.
+      ...(!canBeInline(file.type, file.size) && { patienceMs: PATIENCE_MS }),
+    });
+    const { recordId, height, holders, text } = added;
+    const institutions = added.upload?.institutions ?? currentInstitutions(access.client).length;
+    return { id: toHex(recordId), height, holders, institutions, ...(text && { text }) };
   } finally {
-    signal.removeEventListener('abort', onAbort);
-    onAbort();
+    signal.removeEventListener('abort', unpause);
+    unpause();
   }
 }
 
-async function send(context: WorkerContext, chart: ChartAccess, input: IndexedInput): Promise<WriteResult> {
-  const { file, upload, resumes } = input;
-  const contentType = file.type === '' ? UNNAMED_TYPE : file.type;
-  const uploaded = await chart.client.files.upload(
-    {
-      patient: chart.patient,
-      source: blobSource(file),
-      mediaType: contentType,
-      describe: (place) => shownAs(chart, { ...input, ...place, contentType }),
-      ...(resumes === undefined ? {} : { resumes }),
-      gate: async () => await paused.get(upload)?.promise,
-      onProgress: (progress) => context.progress(stepOf(progress)),
-    },
-    { signal: context.signal, patienceMs: PATIENCE_MS },
-  );
-  return {
-    id: toHex(uploaded.recordId),
-    height: uploaded.height,
-    holders: uploaded.holders,
-    institutions: uploaded.institutions,
-  };
-}
-
-/** The record that shows the file, and in whose compartment the parts lie: by its date alone. */
-function shownAs(
-  chart: ChartAccess,
-  file: {
-    url: string;
-    size: number;
-    contentType: string;
-    title: string;
-    date: string;
-    text?: DocumentText | undefined;
-  },
-): UploadRecord {
-  const subject = patientReference(chart);
-  const reference = documentReference({
-    ...file,
-    id: crypto.randomUUID(),
-    subject,
-    period: singleDayPeriod(file.date),
-  });
-  return resourceRecord(reference, { bytes: encodeResource(reference), author: toHex(chart.client.keys.id) });
-}
-
-/**
- * Erases what is stored of a file that was never finished. Resolves with the number of its parts, and the block in which that was agreed: null when
- * nothing was stored.
- */
+/** Erases the stored parts of an unfinished upload. The height is null if there were none. */
 export async function eraseUnfinishedUpload(
   context: WorkerContext,
-  { file, size, title, date }: DiscardInput,
+  { file, date }: { file: string; date: string },
 ): Promise<{ parts: number; height: number | null }> {
-  const chart = ownChartAccess(context);
-  const url = `urn:phr-mesh:file:${file}`;
-  const { category, month } = shownAs(chart, { url, size, contentType: UNNAMED_TYPE, title, date });
-  const { client, patient, options } = chart;
-  return await client.files.discard({ patient, file, category, month }, options);
+  const { client, patient, options } = ownChartAccess(context);
+  return await discardDocumentFile(client, { patient, file, date: dayOf(date) }, options);
 }
 
 const stepOf = ({ phase, file, stored, size, holders, institutions }: FileProgress) => ({

@@ -1,14 +1,6 @@
 import { toHex } from '#crypto';
 import { ClientError, resourceRecord, type UploadedRecord, type UploadRecord } from '#client/sdk';
-import {
-  attach,
-  clinicalMonthOf,
-  encodeResource,
-  measure,
-  measureBloodPressure,
-  measuredSignOf,
-  type DocumentText,
-} from '#client/clinical';
+import { encodeResource, measure, measureBloodPressure, measuredSignOf } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { patientReference, type ChartAccess } from './chart-access.ts';
@@ -27,7 +19,6 @@ export interface WriteResult {
 
 /** Forms whose records nobody has acknowledged, as long as their keys are here. */
 const openForms = mapPerClient<readonly UploadRecord[]>();
-/** Each may hold a document of 8 MB. */
 const OPEN_FORMS_MAX = 8;
 
 /**
@@ -99,47 +90,6 @@ function measurementResource(chart: ChartAccess, input: MeasurementInput, isByDo
   const sign = measuredSignOf(input.code);
   if (sign === undefined) throw new ClientError('input-invalid', { what: 'measure' });
   return measure(sign, { value: input.value, unit: input.unit }, init);
-}
-
-const FILE_TYPES = new Set(['application/pdf', 'image/png', 'image/jpeg', 'text/plain']);
-export const INLINE_DOCUMENT_BYTES_MAX = 8_000_000;
-
-/** Whether a document is one record, which the page can show as it is. */
-export const isInlineDocument = ({ type, size }: File): boolean =>
-  FILE_TYPES.has(type) && size <= INLINE_DOCUMENT_BYTES_MAX;
-
-/** Of a document only its day was asked: FHIR wants a time of its own besides, which nobody said. */
-export function singleDayPeriod(date: string): { start: string; end: string } {
-  const day = date.slice(0, 10);
-  return { start: day, end: day };
-}
-
-/** A document of the patient: PDF, picture or plain text, with what it is and when it was made. */
-export async function addDocument(
-  chart: ChartAccess,
-  input: { file: File; title: string; date: string; text?: DocumentText | undefined },
-): Promise<WriteResult> {
-  const { file, title, date, text } = input;
-  if (!FILE_TYPES.has(file.type)) throw new ClientError('input-invalid', { what: 'type of the file' });
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const content = { contentType: file.type, title, bytes, date, text, period: singleDayPeriod(date) };
-  const form = { title, date, name: file.name, size: file.size, changed: file.lastModified };
-  return await saveForm(chart, form, () => documentRecords(chart, content));
-}
-
-/** A DocumentReference and its Binary, filed under the same month. `words`: what the document is found by besides. */
-export function documentRecords(
-  chart: ChartAccess,
-  content: Omit<Parameters<typeof attach>[0], 'id' | 'subject'>,
-  words: readonly string[] = [],
-): UploadRecord[] {
-  const subject = patientReference(chart);
-  const { reference, binary } = attach({ ...content, id: crypto.randomUUID(), subject });
-  const month = clinicalMonthOf(reference);
-  return [
-    toUploadRecord(chart, { bytes: encodeResource(reference), resource: reference, month, words }),
-    toUploadRecord(chart, { bytes: encodeResource(binary), resource: binary, month }),
-  ];
 }
 
 /** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */

@@ -106,7 +106,7 @@ it('a doctor writes results, readings, vaccinations, files, imports and notes, a
     title: 'Letter',
     file: new File(['y'], 'a.txt', { type: 'text/plain' }),
   });
-  expect(await patientCalls['patient.import'](doctor, { patient, file })).toMatchObject({ taken: 1 });
+  expect(await patientCalls['patient.import'](doctor, { patient, file })).toMatchObject({ stored: 1 });
   expect(await patientCalls['patient.last-import'](doctor)).toBeNull();
 
   const { vitals, results } = await recordCalls['record.latest'](own, { patient: '' });

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { toHex } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import type { PhrClient, Profile } from '#client/sdk';
 import { recordCalls } from '../../../../dashboard/app/worker/record/calls.ts';
 import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context.ts';
@@ -7,6 +7,8 @@ import { EXAMPLE_CSV } from '../../../../dashboard/app/pages/patient/import/exam
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { benchWorkerContext as doctorContextOf } from '../../../bench/dashboard/worker-context.ts';
+import { openBrowserJournal } from '../../../../dashboard/app/worker/patient/import-journal.ts';
+import { afterBlocks, pulseTable, storedIds } from '../../sdk/support/imports.ts';
 import { FOLDER } from '../../clinical/import/document-inputs.ts';
 import { openClinic } from '../../sdk/support/clinic.ts';
 
@@ -31,15 +33,13 @@ it('the page stores what stands before a break, says where it is, and takes the 
 
   const broken = await patientCalls['patient.import'](context, { file: new File([cut], 'record.json') });
   expect(broken).toMatchObject({
-    taken: 35,
+    stored: 35,
     isDone: true,
     checkpoint: null,
     failure: { code: 'breaks-off', line: cut.split('\n').length },
   });
-  // By which the person can take it back.
-  expect(broken.ids).toHaveLength(35);
-  const rest = await patientCalls['patient.import'](context, { file: new File([whole], 'record.json') });
-  expect(rest).toMatchObject({ taken: 5, known: 35, isDone: true });
+  const rest = await patientCalls['patient.import'](context, { file: new File([whole], 'whole.json') });
+  expect(rest).toMatchObject({ stored: 5, alreadyPresent: 35, isDone: true });
   expect(rest.failure).toBeUndefined();
 
   // Taken back, it is in no list, and the others are.
@@ -57,7 +57,7 @@ it('the page stores what stands before a break, says where it is, and takes the 
     const view = await recordCalls['record.list'](context, { patient: '', count: 60 });
     return view.rows.filter((line) => JSON.stringify(line).includes('entered-in-error')).length;
   };
-  expect([report.withdrawn.length, report.taken, await struck()]).toEqual([1, 0, 1]);
+  expect([report.withdrawn, report.stored, await struck()]).toEqual([1, 0, 1]);
   await patientCalls['patient.undo-import'](context, report);
   expect(await struck()).toBe(0);
 });
@@ -76,8 +76,12 @@ it('a document that was imported with its file beside it shows the file', async 
   };
   const entry = [{ resource: reference }, { resource: binary }];
   const file = new File([JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })], 'r.json');
-  const { ids } = await patientCalls['patient.import'](context, { file });
-  const { attachments } = await recordCalls['record.open'](context, { patient: '', record: ids[0]! });
+  await patientCalls['patient.import'](context, { file });
+  const { entries } = await client.chart().search({ type: 'DocumentReference' });
+  const { attachments } = await recordCalls['record.open'](context, {
+    patient: '',
+    record: toHex(entries[0].id),
+  });
   expect(attachments.map(({ bytes }) => new TextDecoder().decode(bytes))).toEqual(['Discharged.']);
 });
 
@@ -114,8 +118,8 @@ it('a column of notes is named, and not counted as readings that were lost', asy
   const context = contextOf((await openClinic()).maria);
   const file = new File(['Date,Pulse,Notes\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
   const report = await patientCalls['patient.import'](context, { file, answers: { zone: 'UTC' } });
-  expect(report).toMatchObject({ taken: 1, rejected: 1 });
-  expect(report.rejects.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
+  expect(report).toMatchObject({ stored: 1, rejected: 1 });
+  expect(report.skipped.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);
 });
 
 it('a file of somebody else leaves her name and allergy to her doctor, and is taken back after the page was left', async () => {
@@ -151,17 +155,17 @@ it('a file of somebody else leaves her name and allergy to her doctor, and is ta
     entry: resources.map((resource) => ({ resource })),
   };
   const input = { file: new File([JSON.stringify(bundle)], 'nils.json'), answers: { people: ['son'] } };
-  const { ids } = await patientCalls['patient.import'](context, input);
+  const { stored } = await patientCalls['patient.import'](context, input);
   const doctor = doctorContextOf(alice, 'doctor');
   const { banner } = await recordCalls['record.holds'](doctor, { patient: toHex(client.keys.id) });
-  expect([ids.length, banner.name]).toEqual([2, 'KELLER, Maria']);
+  expect([stored, banner.name]).toEqual([2, 'KELLER, Maria']);
   expect(JSON.stringify(banner.allergies)).toContain('Penicillin');
 
   const last = await patientCalls['patient.last-import'](context);
-  expect(last).toMatchObject({ name: 'nils.json', ids });
+  expect(last).toMatchObject({ name: 'nils.json', count: 2 });
   await patientCalls['patient.undo-import'](context, last!);
   expect(await patientCalls['patient.last-import'](context)).toBeNull();
-  expect((await patientCalls['patient.import'](context, input)).taken).toBe(2);
+  expect((await patientCalls['patient.import'](context, input)).stored).toBe(2);
 });
 
 it('the page imports a folder with a pause, finds the text of its PDFs, and undoes it', async () => {
@@ -183,9 +187,9 @@ it('the page imports a folder with a pause, finds the text of its PDFs, and undo
     upload(...args).finally(() => pause.abort()),
   );
   const resume = await patientCalls['patient.import']({ ...context, signal: pause.signal }, { file });
-  expect(resume).toMatchObject({ isDone: false, taken: 2 });
+  expect(resume).toMatchObject({ isDone: false, stored: 2 });
   const report = await patientCalls['patient.import'](context, { file, resume });
-  expect(report).toMatchObject({ isDone: true, taken: 5, known: 0, rejected: 0 });
+  expect(report).toMatchObject({ isDone: true, stored: 5, alreadyPresent: 0, rejected: 0 });
 
   const found = async (...keywords: string[]) =>
     (await recordCalls['record.list'](context, { patient: '', keywords, count: 60 })).rows.length;
@@ -217,13 +221,63 @@ it('the page imports in full anchors, and counts each record once after a pause 
     progress: ({ what }) => what === 'imported' && pause.abort(),
   };
   const resume = await patientCalls['patient.import'](pausing, { file });
-  expect(resume).toMatchObject({ isDone: false, checkpoint: null, known: 0 });
-  expect(resume.taken).toBeGreaterThanOrEqual(64);
-  expect(resume.ids).toHaveLength(resume.taken);
+  expect(resume).toMatchObject({ isDone: false, checkpoint: null, alreadyPresent: 0 });
+  expect(resume.stored).toBeGreaterThanOrEqual(64);
 
   network.requests.length = 0;
   const report = await patientCalls['patient.import'](contextOf(client), { file, resume });
-  expect(report.taken + report.known).toBe(300);
-  expect(new Set(report.ids).size).toBe(report.taken);
-  expect(network.requests.length).toBeLessThanOrEqual(35);
+  expect(report).toMatchObject({ stored: 300, alreadyPresent: 0 });
+  // The journal is read once, and written for each of the two batches, as the last import, and at the end.
+  const forJournal = network.requests.filter(({ path }) => path.startsWith('/views')).length;
+  expect(forJournal).toBe(5);
+  expect(network.requests.length - forJournal).toBeLessThanOrEqual(34);
+});
+
+/** Signs in on a new device. The in-memory network keeps no views, so the devices share a map. */
+function devicesOf({ network, maria }, views = new Map()) {
+  return () => {
+    const client: PhrClient = network.client(maria.keys);
+    vi.spyOn(client.account, 'lastView').mockImplementation(async (name) => views.get(name));
+    vi.spyOn(client.account, 'keepView').mockImplementation(
+      async (name, bytes) => void views.set(name, bytes),
+    );
+    return client;
+  };
+}
+
+it('undoes an import on another device after the tab was closed while a block committed', async () => {
+  const clinic = await openClinic();
+  const device = devicesOf(clinic);
+  const before = await storedIds(clinic.maria);
+  const file = new File([pulseTable(150)], 'pulse.csv');
+  await patientCalls['patient.import'](
+    { ...contextOf(device()), signal: afterBlocks(clinic.network, 2) },
+    { file },
+  );
+  const phone = contextOf(device());
+  const last = await patientCalls['patient.last-import'](phone);
+  expect(last).toMatchObject({ name: 'pulse.csv', count: 128 });
+  await patientCalls['patient.undo-import'](phone, last);
+  expect(await storedIds(clinic.maria)).toEqual(before);
+});
+
+it('undoes the last import of release 0.3.0, and can then import the file again', async () => {
+  const clinic = await openClinic();
+  const file = new File([pulseTable(3)], 'pulse.csv');
+  await clinic.maria.chart().import(file);
+  const view = { name: file.name, atMs: 1, ids: await storedIds(clinic.maria), withdrawn: [], parts: [] };
+  const context = contextOf(
+    devicesOf(clinic, new Map([['last-import', utf8(JSON.stringify({ view, keptAtMs: 1 }))]]))(),
+  );
+  const last = await patientCalls['patient.last-import'](context);
+  expect(await patientCalls['patient.undo-import'](context, last)).toMatchObject({ erased: 3 });
+  expect(await patientCalls['patient.import'](context, { file })).toMatchObject({ stored: 3 });
+});
+
+it('offers no undo on a device that has only part of a long journal', async () => {
+  const device = devicesOf(await openClinic());
+  const [laptop, lines] = [device(), Array.from({ length: 7000 }, (_, i) => String(i).padStart(64, '0'))];
+  await (await openBrowserJournal(laptop, 'export.zip', true)).append(lines);
+  expect(await Array.fromAsync((await openBrowserJournal(laptop, 'export.zip')).read())).toEqual(lines);
+  expect(await patientCalls['patient.last-import'](contextOf(device()))).toBeNull();
 });

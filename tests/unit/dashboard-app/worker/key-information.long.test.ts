@@ -105,7 +105,7 @@ describe('an emergency summary', () => {
     const before = await summary();
     expect(linesIn(before.sections)['allergies']).toEqual([expect.stringMatching(/^none known \(/)]);
     const input = { file: fileOf(OLD_FACTS) };
-    expect(await patientCalls['patient.import'](maria, input)).toMatchObject({ isDone: true, taken: 6 });
+    expect(await patientCalls['patient.import'](maria, input)).toMatchObject({ isDone: true, stored: 6 });
     const { sections, asOfMs } = await summary();
     expect(asOfMs).toBeGreaterThanOrEqual(before.asOfMs!);
     expect(linesIn(sections)).toMatchObject({
@@ -342,7 +342,7 @@ describe('a life of Synthea', () => {
       const owner = fakeWorkerContext(await registerAndApprove(network, name.slice(0, 4), 'patient'));
       const bytes = readFileSync(new URL(name, FIXTURES));
       const input = { file: new File([bytes], name), format: 'bundle' } as const;
-      const { taken, rejected } = await patientCalls['patient.import'](owner, input);
+      const { stored: taken, rejected } = await patientCalls['patient.import'](owner, input);
       expect(taken).toBeGreaterThan(150);
       expect(rejected).toBe(0);
       const first = await recordCalls['record.list'](owner, { patient: '', count: 60 });

@@ -3,7 +3,6 @@ import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import {
   Button,
-  CommitNotice,
   ErrorMessage,
   fieldErrorIf,
   FileField,
@@ -14,6 +13,7 @@ import {
   type FieldError,
 } from '../../../design/index.ts';
 import { filePersonIds, selectPeople, type ImportAnswers, type ImportOverview } from '#client/clinical';
+import type { UndoneImport } from '#client/sdk';
 import { useAction } from '../../../state/use-action.ts';
 import type { BrowserImportReport, ImportPreviewInput } from '../../../worker/patient/import.ts';
 import { numberText } from '../../../i18n/format.ts';
@@ -21,7 +21,7 @@ import { t } from '../../../i18n/translate.ts';
 import { chartPath, type ChartLocation } from '../../record/chart-location.ts';
 import { DocumentList } from './document-list.tsx';
 import { EXAMPLE_CSV } from './example-csv.ts';
-import { UndoLastImport } from './undo-import.tsx';
+import { UndoLastImport, UndoneNotice } from './undo-import.tsx';
 import { SkippedRowsTable } from './skipped-rows.tsx';
 import { FileKinds, FileOverview } from './file-overview.tsx';
 import { hasQuestions, ImportQuestions, isPatientUnambiguous } from './import-questions.tsx';
@@ -52,7 +52,7 @@ function useImport(patient: string) {
   const [answers, setAnswers] = useState<ImportAnswers>({});
   const [overview, setOverview] = useState<ImportOverview>();
   const [report, setReport] = useState<BrowserImportReport>();
-  const [undoneAt, setUndoneAt] = useState<number>();
+  const [undone, setUndone] = useState<UndoneImport>();
   const inspect = async (chosen: Chosen, given: ImportAnswers): Promise<void> => {
     setAnswers(given);
     setOverview(undefined);
@@ -61,7 +61,7 @@ function useImport(patient: string) {
   const choose = (chosen: Chosen | undefined): void => {
     setFile(chosen);
     setReport(undefined);
-    setUndoneAt(undefined);
+    setUndone(undefined);
     if (chosen !== undefined) void inspect(chosen, {});
   };
   const store = async (chosen: Chosen): Promise<void> => {
@@ -74,18 +74,16 @@ function useImport(patient: string) {
       file: chosen,
       answers: given,
       ...resume,
-      isAgain: undoneAt !== undefined,
     });
+    setUndone(undefined);
     if (next !== undefined) setReport(next);
   };
   const takeBack = async (before: BrowserImportReport): Promise<void> => {
-    const done = await undo.run(before);
-    if (done === undefined) return;
-    // Stopped in the middle: the rest is still there to take back.
-    setReport(done.left.length === 0 ? undefined : { ...before, ids: done.left, withdrawn: [], parts: [] });
-    if (done.left.length === 0) setUndoneAt(done.height);
+    const done = await undo.run({ name: before.name });
+    setUndone(done);
+    if (done !== undefined) setReport(undefined);
   };
-  return { preview, take, undo, file, answers, overview, report, undoneAt, inspect, choose, store, takeBack };
+  return { preview, take, undo, file, answers, overview, report, undone, inspect, choose, store, takeBack };
 }
 
 /** A file from elsewhere: first what is in it and what it leaves open, then the storing, and the way back. */
@@ -105,9 +103,9 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       {canUndo ? null : <Notice text={t('patient.import.no-undo')} />}
       <Pickers onChoose={(files) => one.choose(chosenOf(files))} />
       {preview.isRunning ? <ProgressBar step={preview.step} label={t('patient.import.looking')} /> : null}
-      {one.undoneAt === undefined ? null : (
+      {one.undone === undefined ? null : (
         <FocusOnMount>
-          <CommitNotice height={one.undoneAt} what={t('patient.import.undone')} />
+          <UndoneNotice undone={one.undone} />
         </FocusOnMount>
       )}
       {overview === undefined || report !== undefined ? null : (
@@ -125,7 +123,9 @@ export function ImportFile({ chart }: { chart: ChartLocation }) {
       )}
       <Buttons one={one} canUndo={canUndo} />
       {file === undefined || preview.error !== undefined || overview?.records === 0 ? <Example /> : null}
-      {file === undefined && canUndo ? <UndoLastImport /> : null}
+      {canUndo && report === undefined && (file === undefined || take.error !== undefined) ? (
+        <UndoLastImport />
+      ) : null}
     </Form>
   );
 }
@@ -176,7 +176,7 @@ function ImportPreview({ one, overview }: { one: ReturnType<typeof useImport>; o
   const { file } = one;
   const isAsking = file !== undefined && hasQuestions(overview, one.answers);
   // After an undo, that is what has to be heard.
-  const Box = one.undoneAt === undefined ? FocusOnMount : Fragment;
+  const Box = one.undone === undefined ? FocusOnMount : Fragment;
   return (
     <Box>
       <FileOverview overview={overview} isAsking={isAsking} />
@@ -215,10 +215,7 @@ function Buttons({ one, canUndo }: { one: ReturnType<typeof useImport>; canUndo:
           {t('patient.import.pause')}
         </Button>
       ) : null}
-      {canUndo &&
-      report !== undefined &&
-      [report.ids, report.withdrawn, report.parts ?? []].flat().length > 0 &&
-      !take.isRunning ? (
+      {canUndo && report?.canUndo === true && !take.isRunning ? (
         <Button kind="secondary" isBusy={undo.isRunning} onClick={() => void one.takeBack(report)}>
           {t('patient.import.undo')}
         </Button>

@@ -20,39 +20,41 @@ export function ImportResultNotice({
         title={titleOf(report)}
       >
         {report.failure === undefined ? null : <p>{failureText(report.failure)}</p>}
-        {report.taken === 0 ? null : (
+        {report.height === null ? null : (
           <>
-            <CommitStatus height={report.height} stored={report.holders} total={report.institutions} />
+            <CommitStatus
+              height={report.height}
+              {...(report.holders !== null && { stored: report.holders, total: report.institutions })}
+            />
             <Link to={chartPath}>{t('patient.import.see')}</Link>
           </>
         )}
       </Notice>
       <SummaryList
         rows={[
-          { label: t('patient.import.taken'), value: numberText(report.taken) },
-          report.known !== 0 && { label: t('patient.import.known'), value: numberText(report.known) },
-          report.withdrawn.length !== 0 && {
+          { label: t('patient.import.taken'), value: numberText(report.stored) },
+          report.alreadyPresent !== 0 && {
+            label: t('patient.import.known'),
+            value: numberText(report.alreadyPresent),
+          },
+          report.withdrawn !== 0 && {
             label: t('patient.import.withdrawn'),
-            value: numberText(report.withdrawn.length),
+            value: numberText(report.withdrawn),
           },
           { label: t('patient.import.duplicates'), value: numberText(report.duplicates) },
           { label: t('patient.import.rejected'), value: numberText(report.rejected) },
         ]}
       />
       <DocumentList documents={report.documents} count={report.documents.length} />
-      <SkippedRowsTable rows={report.rejects} />
+      <SkippedRowsTable rows={report.skipped.filter((item) => item.code !== 'duplicate')} />
     </div>
   );
 }
 
-function titleOf({ isDone, rejected, rejects, failure }: BrowserImportReport): string {
+function titleOf({ isDone, rejected, rejectedByCode, failure }: BrowserImportReport): string {
   if (!isDone) return t('patient.import.paused');
   if (rejected > 0 || failure !== undefined) return t('patient.import.done.partly');
-  return t(
-    rejects.some(({ code }) => code === 'column-unknown')
-      ? 'patient.import.done.columns'
-      : 'patient.import.done',
-  );
+  return t('column-unknown' in rejectedByCode ? 'patient.import.done.columns' : 'patient.import.done');
 }
 
 function failureText({ line, limit }: NonNullable<BrowserImportReport['failure']>): string {

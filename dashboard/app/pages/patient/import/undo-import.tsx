@@ -1,4 +1,6 @@
-import { Button, CommitNotice, Literal, Panel, Time } from '../../../design/index.ts';
+import { useState } from 'preact/hooks';
+import type { UndoneImport } from '#client/sdk';
+import { Button, CommitNotice, Literal, Notice, Panel, Time } from '../../../design/index.ts';
 import { useCall } from '../../../state/use-call.ts';
 import { useConfirmation } from '../../../state/use-confirmation.ts';
 import type { LastImport } from '../../../worker/patient/import.ts';
@@ -8,11 +10,12 @@ import { ConfirmDialog } from '../../common/confirm-dialog.tsx';
 /** The way back from an import, after its page was left: a wrong file is mostly noticed in the record. */
 export function UndoLastImport() {
   const state = useCall('patient.last-import', undefined);
-  const { asked, ask, height, onClose, onDone } = useConfirmation<LastImport>(state.reload);
+  const { asked, ask, onClose, onDone } = useConfirmation<LastImport>(state.reload);
+  const [undone, setUndone] = useState<UndoneImport>();
   const last = state.kind === 'ready' ? state.value : null;
   return (
     <>
-      <CommitNotice height={height} what={t('patient.import.undone')} />
+      <UndoneNotice undone={undone} />
       {last === null ? null : (
         <Panel title={t('patient.import.last')}>
           <Facts last={last} />
@@ -30,7 +33,10 @@ export function UndoLastImport() {
           input={asked}
           action={t('patient.import.last.erase')}
           onClose={onClose}
-          onDone={onDone}
+          onDone={(done) => {
+            setUndone(done);
+            onDone(done);
+          }}
         >
           <Facts last={asked} />
         </ConfirmDialog>
@@ -39,12 +45,22 @@ export function UndoLastImport() {
   );
 }
 
-function Facts({ last: { name, atMs, ids } }: { last: LastImport }) {
+export function UndoneNotice({ undone }: { undone: UndoneImport | undefined }) {
+  const count = undone?.changedSince ?? 0;
+  return (
+    <>
+      <CommitNotice height={undone?.height} what={t('patient.import.undone')} />
+      {count === 0 ? null : <Notice text={t('patient.import.undone.changed', { count })} />}
+    </>
+  );
+}
+
+function Facts({ last: { name, atMs, count } }: { last: LastImport }) {
   return (
     <p class="line-facts">
       <Literal>{name}</Literal>
       <Time atMs={atMs} />
-      <span>{t('patient.import.last.count', { count: ids.length })}</span>
+      <span>{t('patient.import.last.count', { count })}</span>
     </p>
   );
 }

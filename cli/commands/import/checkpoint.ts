@@ -1,0 +1,76 @@
+/** The file in which an import saves its position. */
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { z } from 'zod';
+import {
+  DATE_ORDERS,
+  IMPORT_FORMATS,
+  isObject,
+  SPREADSHEET_EPOCHS,
+  type Checkpoint,
+  type ImportAnswers,
+} from '#client/clinical';
+import { UsageError } from '../../command.ts';
+
+const CHECKPOINT_BYTES_MAX = 1024 * 1024;
+
+/** Files are read otherwise than under version 1: an import of then begins anew, and finds what it stored. */
+const checkpointSchema = z.strictObject({
+  version: z.literal(2),
+  patient: z.string().regex(/^[0-9a-f]{64}$/),
+  checkpoint: z.strictObject({
+    format: z.enum([...IMPORT_FORMATS, 'folder']),
+    items: z.number().int().min(0),
+    fingerprint: z.string().regex(/^[0-9a-f]{16}$/),
+  }),
+  /** What was said of the file: read otherwise, it would be another one. */
+  answers: z
+    .strictObject({
+      zone: z.string(),
+      units: z.array(z.strictObject({ measure: z.string().optional(), unit: z.string() })),
+      dateOrder: z.enum(DATE_ORDERS),
+      daysSince: z.literal(SPREADSHEET_EPOCHS),
+      columns: z.record(z.string(), z.string()),
+      people: z.array(z.string()),
+    })
+    .partial()
+    .optional(),
+});
+
+/** Where an earlier run stopped; undefined when there was none. @throws UsageError */
+export function readImportCheckpoint(
+  file: string,
+  patient: string,
+): (Checkpoint & { readonly answers?: ImportAnswers }) | undefined {
+  let text: string;
+  try {
+    if (statSync(file).size > CHECKPOINT_BYTES_MAX) throw new UsageError('the checkpoint is too long');
+    text = readFileSync(file, 'utf8');
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    return undefined;
+  }
+  let parsed: z.infer<typeof checkpointSchema>;
+  try {
+    const value: unknown = JSON.parse(text);
+    if (isObject(value) && value['version'] === 1) return undefined;
+    parsed = checkpointSchema.parse(value);
+  } catch {
+    throw new UsageError('the checkpoint is not valid; remove it to start again');
+  }
+  if (parsed.patient !== patient)
+    throw new UsageError('the checkpoint belongs to an import for another patient');
+  const { checkpoint, answers } = parsed;
+  return answers === undefined ? checkpoint : { ...checkpoint, answers: answers as ImportAnswers };
+}
+
+/** A null checkpoint removes the file. */
+export function writeImportCheckpoint(
+  file: string,
+  patient: string,
+  checkpoint: Checkpoint | null,
+  answers: ImportAnswers,
+): void {
+  if (checkpoint === null) return rmSync(file, { force: true });
+  writeFileSync(`${file}.new`, JSON.stringify({ version: 2, patient, checkpoint, answers }), { mode: 0o600 });
+  renameSync(`${file}.new`, file);
+}

@@ -1,0 +1,106 @@
+/** The wording of an import's progress and result. */
+import { basename } from 'node:path';
+import { REJECT_TEXTS, type Checkpoint, type RejectCode } from '#client/clinical';
+import type { ImportProgress, ImportReport, UndoneImport } from '#client/sdk';
+import { formatProgressLine } from '../../terminal/progress.ts';
+import { wrapLine } from '../../terminal/text.ts';
+import { formatDocument } from './documents.ts';
+import { formatPersonOutcome, formatSkippedItem, placeOf } from './preview.ts';
+
+const LISTED_MAX = 200;
+
+/** The report under the names that `--json` prints. */
+export function reportJson(report: ImportReport) {
+  const { format, duplicates, withdrawn, documents, skipped, height, people } = report;
+  const listed = skipped
+    .slice(0, LISTED_MAX)
+    .map((item) => ({ line: item.line, what: item.code, ...('about' in item && { about: item.about }) }));
+  return {
+    format,
+    uploaded: report.stored,
+    duplicates,
+    anchoredBefore: report.alreadyPresent,
+    withdrawn,
+    rejected: report.rejectedByCode,
+    listed,
+    unlisted: report.unlisted + skipped.length - listed.length,
+    bytes: report.bytesRead,
+    height,
+    ...(documents.length > 0 && { documents }),
+    people,
+  };
+}
+
+export type ImportReportJson = ReturnType<typeof reportJson>;
+
+const sumOf = (counts: ImportReport['rejectedByCode']): number =>
+  Object.values(counts).reduce((sum, n) => sum + n, 0);
+
+export function formatImportProgress(
+  { report, bytesStored, step, documents }: ImportProgress,
+  size: number,
+): string {
+  const { stored, alreadyPresent, duplicates, rejectedByCode } = report;
+  const counts = `${stored} records, ${alreadyPresent + duplicates} known, ${sumOf(rejectedByCode)} left out`;
+  if (documents)
+    return formatProgressLine(
+      documents.done,
+      documents.total,
+      `${counts}, storing ${basename(documents.name)}`,
+    );
+  if (step?.what === 'waiting') return formatProgressLine(bytesStored, size, 'waiting for the node');
+  return formatProgressLine(
+    bytesStored,
+    size,
+    step ? `${stored} records, ${step.what} ${step.done} of ${step.total}` : counts,
+  );
+}
+
+const lineText = ({ line, what, about }: ImportReportJson['listed'][number]): string => {
+  const skipped = { line, code: what as RejectCode, ...(about ? { about } : {}) };
+  return `  ${placeOf(skipped)}: ${what === 'duplicate' ? 'is there twice' : formatSkippedItem(skipped)}`;
+};
+
+export function formatImportReport(
+  report: ImportReportJson,
+  checkpoint: Checkpoint | undefined,
+  columns: number | undefined,
+): string {
+  const { uploaded, duplicates, rejected, listed, height, people } = report;
+  const rows = [
+    ...people.map((person) => wrapLine(formatPersonOutcome(person), columns)),
+    ...(checkpoint === undefined ? [] : [`resumed     behind ${checkpoint.items} items of an earlier run`]),
+    `uploaded    ${uploaded}${height === null ? '' : ` (newest in block ${height})`}`,
+    ...(report.documents ?? []).map((document) => wrapLine(formatDocument(document), columns)),
+    `known       ${report.anchoredBefore}${report.anchoredBefore === 0 ? '' : ' (on the network already)'}`,
+    ...(report.withdrawn === 0
+      ? []
+      : [`withdrawn   ${report.withdrawn} (deleted or entered in error since an earlier import)`]),
+    `duplicates  ${duplicates}${duplicates === 0 ? '' : ' (twice in this file)'}`,
+    `left out    ${sumOf(rejected)}`,
+    ...Object.entries(rejected).map(
+      ([code, count]) =>
+        `  ${code.padEnd(18)} ${String(count).padStart(6)}  ${REJECT_TEXTS[code as RejectCode].replace(/(?:: \{\w+\}|, and it could be \{choices\}|, because of "\{qualifier\}")$/, '')}`,
+    ),
+    ...listed.map((one) => wrapLine(lineText(one), columns)),
+  ];
+  const beyond = report.unlisted;
+  if (beyond > 0) rows.push(`  and ${beyond} more`);
+  return `${rows.join('\n')}\n`;
+}
+
+export function formatUndoneImport(
+  name: string,
+  { erased, restored, changedSince, earlierImports }: UndoneImport,
+): string {
+  const back = restored === 0 ? '' : `, ${restored} that it had withdrawn brought back`;
+  return [
+    `${name}: ${erased} records taken back${back}\n`,
+    changedSince === 0
+      ? ''
+      : `  Changed after the import: ${changedSince}. Their newer versions stay in the record.\n`,
+    earlierImports === 0
+      ? ''
+      : `  Earlier imports of this file: ${earlierImports}. Each further --undo removes one.\n`,
+  ].join('');
+}

@@ -1,0 +1,148 @@
+/** `chart.import` and `chart.previewImport`. The file parsers are large, so the chart loads this module on demand. */
+import { toHex } from '#crypto';
+import {
+  buildImportOverview,
+  filePersonIds,
+  importFailure,
+  ImportOverviewBuilder,
+  RecordsError,
+  settleSubjects,
+  type Checkpoint,
+  type FilePerson,
+  type ImportAnswers,
+  type ImportOverview,
+  type OpenedFile,
+  type OpenRecordsOptions,
+} from '#client/clinical';
+import { writeOwnerOnce } from '../../people/owner-resource.ts';
+import { knownPatients } from '../../people/patient-lookup.ts';
+import { throwIfAborted, type CallOptions, type Progress } from '../../transport/call-options.ts';
+import { patientToChange, type ChartContext } from '../context.ts';
+import { toImportSource, type ImportInput } from './input.ts';
+import { openJournal, type ImportJournal, type MemoryJournals } from './journal.ts';
+import { choosePeople, findPeopleInFiles } from './people.ts';
+import { emptyReport, type ImportReport } from './report.ts';
+import { ImportRun } from './run.ts';
+
+/** How to read a file. `zone`, `units` and the other answers resolve what a table leaves open. */
+export interface ImportReadOptions
+  extends
+    ImportAnswers,
+    Pick<OpenRecordsOptions, 'format' | 'stepDays'>,
+    Omit<CallOptions, 'onProgress' | 'known'> {
+  /** The file's name, which is shown as the source of its records. Default: the name of a `File`. */
+  readonly name?: string;
+  /** Whose records to import, by their id or name in the file. Default: only the patient's. */
+  readonly people?: readonly string[];
+}
+
+/** Options of `chart.previewImport`. */
+export interface PreviewImportOptions extends ImportReadOptions {
+  readonly onProgress?: (progress: { readonly bytesRead: number }) => void;
+}
+
+/** Options of `chart.import`. */
+export interface ImportOptions extends ImportReadOptions {
+  /** Study labels for every record. */
+  readonly labels?: readonly string[];
+  /** Stores erased records again. Default: only if the journal's last import was undone. */
+  readonly isRestoring?: boolean;
+  /** Where to keep the undo journal. Default: in the memory of this chart object. */
+  readonly journal?: ImportJournal;
+  /** The last report of an interrupted run, or only its checkpoint. Without it, stored records are looked up again. */
+  readonly resume?: ImportReport | Pick<ImportReport, 'checkpoint'> | undefined;
+  /** The people whom the file names, if `previewImport` has already found them. This saves one pass over the file. */
+  readonly peopleInFile?: readonly FilePerson[];
+  readonly onProgress?: (progress: ImportProgress) => void;
+  /** Awaited after each batch, for a program that saves its position, and with null after the last one. */
+  readonly onCheckpoint?: (checkpoint: Checkpoint | null) => void | Promise<void>;
+}
+
+/** The progress of `chart.import`. */
+export interface ImportProgress {
+  /** The same object in every call. It is kept up to date even if the import fails. */
+  readonly report: ImportReport;
+  /** The estimated offset in the file up to which records are stored. */
+  readonly bytesStored: number;
+  /** What is happening to the current batch of records. */
+  readonly step?: Progress;
+  /** Documents come after the records: the current one, and the bytes of all of them. */
+  readonly documents?: { readonly name: string; readonly done: number; readonly total: number };
+}
+
+export async function importIntoChart(
+  context: ChartContext,
+  input: ImportInput,
+  options: ImportOptions,
+  journals: MemoryJournals,
+): Promise<ImportReport> {
+  const { client } = context;
+  const { onProgress, people: chosen, ...call } = options;
+  // An undo after a failed call must not reach the import before it.
+  journals.last = undefined;
+  let file: OpenedFile | undefined;
+  try {
+    const patient = await patientToChange(context, call);
+    const reading = { ...call, subject: `Patient/${toHex(patient)}` };
+    const { fingerprint, open } = await toImportSource(input, options.name);
+    journals.last = options.journal ?? journals.open(fingerprint);
+    const journal = await openJournal(journals.last, fingerprint, Boolean(options.resume?.checkpoint));
+    const resume = journal.canResume ? options.resume : undefined;
+    if (resume !== options.resume) await options.onCheckpoint?.(null);
+
+    const [named = []] = options.peopleInFile
+      ? [options.peopleInFile]
+      : await findPeopleInFiles([() => open(reading)], reading.subject, () =>
+          knownPatients(client, patient, call),
+        );
+    const people = choosePeople(named, chosen);
+    const taken = people.filter(({ isTaken }) => isTaken);
+    file = await open({
+      ...reading,
+      ...(resume?.checkpoint && { checkpoint: resume.checkpoint }),
+      ...((chosen !== undefined || people.length > 0) && {
+        people: [...(chosen ?? []), ...filePersonIds(taken)],
+      }),
+      subjects: settleSubjects(taken),
+    });
+    const report = {
+      ...emptyReport(file.format),
+      ...structuredClone(resume),
+      people,
+      canUndo: journal.hasBegun(),
+    };
+    onProgress?.({ report, bytesStored: report.bytesRead });
+    if (people.length > 0 && taken.length === 0) throw new RecordsError('somebody-else');
+    // Otherwise her doctors would take the file's Patient for her, and her own allergies for somebody else's.
+    if (taken.some(({ isOther }) => isOther === true)) await writeOwnerOnce(client, patient, call);
+    await new ImportRun({ client, patient, journal, report }, options).run(file);
+    return report;
+  } catch (error) {
+    // The parsers throw the signal's own reason.
+    throwIfAborted(call);
+    throw error;
+  } finally {
+    await file?.items.return(undefined);
+  }
+}
+
+export async function previewImport(
+  context: ChartContext,
+  input: ImportInput,
+  { onProgress, ...options }: PreviewImportOptions,
+): Promise<ImportOverview> {
+  const patient = await patientToChange(context, options);
+  const subject = `Patient/${toHex(patient)}`;
+  let file: OpenedFile;
+  try {
+    file = await (await toImportSource(input, options.name)).open({ ...options, subject });
+  } catch (error) {
+    if (!(error instanceof RecordsError) || error.code !== 'too-large') throw error;
+    // Only archives and folders are measured before they are read. The overview names the limit.
+    return { ...new ImportOverviewBuilder('').view('zip'), failure: importFailure(error) };
+  }
+  return await buildImportOverview(file, subject, {
+    onBytes: (bytesRead) => onProgress?.({ bytesRead }),
+    knownOf: () => knownPatients(context.client, patient, options),
+  });
+}

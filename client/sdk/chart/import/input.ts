@@ -1,0 +1,101 @@
+/** What can be imported. Every input is read more than once, because its patients are checked before anything is stored. */
+import { concatBytes, sha256, toHex, utf8 } from '#crypto';
+import {
+  openFolder,
+  openRecords,
+  RecordsError,
+  seekable,
+  seekableFolderFile,
+  sortFolder,
+  type ByteSource,
+  type OpenedFile,
+  type OpenRecordsOptions,
+  type SortedFolder,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import { fileNameOf, toFileSource, type FileInput } from '../../files/file-input.ts';
+import type { FileSource } from '../../files/manifest.ts';
+import type { ResourceInput } from '../../records/resources.ts';
+
+/** Several files that are imported together. Those that hold no data, such as PDFs, are kept as documents. */
+export interface ImportFolder {
+  readonly name?: string;
+  readonly files: readonly { readonly path: string; readonly file: File }[];
+}
+
+/**
+ * The argument of `chart.import`: a FHIR Bundle or resource, a file, a folder, or a function that opens a stream.
+ * A stream itself can only be read once, so it is held in memory and may have up to 64 MiB.
+ */
+export type ImportInput =
+  | ResourceInput
+  | FileInput
+  | AsyncIterable<Uint8Array>
+  | (() => ByteSource)
+  | ImportFolder
+  | SortedFolder;
+
+export interface ImportSource {
+  /** Tells a repeat of an import from other contents under the same name. It covers the size and the beginning. */
+  readonly fingerprint: string;
+  readonly open: (options: Omit<OpenRecordsOptions, 'name'>) => Promise<OpenedFile>;
+}
+
+const FILES_MAX = 100_000;
+const STREAM_BYTES_MAX = 64 * 1024 * 1024;
+const FINGERPRINT_BYTES = 64 * 1024;
+
+const fingerprintOf = (...parts: Uint8Array[]): string => toHex(sha256(concatBytes(...parts))).slice(0, 16);
+
+export async function toImportSource(
+  input: ImportInput,
+  name = fileNameOf(input) ?? '',
+): Promise<ImportSource> {
+  const source = await toRereadable(input);
+  const fixed = { name, keepsDocuments: true };
+  if ('read' in source) {
+    const head = await source.read(0, Math.min(source.size, FINGERPRINT_BYTES));
+    return {
+      fingerprint: fingerprintOf(utf8(`${source.size}/`), head),
+      open: (options) => openRecords(source, { ...options, ...fixed }),
+    };
+  }
+  return {
+    fingerprint: fingerprintOf(utf8([...source.data, ...source.documents].map(({ size }) => size).join())),
+    open: (options) => openFolder(source, { ...options, ...fixed }),
+  };
+}
+
+async function toRereadable(input: ImportInput): Promise<FileSource | SortedFolder> {
+  if (typeof input === 'function') return await seekable(input);
+  if (typeof input !== 'object' || input === null)
+    throw new ClientError('input-invalid', { what: 'give a FHIR Bundle, bytes, a Blob or a stream' });
+  if ('resourceType' in input) return toFileSource(utf8(JSON.stringify(input)));
+  if (Symbol.asyncIterator in input) return toFileSource(await buffer(input));
+  if ('files' in input) return await sort(input);
+  return 'documents' in input ? input : toFileSource(input);
+}
+
+async function buffer(stream: AsyncIterable<Uint8Array>): Promise<Blob> {
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  let size = 0;
+  for await (const chunk of stream) {
+    if (!(chunk instanceof Uint8Array))
+      throw new ClientError('input-invalid', { what: 'the stream must yield bytes' });
+    size += chunk.length;
+    if (size > STREAM_BYTES_MAX)
+      throw new ClientError('input-invalid', { what: 'for a large stream, give a function that opens it' });
+    chunks.push(new Uint8Array(chunk));
+  }
+  return new Blob(chunks);
+}
+
+async function sort({ files }: ImportFolder): Promise<SortedFolder> {
+  if (files.length > FILES_MAX) throw new RecordsError('too-large', { filesMax: FILES_MAX });
+  return await sortFolder(
+    files
+      // A checkpoint needs the same order each time.
+      .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+      .map(({ path, file }) => seekableFolderFile(path, toFileSource(file), file.lastModified)),
+  );
+}

@@ -1,0 +1,128 @@
+/**
+ * The undo journal: an append-only log of the imports of one file into one chart. An id is written before its record is
+ * sent, so the journal can name records that never arrived, but never misses one that did.
+ *
+ * | line | meaning |
+ * | --- | --- |
+ * | `import <fingerprint>` | an import begins; releases up to 0.3.0 began with the first id |
+ * | `<id>` | a record |
+ * | `part <id>` | a record with the contents of a file |
+ * | `withdrawn <id>` | a version that marks an older record as entered in error |
+ * | `done` | the import has read its whole file |
+ * | `undoing`, `undone` | the last import is being undone, or has been |
+ */
+import { toHex } from '#crypto';
+
+/** Storage for the undo journal of one file and one patient. Its lines hold record ids and no clinical data. */
+export interface ImportJournal {
+  /** Returns all lines, oldest first. Empty and torn lines are ignored. */
+  read(): Iterable<string> | AsyncIterable<string>;
+  /** Adds lines, and resolves once they would survive a crash. If it fails, the import stops. */
+  append(lines: readonly string[]): void | Promise<void>;
+}
+
+export type JournalKind = 'record' | 'part' | 'withdrawn';
+
+const ID_LINE = /^(?:(part|withdrawn) )?([0-9a-f]{64})$/;
+const FIRST_LINE = /^import ([0-9a-f]{16})$/;
+
+/** An import that has not been undone, with the range of its lines. */
+interface JournalledImport {
+  readonly fingerprint: string | undefined;
+  readonly from: number;
+  to: number;
+  isDone: boolean;
+}
+
+async function scan(journal: ImportJournal) {
+  const imports: JournalledImport[] = [];
+  let [at, wasUndone, endsWithUndo] = [0, false, false];
+  for await (const line of journal.read()) {
+    at += 1;
+    const last = imports.at(-1);
+    const [fingerprint, isId] = [FIRST_LINE.exec(line)?.[1], ID_LINE.test(line)];
+    if (isId) endsWithUndo = false;
+    if (fingerprint !== undefined || (isId && last === undefined))
+      imports.push({ fingerprint, from: at, to: at, isDone: false });
+    else if (last && isId) last.to = at;
+    else if (line === 'done' || line === 'undoing' || line === 'undone') {
+      wasUndone = line !== 'done';
+      endsWithUndo = wasUndone;
+      if (last) last.isDone = line === 'done';
+      if (line === 'undone') imports.pop();
+    }
+  }
+  return { imports, wasUndone, endsWithUndo };
+}
+
+/** The hex ids of the last import that has not been undone. */
+export interface LastImport extends Readonly<Record<JournalKind, ReadonlySet<string>>> {
+  readonly isDone: boolean;
+  readonly earlierImports: number;
+}
+
+export async function readLastImport(journal: ImportJournal): Promise<LastImport | undefined> {
+  const { imports } = await scan(journal);
+  const last = imports.pop();
+  if (last === undefined) return undefined;
+  const ids = { record: new Set<string>(), part: new Set<string>(), withdrawn: new Set<string>() };
+  let at = 0;
+  for await (const line of journal.read()) {
+    at += 1;
+    const [, kind = 'record', id] = ID_LINE.exec(line) ?? [];
+    if (id !== undefined && at >= last.from && at <= last.to) ids[kind as JournalKind].add(id);
+  }
+  return { ...ids, isDone: last.isDone, earlierImports: imports.length };
+}
+
+export interface JournalWriter {
+  /** The file's last import was undone, so importing it again must bring back what that erased. */
+  readonly wasUndone: boolean;
+  /** A checkpoint from before an undo would skip the records that were erased. */
+  readonly canResume: boolean;
+  /** Whether the journal's last import is this one. A repeat that stores nothing is not entered. */
+  hasBegun(): boolean;
+  add(kind: JournalKind, ids: readonly Uint8Array[]): Promise<void>;
+  finish(): Promise<void>;
+}
+
+/** Continues the journal's unfinished import of the same contents, or prepares a new one. */
+export async function openJournal(
+  journal: ImportJournal,
+  fingerprint: string,
+  isResumed: boolean,
+): Promise<JournalWriter> {
+  const { imports, wasUndone, endsWithUndo } = await scan(journal);
+  const last = imports.at(-1);
+  let hasBegun = last?.isDone === false && ((isResumed && !endsWithUndo) || last.fingerprint === fingerprint);
+  const append = async (lines: readonly string[]): Promise<void> => {
+    await journal.append(hasBegun ? lines : [`import ${fingerprint}`, ...lines]);
+    hasBegun = true;
+  };
+  // Otherwise, undoing an import that stopped before its first record would erase the file's previous contents.
+  if (!hasBegun && last?.fingerprint !== undefined && last.fingerprint !== fingerprint) await append([]);
+  return {
+    wasUndone,
+    canResume: !endsWithUndo,
+    hasBegun: () => hasBegun,
+    add: async (kind, ids) => {
+      if (ids.length > 0) await append(ids.map((id) => (kind === 'record' ? '' : `${kind} `) + toHex(id)));
+    },
+    finish: async () => {
+      if (hasBegun) await append(['done']);
+    },
+  };
+}
+
+/** The journals that a chart keeps in memory for callers who bring none. */
+export class MemoryJournals {
+  last: ImportJournal | undefined;
+  readonly #lines = new Map<string, string[]>();
+
+  open(fingerprint: string): ImportJournal {
+    const lines = this.#lines.get(fingerprint) ?? [];
+    this.#lines.set(fingerprint, lines);
+    this.last = { read: () => lines, append: (more) => void lines.push(...more) };
+    return this.last;
+  }
+}

@@ -1,0 +1,110 @@
+import type {
+  Checkpoint,
+  DocumentPreview,
+  FilePerson,
+  ImportFormat,
+  ImportOverview,
+  RejectCode,
+  SkippedImportItem,
+} from '#client/clinical';
+
+/** What an import has done. It is plain JSON. Its lists stop at 200 items of each kind, but its counts do not. */
+export interface ImportReport {
+  format: ImportFormat;
+  /** False while the import can be resumed. */
+  isDone: boolean;
+  /** Records and documents that this import stored. */
+  stored: number;
+  /** Records and documents that were stored before. That includes records which the patient has erased: they stay erased. */
+  alreadyPresent: number;
+  /** Older records that are now marked as entered in error, because the file deletes or retracts them. */
+  withdrawn: number;
+  /** Repeats within the file. */
+  duplicates: number;
+  /** Records and values that were not imported. `skipped` says why. */
+  rejected: number;
+  /** The same by reason, together with what is no loss, such as a column of notes. */
+  rejectedByCode: Partial<Record<RejectCode, number>>;
+  /** The first rejected and repeated items, in the order in which they were read. */
+  skipped: (SkippedImportItem | { readonly line: number; readonly code: 'duplicate' })[];
+  /** The number of further such items. */
+  unlisted: number;
+  /** The first documents that were stored, each with its file's id in hex. */
+  documents: (DocumentPreview & { file: string })[];
+  /** Everybody whom the file is about. `isTaken` says whose records were imported. */
+  people: readonly FilePerson[];
+  /** Records that are converted from another FHIR version when read, and those that cannot be read safely. */
+  readability: { converted: number; unsafe: number };
+  /** Everything before this offset in the file has been dealt with. */
+  bytesRead: number;
+  /** The newest block with a stored record, or null. */
+  height: number | null;
+  /** The fewest institutions that hold any of the stored records, or null. */
+  holders: number | null;
+  /** Whether `chart.undoImport` would undo this import. A repeat that stored nothing leaves the earlier one to undo. */
+  canUndo: boolean;
+  /** Why the file could not be read to its end. What came before is stored. */
+  failure?: NonNullable<ImportOverview['failure']>;
+  /** Where a resumed import continues to read. */
+  checkpoint: Checkpoint | null;
+  /** For counting after a resume: the items dealt with, and the hex ids of records that were sent without an answer. */
+  position: { records: number; documents: number; unconfirmed: string[] };
+}
+
+export const LISTED_MAX = 200;
+/** These are reported, but are not records that were lost. */
+const NO_LOSS: ReadonlySet<RejectCode> = new Set(['column-unknown', 'system-file', 'package-file']);
+
+export const emptyReport = (format: ImportFormat): ImportReport => ({
+  format,
+  isDone: false,
+  stored: 0,
+  alreadyPresent: 0,
+  withdrawn: 0,
+  duplicates: 0,
+  rejected: 0,
+  rejectedByCode: {},
+  skipped: [],
+  unlisted: 0,
+  documents: [],
+  people: [],
+  readability: { converted: 0, unsafe: 0 },
+  bytesRead: 0,
+  height: null,
+  holders: null,
+  canUndo: false,
+  checkpoint: null,
+  position: { records: 0, documents: 0, unconfirmed: [] },
+});
+
+export function countSkipped(report: ImportReport, item: ImportReport['skipped'][number]): void {
+  const listedDuplicates = Math.min(report.duplicates, LISTED_MAX);
+  const listed = item.code === 'duplicate' ? listedDuplicates : report.skipped.length - listedDuplicates;
+  if (listed < LISTED_MAX) report.skipped.push(item);
+  else report.unlisted += 1;
+  if (item.code === 'duplicate') {
+    report.duplicates += 1;
+    return;
+  }
+  const count = item.about?.count ?? 1;
+  report.rejectedByCode[item.code] = (report.rejectedByCode[item.code] ?? 0) + count;
+  if (!NO_LOSS.has(item.code)) report.rejected += count;
+}
+
+export function countStored(
+  report: ImportReport,
+  id: string,
+  { height, holders = null }: { readonly height: number; readonly holders?: number | null },
+): void {
+  report.stored += 1;
+  report.position.unconfirmed = report.position.unconfirmed.filter((one) => one !== id);
+  report.height = Math.max(report.height ?? 0, height);
+  if (holders !== null) report.holders = Math.min(report.holders ?? holders, holders);
+}
+
+/** Moves past items that are now in the chart. Those that no run of this import has stored were there before. */
+export function countSettled(report: ImportReport, kind: 'records' | 'documents', count: number): void {
+  const { position } = report;
+  position[kind] += count;
+  report.alreadyPresent = Math.max(0, position.records + position.documents - report.stored);
+}

@@ -1,0 +1,268 @@
+/**
+ * Stores an opened file: its records in batches, and then its documents. Each batch is journalled, sent and checkpointed,
+ * in that order. After a crash between any two steps, the next run finds on the ledger what has arrived.
+ */
+import { fromHex, RECORD_NONCE_BYTES, recordIdOf, toHex, webBodies } from '#crypto';
+import {
+  FilePeople,
+  importFailure,
+  previewDocument,
+  Readability,
+  RecordsError,
+  retractionIn,
+  type ImportDocument,
+  type ImportItem,
+  type OpenedFile,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { PhrClient } from '../../client.ts';
+import { listAttachedFiles } from '../../files/attachments.ts';
+import { uploadDocumentFile } from '../../files/documents.ts';
+import { digestParts, FILE_PART_BYTES, fileIdOf } from '../../files/manifest.ts';
+import { restoreFile } from '../../files/restore-file.ts';
+import { importedRecord } from '../../records/imported-record.ts';
+import type { UploadedRecord, UploadRecord } from '../../records/seal-and-upload.ts';
+import { prepareWithdrawals } from '../../records/withdrawal.ts';
+import { throwIfAborted, type CallOptions, type Progress } from '../../transport/call-options.ts';
+import { retryOnRefusal } from '../../transport/retry.ts';
+import { isReplaced } from '../versions.ts';
+import type { ImportOptions, ImportProgress } from './import.ts';
+import type { JournalKind, JournalWriter } from './journal.ts';
+import { countSettled, countSkipped, countStored, LISTED_MAX, type ImportReport } from './report.ts';
+
+/** Several anchors, so that one is sealed while another is committed. */
+const BATCH_RECORDS = 256;
+const BATCH_BYTES = 8 * 1024 * 1024;
+/** Bounds a batch in a file whose lines are mostly skipped. */
+const BATCH_ITEMS = 16 * BATCH_RECORDS;
+/** Attempts at a batch that another run of the same writer is storing too. */
+const ATTEMPTS_MAX = 4;
+
+interface RunState {
+  readonly client: PhrClient;
+  readonly patient: Uint8Array;
+  readonly journal: JournalWriter;
+  readonly report: ImportReport;
+}
+
+export class ImportRun {
+  readonly #state: RunState;
+  readonly #options: ImportOptions;
+  readonly #call: CallOptions;
+  readonly #readability: Readability;
+  /** The people whom a table names, such as "User 1". They are reported, but cannot be compared with the patient. */
+  readonly #inTables = new FilePeople();
+
+  constructor(state: RunState, options: ImportOptions) {
+    const { onProgress: _, ...call } = options;
+    this.#state = state;
+    this.#options = options;
+    this.#call = { ...call, summary: 'later' };
+    this.#readability = Object.assign(new Readability(), state.report.readability);
+  }
+
+  /** @throws RecordsError if the file breaks off, after storing what came before */
+  async run({ items, documents }: OpenedFile): Promise<void> {
+    const { journal, report } = this.#state;
+    await this.#countUnconfirmed();
+    const fault = await this.#storeItems(items);
+    await this.#options.onCheckpoint?.(null);
+    await this.#storeDocuments(documents.slice(report.position.documents));
+    await this.#refreshSummary();
+    if (fault === undefined) await journal.finish();
+    report.isDone = true;
+    report.checkpoint = null;
+    if (fault === undefined) return;
+    report.failure = importFailure(fault);
+    throw fault;
+  }
+
+  /** Records whose answer was lost were stored by this import, and must not count as already present. */
+  async #countUnconfirmed(): Promise<void> {
+    const { client, report } = this.#state;
+    const ids = report.position.unconfirmed;
+    if (ids.length === 0) return;
+    const entries = await client.records.anchored(ids.map(fromHex), this.#call);
+    for (const [i, id] of ids.entries()) if (entries[i]) countStored(report, id, entries[i]);
+  }
+
+  /** @returns the fault that ended the file early, if any */
+  async #storeItems(items: AsyncIterator<ImportItem>): Promise<RecordsError | undefined> {
+    for (;;) {
+      const { batch, isLast, fault } = await readBatch(items);
+      await this.#storeBatch(batch);
+      if (isLast) return fault;
+      if (batch.some(({ kind }) => kind === 'record'))
+        await this.#options.onCheckpoint?.(this.#state.report.checkpoint);
+    }
+  }
+
+  async #storeBatch(items: readonly ImportItem[]): Promise<void> {
+    const { client, patient, report } = this.#state;
+    const last = items.at(-1);
+    if (last === undefined) return;
+    const filing = { author: toHex(client.keys.id), labels: this.#options.labels ?? [] };
+    const records: UploadRecord[] = [];
+    const withoutFile: ImportItem[] = [];
+    for (const item of items) {
+      if (item.kind !== 'record') continue;
+      const record = importedRecord(item, filing);
+      records.push(record);
+      if (!(await restoreFile(client, { patient, item, record, beforeSend: this.#journal }, this.#call)))
+        withoutFile.push({ ...item, kind: 'reject', code: 'file-missing' });
+    }
+    if (records.length > 0) await this.#storeRecords(records, last.bytesRead);
+    if (items.some((item) => retractionIn(item))) {
+      const versions = await prepareWithdrawals(client, patient, items, this.#call);
+      await this.#send('withdrawn', versions, () => void (report.withdrawn += 1), this.#call);
+    }
+    // Counted together with the checkpoint, so that a resumed import counts nothing twice.
+    this.#countItems([...items, ...withoutFile]);
+    countSettled(report, 'records', records.length);
+    report.checkpoint = last.checkpoint;
+    report.bytesRead = last.bytesRead;
+    this.#progress({});
+  }
+
+  async #storeRecords(records: readonly UploadRecord[], endOffset: number): Promise<void> {
+    const { client, patient, journal, report } = this.#state;
+    let bytesStored = report.bytesRead;
+    const onProgress = (step: Progress): void => {
+      if (step.what === 'anchored')
+        bytesStored =
+          report.bytesRead + Math.floor(((endOffset - report.bytesRead) * step.done) / step.total);
+      this.#progress({ step, bytesStored });
+    };
+    const options = { ...this.#call, onProgress };
+    await retryOnRefusal(['record-exists'], ATTEMPTS_MAX, async () => {
+      const { fresh } = await client.records.withoutAnchored(
+        { patient, records, isRestoring: this.#options.isRestoring ?? journal.wasUndone },
+        options,
+      );
+      await this.#send('record', fresh, (one) => countStored(report, toHex(one.recordId), one), options);
+    });
+  }
+
+  /** A record's id follows from its nonce, so it can be journalled before the record is sent. */
+  async #send(
+    kind: JournalKind,
+    given: readonly UploadRecord[],
+    onUploaded: (record: UploadedRecord) => void,
+    options: CallOptions,
+  ): Promise<void> {
+    const { client, patient } = this.#state;
+    if (given.length === 0) return;
+    const records = given.map((one) => ({
+      ...one,
+      nonce: one.nonce ?? client.backend.random(RECORD_NONCE_BYTES),
+    }));
+    const ids = records.map(({ nonce }) => recordIdOf(patient, client.keys.id, nonce));
+    await this.#journal(kind, ids);
+    await client.records.upload({ patient, records, onUploaded }, options);
+  }
+
+  readonly #journal = async (kind: JournalKind, ids: readonly Uint8Array[]): Promise<void> => {
+    const { journal, report } = this.#state;
+    await journal.add(kind, ids);
+    report.canUndo = journal.hasBegun();
+    if (kind === 'record') report.position.unconfirmed = ids.map(toHex);
+  };
+
+  #countItems(items: readonly ImportItem[]): void {
+    const { report } = this.#state;
+    for (const item of items) {
+      const place = { line: item.line, ...(item.part !== undefined && { part: item.part }) };
+      if (item.kind === 'duplicate') countSkipped(report, { ...place, code: 'duplicate' });
+      else if (item.kind === 'reject')
+        countSkipped(report, { ...place, code: item.code, ...(item.about && { about: item.about }) });
+      else {
+        this.#readability.add(item.resource);
+        if (item.person !== undefined) this.#inTables.add(item);
+      }
+    }
+    const { converted, unsafe } = this.#readability;
+    report.readability = { converted, unsafe };
+    const people = [...report.people, ...this.#inTables.list()];
+    report.people = [...new Map(people.map((person) => [person.id, person])).values()];
+  }
+
+  /** A file is recognised by its contents, whatever its name or date, so a copy of a folder adds nothing. */
+  async #storeDocuments(documents: readonly ImportDocument[]): Promise<void> {
+    if (documents.length === 0) return;
+    const { client, patient, report } = this.#state;
+    const known = await this.#storedFiles();
+    const total = documents.reduce((sum, { size }) => sum + size, 0);
+    let done = 0;
+    for (const document of documents) {
+      const { name, size } = document;
+      const source = await document.open();
+      const digests = await digestParts(source, webBodies.sha256, () => throwIfAborted(this.#call));
+      const file = toHex(fileIdOf(source.size, FILE_PART_BYTES, digests));
+      if (!known.has(file)) {
+        const [details, before] = [await document.describe(), done];
+        const uploaded = await uploadDocumentFile(
+          client,
+          { ...details, patient, date: details.day, labels: this.#options.labels },
+          {
+            source,
+            resumes: file,
+            beforeSend: this.#journal,
+            onProgress: ({ stored }) =>
+              this.#progress({ documents: { name, done: before + Math.min(stored, size), total } }),
+          },
+          this.#call,
+        );
+        known.add(file);
+        countStored(report, toHex(uploaded.recordId), uploaded);
+        if (report.documents.length < LISTED_MAX)
+          report.documents.push({ ...previewDocument(document, details), file });
+      }
+      done += size;
+      countSettled(report, 'documents', 1);
+    }
+  }
+
+  async #storedFiles(): Promise<Set<string>> {
+    const { client, patient } = this.#state;
+    const query = { patient, categories: ['document'], keywords: 'type:DocumentReference' };
+    const { hits } = await client.records.search(query, this.#call);
+    const current = hits.filter((hit) => !isReplaced(hit));
+    return new Set(
+      listAttachedFiles(await client.records.openAll(current, this.#call)).map(({ file }) => file),
+    );
+  }
+
+  /** The import stands even if this fails: the summary is then marked as behind, and the next write tries again. */
+  async #refreshSummary(): Promise<void> {
+    const { client, patient } = this.#state;
+    try {
+      if (this.#options.summary !== 'later') await client.emergencies.refresh(patient, this.#call);
+    } catch (error) {
+      if (!(error instanceof ClientError || error instanceof RecordsError)) throw error;
+    }
+  }
+
+  #progress(more: Partial<ImportProgress>): void {
+    const { report } = this.#state;
+    this.#options.onProgress?.({ report, bytesStored: report.bytesRead, ...more });
+  }
+}
+
+async function readBatch(
+  items: AsyncIterator<ImportItem>,
+): Promise<{ batch: ImportItem[]; isLast: boolean; fault?: RecordsError }> {
+  const batch: ImportItem[] = [];
+  let [records, bytes] = [0, 0];
+  try {
+    while (records < BATCH_RECORDS && bytes < BATCH_BYTES && batch.length < BATCH_ITEMS) {
+      const next = await items.next();
+      if (next.done === true) return { batch, isLast: true };
+      batch.push(next.value);
+      if (next.value.kind === 'record') [records, bytes] = [records + 1, bytes + next.value.bytes.length];
+    }
+    return { batch, isLast: false };
+  } catch (error) {
+    if (!(error instanceof RecordsError)) throw error;
+    return { batch, isLast: true, fault: error };
+  }
+}

@@ -1,0 +1,146 @@
+/** Undoes an import. The journal says what may have been stored and the ledger says what is left, so every step can be repeated. */
+import { equalBytes, fromHex, toHex } from '#crypto';
+import { ERASE_RECORDS_MAX, readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
+import { ClientError, errorFor } from '#node/api';
+import type { PhrClient } from '../../client.ts';
+import { chunks } from '../../collections.ts';
+import { restoreWithdrawn } from '../../records/withdrawal.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import { patientToChange, type ChartContext } from '../context.ts';
+import { findSummaries } from '../erase/copies.ts';
+import { carryOut } from '../erase/erase.ts';
+import type { ErasureContext } from '../erase/plan.ts';
+import { isPatientOrGuardian, withRights } from '../erase/rights.ts';
+import { readLastImport, type ImportJournal } from './journal.ts';
+
+/** Options of `chart.undoImport`. */
+export interface UndoImportOptions extends Omit<CallOptions, 'onProgress' | 'known' | 'summary'> {
+  /** The journal that was given to `chart.import`. Default: that of this chart object's last import. */
+  readonly journal?: ImportJournal | undefined;
+  readonly onProgress?: (progress: { readonly done: number; readonly total: number }) => void;
+}
+
+/** The result of `chart.undoImport`. */
+export interface UndoneImport {
+  /** Records and documents that this call erased. */
+  readonly erased: number;
+  /** Older records that the import had withdrawn, and that are current again. */
+  readonly restored: number;
+  /** Imported records that were changed afterwards. Their newer versions are not part of the import, and stay in the chart. */
+  readonly changedSince: number;
+  /** Earlier imports in the same journal. Each further call undoes one. */
+  readonly earlierImports: number;
+  /** A block as of which the import is gone. */
+  readonly height: number;
+}
+
+const READ_RECORDS_MAX = 16 * ERASE_RECORDS_MAX;
+
+export async function undoImport(
+  context: ChartContext,
+  { journal, onProgress, ...given }: UndoImportOptions,
+): Promise<UndoneImport> {
+  const { client } = context;
+  const options = { ...given, summary: 'later' } as const;
+  const patient = await patientToChange(context, options);
+  const last = journal && (await readLastImport(journal));
+  if (journal === undefined || last === undefined) throw errorFor('nothing-to-undo');
+  if (!(await isPatientOrGuardian(client, patient, options)))
+    throw new ClientError('no-access', { what: 'only the patient or a guardian can undo an import' });
+  const all = [...last.record, ...last.part, ...last.withdrawn];
+  await settlePendingAnchor(client, patient, all, options);
+  await journal.append(['undoing']);
+
+  let [done, changedSince, firstHeight] = [0, 0, Infinity];
+  const erase = async (ids: Iterable<string>): Promise<number> => {
+    let count = 0;
+    for await (const entries of ledgerEntries(client, ids, options)) {
+      const left = entries.filter((entry) => isStored(entry));
+      done += entries.length - left.length;
+      for (const group of chunks(left, ERASE_RECORDS_MAX)) {
+        const recordIds = group.map(({ id }) => id);
+        await client.erasure.erase(patient, recordIds, options);
+        done += group.length;
+        onProgress?.({ done, total: all.length });
+      }
+      count += left.length;
+      firstHeight = Math.min(firstHeight, ...entries.flatMap((entry) => entry?.height ?? []));
+      changedSince += entries.filter(
+        (entry) =>
+          entry?.amendedBy && last.record.has(toHex(entry.id)) && !last.withdrawn.has(toHex(entry.amendedBy)),
+      ).length;
+    }
+    return count;
+  };
+  const erased = await erase(last.record);
+  await erase(last.part);
+  // Only now, so that a record which the import both stored and withdrew does not come back.
+  const restored = await restoreWithdrawn(client, patient, Array.from(last.withdrawn, fromHex), options);
+  await erase(last.withdrawn);
+  await eraseSummaries({ client, patient, records: context.records }, firstHeight, given);
+  const { height } = await client.head(options);
+  await journal.append(['undone']);
+  return { erased, restored: restored.length, changedSince, earlierImports: last.earlierImports, height };
+}
+
+/** Replaces the emergency summary, and erases those that may quote the import. */
+async function eraseSummaries(
+  context: ErasureContext,
+  quotedSince: number,
+  options: CallOptions,
+): Promise<void> {
+  const { client, patient, records } = context;
+  const summaries = await findSummaries(records, quotedSince, options);
+  // This takes them along, unless an earlier process erased the records.
+  await client.emergencies.refresh(patient, options);
+  const copies = await withRights(client, patient, summaries, options);
+  const { waiting, kept } = await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);
+  if (waiting.length + kept.length > 0) throw errorFor('summary-remains');
+}
+
+/** Counts the records of a journal's last import. Undefined if there is nothing to undo. */
+export async function countLastImport(
+  client: PhrClient,
+  journal: ImportJournal,
+  options: CallOptions,
+): Promise<number | undefined> {
+  const last = await readLastImport(journal);
+  if (last === undefined || last.isDone) return last?.record.size;
+  let count = 0;
+  for await (const entries of ledgerEntries(client, last.record, options))
+    count += entries.filter((entry) => isStored(entry)).length;
+  return count;
+}
+
+/**
+ * A journalled record that the ledger lacks may still wait in a mempool, and would be committed after the undo. Any later
+ * transaction of its sender settles that: it either follows the anchor or takes its nonce.
+ */
+async function settlePendingAnchor(
+  client: PhrClient,
+  patient: Uint8Array,
+  ids: readonly string[],
+  options: CallOptions,
+): Promise<void> {
+  let isPending = false;
+  for await (const entries of ledgerEntries(client, ids, options)) {
+    if (entries.some((entry) => entry && !equalBytes(entry.patient, patient)))
+      throw errorFor('nothing-to-undo');
+    isPending ||= entries.includes(undefined);
+  }
+  if (isPending) await client.submit('access.report', { patient, records: [], action: 'search' }, options);
+}
+
+const isStored = (entry: RecordEntry | undefined): entry is RecordEntry => entry?.erasedHeight === null;
+
+async function* ledgerEntries(
+  client: PhrClient,
+  hexIds: Iterable<string>,
+  options: CallOptions,
+): AsyncGenerator<(RecordEntry | undefined)[]> {
+  for (const group of chunks([...hexIds], READ_RECORDS_MAX)) {
+    const ids = group.map(fromHex);
+    const { get } = await client.read(ids.map(stateKeys.record), options);
+    yield ids.map((id) => readRecord(get, id));
+  }
+}

@@ -1,0 +1,320 @@
+import { describe, expect, it, vi } from 'vitest';
+import { toHex, utf8 } from '#crypto';
+import { emptyProfile } from '#client/sdk';
+import { failureCode, openClinic, registerAndApprove, resourceTexts } from '../support/clinic.ts';
+import { fetchUrl } from '../support/fake-responses.ts';
+import { afterBlocks, pulseTable, storedIds, watchAnchors } from '../support/imports.ts';
+import { DAY_MS, openRegion, wait } from '../support/region.ts';
+
+const allergy = (id, more = {}) => ({
+  resourceType: 'AllergyIntolerance',
+  id,
+  code: { text: id },
+  patient: { reference: 'Patient/p1' },
+  ...more,
+});
+const person = (given, birthDate) => ({
+  resourceType: 'Patient',
+  id: 'p1',
+  name: [{ family: 'Berg', given: [given] }],
+  birthDate,
+});
+const bundle = (...resources) => ({
+  resourceType: 'Bundle',
+  type: 'collection',
+  entry: resources.map((resource) => ({ resource })),
+});
+const deletion = (id) => ({
+  resourceType: 'Bundle',
+  type: 'transaction',
+  entry: [{ request: { method: 'DELETE', url: `AllergyIntolerance/${id}` } }],
+});
+const folder = (files) => ({
+  files: Object.entries(files).map(([path, content]) => ({ path, file: new File([content], path) })),
+});
+
+function newJournal() {
+  const lines = [];
+  return { read: () => lines, append: (more) => void lines.push(...more) };
+}
+
+async function allergies(chart) {
+  const { entries } = await chart.search({ type: 'AllergyIntolerance' });
+  return entries
+    .flatMap(({ resource }) => (resource.verificationStatus ? [] : resource.code.text))
+    .toSorted();
+}
+
+describe('chart.import', () => {
+  it('takes a bundle in every form, and stores it once', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const input = bundle(allergy('Latex'), allergy('Latex'), allergy('Peanut'), { id: 'no type' });
+    expect(await chart.import(input)).toMatchObject({
+      isDone: true,
+      stored: 2,
+      alreadyPresent: 0,
+      duplicates: 1,
+      rejected: 1,
+    });
+    const blob = new Blob([JSON.stringify(input)]);
+    for (const same of [
+      await blob.bytes(),
+      blob,
+      new File([blob], 'a.json'),
+      blob.stream(),
+      () => blob.stream(),
+    ])
+      expect(await chart.import(same)).toMatchObject({ stored: 0, alreadyPresent: 2, canUndo: false });
+    expect(await chart.undoImport()).toMatchObject({ erased: 2 });
+    await expect(chart.undoImport()).rejects.toMatchObject({ reason: 'nothing-to-undo' });
+    expect(await chart.import(input)).toMatchObject({ stored: 2 });
+    for (const wrong of [undefined, null, 'file.json', {}, [allergy('Egg')]])
+      expect(await failureCode(chart.import(wrong))).toBe('input-invalid');
+  });
+
+  it("stores another person's records only when she is named", async () => {
+    const { maria, bob } = await openClinic();
+    vi.spyOn(maria.profiles, 'of').mockResolvedValue({
+      ...emptyProfile,
+      family: 'Berg',
+      given: 'Maria',
+      birthDate: '1971-03-14',
+    });
+    const son = bundle(allergy('Latex'), person('Nils', '2020-01-01'));
+    const otherAccount = bundle(allergy('Egg', { patient: { reference: `Patient/${toHex(bob.keys.id)}` } }));
+    for (const input of [son, new Blob([JSON.stringify(son)]).stream(), otherAccount])
+      await expect(maria.chart().import(input)).rejects.toMatchObject({ code: 'somebody-else' });
+    expect(await storedIds(maria)).toEqual([]);
+    expect(await maria.chart().import(son, { people: ['Nils Berg'] })).toMatchObject({
+      stored: 2,
+      people: [{ isOther: true }],
+    });
+  });
+
+  it('stores what comes before a break, and fails', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const cut = utf8(JSON.stringify(bundle(allergy('Latex'), allergy('Peanut'))).slice(0, -30));
+    await expect(chart.import(cut)).rejects.toMatchObject({ code: 'breaks-off' });
+    expect(await allergies(chart)).toEqual(['Latex']);
+  });
+
+  it('sends nothing that it could not journal', async () => {
+    const { maria, network } = await openClinic();
+    const left = watchAnchors(network);
+    const journal = { read: () => [], append: () => Promise.reject(new Error('disk full')) };
+    for (const input of [pulseTable(3), folder({ 'scan.bin': new Uint8Array(99) })])
+      await expect(maria.chart().import(input, { journal })).rejects.toThrow('disk full');
+    expect(left()).toEqual([]);
+  });
+
+  it("lets a team import for a card-only patient, but not undo or import another person's file", async () => {
+    const { gp, partner, consultant, patient } = await openRegion();
+    const [chart, input] = [gp.chart({ patient }), bundle(person('Erna', '1941-03-02'), allergy('Latex'))];
+    await expect(chart.import(bundle(person('Nils', '2020-01-01')))).rejects.toMatchObject({
+      code: 'somebody-else',
+    });
+    expect(await chart.import(input)).toMatchObject({ stored: 2 });
+    await expect(chart.undoImport()).rejects.toMatchObject({ code: 'no-access' });
+    expect(await partner.chart({ patient }).import(input)).toMatchObject({ stored: 0, alreadyPresent: 2 });
+    expect(await failureCode(consultant.chart({ patient }).import(input))).toBe('no-access');
+  });
+
+  it('refuses a delegate, and resumes and undoes across a new generation of keys', async () => {
+    const { network, maria, bob } = await openClinic();
+    const chart = maria.chart();
+    const { grant } = await maria.sharing.grant({
+      patient: maria.keys.id,
+      delegate: bob.keys.id,
+      categories: ['vital-signs'],
+      expiresAtMs: network.timeMs + DAY_MS,
+    });
+    expect(await failureCode(bob.chart({ grant }).import(pulseTable(1)))).toBe('no-access');
+    expect(await failureCode(chart.import(pulseTable(70), { signal: afterBlocks(network, 1) }))).toBe(
+      'aborted',
+    );
+    await maria.sharing.revoke(grant);
+    await chart.import(pulseTable(70));
+    expect(await chart.undoImport()).toMatchObject({ erased: 70 });
+  });
+});
+
+describe('chart.undoImport', () => {
+  /** Two anchors of readings, a withdrawal, a part of a file, and its manifest with the DocumentReference. */
+  const BLOCKS = [1, 2, 3, 4, 5];
+  const mixed = folder({
+    'pulse.csv': pulseTable(68),
+    'gone.json': JSON.stringify(deletion('Latex')),
+    'scan.bin': new Uint8Array(99),
+  });
+
+  async function setUp() {
+    const { network, maria } = await openClinic();
+    await maria.chart().import(bundle(allergy('Latex')));
+    await maria.chart().import(pulseTable(2));
+    const [before, left] = [await storedIds(maria), watchAnchors(network)];
+    // Each step has a new client, as after a crash.
+    const chart = () => network.client(maria.keys).chart();
+    const expectUndone = async () => {
+      expect(await allergies(chart())).toEqual(['Latex']);
+      expect(await storedIds(network.client(maria.keys))).toEqual(expect.arrayContaining(before));
+      // Only the version that restores the allergy may be new.
+      expect(left().filter(({ previous }) => previous === null)).toEqual([]);
+      expect(left().length).toBeLessThanOrEqual(1);
+    };
+    return { network, maria, chart, journal: newJournal(), expectUndone };
+  }
+
+  it.each(BLOCKS)('removes an import that stopped in block %i', async (count) => {
+    const { network, chart, journal, expectUndone } = await setUp();
+    expect(await failureCode(chart().import(mixed, { journal, signal: afterBlocks(network, count) }))).toBe(
+      'aborted',
+    );
+    await chart().undoImport({ journal });
+    await expectUndone();
+  });
+
+  it.each(BLOCKS)('removes a resumed import when both it and the undo stop in block %i', async (count) => {
+    const { network, chart, journal, expectUndone } = await setUp();
+    const start = network.height;
+    let resume;
+    const onProgress = ({ report }) => void (resume = report);
+    await failureCode(chart().import(mixed, { journal, onProgress, signal: afterBlocks(network, count) }));
+    expect(await chart().import(mixed, { journal, resume })).toMatchObject({ stored: 67, alreadyPresent: 2 });
+    expect(network.height - start).toBe(BLOCKS.length);
+    expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
+      'aborted',
+    );
+    await chart().undoImport({ journal });
+    await expectUndone();
+  });
+
+  it('keeps a transaction that is still on its way from being committed afterwards', async () => {
+    const { network, maria, chart, journal, expectUndone } = await setUp();
+    const wire = network.fetchOf();
+    let deliver;
+    const slow = network.clientOver(maria.keys, (url, init) => {
+      if (!fetchUrl(url).endsWith('/transactions')) return wire(url, init);
+      deliver = () => wire(url, init);
+      return Promise.reject(new TypeError('fetch failed'));
+    });
+    expect(await failureCode(slow.chart().import(pulseTable(9), { journal }))).toBe('unreachable');
+    await chart().undoImport({ journal });
+    await deliver();
+    expect(network.refusals).toEqual(['nonce-used']);
+    await expectUndone();
+  });
+
+  it.each([1, 2, 3])(
+    'erases the summaries that quote the import, after a stop in block %i',
+    async (count) => {
+      const { network, maria, chart, journal } = await setUp();
+      const patient = maria.keys.id;
+      await maria.emergencies.optIn({ patient });
+      const summaries = async () => {
+        const { records } = network.client(maria.keys);
+        const { hits } = await records.search({ patient, categories: ['emergency'], keywords: '*' });
+        return resourceTexts(await records.openAll(hits)).join();
+      };
+      await chart().import(bundle(allergy('Peanut')), { journal });
+      expect(await summaries()).toContain('Peanut');
+      expect(await failureCode(chart().undoImport({ journal, signal: afterBlocks(network, count) }))).toBe(
+        'aborted',
+      );
+      await chart().undoImport({ journal });
+      expect(await summaries()).toContain('Latex');
+      expect(await summaries()).not.toContain('Peanut');
+    },
+  );
+
+  it('works for a guardian for seven days', async () => {
+    const { network, maria, administrators } = await openClinic();
+    const gwen = await registerAndApprove(network, 'gwen', 'patient');
+    const pair = { patient: maria.keys.id, guardian: gwen.keys.id };
+    await administrators[0].guardians.propose({ ...pair, untilMs: network.timeMs + 90 * DAY_MS });
+    await administrators[1].guardians.confirm(pair.patient, pair.guardian);
+    await maria.guardians.accept(gwen.keys.id);
+    const chart = gwen.chart({ patient: pair.patient });
+    expect(await failureCode(chart.import(pulseTable(70), { signal: afterBlocks(network, 1) }))).toBe(
+      'aborted',
+    );
+    expect(await chart.undoImport()).toMatchObject({ erased: 64 });
+    expect(await chart.import(pulseTable(2), { isRestoring: true })).toMatchObject({ stored: 2 });
+    wait(network, 8 * DAY_MS);
+    expect(await failureCode(chart.undoImport())).toBe('erasure-not-requested');
+  });
+
+  it('ignores a checkpoint from before the undo', async () => {
+    const { network, chart, journal } = await setUp();
+    let resume;
+    const onProgress = ({ report }) => void (resume = report);
+    await failureCode(chart().import(mixed, { journal, onProgress, signal: afterBlocks(network, 4) }));
+    await chart().undoImport({ journal });
+    await chart().import(mixed, { journal, resume });
+    expect((await chart().search({ type: 'Observation' })).entries).toHaveLength(68);
+  });
+
+  it('brings back the versions that the import replaced or retracted, and reports a later correction', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const version = (n) =>
+      allergy('a1', {
+        code: { text: 'Latex' },
+        meta: { versionId: `${n}`, lastUpdated: `2026-11-0${n}T10:00:00Z` },
+      });
+    await chart.import(bundle(version(1), allergy('Peanut')));
+    const retracted = {
+      resourceType: 'AllergyIntolerance',
+      id: 'Peanut',
+      verificationStatus: { coding: [{ code: 'entered-in-error' }] },
+    };
+    expect(await chart.import(bundle(version(2), retracted, allergy('Egg')))).toMatchObject({
+      stored: 3,
+      withdrawn: 1,
+    });
+    expect(await allergies(chart)).toEqual(['Egg', 'Latex']);
+    const [egg] = (await chart.search({ text: 'egg' })).entries;
+    await chart.update(egg, { ...egg.resource, criticality: 'high' });
+    expect(await chart.undoImport()).toMatchObject({ erased: 3, restored: 1, changedSince: 1 });
+    expect(await allergies(chart)).toEqual(['Egg', 'Latex', 'Peanut']);
+    expect((await chart.search({ text: 'latex' })).entries).toMatchObject([
+      { resource: { meta: { versionId: '1' } } },
+    ]);
+  });
+
+  it('does not restore a record that the import both stored and withdrew', async () => {
+    const { maria } = await openClinic();
+    const chart = maria.chart();
+    const input = folder({
+      '1.json': JSON.stringify(bundle(allergy('Egg'))),
+      '2.json': JSON.stringify(deletion('Egg')),
+    });
+    expect(await chart.import(input)).toMatchObject({ stored: 1, withdrawn: 1 });
+    await chart.undoImport();
+    expect(await storedIds(maria)).toEqual([]);
+  });
+});
+
+describe('chart.addDocument', () => {
+  it.each(['letter.txt', 'scan.bin'])(
+    'files %s with its contents, once, after a lost answer',
+    async (name) => {
+      const { network, maria, alice } = await openClinic();
+      const [patient, left] = [maria.keys.id, watchAnchors(network)];
+      const add = (more = {}) =>
+        alice
+          .chart({ patient })
+          .addDocument(new File(['Discharged.'], name), { date: '2024-02-29', ...more });
+      expect(await failureCode(add({ signal: afterBlocks(network, 1) }))).toBe('aborted');
+      const { upload } = await add();
+      expect(left()).toHaveLength(name === 'scan.bin' ? 3 : 2);
+      const { hits } = await maria.records.search({
+        patient,
+        categories: ['document'],
+        months: ['2024-02'],
+        keywords: '*',
+      });
+      expect(hits).toHaveLength(upload ? 1 : 2);
+      for (const wrong of [{ date: '2023-02-29' }, { date: 'today' }, { title: ' ' }])
+        expect(await failureCode(add(wrong))).toBe('input-invalid');
+    },
+  );
+});
