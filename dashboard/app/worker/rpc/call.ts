@@ -69,6 +69,12 @@ function start(): Worker {
     worker = undefined;
     started.terminate();
   });
+  // WebKit freezes a worker in its back/forward cache with its locks held, and the next page would wait for them forever.
+  window.addEventListener('pagehide', ({ persisted }) => {
+    if (!persisted) return;
+    started.terminate();
+    window.addEventListener('pageshow', () => location.reload());
+  });
   return started;
 }
 
