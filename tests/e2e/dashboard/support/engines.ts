@@ -1,0 +1,29 @@
+/** Chromium, Firefox and WebKit behind one small interface, so that a journey is written once. */
+import { launchChromium } from './chromium.ts';
+import { launchFirefox } from './firefox.ts';
+import type { EngineWindow } from './webdriver.ts';
+import { launchWebKit } from './webkit.ts';
+
+/** Each browser sends its requests for other machines to `proxy`, its own background requests included. */
+export const ENGINES: Record<string, (proxy: URL) => Promise<EngineWindow>> = {
+  Chromium: chromiumWindow,
+  Firefox: launchFirefox,
+  WebKit: launchWebKit,
+};
+
+async function chromiumWindow(proxy: URL): Promise<EngineWindow> {
+  const browser = await launchChromium({ proxyServer: proxy.origin });
+  const context = await browser.newContext({ reducedMotion: 'reduce' });
+  const page = await context.newPage();
+  const find = (xpath: string) => page.locator(`xpath=${xpath}`).filter({ visible: true }).first();
+  return {
+    goto: (url) => page.goto(url),
+    waitFor: (xpath) => find(xpath).waitFor(),
+    click: (xpath) => find(xpath).click(),
+    type: (xpath, text) => find(xpath).fill(text),
+    select: (xpath, value) => find(xpath).selectOption(value),
+    evaluate: (expression) => page.evaluate(expression),
+    screenshot: () => page.screenshot({ caret: 'initial' }),
+    close: () => browser.close(),
+  };
+}
