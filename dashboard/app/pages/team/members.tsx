@@ -66,7 +66,11 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
           <>
             {renewal === null ? null : (
               <Notice title={t('team.renewal')} text={t(`team.renewal.${renewal.by}`)}>
-                <Literal>{listText(renewal.people.map(({ name, id }) => personNameText(name, id)))}</Literal>
+                <p>
+                  <Literal>
+                    {listText(renewal.people.map(({ name, id }) => personNameText(name, id)))}
+                  </Literal>
+                </p>
               </Notice>
             )}
             <Table
@@ -88,10 +92,10 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
                     </span>
                   ),
                 },
-                ...(canRemove ? [actions(canManage)] : []),
+                ...(canRemove ? [actions(canManage && renewal === null)] : []),
               ]}
             />
-            {candidates.length === 0 ? null : (
+            {candidates.length === 0 || renewal !== null ? null : (
               <SelectField
                 name="colleague"
                 label={t('team.members.colleague')}
