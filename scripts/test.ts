@@ -150,6 +150,8 @@ async function main(args: string[], scratch: string): Promise<TestTally> {
     ...process.env,
     PHR_TEST_TIER: tier,
     TMPDIR: scratch,
+    // Vitest would otherwise write a file into the home folder.
+    XDG_DATA_HOME: scratch,
     // Hundreds of processes load the same sources.
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     PATH: `${TOOLS}${delimiter}${process.env['PATH'] ?? ''}`,
