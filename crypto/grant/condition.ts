@@ -1,6 +1,6 @@
 /**
  * The condition of a running grant, sealed for whoever holds the patient's seeds (SCHEME 5). They need it to extend the grant
- * to a later generation. Every sealed condition has the same length.
+ * to a later generation. Its length says nothing about its content.
  */
 import type { Backend } from '../backend/backend.ts';
 import { CryptoError } from '../crypto-error.ts';
@@ -10,7 +10,10 @@ import { openPadded, sealPadded, type PaddedBoxKey } from '../padded-box.ts';
 import { expectList, expectMap, expectText } from '../shape.ts';
 
 const PADDED_BYTES = 16 * 1024;
-const BOX_BYTES = PADDED_BYTES + 80;
+/** Enough for a grant that is not running, which has at most 64 compartments. */
+const SHORT_PADDED_BYTES = 4 * 1024;
+const OVERHEAD_BYTES = 80;
+const BOX_BYTES = PADDED_BYTES + OVERHEAD_BYTES;
 
 /** Every category of a selection is shared in every period of it. */
 export type GrantCondition = readonly {
@@ -31,25 +34,29 @@ const keyOf = ({ seed, grantId }: ConditionKey): PaddedBoxKey => ({
 });
 
 /**
- * Seals a condition into 16,464 bytes: XChaCha20-Poly1305 with a key commitment (SCHEME 5).
+ * Seals a condition into 16,464 bytes: XChaCha20-Poly1305 with a key commitment (SCHEME 5). With `isShort` the box has
+ * 4,176 bytes if the condition fits.
  * @throws CryptoError `too-large` above about 2,000 months
  */
 export function sealCondition(
   backend: Backend,
   conditionKey: ConditionKey,
   condition: GrantCondition,
+  { isShort = false } = {},
 ): Uint8Array {
   const content = encode(
     condition.map(({ categories, months }) => ({ categories: [...categories], months: [...months] })),
   );
-  const box = sealPadded(backend, keyOf(conditionKey), content, PADDED_BYTES);
+  const size = isShort && content.length + 4 <= SHORT_PADDED_BYTES ? SHORT_PADDED_BYTES : PADDED_BYTES;
+  const box = sealPadded(backend, keyOf(conditionKey), content, size);
   if (box.length > BOX_BYTES) throw new CryptoError('too-large', 'grant condition');
   return box;
 }
 
 /** Opens what `sealCondition` sealed (SCHEME 5). Undefined for another seed, another grant and a damaged box alike; never throws. */
 export function openCondition(conditionKey: ConditionKey, box: Uint8Array): GrantCondition | undefined {
-  const bytes = box.length === BOX_BYTES ? openPadded(keyOf(conditionKey), box) : undefined;
+  const isSized = [PADDED_BYTES, SHORT_PADDED_BYTES].includes(box.length - OVERHEAD_BYTES);
+  const bytes = isSized ? openPadded(keyOf(conditionKey), box) : undefined;
   if (bytes === undefined) return undefined;
   try {
     const content = decode(bytes, PADDED_BYTES);

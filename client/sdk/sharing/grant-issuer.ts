@@ -176,7 +176,7 @@ export class GrantIssuer {
       options,
     );
     const seed = conditionSeed(this.#keyrings.remembered(patient));
-    const copy = { condition, purpose, partOf: letter.partOf ?? '' };
+    const copy = { condition, isRunning, purpose, partOf: letter.partOf ?? '' };
     const box = seed && sealPatientCopy(backend, { seed, grantId: grant }, copy);
     const link = box && isRunning ? await this.#connection.blocks.putRaw(box, options) : undefined;
     if (box && !isRunning) await this.#recordCopy(patient, grant, box, options);

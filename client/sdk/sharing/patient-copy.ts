@@ -29,10 +29,11 @@ export const conditionSeed = ({ seeds }: VaultKeyring): Uint8Array | undefined =
 export function sealPatientCopy(
   backend: Backend,
   key: { readonly seed: Uint8Array; readonly grantId: Uint8Array },
-  copy: PatientCopy,
+  copy: PatientCopy & { readonly isRunning: boolean },
 ): Uint8Array {
   const notes = NOTES.flatMap((name) => copy[name].match(PIECE)?.map((piece) => `${name}:${piece}`) ?? []);
-  return sealCondition(backend, key, [...copy.condition, { categories: notes, months: [] }]);
+  const selections = [...copy.condition, { categories: notes, months: [] }];
+  return sealCondition(backend, key, selections, { isShort: !copy.isRunning });
 }
 
 /** Undefined if no seed of the keyring opens it. */

@@ -193,6 +193,7 @@ describe("the patient's copy of the terms", () => {
       JSON.stringify(resource),
     );
     expect(texts.map(({ length }) => length)).toEqual([texts[1]?.length, texts[0]?.length]);
+    expect(texts[0]?.length).toBeLessThan(7000);
     expect(texts.join()).not.toMatch(/allergy|HRESCH|2020-01/);
   });
 
