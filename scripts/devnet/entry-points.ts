@@ -12,6 +12,7 @@ export const NODE_ENTRY =
 export const ACTOR_ENTRY = place(`actor/main${ENDING}`);
 export const STAND_INS_ENTRY = place(`hospital/main${ENDING}`);
 export const AUDIT_ENTRY = place(`demo/verify-audit${ENDING}`);
+export const RECORDER_ENTRY = place(`canary/traffic-recorder${ENDING}`);
 /** Synthetic patients as FHIR Bundles. */
 export const FHIR_FIXTURES = place('../../tests/fixtures/fhir/');
 /** How a person calls the devnet. */

@@ -1,20 +1,17 @@
 import { createServer, type Server } from 'node:net';
 import { BASE_PORT_DEFAULT, planDevnet, plannedPorts, PORTS_PER_NODE, type DevnetPlan } from './plan.ts';
-import { pidListeningOn } from './processes/process-table.ts';
 import { DevnetError } from './devnet-error.ts';
 
 const SEARCH_BLOCKS_MAX = 200;
 
-/** @throws DevnetError `ports-taken`, naming every taken port and, where the system tells, who has it */
+/** @throws DevnetError `ports-taken`, naming every taken port */
 export async function requireFreePorts(
   plan: DevnetPlan,
   others: ReturnType<typeof plannedPorts> = [],
 ): Promise<void> {
   const taken: string[] = [];
   for (const { port, use } of [...plannedPorts(plan), ...others]) {
-    if (await isFree(port)) continue;
-    const pid = pidListeningOn(port);
-    taken.push(`${port} (for ${use}) is taken by ${pid === undefined ? 'another process' : `pid ${pid}`}`);
+    if (!(await isFree(port))) taken.push(`${port} (for ${use}) is taken by another process`);
   }
   if (taken.length > 0)
     throw new DevnetError('ports-taken', [...taken, 'choose others with --port <first port>']);

@@ -157,6 +157,7 @@ async function writePackage(): Promise<void> {
     bundle(NATIVE_ENTRY, 'node'),
     bundle('scripts/devnet/main.ts', 'node'),
     bundle('scripts/devnet/actor/main.ts', 'node'),
+    bundle('scripts/devnet/canary/traffic-recorder.ts', 'node'),
     bundle('scripts/devnet/hospital/main.ts', 'node'),
     bundle('scripts/devnet/demo/verify-audit.ts', 'node'),
   ]);

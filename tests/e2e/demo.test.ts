@@ -1,14 +1,13 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  beginCapture,
-  DEMO_STEPS,
-  outcomeText,
-  playSteps,
-  type StepOutcome,
-} from '../../scripts/devnet/demo/run.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { DEMO_STEPS, outcomeText, playSteps, type StepOutcome } from '../../scripts/devnet/demo/run.ts';
+import { prepareRecorder } from '../../scripts/devnet/canary/traffic.ts';
+import { canariesStep } from '../../scripts/devnet/demo/step-11-canaries.ts';
 import { DemoContext } from '../../scripts/devnet/demo/context.ts';
 import { stopNodes } from '../../scripts/devnet/processes/lifecycle.ts';
 import { planDevnet } from '../../scripts/devnet/plan.ts';
@@ -25,17 +24,19 @@ let demo: DemoContext;
 
 beforeAll(async () => {
   const plan = planDevnet({ seed: 'e2e', nodes: 4, basePort: await findFreeBasePort(4, 24_000) });
-  await startDevnet(dataDir, plan, { fresh: true, io: { out: () => undefined, signal } });
+  await startDevnet(dataDir, plan, {
+    fresh: true,
+    recordTraffic: true,
+    io: { out: () => undefined, signal },
+  });
   demo = new DemoContext({ dataDir, plan, signal, progress: () => undefined });
-  await beginCapture(demo);
 });
 
 afterAll(async () => {
-  await demo.capture?.end();
   await demo.endActors();
   if (readDevnetState(dataDir) !== undefined) await stopNodes(dataDir);
   // What failed is left for whoever looks into it; its place stands in the failure.
-  if (outcomes.length === DEMO_STEPS.length && outcomes.every(({ kind }) => kind === 'true')) {
+  if (outcomes.length === DEMO_STEPS.length && outcomes.every(({ kind }) => kind === 'passed')) {
     rmSync(scratch, { recursive: true, force: true });
   }
 });
@@ -45,11 +46,27 @@ describe('the mission on four node processes', () => {
     '%i. %s',
     async (_number, _title, step) => {
       const ready = step.needs.every(
-        (need) => outcomes.find(({ number }) => number === need)?.kind === 'true',
+        (need) => outcomes.find(({ number }) => number === need)?.kind === 'passed',
       );
       expect(ready, `needs ${step.needs.join(', ')}; data in ${dataDir}`).toBe(true);
       const [outcome] = await playSteps(demo, [{ ...step, needs: [] }], (played) => outcomes.push(played));
-      expect(outcome, `${outcomeText(outcome!)}; data in ${dataDir}`).toMatchObject({ kind: 'true' });
+      expect(outcome, `${outcomeText(outcome!)}; data in ${dataDir}`).toMatchObject({ kind: 'passed' });
     },
   );
+});
+
+describe('the search for leaks', () => {
+  it('fails if a process was not recorded', async () => {
+    prepareRecorder(dataDir, 'unrecorded');
+    await expect(canariesStep.run(demo)).rejects.toThrow(/unrecorded.* is incomplete/);
+  });
+
+  it('fails if a client sends a secret, even to a server that is not a node', async () => {
+    const server = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, 'listening');
+    const nodeUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    await demo.actor('maria').call('sendUnencrypted', { nodeUrl, word: demo.canaries.word('keyword') });
+    await expect(canariesStep.run(demo)).rejects.toThrow(/no canary in recorded traffic.*maria/);
+  });
 });

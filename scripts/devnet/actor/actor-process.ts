@@ -1,9 +1,9 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
-import { join } from 'node:path';
-import { tmpdir } from 'node:os';
+import { prepareRecorder } from '../canary/traffic.ts';
 import { DevnetError } from '../devnet-error.ts';
 import { ACTOR_ENTRY } from '../entry-points.ts';
+import { childEnvironment } from '../processes/spawn.ts';
 import type { OnProgress } from './handlers.ts';
 import type { ActorArgs, ActorCommandName, ActorFailure, ActorResponse, ActorResult } from './protocol.ts';
 
@@ -62,17 +62,14 @@ export class ActorProcess {
   }
 
   /** Starts the process of a person. Its first command must be `begin`. */
-  static start(name: string, logFile: string): ActorProcess {
+  static start(dataDir: string, name: string, logFile: string): ActorProcess {
     const log = openSync(logFile, 'a', 0o600);
     try {
       const child = fork(ACTOR_ENTRY, [], {
         stdio: ['ignore', log, log, 'ipc'],
         serialization: 'advanced',
-        execArgv: ['--disable-warning=ExperimentalWarning'],
-        env: {
-          PATH: process.env['PATH'] ?? '',
-          NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
-        },
+        execArgv: ['--disable-warning=ExperimentalWarning', ...prepareRecorder(dataDir, name)],
+        env: childEnvironment(dataDir),
       });
       return new ActorProcess(name, child);
     } finally {

@@ -15,6 +15,7 @@ import {
   type UploadRecord,
 } from '#client/sdk';
 import { HOUR_MS } from '../durations.ts';
+import { retryingFetch } from './instrumented-fetch.ts';
 import { bankAccess, convert, forceOpen } from './proxy-requests.ts';
 import type { PersonSession } from './session.ts';
 
@@ -232,7 +233,15 @@ const audit = {
   },
 } satisfies Handlers;
 
-export const HANDLERS = { ...people, ...records, ...sharing, ...emergencies, ...audit };
+const controls = {
+  /** Leaks a word on purpose, to show that the search for leaks would notice. */
+  async sendUnencrypted(_session, { nodeUrl, word }: { nodeUrl: string; word: string }) {
+    const response = await retryingFetch(`${nodeUrl}/api/v1/status`, { headers: { 'x-control': word } });
+    await response.arrayBuffer();
+  },
+} satisfies Handlers;
+
+export const HANDLERS = { ...people, ...records, ...sharing, ...emergencies, ...audit, ...controls };
 
 async function upload(
   session: PersonSession,

@@ -12,7 +12,7 @@ const CLOSED = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 const RETRIES_MAX = 3;
 
 /** `fetch` that takes a new connection when a kept one turned out to be closed. */
-async function retryingFetch(...args: Parameters<typeof fetch>): Promise<Response> {
+export async function retryingFetch(...args: Parameters<typeof fetch>): Promise<Response> {
   for (let retry = 0; ; retry += 1) {
     try {
       return await fetch(...args);

@@ -5,6 +5,7 @@ import { toHex } from '#crypto';
 import { ensureBuilt } from '#dashboard/build';
 import { readFileSync } from 'node:fs';
 import { EXIT, UsageError, type CliIo, type Command, type ExitCode, type Options } from '#cli';
+import { resetTraffic } from '../canary/traffic.ts';
 import { hospitalPorts } from '../hospital/layout.ts';
 import { startFhirServers, startStandIns } from '../hospital/services.ts';
 import { startDevnetNode, stopNodes } from '../processes/lifecycle.ts';
@@ -22,6 +23,7 @@ import { requireFreePorts } from '../ports.ts';
 import { genesisFile, prepareDevnet, removeDevnet, requireNotRunning } from '../prepare.ts';
 import { processState } from '../processes/process-table.ts';
 import { waitReady } from '../processes/readiness.ts';
+import { clinicInvitation } from '../scenario/accounts.ts';
 import { playScenario, requireHomes, scenarioNamed } from '../scenario/scenario.ts';
 import { readDevnetState, requireDevnetState } from '../state-file.ts';
 
@@ -67,9 +69,13 @@ HL7 v2 listener and an OpenID provider (see "env"). It needs four nodes, takes a
       await stopNodes(dataDir);
       throw error;
     }
+    const data = options.text('data');
+    const place = data === undefined ? '' : ` --data ${data}`;
+    if (hasHospital)
+      io.out(
+        `\n${clinicInvitation(plan)}\nTo list all accounts, run "${DEVNET_COMMAND} accounts${place}".\n`,
+      );
     if (options.flag('detach')) {
-      const data = options.text('data');
-      const place = data === undefined ? '' : ` --data ${data}`;
       io.out(`running in the background; end it with "${DEVNET_COMMAND} down${place}"\n`);
       return EXIT.ok;
     }
@@ -101,15 +107,22 @@ export function planFromOptions(options: Options, existing: DevnetPlan | undefin
 export async function startDevnet(
   dataDir: string,
   plan: DevnetPlan,
-  options: { fresh: boolean; io: Pick<CliIo, 'out' | 'signal'>; entry?: string; hasHospital?: boolean },
+  options: {
+    fresh: boolean;
+    io: Pick<CliIo, 'out' | 'signal'>;
+    entry?: string;
+    hasHospital?: boolean;
+    recordTraffic?: boolean;
+  },
 ): Promise<void> {
-  const { io, entry = NODE_ENTRY, hasHospital = false } = options;
+  const { io, entry = NODE_ENTRY, hasHospital = false, recordTraffic = false } = options;
   const begun = performance.now();
   requireNotRunning(dataDir);
   await requireFreePorts(plan, hasHospital ? hospitalPorts(plan) : []);
   if (options.fresh) removeDevnet(dataDir);
   if (entry === NODE_ENTRY) await buildPages(io);
   await prepareDevnet(dataDir, plan);
+  resetTraffic(dataDir, recordTraffic);
   const genesis = decodeGenesis(new Uint8Array(readFileSync(genesisFile(dataDir))));
   io.out(
     `${genesis.name}: ${plan.nodes.length} nodes, chain ${toHex(chainIdOf(genesis)).slice(0, 16)}, data in ${dataDir}\n`,

@@ -1,28 +1,49 @@
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { EXIT, type CliIo, type Command, type ExitCode } from '#cli';
+import { DEVNET_COMMAND } from '../entry-points.ts';
 import { stopNodes } from '../processes/lifecycle.ts';
 import { planDevnet, SEED_DEFAULT } from '../plan.ts';
 import { findFreeBasePort } from '../ports.ts';
 import { requireNotRunning } from '../prepare.ts';
 import { DATA_DEFAULT, startDevnet } from '../commands/up.ts';
-import { beginCapture, DEMO_STEPS, outcomeText, playSteps } from './run.ts';
+import { DEMO_STEPS, outcomeText, playSteps } from './run.ts';
 import { DemoContext } from './context.ts';
 
 /** The mission is written for these four. */
 const NODES = 4;
+
+const INTRODUCTION = `Four hospitals each run a node on this machine. These people use them:
+
+  Maria, Tom       patients at North Hospital; Maria wears a heart monitor
+  Dr Alice         a doctor at North Hospital
+  Dr Bob, Dr Carl  doctors at East Hospital
+  Mallory          a stranger who claims to be a doctor
+  Erna             a patient with a printed card and no account
+
+Each step appears once it has been checked. This takes a minute or two.
+
+`;
+
+const NEXT_STEP = `
+To try it in your browser, start the sample clinic:
+
+  ${DEVNET_COMMAND} up --scenario clinic
+`;
 
 export const demoCommand: Command = {
   name: 'demo',
   summary: 'run an end-to-end demo on four nodes and check every step',
   description: `
 Starts four nodes with fresh data on free ports, runs twelve steps, and prints one line for each. The last step
-sets the nodes' clocks a year ahead. The exit code is 0 only if all steps pass.`,
+sets the nodes' clocks a year ahead. To look for leaks, the demo records the traffic of its own processes in the data
+directory and reads their memory. Where the system forbids reading memory, that step is reported as inconclusive.
+The exit code is 0 only if no step fails.`,
   options: {
-    '--data <directory>': `where the data goes; deleted if all steps pass (default: ${join(DATA_DEFAULT, 'demo')})`,
+    '--data <directory>': `where the data goes; deleted unless a step fails (default: ${join(DATA_DEFAULT, 'demo')})`,
     '--port <port>': 'first port to try',
-    '--keep': 'keep the data even if all steps pass',
-    '--verbose': 'show the progress of long steps',
+    '--keep': 'keep the data even if no step fails',
+    '--verbose': 'show progress, and the evidence for each step',
   },
   async run({ options, io }) {
     const dataDir = resolve(io.cwd, options.text('data') ?? join(DATA_DEFAULT, 'demo'));
@@ -44,7 +65,7 @@ interface DemoInit {
   port: number | undefined;
 }
 
-/** Plays the demo. @returns 0 only when all steps are true; whatever happens, nothing is left running */
+/** Plays the demo. @returns 0 only if no step fails; whatever happens, nothing is left running */
 export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): Promise<ExitCode> {
   const begun = performance.now();
   requireNotRunning(dataDir);
@@ -53,26 +74,36 @@ export async function playDemo({ dataDir, io, keep, verbose, port }: DemoInit): 
     nodes: NODES,
     basePort: await findFreeBasePort(NODES, port),
   });
-  await startDevnet(dataDir, plan, { fresh: true, io });
+  const detail = (text: string): void => (verbose ? io.out(text) : undefined);
+  io.out(INTRODUCTION);
+  await startDevnet(dataDir, plan, {
+    fresh: true,
+    recordTraffic: true,
+    io: { out: detail, signal: io.signal },
+  });
   const demo = new DemoContext({
     dataDir,
     plan,
     signal: io.signal,
-    progress: (text) => (verbose ? io.out(`      ${text}\n`) : undefined),
+    progress: (text) => detail(`    ... ${text}\n`),
   });
-  let allTrue = false;
+  let hasFailed = true;
   try {
-    await beginCapture(demo);
-    const outcomes = await playSteps(demo, DEMO_STEPS, (outcome) => io.out(`${outcomeText(outcome)}\n`));
-    const count = outcomes.filter(({ kind }) => kind === 'true').length;
-    allTrue = count === DEMO_STEPS.length;
-    io.out(`${count} of ${DEMO_STEPS.length} true, ${((performance.now() - begun) / 1000).toFixed(0)} s\n`);
+    const outcomes = await playSteps(demo, DEMO_STEPS, (outcome) =>
+      io.out(`${outcomeText(outcome, verbose)}\n`),
+    );
+    hasFailed = outcomes.some(({ kind }) => kind === 'failed' || kind === 'skipped');
+    const passed = outcomes.filter(({ kind }) => kind === 'passed').length;
+    const seconds = ((performance.now() - begun) / 1000).toFixed(0);
+    io.out(`\n${passed} of ${DEMO_STEPS.length} steps passed in ${seconds} s.\n`);
+    if (!verbose) io.out(`To see the evidence, run "${DEVNET_COMMAND} demo --verbose".\n`);
   } finally {
-    await demo.capture?.end();
     await demo.endActors();
     await stopNodes(dataDir);
-    if (allTrue && !keep) rmSync(dataDir, { recursive: true, force: true });
-    else io.out(`data, logs and vaults are in ${dataDir}\n`);
+    if (hasFailed || keep) io.out(`The data, logs and recorded traffic are in ${dataDir}\n`);
+    else rmSync(dataDir, { recursive: true, force: true });
   }
-  return allTrue ? EXIT.ok : EXIT.error;
+  if (hasFailed) return EXIT.error;
+  io.out(NEXT_STEP);
+  return EXIT.ok;
 }

@@ -7,7 +7,6 @@ import type { UploadedDigest } from '../actor/handlers.ts';
 import type { ActorFailure } from '../actor/protocol.ts';
 import type { SessionInit } from '../actor/session.ts';
 import { generateCanaries, type Canaries } from '../canary/needles.ts';
-import type { PacketCapture } from '../canary/capture.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { genesisFile } from '../prepare.ts';
 import { FHIR_FIXTURES } from '../entry-points.ts';
@@ -56,9 +55,6 @@ export class DemoContext {
   readonly nextMonthMs = startOfNextMonth(new Date());
   readonly progress: (text: string) => void;
   readonly signal: AbortSignal;
-  /** Undefined while nothing captures; `captureSkipped` then says why. */
-  capture: PacketCapture | undefined;
-  captureSkipped = '';
   readonly #actors = new Map<string, ActorProcess>();
 
   constructor(init: {
@@ -75,7 +71,7 @@ export class DemoContext {
     this.chainId = toHex(chainIdOf(this.genesis));
   }
 
-  /** Directory of a demo's own files: people's vaults, exports, captures. Never a node's. */
+  /** Directory of a demo's own files: people's vaults, logs and exports. Never a node's. */
   get peopleDir(): string {
     const directory = join(this.dataDir, 'people');
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -110,7 +106,7 @@ export class DemoContext {
         url: node.apiUrl,
       })),
     };
-    const actor = ActorProcess.start(name, join(this.peopleDir, `${name}.log`));
+    const actor = ActorProcess.start(this.dataDir, name, join(this.peopleDir, `${name}.log`));
     // Noted first, so that `endActors` also ends a process that fails to begin.
     this.#actors.set(name, actor);
     actor.person = await actor.call('begin', args);

@@ -24,7 +24,7 @@ export async function prepareEmergencyCard(demo: DemoContext): Promise<void> {
  * At night, with one institution away: Bob, who has no grant for it, needs Maria's card. Nothing opens on his word alone;
  * it does when somebody of his institution vouches; Maria sees it, and when it is over Bob opens nothing any more.
  */
-export async function playEmergencyAccess(demo: DemoContext, awake: readonly string[]): Promise<string> {
+export async function playEmergencyAccess(demo: DemoContext, awake: readonly string[]): Promise<string[]> {
   const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
   const patient = maria.person;
   const emergency = await bob.call('requestEmergency', { patient, text: 'found unconscious in the street' });
@@ -67,5 +67,9 @@ export async function playEmergencyAccess(demo: DemoContext, awake: readonly str
   );
   const moved = await maria.call('renewEmergency', patient);
   assertEqual(moved, opening.opened.length, 'emergency records in a new generation');
-  return `at night ${awake.join(', ')} open the emergency summary and the ${card.length} records of the card for Bob in ${opening.ms.toFixed(0)} ms, after a second person vouched; Maria is told, the receipt verifies offline, and afterwards nothing opens`;
+  return [
+    'Meanwhile, Bob asked for emergency access, and an administrator countersigned.',
+    `He opened Maria's summary and ${card.length} emergency records in ${opening.ms.toFixed(0)} ms through ${awake.join(', ')}.`,
+    'Maria was told, the receipt was verified offline, and his access ended with the emergency.',
+  ];
 }

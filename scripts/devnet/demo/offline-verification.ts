@@ -47,7 +47,6 @@ export async function verifyOffline(init: {
     timeout: TIMEOUT_MS,
     maxBuffer: 64 * 1024 * 1024,
   });
-  const isolation =
-    namespace === undefined ? 'whose sockets are taken away' : 'without a network (a namespace of its own)';
+  const isolation = namespace === undefined ? 'with its sockets disabled' : 'in an empty network namespace';
   return { ...(JSON.parse(stdout) as Omit<OfflineResult, 'isolation'>), isolation };
 }

@@ -1,6 +1,3 @@
-import { join } from 'node:path';
-import { startCapture } from '../canary/capture.ts';
-import { generateCanaries } from '../canary/needles.ts';
 import { peopleStep } from './step-01-people.ts';
 import { assignmentStep } from './step-02-assignment.ts';
 import { uploadStep } from './step-03-upload.ts';
@@ -32,13 +29,14 @@ export const DEMO_STEPS: readonly DemoStep[] = [
 ];
 
 export type StepOutcome = { number: number; title: string; ms: number } & (
-  | { kind: 'true'; facts: string }
-  | { kind: 'untrue'; expected: string; actual: string }
-  | { kind: 'not-tried'; because: number[] }
+  | { kind: 'passed'; evidence: string[] }
+  | { kind: 'inconclusive'; evidence: string[]; unchecked: string }
+  | { kind: 'failed'; expected: string; actual: string }
+  | { kind: 'skipped'; because: number[] }
 );
 
 /**
- * Plays the steps in order. A step whose needs did not hold is not tried; nothing is called true that was not seen.
+ * Plays the steps in order. A step is skipped unless the steps that it needs have passed.
  *
  * @param onOutcome called after each step, in order
  */
@@ -50,32 +48,33 @@ export async function playSteps(
   const outcomes: StepOutcome[] = [];
   for (const step of steps) {
     const because = step.needs.filter(
-      (need) => outcomes.find(({ number }) => number === need)?.kind !== 'true',
+      (need) => outcomes.find(({ number }) => number === need)?.kind !== 'passed',
     );
-    const outcome = because.length > 0 ? notTried(step, because) : await play(demo, step);
+    const outcome = because.length > 0 ? skipped(step, because) : await play(demo, step);
     outcomes.push(outcome);
     onOutcome(outcome);
   }
   return outcomes;
 }
 
-/** Starts to capture loopback traffic, or notes why not. */
-export async function beginCapture(demo: DemoContext): Promise<void> {
-  const capture = await startCapture(join(demo.peopleDir, 'loopback.capture'), generateCanaries('ct').stem);
-  if ('skipped' in capture) demo.captureSkipped = capture.skipped;
-  else demo.capture = capture;
+/** The step's sentence, marked and explained unless it passed. */
+export function outcomeText(outcome: StepOutcome, verbose = false): string {
+  const [mark, ...details] = verdictLines(outcome);
+  if (verbose && 'evidence' in outcome)
+    details.push(...outcome.evidence, `This step took ${(outcome.ms / 1000).toFixed(1)} s.`);
+  return [`${String(outcome.number).padStart(2)}. ${mark}${outcome.title}`, ...details].join('\n      ');
 }
 
-/** One readable line. */
-export function outcomeText(outcome: StepOutcome): string {
-  const head = `${String(outcome.number).padStart(2)}.`;
+function verdictLines(outcome: StepOutcome): [mark: string, ...details: string[]] {
   switch (outcome.kind) {
-    case 'true':
-      return `${head} true (${(outcome.ms / 1000).toFixed(1)} s): ${outcome.title}: ${outcome.facts}`;
-    case 'untrue':
-      return `${head} UNTRUE: ${outcome.title}: expected ${outcome.expected}; came ${outcome.actual}`;
-    case 'not-tried':
-      return `${head} not tried: ${outcome.title}: needs ${outcome.because.join(', ')}`;
+    case 'passed':
+      return [''];
+    case 'inconclusive':
+      return ['INCONCLUSIVE: ', outcome.unchecked];
+    case 'failed':
+      return ['FAILED: ', `Expected ${outcome.expected}; got ${outcome.actual}.`];
+    case 'skipped':
+      return ['SKIPPED: ', `It depends on step ${outcome.because.join(' and step ')}.`];
   }
 }
 
@@ -83,18 +82,21 @@ async function play(demo: DemoContext, step: DemoStep): Promise<StepOutcome> {
   const begun = performance.now();
   const base = { number: step.number, title: step.title };
   try {
-    const facts = await step.run(demo);
-    return { ...base, kind: 'true', facts, ms: performance.now() - begun };
+    const { evidence, unchecked } = await step.run(demo);
+    const result = { ...base, evidence, ms: performance.now() - begun };
+    return unchecked === undefined
+      ? { ...result, kind: 'passed' }
+      : { ...result, kind: 'inconclusive', unchecked };
   } catch (error) {
     demo.signal.throwIfAborted();
     const [expected, actual] =
       error instanceof DemoAssertionError
         ? [error.expected, error.actual]
-        : ['the step to go through', error instanceof Error ? error.message : 'an unknown failure'];
-    return { ...base, kind: 'untrue', expected, actual, ms: performance.now() - begun };
+        : ['the step to finish', error instanceof Error ? error.message : 'an unknown failure'];
+    return { ...base, kind: 'failed', expected, actual, ms: performance.now() - begun };
   }
 }
 
-function notTried(step: DemoStep, because: number[]): StepOutcome {
-  return { number: step.number, title: step.title, kind: 'not-tried', because, ms: 0 };
+function skipped(step: DemoStep, because: number[]): StepOutcome {
+  return { number: step.number, title: step.title, kind: 'skipped', because, ms: 0 };
 }

@@ -25,7 +25,7 @@ const NOT_ACTIVE = ['sender-not-active', 'forbidden'];
 /** Genesis, registration, approval; and that nobody can do anything before it, or after a refusal. */
 export const peopleStep: DemoStep = {
   number: 1,
-  title: 'nobody can do anything until their institution approves',
+  title: 'The hospitals approve their patients and doctors, and turn Mallory away.',
   needs: [],
   async run(demo) {
     await assertGenesis(demo);
@@ -52,7 +52,14 @@ export const peopleStep: DemoStep = {
     for (const name of ['maria', 'tom', 'alice', 'bob', 'carl']) {
       assertEqual(await demo.actor(name).call('ownStatus'), 'active', name);
     }
-    return `${demo.plan.nodes.length} institutions, chain ${demo.chainId.slice(0, 12)}; 5 of 6 applicants approved (doctors by two administrators), early, foreign and repeated tries refused, the refused one stays out`;
+    return {
+      evidence: [
+        `All ${demo.plan.nodes.length} nodes are on chain ${demo.chainId.slice(0, 12)}.`,
+        'Five of six applicants were approved. Each doctor needed two administrators.',
+        'Acting before approval, approving twice and approving for another hospital were refused.',
+        'Mallory could neither read the ledger nor request access.',
+      ],
+    };
   },
 };
 

@@ -4,7 +4,7 @@ import { assertRefused } from './context.ts';
 /** Assignment takes effect when the patient's side has sealed her seeds to the doctor. */
 export const assignmentStep: DemoStep = {
   number: 2,
-  title: 'an assigned doctor holds keys only after the patient accepts',
+  title: 'Maria accepts Alice as her doctor. Only then does Alice get her keys.',
   needs: [1],
   async run(demo) {
     const [maria, alice, bob] = [demo.actor('maria'), demo.actor('alice'), demo.actor('bob')];
@@ -25,6 +25,11 @@ export const assignmentStep: DemoStep = {
     const categories = await alice.call('fetchKeys', patient);
     assertThat(categories > 0, 'seeds that Alice can open', categories);
     assertEqual(await bob.call('fetchKeys', patient), 0, 'categories whose seeds Bob holds');
-    return `assigned in block ${assigned}, accepted by ${accepted}; the seeds of ${categories} categories are sealed to Alice and to nobody else`;
+    return {
+      evidence: [
+        `Alice was assigned in block ${assigned}, and Maria had accepted by block ${accepted}.`,
+        `Alice now has the keys of ${categories} categories. Bob has none.`,
+      ],
+    };
   },
 };

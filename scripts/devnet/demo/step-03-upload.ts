@@ -13,7 +13,7 @@ export const WEARABLE_MONTHS = ['2026-10', '2026-11'];
 /** Sealed by gateway and client, stored through different nodes, acknowledged by holders, anchored. */
 export const uploadStep: DemoStep = {
   number: 3,
-  title: 'records are sealed by their writers and held by several institutions',
+  title: 'Maria, her heart monitor and Tom encrypt their records and upload them.',
   needs: [1, 2],
   async run(demo) {
     const [maria, tom] = [demo.actor('maria'), demo.actor('tom')];
@@ -73,7 +73,14 @@ export const uploadStep: DemoStep = {
     const records = uploads.reduce((sum, upload) => sum + upload.records.length, 0);
     const anchors = uploads.reduce((sum, upload) => sum + upload.heights.length, 0);
     const seconds = Math.max(fromMaria.ms, fromTom.ms, fromGateway.ms) / 1000;
-    return `${records} records (${fromMaria.records.length} + ${fromTom.records.length} Synthea entries, ${fromGateway.records.length} readings, 1 note) through 3 nodes in ${seconds.toFixed(1)} s, ${anchors} anchors, each record on ${holders} or more institutions, height ${height}`;
+    return {
+      evidence: [
+        `They uploaded ${records} records through three nodes in ${seconds.toFixed(1)} s.`,
+        `Maria sent ${fromMaria.records.length}, Tom ${fromTom.records.length}, and the monitor ${fromGateway.records.length} readings and a note.`,
+        `The ledger lists them in ${anchors} transactions, up to block ${height}.`,
+        `At least ${holders} hospitals store each record.`,
+      ],
+    };
   },
 };
 

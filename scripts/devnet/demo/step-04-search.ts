@@ -21,8 +21,7 @@ const FOREIGN_NODE = 'west';
 /** Keyword search over ciphertext through a foreign node; the answer is proven, and the hits are what was put in. */
 export const searchStep: DemoStep = {
   number: 4,
-  title:
-    'a doctor finds by keyword over ciphertext, through a node that is not hers, and sees what was put in',
+  title: "Alice searches the encrypted records and finds Maria's weight history.",
   needs: [2, 3],
   async run(demo) {
     const alice = demo.actor('alice');
@@ -63,7 +62,14 @@ export const searchStep: DemoStep = {
       ['proof-invalid'],
       'an answer with one flipped bit',
     );
-    return `${found.hits.length} hits for one code in ${found.ms.toFixed(0)} ms through ${FOREIGN_NODE}, complete up to block ${found.height} (${found.lanes} lanes, ${found.proofs} proofs); ${opened.length} opened, byte for byte as put in; one flipped bit in an answer is noticed`;
+    return {
+      evidence: [
+        `The search through the ${FOREIGN_NODE} node found ${found.hits.length} records in ${found.ms.toFixed(0)} ms.`,
+        `The result is proven complete up to block ${found.height} (lanes: ${found.lanes}, proofs: ${found.proofs}).`,
+        `All ${opened.length} records match the uploaded bytes.`,
+        'An answer with one altered bit was rejected.',
+      ],
+    };
   },
 };
 

@@ -13,7 +13,7 @@ export const GRANT_THRESHOLD = 3;
 /** One category of one month and its new records, three of four proxies; then the doctor goes away. */
 export const grantStep: DemoStep = {
   number: 5,
-  title: 'a doctor shares one category with a colleague elsewhere, new records included, and goes away',
+  title: "Alice shares Maria's vital signs with Bob, and goes offline.",
   needs: [3, 4],
   async run(demo) {
     const [alice, bob] = [demo.actor('alice'), demo.actor('bob')];
@@ -58,6 +58,13 @@ export const grantStep: DemoStep = {
       ({ category, month }) => category === GRANTED_CATEGORY && months.includes(month),
     );
     assertEqual(opened.purpose, 'TREAT', 'purpose');
-    return `Bob asks and Alice grants in block ${height}: ${GRANTED_CATEGORY} of ${GRANTED_MONTH} and of every month from now until the share ends in ${DAYS} days, through ${GRANT_THRESHOLD} of ${demo.plan.nodes.length} proxies; Alice's process (pid ${pid}) has ended, her vault of ${vaultBytes} bytes is sealed`;
+    return {
+      evidence: [
+        `Bob asked for access, and Alice granted it in block ${height}.`,
+        `The share covers ${GRANTED_MONTH} and every month from now until it ends in ${DAYS} days.`,
+        `Opening a record takes ${GRANT_THRESHOLD} of the ${demo.plan.nodes.length} nodes.`,
+        `Alice's process (pid ${pid}) has ended, leaving an encrypted vault of ${vaultBytes} bytes.`,
+      ],
+    };
   },
 };

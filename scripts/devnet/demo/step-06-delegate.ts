@@ -12,7 +12,7 @@ import { assertRefused, requireResult, type DemoContext } from './context.ts';
 /** Bob reads what was granted through proxies elsewhere, and tries what was not. */
 export const delegateStep: DemoStep = {
   number: 6,
-  title: 'the colleague opens what was granted through other institutions; everything else stays shut',
+  title: 'Bob reads what Alice shared, but cannot open the other records.',
   needs: [5],
   async run(demo) {
     const bob = demo.actor('bob');
@@ -37,13 +37,19 @@ export const delegateStep: DemoStep = {
       `${GRANT_THRESHOLD} proxies, of which ${GRANT_THRESHOLD - 1} not Bob's`,
       answers.join(', '),
     );
-    const shut = await assertOutOfScopeRefused(demo);
-    return `${opening.opened.length} records opened in ${opening.ms.toFixed(0)} ms through ${answers.toSorted().join(', ')}, byte for byte; ${shut}`;
+    const refusals = await assertOutOfScopeRefused(demo);
+    return {
+      evidence: [
+        `Bob opened ${opening.opened.length} records in ${opening.ms.toFixed(0)} ms, and all match the uploaded bytes.`,
+        `These nodes re-encrypted for him: ${answers.toSorted().join(', ')}.`,
+        ...refusals,
+      ],
+    };
   },
 };
 
 /** Other category, other month, other patient: tried with everything that Bob has, with ids that he could not even know. */
-async function assertOutOfScopeRefused(demo: DemoContext): Promise<string> {
+async function assertOutOfScopeRefused(demo: DemoContext): Promise<string[]> {
   const bob = demo.actor('bob');
   const grant = requireResult(demo.results.grant, 'the grant');
   const maria = demo.actor('maria').person;
@@ -88,5 +94,8 @@ async function assertOutOfScopeRefused(demo: DemoContext): Promise<string> {
     ['other-patient'],
     'a record of another patient',
   );
-  return `shut and tried: another category and another month (converted, yet no key of the ${GRANT_THRESHOLD} proxies and Bob opens them), another patient (the ledger refuses)`;
+  return [
+    'He had records of another category and another month re-encrypted, but could not decrypt them.',
+    "The ledger refused his request for one of Tom's records.",
+  ];
 }

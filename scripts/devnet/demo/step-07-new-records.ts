@@ -6,7 +6,7 @@ import { HOUR_MS } from '../durations.ts';
 /** Alice's share survives a key change and reaches a later month, although her process has ended. */
 export const newRecordsStep: DemoStep = {
   number: 7,
-  title: 'the share keeps up with new keys and a new month while the doctor stays away',
+  title: "Maria's keys change, and Bob still gets her next reading without Alice.",
   needs: [6],
   async run(demo) {
     const [maria, bob] = [demo.actor('maria'), demo.actor('bob')];
@@ -43,7 +43,14 @@ export const newRecordsStep: DemoStep = {
       'people who extended the share',
     );
     assertThat(!demo.actor('alice').running, 'no process of Alice', 'a running one');
-    return `Maria stops a share with Carl in block ${ended}, so her software changes her keys and extends Bob's share to them; her device then sends a reading for ${reading.month} (the demo dates it next month instead of waiting; no clock is changed); Bob finds it in key generation ${generation} and opens it, byte for byte; Alice has not signed in again`;
+    return {
+      evidence: [
+        `Maria stopped a share with Carl in block ${ended}, which changed her keys.`,
+        "Her software extended Bob's share to the new keys.",
+        `Her monitor sent a reading that the demo dated next month (${reading.month}).`,
+        `Bob opened it in key generation ${generation}, and it matches the uploaded bytes.`,
+      ],
+    };
   },
 };
 

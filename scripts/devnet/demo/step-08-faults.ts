@@ -20,17 +20,16 @@ const CATCH_UP_TIMEOUT_MS = 45_000;
 /** One node dies and all goes on; two, and nothing commits and nothing is lost. */
 export const faultsStep: DemoStep = {
   number: 8,
-  title:
-    'one node is killed and all goes on, an emergency at night too; with two dead nothing commits and nothing is lost',
+  title: 'One node crashes and work goes on. With two down, writes stop but nothing is lost.',
   needs: [1, 3],
   async run(demo) {
     const one = await oneDown(demo);
     const two = await twoDown(demo);
-    return `${one}; ${two}`;
+    return { evidence: [...one, ...two] };
   },
 };
 
-async function oneDown(demo: DemoContext): Promise<string> {
+async function oneDown(demo: DemoContext): Promise<string[]> {
   const maria = demo.actor('maria');
   await prepareEmergencyCard(demo);
   const before = await waitForAgreement(demo);
@@ -75,10 +74,14 @@ async function oneDown(demo: DemoContext): Promise<string> {
     heightMin: without.height,
   });
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
-  return `south killed in the middle of ${BURST_RECORDS} records, three went on from block ${before.height} to ${without.height}, south is back at ${together.height} and state root ${together.stateRoot.slice(0, 8)} after ${seconds} s; ${night}`;
+  return [
+    `South was killed during an upload of ${BURST_RECORDS} records. The others went from block ${before.height} to ${without.height}.`,
+    ...night,
+    `South restarted and reached block ${together.height} (state root ${together.stateRoot.slice(0, 8)}) in ${seconds} s.`,
+  ];
 }
 
-async function twoDown(demo: DemoContext): Promise<string> {
+async function twoDown(demo: DemoContext): Promise<string[]> {
   const maria = demo.actor('maria');
   const patient = maria.person;
   for (const name of ['south', 'west']) await signalNode(demo.dataDir, name, 'SIGKILL');
@@ -125,7 +128,11 @@ async function twoDown(demo: DemoContext): Promise<string> {
   assertThat(all.complete, 'a complete answer', 'an open lane');
   const everything = await maria.call('open', { records: idsOf(all.hits) }, { timeoutMs: 120_000 });
   assertSameItems(digestsOf(everything), digestsOf(vitalSigns(demo)), 'vital signs after all faults');
-  return `with south and west dead nothing commits (${refused.code}: "${refused.message}"), height stays ${stopped.height}, own records stay readable; back with four, all ${everything.length} vital signs are there, byte for byte`;
+  return [
+    `With south and west down, a write was refused (${refused.code}) and the ledger stayed at block ${stopped.height}.`,
+    'Maria could still read her records.',
+    `After both restarted, all ${everything.length} vital signs matched the uploaded bytes.`,
+  ];
 }
 
 function vitalSigns(demo: DemoContext) {

@@ -5,7 +5,7 @@ import { assertRefused, requireResult, type DemoContext } from './context.ts';
 /** From the block of the revocation on every single proxy refuses, even what was requested before. */
 export const revokeStep: DemoStep = {
   number: 9,
-  title: 'one revocation ends the whole share: every proxy refuses, and later records get new keys',
+  title: 'Maria stops the share, and every hospital refuses Bob from then on.',
   needs: [7],
   async run(demo) {
     const [maria, bob, gateway] = [demo.actor('maria'), demo.actor('bob'), demo.actor('gateway')];
@@ -51,7 +51,14 @@ export const revokeStep: DemoStep = {
     const generation = own.hits[0]?.generation ?? 0;
     const reached = Math.max(...seen.hits.map((hit) => hit.generation));
     assertThat(generation > reached, `a generation after ${reached}`, generation);
-    return `Maria revokes once, in block ${height}; for an old record and for the new reading alike, a request committed before that is refused by ${demo.nodeNames.join(', ')}, and a new one by the ledger; what was written since is in key generation ${generation}, which Bob cannot even list`;
+    return {
+      evidence: [
+        `Maria revoked the share in block ${height}.`,
+        `All ${demo.nodeNames.length} nodes refused Bob's earlier requests, for an old record and for the new reading.`,
+        'The ledger refused his new requests.',
+        `A later record is in key generation ${generation}, which Bob cannot list.`,
+      ],
+    };
   },
 };
 

@@ -11,7 +11,7 @@ const FORGERIES = 6;
 /** Who saw what, when, under which grant; and the proof of it without any node. */
 export const auditStep: DemoStep = {
   number: 10,
-  title: 'the patient sees who saw what, and the list verifies offline',
+  title: 'Maria sees who opened her records, and verifies that list offline.',
   needs: [6, 9],
   async run(demo) {
     const [maria, bob, alice] = [demo.actor('maria'), demo.actor('bob'), demo.actor('alice')];
@@ -61,7 +61,14 @@ export const auditStep: DemoStep = {
       'verified lines',
     );
     assertEqual(refused.filter(({ ok }) => !ok).length, FORGERIES, 'forged exports refused');
-    return `${seen.lines.length} lines up to block ${seen.height}: ${bobs.length} accesses by Bob naming ${named.size} records under one grant, ${kinds('access.report', alice.person)} reports by Alice; export of ${bytes} bytes verifies in a process ${answer.isolation}; ${FORGERIES} forgeries are refused`;
+    return {
+      evidence: [
+        `Her history has ${seen.lines.length} entries up to block ${seen.height}.`,
+        `It shows ${bobs.length} requests by Bob for ${named.size} records, and ${kinds('access.report', alice.person)} reports by Alice.`,
+        `Its export of ${bytes} bytes was verified by a process ${answer.isolation}.`,
+        `All ${FORGERIES} altered copies were rejected.`,
+      ],
+    };
   },
 };
 

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodedNeedles, generateCanaries, plainNeedles, type Needle } from '../canary/needles.ts';
 import { mergeScans, scanDirectory, type ScanResult } from '../canary/scan-files.ts';
 import { scanMemory } from '../canary/scan-memory.ts';
+import { scanTraffic, type Direction } from '../canary/traffic.ts';
 import { nodeFiles } from '../processes/spawn.ts';
 import { aliveProcesses, requireDevnetState } from '../state-file.ts';
 import { assertEqual, assertThat, DemoAssertionError, type DemoStep } from './step.ts';
@@ -14,28 +14,59 @@ import type { DemoContext } from './context.ts';
 /** Family names of the two patients' real records: no canaries of ours, and no business of a node's either. */
 const FAMILY_NAMES = ['McCullough561', 'Hermiston71'];
 const MEGABYTE = 1024 * 1024;
+const SCAN_ATTEMPTS_MAX = 5;
 
 /** What stood in records, keywords and passphrases is nowhere on or in any node; and the search for it is not blind. */
 export const canariesStep: DemoStep = {
   number: 11,
-  title: 'no node has seen a plaintext, a keyword or a passphrase',
+  title: "A search of the nodes' disks, memory and traffic finds no patient's secrets.",
   needs: [3],
   async run(demo) {
     const needles = [...encodedNeedles(demo.canaries.stem), ...FAMILY_NAMES.flatMap(plainNeedles)];
-    const controls = await assertPositiveControl();
+    const control = await assertPositiveControl(demo);
+    await assertTrafficControls(demo);
     assertOwnersHoldCanaries(demo, needles);
-    const files = mergeScans(
-      await Promise.all(
-        demo.nodeNames.map((name) => scanDirectory(nodeFiles(demo.dataDir, name).directory, needles)),
-      ),
-    );
-    assertNoMatches(files, 'node directories and logs');
-    const memory = scanNodes(demo, needles);
-    assertNoMatches(memory, 'node memory');
-    const traffic = await scanTraffic(demo, needles);
-    return `nothing in ${files.parts} files (${megabytes(files)}), ${describeMemory(memory)}, ${traffic}; ${needles.length} forms of canary and names; the same search finds ${controls}`;
+
+    const files = await assertClean('node directories and logs', () => scanNodeFiles(demo, needles));
+    const memory = await assertClean('node memory', () => scanNodes(demo, needles));
+    const traffic = await assertClean('recorded traffic', () => scanTraffic(demo.dataDir, needles));
+    const gaps = [...files.skipped, ...traffic.skipped];
+    assertThat(gaps.length === 0, 'a complete search', `gaps: ${gaps.join('; ')}`);
+    assertThat(traffic.bytes > MEGABYTE, 'more than a megabyte of recorded traffic', traffic.bytes);
+    const [unread] = memory.skipped;
+    return {
+      evidence: [
+        'The search is for two family names, and for a marker placed in a record, a keyword and passphrases.',
+        `It covered ${files.parts} files (${megabytes(files)}), ${megabytes(memory)} of memory and ${megabytes(traffic)} of traffic.`,
+        'The traffic is what nodes and clients have sent so far, and the HTTP requests that nodes received.',
+        'Traffic between nodes was searched as it travels, with its transport encryption.',
+        control,
+        'Control: it finds a word that a client sent to each node unencrypted, at both ends.',
+      ],
+      unchecked: unread && `Disks and traffic are clean, but some memory could not be read: ${unread}.`,
+    };
   },
 };
+
+/** Repeats a search that had gaps, because running nodes delete files and release memory while it reads them. */
+async function assertClean(
+  what: string,
+  search: () => ScanResult | Promise<ScanResult>,
+): Promise<ScanResult> {
+  for (let attempt = 1; ; attempt += 1) {
+    const scan = await search();
+    assertNoMatches(scan, what);
+    if (scan.skipped.length === 0 || attempt === SCAN_ATTEMPTS_MAX) return scan;
+  }
+}
+
+async function scanNodeFiles(
+  { dataDir, nodeNames }: DemoContext,
+  needles: readonly Needle[],
+): Promise<ScanResult> {
+  const directories = nodeNames.map((name) => nodeFiles(dataDir, name).directory);
+  return mergeScans(await Promise.all(directories.map((directory) => scanDirectory(directory, needles))));
+}
 
 /** The very same words are in the memory of the person who has them; where that can be read, they must be found. */
 function assertOwnersHoldCanaries(demo: DemoContext, needles: readonly Needle[]): void {
@@ -66,27 +97,28 @@ function scanNodes(demo: DemoContext, needles: readonly Needle[]): ScanResult {
   return mergeScans(alive.map(({ id }) => scanMemory(id.pid, needles)));
 }
 
-function describeMemory(memory: ScanResult): string {
-  return memory.parts === 0
-    ? `memory SKIPPED (${memory.skipped[0] ?? 'not readable'})`
-    : `${megabytes(memory)} of process memory`;
-}
-
-async function scanTraffic(demo: DemoContext, needles: readonly Needle[]): Promise<string> {
-  const { capture } = demo;
-  if (capture === undefined) return `loopback traffic SKIPPED (${demo.captureSkipped})`;
-  demo.capture = undefined;
-  const scan = await capture.finish(needles);
-  assertNoMatches(scan, 'loopback traffic');
-  assertThat(scan.bytes > MEGABYTE, 'more than a megabyte of captured traffic', scan.bytes);
-  return `${megabytes(scan)} of loopback traffic by ${capture.by}${scan.dropped === 0 ? '' : ` (${scan.dropped ?? 'an unknown number of'} packets lost)`}`;
+/** Each kind of traffic must show something that is known to travel unencrypted. */
+async function assertTrafficControls(demo: DemoContext): Promise<void> {
+  const assertRecorded = (name: string, direction: Direction, word: string): void => {
+    const { hits, skipped } = scanTraffic(demo.dataDir, plainNeedles(word), { name, direction });
+    assertThat(hits.length > 0, `"${word}" in what ${name} ${direction}`, skipped[0] ?? 'no match');
+  };
+  for (const { name, apiUrl } of demo.plan.nodes) {
+    const word = generateCanaries('ct').stem;
+    await demo.actor('gateway').call('sendUnencrypted', { nodeUrl: apiUrl, word });
+    assertRecorded('gateway', 'sent', word);
+    assertRecorded(name, 'received', word);
+    // A node states the chain's id to clients, and names the encryption protocol to peers.
+    assertRecorded(name, 'sent', demo.chainId);
+    assertRecorded(name, 'sent', '/noise');
+  }
 }
 
 /** The positive control: a word planted in files and in a process, in every form, must be found in every form. */
-async function assertPositiveControl(): Promise<string> {
+async function assertPositiveControl(demo: DemoContext): Promise<string> {
   const control = generateCanaries('ct');
   const needles = encodedNeedles(control.stem);
-  const directory = mkdtempSync(join(tmpdir(), 'phr-control-'));
+  const directory = mkdtempSync(join(demo.dataDir, 'control-'));
   try {
     for (const [index, { bytes }] of needles.entries())
       writeFileSync(join(directory, String(index)), Buffer.concat([Buffer.from('..'), bytes]));
@@ -101,7 +133,7 @@ async function assertPositiveControl(): Promise<string> {
     rmSync(directory, { recursive: true, force: true });
   }
   const inMemory = await controlProcess(control.stem, needles);
-  return `${needles.length} of ${needles.length} planted forms${inMemory ? ' and a word in the memory of another process' : ''}`;
+  return `Control: it finds a word planted in files in all ${needles.length} encodings${inMemory ? ', and in the memory of a process' : ''}.`;
 }
 
 async function controlProcess(stem: string, needles: readonly Needle[]): Promise<boolean> {

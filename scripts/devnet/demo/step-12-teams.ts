@@ -13,7 +13,7 @@ const HOUR_MS = 3_600_000;
 /** This step comes last, because it moves the nodes' clocks. */
 export const teamsStep: DemoStep = {
   number: 12,
-  title: 'teams care for a patient who never signs in',
+  title: 'Two teams care for Erna. A year later she signs in and sees who had access.',
   needs: [],
   async run(demo) {
     const options = { signal: demo.signal };
@@ -93,6 +93,14 @@ export const teamsStep: DemoStep = {
     );
     const expected = [desk, gp, nurse, successor, onCall, consultant, erna].map((one) => toHex(one.keys.id));
     assertSameItems([...holders], expected, 'people who had her keys');
-    return `Erna was enrolled at a desk, referred, seen by a night nurse and discharged, and her doctor retired; with one node dead, an emergency opened her summary and her card admitted her; with the clocks set a year ahead, she completed her claim and saw all 3 records and the ${holders.size - 1} others who had her keys`;
+    return {
+      evidence: [
+        'A practice enrolled Erna and referred her to a ward, where a nurse read her records.',
+        'The ward lost access at her discharge, and her doctor lost it on retiring.',
+        'With one node down, an emergency opened her summary, and her card admitted her to the ward.',
+        'With the clocks set a year ahead, she claimed her account.',
+        `She saw all three records and the ${holders.size - 1} other people who had her keys.`,
+      ],
+    };
   },
 };

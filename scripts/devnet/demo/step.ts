@@ -5,11 +5,19 @@ import type { DemoContext } from './context.ts';
 export interface DemoStep {
   /** Its place in the mission, counted from 1. */
   number: number;
+  /** One short sentence of the story. */
   title: string;
   /** Steps whose results this one uses. */
   needs: readonly number[];
-  /** Plays the step. @returns one readable line with what was measured; @throws DemoAssertionError when a claim does not hold */
-  run(demo: DemoContext): Promise<string>;
+  /** @throws DemoAssertionError when a claim does not hold */
+  run(demo: DemoContext): Promise<StepResult>;
+}
+
+export interface StepResult {
+  /** What was checked and measured, in whole sentences. */
+  evidence: string[];
+  /** What this system does not let the step check. Such a step does not count as passed. */
+  unchecked?: string | undefined;
 }
 
 /** A claim that did not hold: the expected and the actual value. */
@@ -18,7 +26,7 @@ export class DemoAssertionError extends Error {
   readonly expected: string;
   readonly actual: string;
   constructor(expected: string, actual: string) {
-    super(`expected ${expected}; came ${actual}`);
+    super(`expected ${expected}; got ${actual}`);
     this.expected = expected;
     this.actual = actual;
   }

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
@@ -62,41 +62,6 @@ export async function terminateProcesses(ids: readonly ProcessId[], graceMs: num
   for (const id of stubborn) signalProcess(id, 'SIGKILL');
   await Promise.all(stubborn.map((id) => waitForExit(id, graceMs)));
   return stubborn;
-}
-
-/** The process that listens on a TCP port of this machine, where the system tells (Linux, own processes). */
-export function pidListeningOn(port: number): number | undefined {
-  const inodes = new Set<string>();
-  for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
-    if (!existsSync(table)) continue;
-    for (const line of readFileSync(table, 'utf8').split('\n').slice(1)) {
-      const fields = line.trim().split(/\s+/);
-      // local address, state 0A = LISTEN, inode (proc(5), /proc/net/tcp)
-      if (fields[3] !== '0A' || Number.parseInt(fields[1]?.split(':')[1] ?? '', 16) !== port) continue;
-      if (fields[9] !== undefined) inodes.add(`socket:[${fields[9]}]`);
-    }
-  }
-  if (inodes.size === 0) return undefined;
-  for (const entry of readdirSync('/proc')) {
-    if (/^[0-9]+$/.test(entry) && holdsSocket(entry, inodes)) return Number(entry);
-  }
-  return undefined;
-}
-
-function holdsSocket(pid: string, inodes: ReadonlySet<string>): boolean {
-  let descriptors: string[];
-  try {
-    descriptors = readdirSync(`/proc/${pid}/fd`);
-  } catch {
-    return false;
-  }
-  return descriptors.some((descriptor) => {
-    try {
-      return inodes.has(readlinkSync(`/proc/${pid}/fd/${descriptor}`));
-    } catch {
-      return false;
-    }
-  });
 }
 
 function readStat(pid: number): { state: string; threads: number; startTicks: number } | undefined {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { prepareRecorder } from '../canary/traffic.ts';
 import { DevnetError } from '../devnet-error.ts';
 import type { NodePlan } from '../plan.ts';
 import { identifyProcess, type ProcessId } from './process-table.ts';
@@ -67,15 +67,20 @@ export function spawnPhr(
   try {
     const child = spawn(
       process.execPath,
-      ['--disable-warning=ExperimentalWarning', ...HEAP_FLAGS, ...clock, entry, ...words],
+      [
+        '--disable-warning=ExperimentalWarning',
+        ...HEAP_FLAGS,
+        ...clock,
+        ...prepareRecorder(dataDir, name),
+        entry,
+        ...words,
+      ],
       {
         cwd: ROOT,
         detached: true,
         stdio: ['ignore', out, err],
-        // Compiled code is kept between starts: four nodes share two cores.
         env: {
-          PATH: process.env['PATH'] ?? '',
-          NODE_COMPILE_CACHE: join(tmpdir(), 'phr-mesh-compile-cache'),
+          ...childEnvironment(dataDir),
           // For tests that look into a node, e.g. `--heapsnapshot-signal=SIGUSR2`.
           NODE_OPTIONS: process.env['PHR_DEVNET_NODE_OPTIONS'] ?? '',
         },
@@ -88,6 +93,12 @@ export function spawnPhr(
     closeSync(out);
     closeSync(err);
   }
+}
+
+/** The environment of a devnet's processes. They share compiled code, which makes later starts faster. */
+export function childEnvironment(dataDir: string): NodeJS.ProcessEnv {
+  const { PATH = '', NODE_COMPILE_CACHE = join(dataDir, 'compile-cache') } = process.env;
+  return { PATH, NODE_COMPILE_CACHE };
 }
 
 /** The last lines a node wrote, for the person who asks why it ended. */

@@ -34,6 +34,18 @@ export function seededAccounts(plan: DevnetPlan, scenario: Scenario): SeededAcco
   }));
 }
 
+/** Tells a newcomer where to sign in, as a doctor and as one of her patients at the same institution. */
+export function clinicInvitation(plan: DevnetPlan): string {
+  const accounts = seededAccounts(plan, 'clinic').filter(({ name }) =>
+    ['alice-berg', 'ove-lindqvist'].includes(name),
+  );
+  const rows = accounts.map(
+    ({ role, name, passphrase }) =>
+      `  as a ${role.padEnd(9)}account name: ${name.padEnd(15)}passphrase: ${passphrase}\n`,
+  );
+  return `The sample clinic is ready. Open ${accounts[0]?.url ?? ''} and sign in:\n\n${rows.join('')}`;
+}
+
 /** Columns for a terminal. */
 export function accountTable(accounts: readonly SeededAccount[]): string {
   const row = (cells: readonly [string, string, string, string, string, string, string]): string =>

@@ -15,7 +15,6 @@ import {
   utf8,
 } from '#crypto';
 import { emptyProfile, type PhrClient } from '#client/sdk';
-import { startCapture, type PacketCapture } from '../../../scripts/devnet/canary/capture.ts';
 import {
   encodedNeedles,
   findNeedles,
@@ -24,6 +23,7 @@ import {
 } from '../../../scripts/devnet/canary/needles.ts';
 import { mergeScans, scanDirectory, scanFile } from '../../../scripts/devnet/canary/scan-files.ts';
 import { scanMemory } from '../../../scripts/devnet/canary/scan-memory.ts';
+import { scanTraffic } from '../../../scripts/devnet/canary/traffic.ts';
 import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
 import { aliveProcesses, requireDevnetState } from '../../../scripts/devnet/state-file.ts';
 import { eventually } from '../../unit/dashboard/harness.ts';
@@ -42,7 +42,6 @@ const PASSPHRASE = `${typed.word('passphrase')} over the mill`;
 
 let fixture: DashboardFixture;
 let alice: PhrClient;
-let capture: PacketCapture | { skipped: string };
 let scratch: string;
 let patient: string;
 /** Every request of every window as the debugger of the browser saw it: line, headers and body. */
@@ -52,11 +51,10 @@ beforeAll(async () => {
   scratch = mkdtempSync(join(tmpdir(), 'phr-canary-'));
   process.env['PHR_DEVNET_NODE_OPTIONS'] = `--heapsnapshot-signal=SIGUSR2 --diagnostic-dir=${scratch}`;
   try {
-    fixture = await DashboardFixture.open('canaries', 24_900);
+    fixture = await DashboardFixture.open('canaries', 24_900, undefined, { recordTraffic: true });
   } finally {
     delete process.env['PHR_DEVNET_NODE_OPTIONS'];
   }
-  capture = await startCapture(join(scratch, 'loopback.capture'), generateCanaries('ct').stem);
   alice = await fixture.client('alice');
   const profile = { ...emptyProfile, given: 'Alice', family: 'Berg', speciality: 'Cardiology' };
   await alice.people.register({ role: 'doctor', home: alice.nodeId, profile });
@@ -64,7 +62,6 @@ beforeAll(async () => {
   await alice.account.addPassphrase({ name: DOCTOR, passphrase: PASSPHRASE });
 });
 afterAll(async () => {
-  if ('end' in capture) await capture.end();
   await fixture.close();
   rmSync(scratch, { recursive: true, force: true });
 });
@@ -257,17 +254,14 @@ describe('afterwards none of it', () => {
     const held = mergeScans(processInfo.map(({ id }) => scanMemory(id, NEEDLES)));
     expect(held.hits.length).toBeGreaterThan(0);
     await page.context().close();
-    // Where nobody may capture there is nothing to look at, and that is said.
-    if ('skipped' in capture) throw new Error(`no capture of loopback traffic: ${capture.skipped}`);
-    const scan = await capture.finish([...NEEDLES, ...CONTROLS]);
+    // Controls: the browser and a program each sent one word unencrypted.
+    const atNode = { name: fixture.node().name, direction: 'received' } as const;
+    for (const place of ['request', 'box'])
+      expect(scanTraffic(fixture.dataDir, encodedNeedles(control.word(place)), atNode).hits).not.toEqual([]);
+    const scan = scanTraffic(fixture.dataDir, NEEDLES);
+    expect(scan.skipped).toEqual([]);
     expect(scan.bytes).toBeGreaterThan(1024 * 1024);
-    const isControl = ({ excerpt, encoding }: NeedleMatch): boolean =>
-      CONTROLS.some(
-        (needle) =>
-          needle.encoding === encoding && excerpt.startsWith(needle.bytes.toString('latin1').slice(0, 16)),
-      );
-    expect(scan.hits.some(isControl)).toBe(true);
-    expect(seen(scan.hits.filter((hit) => !isControl(hit)))).toEqual([]);
+    expect(seen(scan.hits)).toEqual([]);
   });
 });
 

@@ -21,7 +21,7 @@ const step = (number: number, needs: number[], run: () => Promise<string>): Demo
   number,
   title: `step ${number}`,
   needs,
-  run,
+  run: async () => ({ evidence: [await run()] }),
 });
 
 describe('the demo', () => {
@@ -40,17 +40,26 @@ describe('the demo', () => {
       () => undefined,
     );
     expect(outcomes.map(({ kind }) => kind)).toEqual([
-      'true',
-      'untrue',
-      'not-tried',
-      'not-tried',
-      'untrue',
-      'true',
+      'passed',
+      'failed',
+      'skipped',
+      'skipped',
+      'failed',
+      'passed',
     ]);
     expect(played).toEqual([]);
-    expect(outcomeText(outcomes[1]!)).toMatch(/UNTRUE.*expected four; came three/);
-    expect(outcomeText(outcomes[2]!)).toMatch(/not tried.*needs 2/);
-    expect(outcomeText(outcomes[4]!)).toMatch(/UNTRUE.*broken/);
+    expect(outcomeText(outcomes[1]!)).toMatch(/FAILED.*Expected four; got three/s);
+    expect(outcomeText(outcomes[2]!)).toMatch(/SKIPPED.*depends on step 2/s);
+    expect(outcomeText(outcomes[4]!)).toMatch(/FAILED.*broken/s);
+  });
+
+  it('shows evidence only on request, but always says what it could not check', async () => {
+    const whole = step(1, [], async () => 'Evidence.');
+    const partial = { ...whole, run: async () => ({ evidence: [], unchecked: 'Memory is unreadable.' }) };
+    const [passed, inconclusive] = await playSteps(demo, [whole, partial], () => undefined);
+    expect(outcomeText(passed)).toBe(' 1. step 1');
+    expect(outcomeText(passed, true)).toContain('Evidence.');
+    expect(outcomeText(inconclusive)).toMatch(/INCONCLUSIVE.*Memory is unreadable/s);
   });
 
   it('has twelve steps that depend on earlier ones only', () => {
@@ -69,8 +78,8 @@ describe('the demo', () => {
     expect(() => assertSameItems(['a', 'b'], ['b', 'a'], 'x')).not.toThrow();
     for (const actual of [['a'], ['a', 'c'], ['a', 'b', 'b'], []])
       expect(() => assertSameItems(actual, ['a', 'b'], 'x')).toThrow(DemoAssertionError);
-    expect(() => assertThat(false, 'e', 'c')).toThrow('expected e; came c');
-    expect(() => assertEqual(1, 2, 'n')).toThrow('expected n: 2; came 1');
+    expect(() => assertThat(false, 'e', 'c')).toThrow('expected e; got c');
+    expect(() => assertEqual(1, 2, 'n')).toThrow('expected n: 2; got 1');
   });
 });
 

@@ -119,7 +119,7 @@ describe('ports', () => {
       const refused = requireFreePorts(planDevnet({ seed: 'x', nodes: 4, basePort }));
       await expect(refused).rejects.toMatchObject({ code: 'ports-taken' });
       await expect(refused).rejects.toThrow(
-        new RegExp(`${basePort + 11} \\(for east API\\) is taken by pid ${process.pid}`),
+        new RegExp(`${basePort + 11} \\(for east API\\) is taken by another process`),
       );
       expect(await findFreeBasePort(4, basePort)).toBeGreaterThan(basePort);
     } finally {

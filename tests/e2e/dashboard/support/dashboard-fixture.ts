@@ -22,7 +22,13 @@ import { uiText } from './ui-text.ts';
 import { WAIT_MS } from '../../../tier.ts';
 import { storedBlocks } from '../../../support/packs.ts';
 
-async function startNetwork(dataDir: string, seed: string, fromPort: number, rules?: number): Promise<void> {
+async function startNetwork(
+  dataDir: string,
+  seed: string,
+  fromPort: number,
+  rules?: number,
+  { recordTraffic = false } = {},
+): Promise<void> {
   await ensureBuilt();
   const plan = planDevnet({ seed, nodes: 4, basePort: await findFreeBasePort(4, fromPort) });
   if (rules !== undefined) {
@@ -31,6 +37,7 @@ async function startNetwork(dataDir: string, seed: string, fromPort: number, rul
   }
   await startDevnet(dataDir, plan, {
     fresh: rules === undefined,
+    recordTraffic,
     io: { out: () => undefined, signal: new AbortController().signal },
   });
 }
@@ -56,9 +63,14 @@ export class DashboardFixture {
   }
 
   /** A new network, for tests that stop or add nodes, inspect them, or need an empty ledger. */
-  static async open(seed: string, fromPort: number, rules?: number): Promise<DashboardFixture> {
+  static async open(
+    seed: string,
+    fromPort: number,
+    rules?: number,
+    { recordTraffic = false } = {},
+  ): Promise<DashboardFixture> {
     const dataDir = join(mkdtempSync(join(tmpdir(), 'phr-dashboard-e2e-')), 'devnet');
-    await startNetwork(dataDir, seed, fromPort, rules);
+    await startNetwork(dataDir, seed, fromPort, rules, { recordTraffic });
     return new DashboardFixture(dataDir, await createNativeBackend(), await launchChromium());
   }
 
