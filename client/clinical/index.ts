@@ -8,7 +8,7 @@ export {
 } from './parse-bundle.ts';
 export { CATEGORIES, categoriesOfType, categoryAsWritten, categoryOf, type Category } from './category.ts';
 export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
-export { findVersions } from './identity/versions.ts';
+export { correctionOrigin, findVersions, versionKeyOf } from './identity/versions.ts';
 export { HL7_ID_PREFIX } from './hl7/names.ts';
 export { findHl7Sources } from './hl7/sources.ts';
 export { Readability } from './import/readability.ts';
@@ -133,7 +133,7 @@ export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origi
 export { readEntryOrigin } from './identity/entry-origin.ts';
 export { readByteLines } from './import/streams/byte-lines.ts';
 export { shareBirthDate } from './identity/people.ts';
-export { isGloballyUnique, parseReference, referencesIn, resourceKeyOf } from './identity/reference.ts';
+export { isGloballyUnique, parseReference, referencesIn } from './identity/reference.ts';
 export { compactJson } from './json-bytes.ts';
 export { previewResource } from './import/record-preview.ts';
 export { enteredInErrorCopy, isRetractedBy, retractedAmong, retractionIn } from './import/retraction.ts';

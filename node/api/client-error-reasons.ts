@@ -7,6 +7,8 @@ export const CLIENT_ERROR_REASONS = {
   'other-institutions': ['unreachable'],
   'known-device': ['unreachable'],
   'passphrase-upgrade': ['unreachable'],
+  'fingerprint-missing': ['members-unconfirmed', 'no fingerprint given'],
+  'fingerprint-wrong': ['members-unconfirmed', 'the given fingerprint does not match'],
   'another-history': ['proof-invalid', 'another history'],
 
   // Replacing and recovering keys

@@ -13,6 +13,8 @@ export interface Origin {
   readonly file?: string;
   /** Digest that tells files of the same name apart. */
   readonly fileId?: string;
+  /** For a correction made here: the id, version number and time in milliseconds of the imported version that it stands for. */
+  readonly corrects?: string;
   /** Whose resource it is, if the import could settle that. */
   readonly about?: 'patient' | 'other';
   /** Hex id of the record that holds it, on its way into an exported summary. Never stored. */
@@ -24,7 +26,7 @@ const ORIGIN_TEXT_MAX = 512;
 
 /** The origin in a value from outside, without the members that are malformed. */
 export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown>>>): Origin {
-  const texts = (['server', 'fullUrl', 'file', 'fileId'] as const).flatMap((name) => {
+  const texts = (['server', 'fullUrl', 'file', 'fileId', 'corrects'] as const).flatMap((name) => {
     const text = textOf(value[name]) ?? '';
     return text === '' || text.length > ORIGIN_TEXT_MAX || /\p{Cc}/u.test(text)
       ? []

@@ -6,7 +6,7 @@ import { conceptCodes } from '../display/datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../display/datatypes/date.ts';
 import { decimalOf } from '../display/datatypes/decimal.ts';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
-import { declaredHostOf, isSameFile, originOf } from './origin.ts';
+import { declaredHostOf, isSameFile, originOf, withOrigin, type Origin } from './origin.ts';
 import { isGloballyUnique, referenceKeyOf, resourceKeyOf, resourceSubject } from './reference.ts';
 
 /** Later resources of the same id that each one is compared with, so that a file of one id takes linear time. */
@@ -24,7 +24,7 @@ export interface Versions {
 
 export function findVersions(all: readonly Resource[]): Versions {
   const [superseded, clashing] = [new Set<Resource>(), new Set<Resource>()];
-  for (const [key, namesakes] of Map.groupBy(all, resourceKeyOf)) {
+  for (const [key, namesakes] of Map.groupBy(all, versionKeyOf)) {
     if (key === undefined || namesakes.length === 1) continue;
     const sorted = [...new Set(namesakes)].toSorted(byVersion);
     for (const [older, newer] of pairsOf(sorted)) if (replaces(newer, older)) superseded.add(older);
@@ -38,6 +38,39 @@ export function findVersions(all: readonly Resource[]): Versions {
   }
   return { superseded, clashing };
 }
+
+/** The type and id that all versions of a resource share. */
+export function versionKeyOf(resource: Resource): string | undefined {
+  const { id } = correctedVersionOf(resource);
+  return id === undefined ? resourceKeyOf(resource) : `${resource.resourceType}/${id}`;
+}
+
+/**
+ * The origin of a correction. If the correction has lost the id or the version of the import that it replaces, the origin
+ * keeps them. Otherwise an even older import would count as current again.
+ */
+export function correctionOrigin(before: Resource, correction: Resource | undefined): Origin | undefined {
+  const { corrects: _, ...origin } = originOf(before);
+  const [id, version, timeMs] = [sourceIdOf(before), versionOf(before), writtenMs(before)];
+  const isImported = Object.keys(origin).length > 0;
+  const own = correction && withOrigin(correction, {});
+  const isLost = own && (sourceIdOf(own) !== id || versionOf(own) < version || writtenMs(own) < timeMs);
+  if (isLost && id !== '' && (isImported || version + timeMs > 0))
+    return { ...origin, corrects: `${id} ${version} ${timeMs}` };
+  return isImported ? origin : undefined;
+}
+
+function correctedVersionOf(resource: JsonObject): {
+  id: string | undefined;
+  version: number;
+  timeMs: number;
+} {
+  const [, id, version = 0, timeMs = 0] = /^(.+) (\d+) (\d+)$/.exec(originOf(resource).corrects ?? '') ?? [];
+  return { id, version: Number(version), timeMs: Number(timeMs) };
+}
+
+const sourceIdOf = (resource: JsonObject): string =>
+  correctedVersionOf(resource).id ?? textOf(resource['id']) ?? '';
 
 function* pairsOf(all: readonly Resource[]): Generator<[Resource, Resource]> {
   for (const [i, first] of all.entries())
@@ -54,7 +87,7 @@ export const isSameServer = (a: Resource, b: Resource): boolean =>
 export const areDistinct = (a: Resource, b: Resource): boolean =>
   !isSameServer(a, b) &&
   (differ(subjectOf(a), subjectOf(b)) ||
-    (!isGloballyUnique(textOf(a['id']) ?? '') &&
+    (!isGloballyUnique(sourceIdOf(a)) &&
       (differ(originOf(a).server, originOf(b).server) || differ(declaredHostOf(a), declaredHostOf(b)))));
 
 function membersOf(resource: Resource, names: RegExp): string | undefined {
@@ -78,7 +111,7 @@ export const identifiersOf = (identifiers: unknown): string[] =>
 function replaces(newer: Resource, older: Resource): boolean {
   if (isSameServer(newer, older)) return true;
   if (areDistinct(newer, older)) return false;
-  if (isGloballyUnique(textOf(newer['id']) ?? '')) return true;
+  if (isGloballyUnique(sourceIdOf(newer))) return true;
   const identifiers = identifiersOf(older['identifier']);
   if (identifiersOf(newer['identifier']).some((one) => identifiers.includes(one))) return true;
   if (JSON.stringify(newer) === JSON.stringify(older)) return true;
@@ -94,8 +127,12 @@ function replaces(newer: Resource, older: Resource): boolean {
 }
 
 export const writtenMs = (resource: JsonObject): number =>
-  fhirDateStartMs(textOf(at(resource, 'meta', 'lastUpdated'))) ?? 0;
-const versionOf = (resource: JsonObject): number => decimalOf(at(resource, 'meta', 'versionId')) ?? 0;
+  Math.max(
+    fhirDateStartMs(textOf(at(resource, 'meta', 'lastUpdated'))) ?? 0,
+    correctedVersionOf(resource).timeMs,
+  );
+const versionOf = (resource: JsonObject): number =>
+  Math.max(decimalOf(at(resource, 'meta', 'versionId')) ?? 0, correctedVersionOf(resource).version);
 
 /** Oldest first. Where nothing tells them apart, what was withdrawn counts, then what stands later. */
 const byVersion = (a: Resource, b: Resource): number =>

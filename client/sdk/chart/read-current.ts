@@ -1,5 +1,12 @@
 /** Answers a query with the current versions of the matching FHIR resources. */
-import { isInRangesOf, isListEntry, rangeFaultOf, searchTermsOf, type Category } from '#client/clinical';
+import {
+  isInRangesOf,
+  isListEntry,
+  rangeFaultOf,
+  searchTermsOf,
+  versionKeyOf,
+  type Category,
+} from '#client/clinical';
 import { ClientError, errorFor } from '#node/api';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { checkCategories, MONTH, RESOURCE_TYPE } from '../records/resources.ts';
@@ -101,7 +108,11 @@ export async function findPossibleVersions(
 ): Promise<Hit[]> {
   const identified = records.filter((record) => {
     const resource = parseRecordResource(record);
-    return resource?.['id'] !== undefined && (isListEntry(resource) || record.origin !== undefined);
+    return (
+      resource !== undefined &&
+      versionKeyOf(resource) !== undefined &&
+      (isListEntry(resource) || record.origin !== undefined)
+    );
   });
   const typeOf = ({ keywords }: OpenedRecord): string =>
     keywords.find(({ keyword }) => keyword.startsWith('type:'))?.keyword ?? '*';

@@ -201,8 +201,8 @@ export class MemberHistory {
     const sinceMs = clock.now() - (vault.trust?.timeMs ?? genesis.timeMs);
     if (!isNew || known || sinceMs <= MEMBERS_TRUST_MS) return;
     if (members === TRUST_NODE || members?.toLowerCase() === fingerprint) return;
-    const what = members === undefined ? 'no fingerprint given' : 'the given fingerprint does not match';
-    throw new ClientError('members-unconfirmed', { what, fingerprint, changes: history.changes.length });
+    const reason = members === undefined ? 'fingerprint-missing' : 'fingerprint-wrong';
+    throw errorFor(reason, { fingerprint, changes: history.changes.length });
   }
 }
 

@@ -9,6 +9,7 @@ import {
   CATEGORIES,
   categoryOf,
   clinicalMonthOf,
+  correctionOrigin,
   filingMonthOf,
   findVersions,
   isCurrentListEntry,
@@ -16,9 +17,8 @@ import {
   KEYWORDS_MAX,
   LIST_CATEGORIES,
   MORE_WORDS_KEYWORD,
-  textOf,
   toR4,
-  type Origin,
+  versionKeyOf,
   type Resource,
 } from '#client/clinical';
 import { ClientError } from '#node/api';
@@ -44,7 +44,6 @@ export interface Placement {
 interface Version {
   readonly resource: Resource | undefined;
   readonly placement: Placement;
-  readonly origin?: Origin | undefined;
 }
 
 /** A record's slots share its 64 search tags, so an entry that changes every month keeps only its first and latest months. */
@@ -79,11 +78,8 @@ export class Filing {
     return drafts.map((draft) => {
       const { record, idKeyword } = draft;
       const previous = record.amends && amended.get(toHex(record.amends.recordId));
-      if (previous !== undefined) {
-        // Without its source, a corrected import would lose its references and its later imported versions.
-        const { origin } = previous;
-        return placed({ ...(origin && { origin }), ...record }, correctionPlacement(draft, previous, nowMs));
-      }
+      if (previous !== undefined)
+        return placed(withSource(record, previous), correctionPlacement(draft, previous, nowMs));
       const versions = namesakes.get(idKeyword) ?? [];
       return versions.length > 1 ? placed(record, importPlacement(draft, versions)) : record;
     });
@@ -169,10 +165,7 @@ export class Filing {
     const { records } = await this.#records.openAvailable(readable, unlogged);
     const versions = await mapConcurrently(records, async (record) => {
       const placement = await this.placementOf(record, options);
-      return [
-        toHex(record.hit.recordId),
-        { resource: toR4(tryParseResource(record)), placement, origin: record.origin },
-      ] as const;
+      return [toHex(record.hit.recordId), { resource: toR4(tryParseResource(record)), placement }] as const;
     });
     return new Map(versions);
   }
@@ -222,6 +215,19 @@ function draftOf(given: QueuedRecord, nowMs: number): Draft {
   return { record, resource, idKeyword, placement: { categories: [category], labels, months: [month] } };
 }
 
+/** Gives a correction its predecessor's source, which resolves its references and links it to other imported versions. */
+function withSource(record: QueuedRecord, { resource: before }: Version): QueuedRecord {
+  const { resource } = record;
+  if (before === undefined || record.origin !== undefined || !(resource instanceof Uint8Array)) return record;
+  const origin = correctionOrigin(before, toR4(tryParseResource({ resource })));
+  const idKeyword = origin && idKeywordOf(before);
+  return {
+    ...record,
+    ...(origin && { origin }),
+    ...(idKeyword && { keywords: [idKeyword, ...record.keywords] }),
+  };
+}
+
 /** A correction stays where its predecessor is, and is also filed wherever its changes put it. */
 function correctionPlacement(
   { record, resource, placement }: Draft,
@@ -264,7 +270,7 @@ function importPlacement({ resource, placement }: Draft, versions: readonly Vers
 /** The keyword by which the next version of a list entry finds this one without opening the whole list. */
 function idKeywordOf(resource: Resource | undefined): string | undefined {
   if (!isListEntry(resource)) return undefined;
-  const id = textOf(resource['id']);
+  const id = versionKeyOf(resource);
   return id === undefined ? undefined : `id:${toHex(sha256(utf8(id))).slice(0, 16)}`;
 }
 

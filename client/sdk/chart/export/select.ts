@@ -1,6 +1,6 @@
 /** Chooses the records of an export. It holds only their hits and ids, because a wearable's records do not fit in memory. */
 import { toHex } from '#crypto';
-import { isListEntry, resourceKeyOf } from '#client/clinical';
+import { isListEntry, versionKeyOf } from '#client/clinical';
 import { ClientError } from '#node/api';
 import { chunks } from '../../collections.ts';
 import type { Hit } from '../../search/search.ts';
@@ -34,7 +34,7 @@ export async function selectCurrent(
   const byResourceKey = new Map<string, Hit[]>();
   const index = (record: RecordContent): void => {
     const resource = parseRecordResource(record);
-    const key = resource && resourceKeyOf(resource);
+    const key = resource && versionKeyOf(resource);
     if (resource === undefined || key === undefined) return;
     if (isListEntry(resource)) listTypes.add(`type:${resource.resourceType}`);
     const namesakes = byResourceKey.get(key);

@@ -87,7 +87,7 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
             category: hit.compartment.category,
             month: hit.compartment.period,
             patient: toHex(hit.patient),
-            grant: chart.share?.grantOf(hit) ?? '',
+            grant: chart.share ? toHex(chart.share.received.grant.id) : '',
           }),
     proof,
   };

@@ -46,10 +46,8 @@ export async function saveStoredFile(context: WorkerContext, input: SaveFileInpu
   const { client } = context.signedIn();
   const options = { signal: context.signal, patienceMs: PATIENCE_MS };
   const { file, category, month, patient, grant, target } = input;
-  const place = { file, category, month };
-  const stored = await (grant === ''
-    ? client.files.open({ ...place, patient: fromHex(patient) }, options)
-    : client.files.openShared({ ...place, grant: fromHex(grant) }, options));
+  const chart = client.chart(grant === '' ? { patient: fromHex(patient) } : { grant: fromHex(grant) });
+  const stored = await chart.openFile({ file, category, month }, options);
   const onPiece = (done: number): void => context.progress({ what: 'file-opened', done, total: stored.size });
   return target === undefined ? await blobOf(stored, onPiece) : await write(stored, target, onPiece);
 }

@@ -62,11 +62,6 @@ export class ShareReader {
     return { ...banner, name, identity: identityBanner({ name, born }).identity };
   }
 
-  /** The grant (hex) that opens a record which was found. */
-  grantOf(hit: Hit): string {
-    return toHex(this.chart.records.share?.grantOf(hit) ?? this.received.grant.id);
-  }
-
   /**
    * Of what a device wrote only the newest `count`: each record takes all institutions, and a wearable writes hundreds.
    * @param hits the newest first
