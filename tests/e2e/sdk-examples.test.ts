@@ -43,7 +43,7 @@ it('the code blocks of docs/SDK.md run as one program, and print what their comm
   vi.stubEnv('PHR_GENESIS', network[1]);
   vi.stubEnv('FORCE_COLOR', '0');
   const printed = await runExample(folder, join(folder, 'share.mjs'), [passphrase, passphrase]);
-  expect(printed.trim().split('\n')).toEqual(program.match(/(?<=^console\.log.* \/\/ ).+/gm));
+  expect(printed.trim().split('\n')).toEqual(program.match(/(?<=^console\.log.* \/\/ |\/\/ prints ).+/gm));
 });
 
 it('records.ts writes and reads for an account whose creation was interrupted', async () => {

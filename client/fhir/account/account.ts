@@ -177,7 +177,7 @@ export abstract class ClientAccount implements FhirAccount {
   }
 
   remember(patient: string, recordId: Uint8Array, bytes: Uint8Array | undefined): void {
-    if (bytes !== undefined) this.charts.get(patient).remember(recordId, bytes);
+    this.charts.get(patient).remember(recordId, bytes);
   }
 
   /** Audit lines that are still queued are sent after the next start. */

@@ -135,10 +135,10 @@ export class ChartCache {
     return mine;
   }
 
-  /** What this process wrote itself. */
-  remember(recordId: Uint8Array, bytes: Uint8Array): void {
+  /** Notes a write of this process. Without `bytes`, the record is opened when it is next needed. */
+  remember(recordId: Uint8Array, bytes: Uint8Array | undefined): void {
     // A prescription is opened like anybody else's, because readers get it marked if its writer is staff.
-    const resource = markStaffEntry(bytes) === bytes ? tryParseStoredResource(bytes) : undefined;
+    const resource = bytes && markStaffEntry(bytes) === bytes ? tryParseStoredResource(bytes) : undefined;
     if (resource !== undefined) this.#opened.set(toHex(recordId), [resource]);
     this.#known.clear();
     this.#writes += 1;

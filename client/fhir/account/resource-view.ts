@@ -70,9 +70,11 @@ export function buildResourceViews(
   nowMs: number,
 ): ResourceView[] {
   const context = createRecordContext(all.map(newestResource), { nowMs });
-  // An import may reuse an id, but it does not replace what a client wrote here.
+  // An import may reuse an id, but it does not replace a Patient or any other resource that only clients have written.
   const isMaintained = (kept: StoredResource): boolean =>
     wasWrittenHere(kept) &&
+    (newestResource(kept).resourceType === 'Patient' ||
+      Object.keys(originOf(newestResource(kept))).length === 0) &&
     (kept.versions.length > 1 || clientAssignedId(newestResource(kept)) !== undefined);
   const standing = all.filter((kept) => isMaintained(kept) || !context.isSuperseded(newestResource(kept)));
   const self = `Patient/${patient}`;

@@ -7,6 +7,7 @@ import {
   type UploadedRecord,
   type UploadRecord,
 } from '#client/sdk';
+import { correctionOrigin } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
 import type { Applicant } from '../account/patient-registration.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
@@ -263,7 +264,12 @@ export class ResourceWriter {
     // Records are committed in their order.
     const left = [...uploads];
     const onUploaded = ({ recordId }: UploadedRecord): void => {
-      account.remember(patient, recordId, left[0]?.resource);
+      const bytes = left[0]?.resource;
+      const write = bytes && this.#writeOf.get(bytes);
+      // A corrected import is stored with its origin, which these bytes lack.
+      const origin =
+        write?.current && correctionOrigin(newestVersion(write.current.kept).resource, write.resource);
+      account.remember(patient, recordId, origin ? undefined : bytes);
       note(left.splice(0, 1), 'stored');
     };
     try {

@@ -95,10 +95,10 @@ function measurementResource(chart: ChartAccess, input: MeasurementInput, isByDo
 /** A resource with the category, month and keywords that its own content gives. `words`: what it is found by besides. */
 export function toUploadRecord(
   chart: ChartAccess,
-  init: { bytes: Uint8Array; resource: unknown; month?: string; words?: readonly string[] },
+  init: { bytes: Uint8Array; resource: unknown; words?: readonly string[] },
 ): UploadRecord {
-  const { bytes, resource, month, words: keywords } = init;
-  return resourceRecord(resource, { bytes, month, keywords, author: toHex(chart.client.keys.id) });
+  const { bytes, resource, words: keywords } = init;
+  return resourceRecord(resource, { bytes, keywords, author: toHex(chart.client.keys.id) });
 }
 
 export function toWriteResult({ client }: ChartAccess, written: UploadedRecord | undefined): WriteResult {
