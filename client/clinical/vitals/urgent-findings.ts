@@ -184,6 +184,7 @@ export function urgentResults(resource: Resource, keywords: readonly string[]): 
     severity: 0,
     timeMs: timeOf(one) ?? timeOf(resource),
   });
+  const allValues = observationsIn(resource).flatMap((observation) => valuesOf(observation, 0));
   const results = observationsIn(resource).flatMap((observation): UrgentResult[] => {
     const startMs = timeOf(observation) ?? timeOf(resource);
     const values = valuesOf(observation, startMs ?? 0);
@@ -191,6 +192,8 @@ export function urgentResults(resource: Resource, keywords: readonly string[]): 
       const own = values.filter((one) => one.code === code);
       if (own.length === 0) return [];
       const { value, timeMs } = own.reduce((a, b) => (sign * b.value >= sign * a.value ? b : a));
+      // A finding belongs to the report's worst value, or a high and a low value would form one run.
+      if (allValues.some((one) => one.code === code && sign * one.value > sign * value)) return [];
       const shown = sampleAt(observation, startMs ?? 0, timeMs);
       return [{ run: `${code}/${sign}`, resource: shown, severity: sign * value, timeMs: startMs && timeMs }];
     });

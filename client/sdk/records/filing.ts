@@ -282,4 +282,4 @@ function fitKeywords(keywords: readonly string[], slots: number): string[] {
 
 const isHit = (amends: NonNullable<QueuedRecord['amends']>): amends is Hit => 'compartment' in amends;
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
-const withoutProgress = ({ onProgress: _, ...options }: CallOptions): CallOptions => options;
+const withoutProgress = (options: CallOptions): CallOptions => ({ ...options, onProgress: () => undefined });
