@@ -10,7 +10,7 @@ export { CATEGORIES, categoriesOfType, categoryAsWritten, categoryOf, type Categ
 export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
 export { correctionOrigin, findVersions, versionKeyOf } from './identity/versions.ts';
 export { HL7_ID_PREFIX } from './hl7/names.ts';
-export { findHl7Sources } from './hl7/sources.ts';
+export { findHl7Sources, HL7_SOURCE_KEYWORDS } from './hl7/sources.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';
 export { clinicalMonthAsWritten, clinicalMonthOf, monthsBetween, PERIOD_ALL } from './clinical-month.ts';

@@ -110,7 +110,10 @@ export class Hl7Feed {
       const due = this.#init.inbox
         .due(ROUND_MESSAGES_MAX)
         .filter((entry) => (bytes += entry.bytes) <= ROUND_BYTES_MAX);
-      if (due.length === 0) return false;
+      if (due.length === 0) {
+        this.#init.inbox.scrub();
+        return false;
+      }
       const filing = new Filing(this.#init, this.#stopped.signal);
       const byPatient = await this.#match(
         filing,

@@ -64,6 +64,8 @@ export class Inbox {
   readonly #database: SqliteFile;
   readonly #keys: DraftKeys;
   readonly #limits: typeof LIMITS;
+  /** Whether the log may hold a finished message, as it can after a crash. */
+  #hasFinished = true;
 
   /** @throws CryptoError if the inbox is another account's, and SQLite's error if another process has it open */
   constructor(directory: string, person: PersonKeys, limits = LIMITS) {
@@ -181,10 +183,18 @@ export class Inbox {
 
   /** Removes messages that are in a record now. */
   finish(ids: readonly number[]): void {
+    this.#hasFinished = true;
     this.#database.run(
       'DELETE FROM waiting WHERE id IN (SELECT value FROM json_each(?))',
       JSON.stringify(ids),
     );
+  }
+
+  /** Removes finished messages from the write-ahead log too, where a later erasure would not reach them. */
+  scrub(): void {
+    if (!this.#hasFinished) return;
+    this.#database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+    this.#hasFinished = false;
   }
 
   /** Also forgets the message, so that a mistake can be undone by sending it again. */

@@ -72,6 +72,7 @@ export {
   type EnrolmentCode,
 } from './care/device-enrolment.ts';
 export type { Chart } from './chart/chart.ts';
+export { findErased } from './records/find-erased.ts';
 export { RECORD_VIEW_NAMES } from './chart/erase/cached-views.ts';
 export type { EntryCopy } from './chart/erase/copies.ts';
 export type { ChartExport } from './chart/export/chart-export.ts';

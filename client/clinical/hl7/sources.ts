@@ -2,6 +2,9 @@
 import { at, codingsOf, objectsOf, textOf, type Resource } from '../resource.ts';
 import { HL7_ORIGINAL_SYSTEM, isConvertedOriginal } from './names.ts';
 
+/** Finds every possible source. A converted original has no `type:` keyword, but its type has the word "HL7". */
+export const HL7_SOURCE_KEYWORDS = ['hl7', 'type:DiagnosticReport'];
+
 interface Hl7Source {
   readonly resource: Resource;
   /** It also holds facts that are not the entry's. */
@@ -11,7 +14,7 @@ interface Hl7Source {
 /**
  * Returns the messages first, and then the reports that lead to them.
  * @param versions all versions of the entry
- * @param others all versions of the record's other DocumentReferences and DiagnosticReports
+ * @param others all versions of the other resources that `HL7_SOURCE_KEYWORDS` find
  */
 export function findHl7Sources(versions: readonly Resource[], others: readonly Resource[]): Hl7Source[] {
   const own = new Set(versions.map(keyOf));

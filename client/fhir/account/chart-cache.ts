@@ -159,6 +159,8 @@ export class ChartCache {
       this.#known.set(scope, { ...known, atMs: seenMs() });
       return { ...known.chart, height };
     }
+    const erased = this.#client.records.knownErasures();
+    for (const id of this.#opened.keys()) if (erased.has(id)) this.#forget(id);
     const fresh = hits.filter(({ recordId }) => !this.#opened.has(toHex(recordId)));
     const isOpen = await this.#open(fresh, options);
     const complete = isListed && isOpen;
@@ -225,12 +227,13 @@ export class ChartCache {
     if (Date.now() - this.#checkedMs < ERASED_CHECK_MS) return;
     const ids = [...this.#opened.keys()];
     const there = await this.#client.records.anchored(ids.map(fromHex), options);
-    for (const [i, id] of ids.entries()) {
-      if (there[i]?.erasedHeight === null) continue;
-      this.#opened.delete(id);
-      this.#known.clear();
-    }
+    for (const [i, id] of ids.entries()) if (there[i]?.erasedHeight !== null) this.#forget(id);
     this.#checkedMs = Date.now();
+  }
+
+  #forget(id: string): void {
+    this.#opened.delete(id);
+    this.#known.clear();
   }
 }
 

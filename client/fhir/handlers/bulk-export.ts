@@ -12,6 +12,7 @@ import { requireTeam } from './group.ts';
 import { operationParameters } from './operations.ts';
 import { subsetResource } from '../search/search.ts';
 import { isSupportedType, SUPPORTED_RESOURCE_TYPES } from '../search/parameters.ts';
+import { sourceOf, withoutErased } from './export-erasures.ts';
 import { ExportFiles, type ExportFile } from './export-files.ts';
 
 /** How long an export can be fetched after it has finished. */
@@ -134,7 +135,10 @@ export class BulkExports {
       (!isDeleted || sinceMs > 0) &&
       (types?.includes(resourceType) ?? caller.access.allows(resourceType, 'r'));
     /** One copy of each shared resource: the one that was updated last. */
-    const shared = new Map<string, { updatedMs: number; list: ExportFile['list']; line: Resource }>();
+    const shared = new Map<
+      string,
+      { updatedMs: number; list: ExportFile['list']; line: Resource; source: string }
+    >();
     for (const [i, patient] of patients.entries()) {
       if (!this.isAllowed(caller.access))
         throw fhirError(403, 'forbidden', 'the access that started this export has ended');
@@ -151,11 +155,13 @@ export class BulkExports {
               summary: 'false',
               elements: elementsOf(resource.resourceType, elements),
             });
-        if (!isShared(resource)) await files.add(list, line);
-        else if (updatedMs >= (shared.get(key)?.updatedMs ?? 0)) shared.set(key, { updatedMs, list, line });
+        const source = isDeleted ? '' : sourceOf(view);
+        if (!isShared(resource)) await files.add(list, line, source);
+        else if (updatedMs >= (shared.get(key)?.updatedMs ?? 0))
+          shared.set(key, { updatedMs, list, line, source });
       }
     }
-    for (const { list, line } of shared.values()) await files.add(list, line);
+    for (const { list, line, source } of shared.values()) await files.add(list, line, source);
   }
 
   /** A patient who is not served just now, as after a discharge, is left out instead of failing the export. */
@@ -182,7 +188,7 @@ export class BulkExports {
     const { access } = request;
     if (job === undefined || !access.owns(job.principal) || job.patient !== access.patient || rest.length > 0)
       throw fhirError(404, 'not-found', 'the export does not exist or has expired');
-    if (file !== undefined) return await fileOf(job, file, request);
+    if (file !== undefined) return await fileOf(this.#repository, job, file, request);
     if (request.method === 'DELETE') {
       job.stopped.abort();
       return { status: 202 };
@@ -211,13 +217,19 @@ const elementsOf = (type: string, all: readonly string[]): string[] =>
     return second === undefined ? first : first === type ? second : [];
   });
 
-async function fileOf(job: ExportJob, name: string, { access }: FhirRequest): Promise<FhirResponse> {
+async function fileOf(
+  { account }: FhirRepository,
+  job: ExportJob,
+  name: string,
+  { access, signal }: FhirRequest,
+): Promise<FhirResponse> {
   const file = /^\d{1,6}\.ndjson$/.test(name) ? job.files?.[Number.parseInt(name, 10)] : undefined;
   if (file === undefined) throw fhirError(404, 'not-found', 'there is no such file');
   // A token for some categories must not fetch a file that a wider token exported.
   const reader = access.scopes === job.scopes ? access : access.withoutCategories();
   if (file.list === 'output') reader.require(file.type, 'r');
-  return { status: 200, text: { mediaType: NDJSON, content: await file.read() } };
+  const lines = await withoutErased(account, await file.read(), { signal });
+  return { status: 200, text: { mediaType: NDJSON, content: lines.map(({ json }) => `${json}\n`).join('') } };
 }
 
 function manifestOf(job: ExportJob, files: readonly ExportFile[], address: string): FhirResponse {

@@ -16,7 +16,13 @@ export interface ExportFile {
   readonly list: 'output' | 'deleted' | 'error';
   readonly type: string;
   readonly count: number;
-  readonly read: () => Promise<Uint8Array>;
+  readonly read: () => Promise<ExportLine[]>;
+}
+
+export interface ExportLine {
+  /** What `add` was given with the resource. It has no tab or line break. */
+  readonly source: string;
+  readonly json: string;
 }
 
 type OpenFile = Pick<ExportFile, 'list' | 'type'> & { count: number; text: string };
@@ -30,13 +36,13 @@ export class ExportFiles {
   #diskBytes = 0;
 
   /** Each call must finish before the next. */
-  async add(list: ExportFile['list'], resource: Resource): Promise<void> {
+  async add(list: ExportFile['list'], resource: Resource, source = ''): Promise<void> {
     const type = resource.resourceType;
     const name = `${list} ${type}`;
     const file = this.#open.get(name) ?? { list, type, count: 0, text: '' };
     this.#open.set(name, file);
     file.count += 1;
-    file.text += `${JSON.stringify(resource)}\n`;
+    file.text += `${source}\t${JSON.stringify(resource)}\n`;
     if (file.text.length >= FILE_CHARACTERS_MAX) await this.#close(name, file);
   }
 
@@ -54,10 +60,11 @@ export class ExportFiles {
     const bytes = Buffer.from(text);
     const fits = this.#memoryBytes + bytes.length <= MEMORY_BYTES_MAX;
     if (fits) this.#memoryBytes += bytes.length;
-    this.#closed.push({ ...file, read: fits ? () => Promise.resolve(bytes) : await this.#spill(bytes) });
+    const load = fits ? () => Promise.resolve(bytes) : await this.#spill(bytes);
+    this.#closed.push({ ...file, read: linesFrom(load) });
   }
 
-  async #spill(bytes: Uint8Array): Promise<ExportFile['read']> {
+  async #spill(bytes: Uint8Array): Promise<() => Promise<Buffer>> {
     const handle = (this.#handle ??= await openUnlinked());
     const [nonce, position, length] = [randomBytes(12), this.#diskBytes, bytes.length];
     const cipher = createCipheriv(CIPHER, this.#key, nonce);
@@ -71,6 +78,17 @@ export class ExportFiles {
     };
   }
 }
+
+/** Made outside `#close`, whose closures would keep a spilled file's bytes in memory. */
+const linesFrom = (load: () => Promise<Buffer>) => async (): Promise<ExportLine[]> =>
+  (await load())
+    .toString()
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => {
+      const [source = '', json = ''] = line.split('\t');
+      return { source, json };
+    });
 
 /** The system frees the file however the process ends. */
 async function openUnlinked(): Promise<FileHandle> {

@@ -143,11 +143,7 @@ export class ResourceWriter {
         else if (patient === NO_PATIENT) await shared?.put(resource);
         this.#progress.set(write, 'stored');
       }
-      for (const { patient, kept } of erasures)
-        await account.clientFor(patient).erasure.erase(
-          fromHex(patient),
-          kept.versions.flatMap(({ hit }) => hit?.recordId ?? []),
-        );
+      for (const view of erasures) await this.#erase(view);
       account.registration?.finish(prepared.flatMap(({ applicants }) => applicants));
     } finally {
       for (const { patient } of [...writes, ...erasures]) this.#records.reload(patient);
@@ -195,6 +191,16 @@ export class ResourceWriter {
     const wasAbsent = current === undefined || current.isDeleted || isPlaceholder(current);
     const isCreated = isNeeded && wasAbsent && draft.replaces === undefined && !this.#repeated.has(write);
     return { status: isCreated ? 201 : 200, view: underId(view, draft.id) };
+  }
+
+  /** @throws FhirError 409 if the erasure has to wait, as for a recovered account */
+  async #erase({ patient, kept }: ResourceView): Promise<void> {
+    const chart = this.#records.repository.account.clientFor(patient).chart({ patient: fromHex(patient) });
+    const { waiting } = await chart.erase(fromHex(newestVersion(kept).recordId ?? kept.id));
+    const held = waiting.find(({ kind }) => kind === 'version');
+    if (held === undefined) return;
+    const from = new Date(held.fromMs).toISOString();
+    throw fhirError(409, 'conflict', `the erasure was requested and must wait: delete again from ${from}`);
   }
 
   /** An answer that has more than the caller sent is a disclosure. */

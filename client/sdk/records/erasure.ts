@@ -1,7 +1,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { ERASE_RECORDS_MAX, readErasureRequests, stateKeys, type ErasureRequest } from '#consensus/ledger';
-import { findSummaries, readEntries } from '../chart/erase/copies.ts';
-import { carryOut } from '../chart/erase/erase.ts';
+import { readEntries } from '../chart/erase/copies.ts';
+import { carryOut, eraseSummariesSince } from '../chart/erase/erase.ts';
 import { planErasure, type ErasureContext } from '../chart/erase/plan.ts';
 import { isPatientOrGuardian, withRights } from '../chart/erase/rights.ts';
 import type { PhrClient } from '../client.ts';
@@ -124,11 +124,8 @@ export class Erasure {
     this.#quotedSince.set(name, quotedSince);
     this.#summaries.defer(patient, async (options) => {
       this.#quotedSince.delete(name);
-      const context = this.#contextOf(patient);
       try {
-        const summaries = await findSummaries(context.records, quotedSince, options);
-        const copies = await withRights(context.client, patient, summaries, options);
-        await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);
+        await eraseSummariesSince(this.#contextOf(patient), quotedSince, options);
       } catch (error) {
         this.#deferSummaries(patient, quotedSince);
         throw error;

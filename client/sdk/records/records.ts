@@ -1,4 +1,4 @@
-import { equalBytes, scopeOfCategory, toHex, type OpeningKey } from '#crypto';
+import { concatBytes, equalBytes, scopeOfCategory, sha256, toHex, utf8, type OpeningKey } from '#crypto';
 import { findUnanchored, type UnanchoredInit } from './deduplicate.ts';
 import {
   readKitSince,
@@ -321,19 +321,22 @@ export class Records {
 
   /**
    * Returns what `read` derives from somebody else's records, and caches it, encrypted, on the device. Only opening the
-   * records writes an audit line, so repeated visits to a long patient list do not flood the logs.
+   * records writes an audit line, so repeated visits to a long patient list do not flood the logs. With a `slot`, it
+   * overwrites the last digest of that name, so that nothing of an erased record stays on the device.
    */
   async digest(
     hits: readonly Hit[],
     read: (records: readonly OpenedRecord[]) => Promise<Uint8Array>,
-    options: CallOptions = {},
+    { slot, ...options }: CallOptions & { readonly slot?: string } = {},
   ): Promise<Uint8Array> {
-    const keeper = hits.length === 0 ? undefined : await this.#connection.keptKeyrings?.();
-    const name = `digest/${hits.map(({ header }) => header.toString()).join('/')}`;
+    const keeper = hits.length === 0 && !slot ? undefined : await this.#connection.keptKeyrings?.();
+    const sources = hits.map(({ header }) => header.toString()).join('/');
+    const name = `digest/${slot ?? sources}`;
+    const mark = slot ? sha256(utf8(sources)) : new Uint8Array();
     const kept = await keeper?.get(name);
-    if (kept !== undefined) return kept;
-    const made = await read(await this.openAll(hits, options));
-    void keeper?.keep(name, made);
+    if (kept && equalBytes(kept.subarray(0, mark.length), mark)) return kept.slice(mark.length);
+    const made = await read(hits.length === 0 ? [] : await this.openAll(hits, options));
+    if (hits.length > 0 || kept) void keeper?.keep(name, concatBytes(mark, made));
     return made;
   }
 

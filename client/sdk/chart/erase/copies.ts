@@ -1,6 +1,7 @@
 /** The records that an erasure concerns, and the search for the versions and summaries among them. */
 import { toHex } from '#crypto';
 import { readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
+import { ClientError } from '#node/api';
 import type { PhrClient } from '../../client.ts';
 import { uniqueIds } from '../../collections.ts';
 import { EMERGENCY_COMPARTMENT } from '../../emergency/open-records.ts';
@@ -8,6 +9,7 @@ import { SUMMARY_KEYWORD } from '../../emergency/summary-document.ts';
 import type { Hit } from '../../search/search.ts';
 import type { CallOptions } from '../../transport/call-options.ts';
 import type { ChartRecords } from '../chart-records.ts';
+import type { FoundRecords, RecordQuery } from '../source.ts';
 
 /** A record that holds an entry, or a copy of it. */
 export interface EntryCopy {
@@ -27,6 +29,21 @@ export type FoundCopy = EntryCopy & { readonly isShared: boolean };
 
 export const copiesOf = (hits: readonly Hit[], kind: EntryCopy['kind'], isShared = false): FoundCopy[] =>
   hits.map(({ recordId }) => ({ id: recordId, kind, isShared }));
+
+/** Like `records.find`. A recovered account may erase records although it cannot open its keyring. */
+export async function findReadable(
+  records: ChartRecords,
+  query: RecordQuery,
+  options: CallOptions,
+): Promise<Pick<FoundRecords, 'hits' | 'complete' | 'gap'>> {
+  try {
+    return await records.find(query, options);
+  } catch (error) {
+    if (error instanceof ClientError && error.code === 'record-invalid')
+      return { hits: [], complete: false, gap: 'keys-missing' };
+    throw error;
+  }
+}
 
 /** The ledger's entries of these records, including erased ones. */
 export async function readEntries(
@@ -68,7 +85,7 @@ export async function findSummaries(
 ): Promise<FoundCopy[]> {
   const { category, period } = EMERGENCY_COMPARTMENT;
   const query = { categories: [category], months: [period], keywords: [SUMMARY_KEYWORD], isByPeople: true };
-  const { hits } = await records.find(query, options);
+  const { hits } = await findReadable(records, query, options);
   return copiesOf(
     hits.filter(({ height }) => height >= sinceHeight),
     'summary',

@@ -4,6 +4,7 @@ import {
   createRecordContext,
   findHl7Sources,
   HL7_ID_PREFIX,
+  HL7_SOURCE_KEYWORDS,
   isGloballyUnique,
   isObject,
   parseReference,
@@ -20,7 +21,7 @@ import type { ChartRecords } from '../chart-records.ts';
 import { recordGaps, searchGaps, type ChartGap } from '../gaps.ts';
 import type { RecordQuery } from '../source.ts';
 import { correctionChains, oldestFirst, parseRecordResource } from '../versions.ts';
-import { copiesOf, type FoundCopy } from './copies.ts';
+import { copiesOf, findReadable, type FoundCopy } from './copies.ts';
 
 /** The types that are searched for other users of a file. */
 const ATTACHING_TYPES = [
@@ -30,7 +31,7 @@ const ATTACHING_TYPES = [
   'Communication',
   'Consent',
   'Patient',
-];
+].map((type) => `type:${type}`);
 
 interface Attachment {
   readonly url: string;
@@ -52,7 +53,7 @@ export class CopyFinder {
   }
 
   async find(query: RecordQuery): Promise<readonly Hit[]> {
-    const found = await this.#records.find(query, this.#options);
+    const found = await findReadable(this.#records, query, this.#options);
     this.gaps.push(...searchGaps(found));
     return found.hits;
   }
@@ -100,7 +101,7 @@ export class CopyFinder {
       .flatMap((record) => parseRecordResource(record) ?? [])
       .filter(({ id }) => textOf(id)?.startsWith(HL7_ID_PREFIX));
     if (converted.length === 0) return [];
-    const others = await this.#openOthers(['DocumentReference', 'DiagnosticReport'], versions);
+    const others = await this.#openOthers(HL7_SOURCE_KEYWORDS, versions);
     const hits = new Map(others.map((record) => [parseRecordResource(record), record.hit]));
     const sources = findHl7Sources(
       converted,
@@ -112,11 +113,11 @@ export class CopyFinder {
   }
 
   async #openOthers(
-    types: readonly string[],
+    anyOf: readonly string[],
     own: readonly OpenedRecord[],
   ): Promise<readonly OpenedRecord[]> {
     const ids = new Set(own.map(({ hit }) => toHex(hit.recordId)));
-    const hits = await this.find({ anyOf: types.map((type) => `type:${type}`), isByPeople: true });
+    const hits = await this.find({ anyOf, isByPeople: true });
     return await this.open(hits.filter(({ recordId }) => !ids.has(toHex(recordId))));
   }
 

@@ -60,6 +60,17 @@ export async function eraseEntry(
   return await carryOut(context, plan, options);
 }
 
+/** Replaces and erases the summaries from a block onwards, after their sources were erased with `summary: 'later'`. */
+export async function eraseSummariesSince(
+  context: ErasureContext,
+  quotedSince: number,
+  options: CallOptions,
+): Promise<void> {
+  const summaries = await findSummaries(context.records, quotedSince, options);
+  const copies = await withRights(context.client, context.patient, summaries, options);
+  await carryOut(context, { copies, quotedSince, kept: [], gaps: [] }, options);
+}
+
 interface Outcome {
   erased: PlannedCopy[];
   waiting: PlannedCopy[];
@@ -102,9 +113,10 @@ export async function carryOut(
       for (const id of [...without, ...(replacement ? [replacement] : [])]) seen.add(toHex(id));
       // This search also tells the client's caches what is gone.
       const summaries = await findSummaries(records, plan.quotedSince, options);
-      const mayHaveRaced = replacement !== undefined && (round > 1 || going.some(isVersion));
-      const added = mayHaveRaced ? summaries.filter(({ id }) => !seen.has(toHex(id))) : [];
+      const added = replacement ? summaries.filter(({ id }) => !seen.has(toHex(id))) : [];
       copies = await withRights(client, patient, added, options);
+      // See `planEntryErasure`: completing a request starts no new one.
+      if (!outcome.erased.some(isVersion)) copies = copies.filter(({ isDue }) => isDue);
     }
     outcome.kept.push(...copies);
   } finally {

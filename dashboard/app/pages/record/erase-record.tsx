@@ -1,56 +1,113 @@
+import '../common/common.css';
 import { useState } from 'preact/hooks';
-import { Button, CommitNotice, Link } from '../../design/index.ts';
+import { Button, CheckboxesField, FocusOnMount, Link, Notice, Time } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
-import { session } from '../../state/session.ts';
 import { ALERTS_PATH } from '../../state/tasks.ts';
+import { useAction } from '../../state/use-action.ts';
+import type { CopyKind, ErasureView } from '../../worker/patient/erase.ts';
+import { ActionStatus } from '../common/action-status.tsx';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import type { ChartLocation } from './chart-location.ts';
 
-/** A patient erases a record at once. A guardian requests it, and completes it among the security notices after seven days. */
+/** Shows what erasing an entry takes and leaves, and then erases it or requests that. */
 export function EraseRecord({
-  chart: { reader, chartRef },
+  chart,
   record,
+  onDone,
 }: {
   chart: ChartLocation;
   record: string;
+  onDone: (result: ErasureView) => void;
 }) {
-  const [isAsked, setAsked] = useState(false);
-  const [height, setHeight] = useState<number>();
-  const now = session.value;
-  if (now.kind !== 'signed-in' || (reader !== 'patient' && reader !== 'guardian')) return null;
-  const words = `ties.erase.${reader}` as const;
-  if (height !== undefined)
-    return (
-      <>
-        <CommitNotice height={height} what={t(`${words}.done`)} />
-        {reader === 'guardian' ? <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link> : null}
-      </>
-    );
-  const whose = { person: chartRef.patient || now.person.id, records: [record] };
+  const { reader, chartRef } = chart;
+  const check = useAction('patient.erase');
+  const [plan, setPlan] = useState<ErasureView>();
+  const [includeShared, setIncludeShared] = useState(false);
+  if (reader !== 'patient' && reader !== 'guardian') return null;
+  const entry = { patient: chartRef.patient, record };
+  const ask = async (): Promise<void> => {
+    setIncludeShared(false);
+    setPlan(await check.run({ ...entry, dryRun: true }));
+  };
+  const isRequest = plan?.erased.length === 0;
   return (
     <div class="actions no-print">
-      <Button kind="quiet" onClick={() => setAsked(true)}>
-        {t(words)}
+      <Button kind="quiet" isBusy={check.isRunning} onClick={() => void ask()}>
+        {t(`ties.erase.${reader}`)}
       </Button>
-      {isAsked ? (
+      <ActionStatus of={check} working={t('ties.erase.checking')} />
+      {plan === undefined ? null : (
         <ConfirmDialog
-          title={t(words)}
-          call="account.decide"
-          input={
-            reader === 'patient'
-              ? { act: 'complete-erasure', ...whose }
-              : { act: 'request-erasure', ...whose }
-          }
-          action={t(
-            reader === 'patient' ? 'alerts.complete-erasure.action' : 'alerts.request-erasure.action',
-          )}
-          onClose={() => setAsked(false)}
-          onDone={(done) => setHeight(done.height)}
+          title={t(isRequest ? 'ties.erase.guardian' : 'ties.erase.patient')}
+          call="patient.erase"
+          input={{ ...entry, includeShared, ignoreUnavailable: !plan.isComplete }}
+          action={t(isRequest ? 'alerts.request-erasure.action' : 'alerts.complete-erasure.action')}
+          onClose={() => setPlan(undefined)}
+          onDone={onDone}
         >
-          <p>{t(`${words}.text`)}</p>
+          <Copies lead={t('ties.erase.now')} kinds={plan.erased} />
+          <Remainder view={plan} />
+          {plan.kept.some((kind) => kind !== 'duplicate') ? (
+            <CheckboxesField
+              name="shared"
+              label={t('ties.erase.shared')}
+              choices={[
+                { value: 'erase', label: t('ties.erase.shared.choice'), hint: t('ties.erase.shared.hint') },
+              ]}
+              values={includeShared ? ['erase'] : []}
+              onChange={({ length }) => setIncludeShared(length > 0)}
+            />
+          ) : null}
           <p>{t('ties.erase.limits')}</p>
         </ConfirmDialog>
-      ) : null}
+      )}
     </div>
+  );
+}
+
+/** Takes the place of the record, which must not stay on the screen. */
+export function ErasureOutcome({ chart, result }: { chart: ChartLocation; result: ErasureView }) {
+  const isRequest = result.waiting.includes('version');
+  return (
+    <FocusOnMount>
+      <Notice tone="good" title={t(isRequest ? 'ties.erase.guardian.done' : 'ties.erase.patient.done')} />
+      <Remainder view={result} />
+      {result.waiting.length > 0 ? <Link to={ALERTS_PATH}>{t('ties.guardian.ward.erasure')}</Link> : null}
+      {result.keptSummary === undefined ? null : (
+        <Link to={`${chart.base}/records/${result.keptSummary}`}>{t('ties.erase.view-summary')}</Link>
+      )}
+    </FocusOnMount>
+  );
+}
+
+/** The copies that wait, stay or may not have been found. */
+function Remainder({ view: { waiting, fromMs, kept, isComplete } }: { view: ErasureView }) {
+  return (
+    <>
+      <Copies lead={t('ties.erase.waiting')} kinds={waiting} />
+      {waiting.length === 0 ? null : (
+        <p>
+          {t('ties.erase.waiting.from')} <Time atMs={fromMs} />
+        </p>
+      )}
+      {kept.map((kind) =>
+        kind === 'version' ? null : <Notice key={kind} tone="wait" text={t(`ties.erase.kept.${kind}`)} />,
+      )}
+      {isComplete ? null : <Notice tone="wait" text={t('ties.erase.incomplete')} />}
+    </>
+  );
+}
+
+function Copies({ lead, kinds }: { lead: string; kinds: readonly CopyKind[] }) {
+  if (kinds.length === 0) return null;
+  return (
+    <>
+      <p>{lead}</p>
+      <ul class="bullets">
+        {kinds.map((kind) =>
+          kind === 'duplicate' ? null : <li key={kind}>{t(`ties.erase.copy.${kind}`)}</li>,
+        )}
+      </ul>
+    </>
   );
 }

@@ -18,6 +18,7 @@ import {
 } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
+import type { ErasureView } from '../../worker/patient/erase.ts';
 import type { RecordView } from '../../worker/record/record-view.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { numberText } from '../../i18n/format.ts';
@@ -26,7 +27,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
 import { ResourceTags, resourceTitleText } from './resource-row.tsx';
-import { EraseRecord } from './erase-record.tsx';
+import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ShareReceipts } from './receipts.tsx';
@@ -40,11 +41,24 @@ import { PatientSummarySheet } from './patient-summary.tsx';
 export function Page({ parameters }: PageProps) {
   const chart = chartLocation(parameters);
   const state = useCall('record.open', { ...chart.chartRef, record: parameters['id'] ?? '' });
+  const [erasure, setErasure] = useState<{ record: string; result: ErasureView }>();
+  if (erasure !== undefined && erasure.record === parameters['id'])
+    return (
+      <PageLayout title={t('record.title')} back={backToChart(chart)}>
+        <ErasureOutcome chart={chart} result={erasure.result} />
+      </PageLayout>
+    );
   const title = state.kind === 'ready' ? titleOf(state.value) : '';
   return (
     <PageLayout title={title === '' ? t('record.title') : title} back={backToChart(chart)} isWide>
       <RecordAccessGuard state={state} chart={chart}>
-        {(record) => <Opened record={record} chart={chart} />}
+        {(record) => (
+          <Opened
+            record={record}
+            chart={chart}
+            onErased={(result) => setErasure({ record: record.id, result })}
+          />
+        )}
       </RecordAccessGuard>
       {chart.chartRef.grant === undefined ? null : <ShareReceipts grant={chart.chartRef.grant} />}
     </PageLayout>
@@ -54,7 +68,15 @@ export function Page({ parameters }: PageProps) {
 /** What it is, with all that may turn it around; empty when it does not say. */
 const titleOf = ({ read }: RecordView): string => (read === null ? '' : resourceTitleText(read));
 
-function Opened({ record, chart }: { record: RecordView; chart: ChartLocation }) {
+function Opened({
+  record,
+  chart,
+  onErased,
+}: {
+  record: RecordView;
+  chart: ChartLocation;
+  onErased: (result: ErasureView) => void;
+}) {
   const { read } = record;
   const { base } = chart;
   return (
@@ -92,7 +114,7 @@ function Opened({ record, chart }: { record: RecordView; chart: ChartLocation })
         {read === null || read.struck !== null ? null : (
           <RecordActions chart={chart} record={record.id} read={read} />
         )}
-        <EraseRecord key={record.id} chart={chart} record={record.id} />
+        <EraseRecord key={record.id} chart={chart} record={record.id} onDone={onErased} />
       </div>
       <Technical record={record} />
     </>

@@ -9,8 +9,8 @@ import { alertsOf, pendingAlertKinds, type Alert } from './alerts.ts';
 /** Ids and keys are hex; `person` is whom the decision is about. */
 export type Decision = { person: string } & (
   | { act: 'stop-recovery' | 'hold-recovery' | 'cancel-erasure' }
-  /** Without `records`, the whole account. */
-  | { act: 'request-erasure'; records?: string[] }
+  /** Of the whole account. */
+  | { act: 'request-erasure' }
   | { act: 'endorse-recovery'; key: string }
   | { act: 'accept-guardian' | 'vouch-guardian' | 'end-guardian'; guardian: string }
   | { act: 'complete-erasure'; records: string[] | null }
@@ -69,7 +69,7 @@ async function decide({ client, options }: Caller, decision: Decision): Promise<
     case 'end-guardian':
       return await client.guardians.end(person, parseHexId(decision.guardian), options);
     case 'request-erasure':
-      return await client.erasure.request(person, decision.records?.map(parseHexId) ?? 'person', options);
+      return await client.erasure.request(person, 'person', options);
     case 'cancel-erasure':
       return await client.erasure.cancel(person, options);
     case 'complete-erasure':

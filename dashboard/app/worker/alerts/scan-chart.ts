@@ -134,12 +134,14 @@ async function appointmentsAhead(
     isByPeople: true,
   };
   const hits = (await client.records.search(wanted, options)).hits.filter((hit) => !isReplaced(hit));
-  if (hits.length === 0) return [];
   const read = (records: readonly OpenedRecord[]): Promise<Uint8Array> => {
     const ahead = upcomingAppointments({ ...buildDisplayContext(records, undefined), nowMs: nowMs - DAY_MS });
     const booked = ahead.filter(({ isOff }) => !isOff).map(({ what, start }) => ({ what, start }));
     return Promise.resolve(utf8(JSON.stringify(booked)));
   };
-  const digest = await client.records.digest(hits, read, options);
+  const digest = await client.records.digest(hits, read, {
+    ...options,
+    slot: `appointments/${toHex(patient)}`,
+  });
   return JSON.parse(new TextDecoder().decode(digest)) as ChartWork['appointments'];
 }

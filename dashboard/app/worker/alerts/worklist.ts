@@ -3,7 +3,7 @@
  * It is refreshed after every block, so it searches only the records whose change token has moved.
  */
 import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
-import { changeTokens, haveSameRecords } from '../cache/change-tokens.ts';
+import { changeTokens, haveSameRecords, mayHaveErased } from '../cache/change-tokens.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -44,6 +44,13 @@ export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const last = new Map(cached.map((scan) => [keyOf(scan), scan]));
   const scans = charts.map((chart) => last.get(keyOf(chart)));
   const stale = charts.flatMap((chart, i) => (isCurrent(chart, scans[i], tokens[i]) ? [] : [i]));
+  // An outdated scan is shown until it is replaced, so it must not quote an erased record.
+  await mapConcurrently(stale, async (i) => {
+    const [scan, patient, token = ''] = [scans[i], patients[i], tokens[i]];
+    if (!scan || !patient || scan.alerts.length + scan.appointments.length === 0) return;
+    if (await mayHaveErased(client, patient, [scan.token, token], options))
+      scans[i] = { ...scan, alerts: [], appointments: [], isIncomplete: true };
+  });
   const listOf = (isWhole: boolean): Worklist => ({
     charts: scans.filter((scan) => scan !== undefined).filter(hasWork),
     isWhole,

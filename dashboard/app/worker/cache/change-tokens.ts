@@ -1,5 +1,8 @@
-import { readAuditCount, readNextSequence, readWriters, stateKeys } from '#consensus/ledger';
+import { readAudit, readAuditCount, readNextSequence, readWriters, stateKeys } from '#consensus/ledger';
 import type { CallOptions, PhrClient } from '#client/sdk';
+
+/** The most audit lines that are read to save a cached view. */
+const LINES_CHECKED_MAX = 32;
 
 /** What says whether anything of these records has changed: how long each is, and how much was done with it. */
 export async function changeTokens(
@@ -24,5 +27,24 @@ export async function changeTokens(
 /** Whether no record was written between two change tokens of one patient. */
 export const haveSameRecords = (a: string, b: string): boolean =>
   withoutAuditCount(a) === withoutAuditCount(b);
+
+/** Whether a record may have been erased between two change tokens of one patient. Every erasure has an audit line. */
+export async function mayHaveErased(
+  client: PhrClient,
+  patient: Uint8Array,
+  [before, now]: readonly [string, string],
+  options: CallOptions,
+): Promise<boolean> {
+  const first = Number.parseInt(before, 10);
+  const length = Number.parseInt(now, 10) - first;
+  if (length === 0) return false;
+  if (!(length > 0 && length <= LINES_CHECKED_MAX)) return true;
+  const positions = Array.from({ length }, (_, i) => first + i);
+  const { get } = await client.read(
+    positions.map((position) => stateKeys.audit(patient, position)),
+    options,
+  );
+  return positions.some((position) => readAudit(get, patient, position)?.kind === 'record.erase');
+}
 
 const withoutAuditCount = (token: string): string => token.replace(/^\d+/, '');

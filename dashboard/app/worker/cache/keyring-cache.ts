@@ -14,8 +14,8 @@ const keysOf = ({ root, id }: Root): DraftKeys | undefined =>
 
 const rowName = (keyring: string): string => `keyring/${keyring}`;
 
-/** What lay here when each of these keys first asked. */
-const found = new WeakMap<Root, Promise<ReadonlyMap<string, SealedRow>>>();
+/** What lay here when each of these keys first asked, and what they have stored since. */
+const found = new WeakMap<Root, Promise<Map<string, SealedRow>>>();
 
 /** Keyrings of the patients of this person, sealed as her drafts are, in this browser only. */
 export function browserKeyringCache(person: Root): KeyringCache {
@@ -37,7 +37,9 @@ export function browserKeyringCache(person: Root): KeyringCache {
       const keys = keysOf(person);
       if (keys === undefined) return;
       try {
-        await putRow('keyrings', sealRow(keys, rowName(name), contents));
+        const row = sealRow(keys, rowName(name), contents);
+        await putRow('keyrings', row);
+        (await found.get(person))?.set(row.slot, row);
       } catch {
         // A browser that keeps nothing, and one that is too large: it is opened each time.
       }
@@ -54,7 +56,7 @@ export async function clearKeyringCache(person: Root): Promise<void> {
 const remove = (slot: string): Promise<unknown> => removeRow('keyrings', slot).catch(() => undefined);
 
 /** By slot; empty where a browser keeps nothing. */
-async function allOf(owner: string): Promise<ReadonlyMap<string, SealedRow>> {
+async function allOf(owner: string): Promise<Map<string, SealedRow>> {
   const mine = await rowsOf('keyrings', owner).catch(() => []);
   const isOld = ({ savedAtMs }: SealedRow): boolean => Date.now() - savedAtMs > KEPT_MS;
   for (const { slot } of mine.filter(isOld)) void remove(slot);

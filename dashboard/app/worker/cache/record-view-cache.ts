@@ -1,7 +1,7 @@
 import { equalBytes } from '#crypto';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { loadCachedView, saveCachedView } from './view-cache.ts';
-import { changeTokens } from './change-tokens.ts';
+import { changeTokens, mayHaveErased } from './change-tokens.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 
 /** A part of a page that was made of a whole record. */
@@ -18,7 +18,8 @@ interface CacheEntry<T> {
 
 /**
  * What is said of the signed-in patient's own record: as it was last while nothing has changed since, which the ledger proves, and
- * otherwise made anew. `show` gets what it said last until then. Another's record is read each time, so that its owner learns of it.
+ * otherwise made anew. `show` gets what it said last until then, unless something was erased since.
+ * Another's record is read each time, so that its owner learns of it.
  * @param program address of the script that makes it: a new one may read the same record otherwise
  */
 export async function cachedRecordView<T extends Proven>(
@@ -28,8 +29,16 @@ export async function cachedRecordView<T extends Proven>(
   show: (last: T | undefined) => void | Promise<void>,
 ): Promise<T> {
   if (!equalBytes(patient, client.keys.id)) return await make();
-  const last = await loadCachedView<CacheEntry<T>>(client, name);
-  const [[changes = '']] = await Promise.all([changeTokens(client, [patient], options), show(last?.page)]);
+  const tokens = changeTokens(client, [patient], options);
+  const showLast = async (): Promise<CacheEntry<T> | undefined> => {
+    const stored = await loadCachedView<CacheEntry<T>>(client, name);
+    const isErased =
+      stored && (await mayHaveErased(client, patient, [stored.mark, (await tokens)[0] ?? ''], options));
+    if (isErased) saveCachedView(client, name, undefined);
+    await show(isErased ? undefined : stored?.page);
+    return stored;
+  };
+  const [[changes = ''], last] = await Promise.all([tokens, showLast()]);
   const mark = [changes, new Date().toDateString(), program].join();
   if (last?.mark === mark)
     return { ...last.page, proof: await proofAtHeight(client, (await client.head(options)).height, options) };

@@ -1,5 +1,6 @@
 import * as home from './home.ts';
 import { addMeasurement } from '../record/write-records.ts';
+import { eraseEntry } from './erase.ts';
 import * as uploads from './uploads.ts';
 import * as imports from './import.ts';
 import * as download from './download.ts';
@@ -24,6 +25,7 @@ export const patientCalls = {
   'patient.waiting': home.countPatientTasks,
   'patient.add-reading': addMeasurement,
   'patient.add-document': uploads.uploadDocument,
+  'patient.erase': eraseEntry,
   'patient.pause-upload': uploads.setUploadPaused,
   'patient.discard-upload': uploads.eraseUnfinishedUpload,
   'patient.look-at-file': imports.previewImport,

@@ -1,4 +1,4 @@
-import { utf8 } from '#crypto';
+import { toHex, utf8 } from '#crypto';
 import { buildDisplayContext, ClientError, OWNER_RECORD, type OpenedRecord } from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
@@ -34,7 +34,9 @@ export async function loadPatientIdentity(
   const person =
     people.get(name) ??
     (JSON.parse(
-      new TextDecoder().decode(await client.records.digest(hits, read, options)),
+      new TextDecoder().decode(
+        await client.records.digest(hits, read, { ...options, slot: `identity/${toHex(patient)}` }),
+      ),
     ) as PatientIdentityView);
   people.set(name, person);
   return person;

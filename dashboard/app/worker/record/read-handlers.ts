@@ -1,5 +1,6 @@
 import { toHex } from '#crypto';
 import { seriesOf } from '#client/clinical';
+import { RECORD_VIEW_NAMES } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { ChartAccess } from './chart-access.ts';
 import { allowingGaps, findHits, openHits, recentMonths } from './find-and-open.ts';
@@ -22,9 +23,8 @@ const LATEST_MONTHS = 2;
 /** Under a share: some days of a wearable. */
 const LATEST_OF_DEVICE = 12;
 
-// These names are stored. Increase the number when the shape of a view changes.
-const KEY_INFORMATION_CACHE_KEY = { name: 'holds 1', program: import.meta.url };
-const LATEST_CACHE_KEY = { name: 'latest 3', program: import.meta.url };
+const KEY_INFORMATION_CACHE_KEY = { name: RECORD_VIEW_NAMES.keyInformation, program: import.meta.url };
+const LATEST_CACHE_KEY = { name: RECORD_VIEW_NAMES.latest, program: import.meta.url };
 
 interface LatestView {
   vitals: VitalView[];

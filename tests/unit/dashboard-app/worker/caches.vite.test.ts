@@ -110,6 +110,24 @@ it('a doctor’s second visit opens no keyring again, and what the browser keeps
   expect(rows.size).toBe(0);
 });
 
+it('overwrites the digest of an erased record', async () => {
+  rows.clear();
+  const { network, maria, alice } = await openClinic();
+  const written = await maria.createResource({ resourceType: 'Appointment', description: 'zqclinic' });
+  const client = browser(network, alice.keys);
+  const digest = async () => {
+    const { hits } = await client.searchResources({ patient: maria.keys.id, type: 'Appointment' });
+    await client.records.digest(hits, async ([one]) => one?.resource ?? utf8('none'), { slot: 'next' });
+  };
+  const stored = async () =>
+    new TextDecoder().decode(await browserKeyringCache({ ...alice.keys }).get('digest/next'));
+  await digest();
+  await until(async () => expect(await stored()).toContain('zqclinic'));
+  await maria.chart().erase(written);
+  await digest();
+  await until(async () => expect(await stored()).toMatch(/none$/));
+});
+
 /** All that a doctor's home says, from the first word on. */
 async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
   const client = browser(network, network.person('alice'));

@@ -160,7 +160,7 @@ it('a guardian asks to erase one record, and nothing is erased yet', async () =>
     person: patient,
     records: [toHex(hits.find(({ writer }) => toHex(writer) === patient)!.recordId)],
   };
-  await alertCalls['account.decide'](contextOf(gwen), { act: 'request-erasure', ...whose });
+  await patientCalls['patient.erase'](contextOf(gwen), { patient, record: whose.records[0]! });
   expect((await maria.erasure.requests(maria.keys.id))[0]?.records?.map(toHex)).toEqual(whose.records);
   expect(
     await failureCode(alertCalls['account.decide'](contextOf(gwen), { act: 'complete-erasure', ...whose })),

@@ -10,7 +10,10 @@ it('splits a large export into files that read back whole, until it is discarded
   for (const line of lines) await files.add('output', line);
   const listed = await files.finish();
   expect(listed.map(({ count }) => count)).toEqual([3, 2]);
-  const text = Buffer.concat(await Promise.all(listed.map(({ read }) => read()))).toString();
+  const text = (await Promise.all(listed.map(({ read }) => read())))
+    .flat()
+    .map(({ json }) => `${json}\n`)
+    .join('');
   expect(text === lines.map((line) => `${JSON.stringify(line)}\n`).join('')).toBe(true);
   await files.discard();
   await expect(listed[0]!.read()).rejects.toThrow('closed');

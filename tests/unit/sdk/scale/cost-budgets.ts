@@ -235,6 +235,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
     desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
   'copies a whole record, which is what it is for': 'desk.copy',
+  'opens every record that may be a copy of one entry': 'patient.erase',
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
   'works through a FHIR server, which the aged network does not have': 'hl7 pull',
   'runs until it is stopped': 'start gateway fhir devnet',

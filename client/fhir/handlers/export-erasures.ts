@@ -1,0 +1,28 @@
+/** Keeps a finished export from serving what a patient has erased since. */
+import { fromHex } from '#crypto';
+import { findErased, type CallOptions } from '#client/sdk';
+import type { FhirAccount } from '../account/account.ts';
+import { newestVersion, type ResourceView } from '../account/resource-view.ts';
+import type { ExportLine } from './export-files.ts';
+
+/** The `source` of a resource's line: its patient, and its record if it has one. */
+export const sourceOf = ({ patient, kept }: ResourceView): string =>
+  `${patient} ${newestVersion(kept).recordId ?? ''}`;
+
+/** Leaves out the lines of erased records and erased patients. @throws ClientError if the ledger cannot be read */
+export async function withoutErased(
+  account: FhirAccount,
+  lines: readonly ExportLine[],
+  options: CallOptions,
+): Promise<ExportLine[]> {
+  const stored = lines.flatMap((line) => {
+    const [patient, record] = line.source.split(' ');
+    return patient && record
+      ? [{ line, client: account.clientFor(patient), patient: fromHex(patient), recordId: fromHex(record) }]
+      : [];
+  });
+  const erased = new Set<ExportLine>();
+  for (const [client, records] of Map.groupBy(stored, (one) => one.client))
+    for (const { line } of await findErased(client, records, options)) erased.add(line);
+  return lines.filter((line) => !erased.has(line));
+}

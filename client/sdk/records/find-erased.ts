@@ -1,0 +1,26 @@
+import { toHex } from '#crypto';
+import { readPerson, readRecord, stateKeys } from '#consensus/ledger';
+import { uniqueIds } from '../collections.ts';
+import type { StateReader } from '../ledger/follow-state.ts';
+import type { Hit } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+/** Returns those of these records that the ledger proves erased, singly or with their patient's account. */
+export async function findErased<T extends Pick<Hit, 'recordId' | 'patient'>>(
+  state: StateReader,
+  records: readonly T[],
+  options: CallOptions,
+): Promise<T[]> {
+  const patients = uniqueIds(records.map(({ patient }) => patient));
+  const keys = [
+    ...patients.map(stateKeys.person),
+    ...records.map(({ recordId }) => stateKeys.record(recordId)),
+  ];
+  const { get } = await state.read(keys, options);
+  const gone = new Set(
+    patients.flatMap((id) => (readPerson(get, id)?.status === 'revoked' ? toHex(id) : [])),
+  );
+  return records.filter(
+    ({ recordId, patient }) => gone.has(toHex(patient)) || readRecord(get, recordId)?.erasedHeight,
+  );
+}

@@ -1,0 +1,50 @@
+/** Erasing one entry, as the patient or a guardian. */
+import { toHex } from '#crypto';
+import type { EntryCopy } from '#client/sdk';
+import { parseHexId } from '../directory.ts';
+import { chartOf } from '../record/chart-access.ts';
+import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+
+interface EraseInput extends RecordLocator {
+  /** See `EraseOptions`. */
+  dryRun?: boolean;
+  includeShared?: boolean;
+  ignoreUnavailable?: boolean;
+}
+
+export type CopyKind = EntryCopy['kind'];
+
+/** What an erasure did, or would do. */
+export interface ErasureView {
+  erased: CopyKind[];
+  waiting: CopyKind[];
+  /** When everything that waits can be erased. */
+  fromMs: number;
+  kept: CopyKind[];
+  /** Hex id of the newest emergency summary that stays. */
+  keptSummary: string | undefined;
+  isComplete: boolean;
+}
+
+export async function eraseEntry(
+  context: WorkerContext,
+  { patient, record, ...choices }: EraseInput,
+): Promise<ErasureView> {
+  const access = await requireWriteAccess(context, patient);
+  const result = await chartOf(access).erase(parseHexId(record), { ...choices, ...access.options });
+  const summary = result.kept.findLast(({ kind }) => kind === 'summary');
+  return {
+    erased: kindsOf(result.erased),
+    waiting: kindsOf(result.waiting),
+    fromMs: Math.max(0, ...result.waiting.map(({ fromMs }) => fromMs)),
+    kept: kindsOf(result.kept),
+    keptSummary: summary && toHex(summary.id),
+    isComplete: result.complete,
+  };
+}
+
+/** The entry itself first. */
+const kindsOf = (copies: readonly EntryCopy[]): CopyKind[] => [
+  ...new Set(copies.map(({ kind }) => kind).toReversed()),
+];

@@ -1,0 +1,41 @@
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex, utf8 } from '#crypto';
+import { attach } from '#client/clinical';
+import { DashboardFixture, navigateInApp } from './support/dashboard-fixture.ts';
+import { openPatientFixture, type PatientFixture } from './support/patient-fixture.ts';
+import { uiText } from './support/ui-text.ts';
+
+let all: PatientFixture;
+
+beforeAll(async () => {
+  all = await openPatientFixture(await DashboardFixture.shared('erase'));
+});
+afterAll(() => all.fixture.close());
+
+it('names a shared file before the erasure, and erases it too when asked', async () => {
+  const { page, maria } = all;
+  const chart = maria.chart();
+  const { reference, binary } = attach({
+    id: crypto.randomUUID(),
+    subject: `Patient/${toHex(maria.keys.id)}`,
+    contentType: 'text/plain',
+    title: 'Clinic letter',
+    date: new Date().toISOString(),
+    bytes: utf8('A private matter'),
+  });
+  const { recordId } = await chart.create(reference);
+  for (const resource of [binary, { ...reference, id: 'second' }]) await chart.create(resource);
+  await maria.emergencies.optIn({ patient: maria.keys.id });
+
+  await navigateInApp(page, `/patient/records/${toHex(recordId)}`);
+  await page.getByRole('button', { name: uiText('ties.erase.patient') }).click();
+  await page.getByText(uiText('ties.erase.copy.summary')).waitFor();
+  await page.getByText(uiText('ties.erase.kept.file')).waitFor();
+  await page.getByLabel(uiText('ties.erase.shared.choice')).check();
+  await page.getByRole('button', { name: uiText('alerts.complete-erasure.action') }).click();
+  await page.getByText(uiText('ties.erase.patient.done')).waitFor();
+
+  expect(await page.getByText('Clinic letter').count()).toBe(0);
+  expect((await chart.search({ type: 'Binary' })).entries).toEqual([]);
+  expect((await chart.search({ type: 'DocumentReference' })).entries).toHaveLength(1);
+});
