@@ -1,6 +1,6 @@
 /**
- * The compression of SHA-256 (FIPS 180-4) over 32-bit words that are already there, for who hashes very many short messages
- * that share blocks: no byte array is made, and what is shared is prepared once. Everybody else uses `sha256`.
+ * The SHA-256 compression function (FIPS 180-4) on 32-bit words, only for the loop that matches search tags. That loop hashes
+ * many short messages with shared blocks, and allocates nothing. All other code uses `sha256`.
  */
 
 /** The hash value before the first block, FIPS 180-4, 5.3.3. */

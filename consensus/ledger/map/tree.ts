@@ -1,12 +1,5 @@
 import { sha256 } from '#crypto';
-import {
-  copyWords,
-  hashBranch,
-  hashLeaf,
-  hashShortLeaf,
-  SHORT_VALUE_BYTES_MAX,
-  type Words,
-} from './tree-hash.ts';
+import { copyWords, hashBranch, hashLeaf, type Words } from './tree-hash.ts';
 
 /**
  * A persistent crit-bit tree (D. J. Bernstein; "PATRICIA" without the skip counts): a binary radix tree in which
@@ -42,8 +35,7 @@ export class Leaf {
   constructor(key: string, value: string) {
     this.key = key;
     this.value = value;
-    if (value.length <= SHORT_VALUE_BYTES_MAX) hashShortLeaf(this, key, value);
-    else hashLeaf(this, textToBytes(key), sha256(textToBytes(value)));
+    hashLeaf(this, textToBytes(key), sha256(textToBytes(value)));
   }
 
   get weight(): number {
