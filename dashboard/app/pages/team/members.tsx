@@ -64,15 +64,7 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
         const candidate = candidates.find(({ id }) => id === chosen);
         return (
           <>
-            {renewal === null ? null : (
-              <Notice title={t('team.renewal')} text={t(`team.renewal.${renewal.by}`)}>
-                <p>
-                  <Literal>
-                    {listText(renewal.people.map(({ name, id }) => personNameText(name, id)))}
-                  </Literal>
-                </p>
-              </Notice>
-            )}
+            <RenewalNotice renewal={renewal} />
             <Table
               caption={t('team.members.title')}
               isCaptionHidden
@@ -126,5 +118,16 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
         );
       }}
     </CallResult>
+  );
+}
+
+function RenewalNotice({ renewal }: Pick<OutputOf<'team.members'>, 'renewal'>) {
+  if (renewal === null) return null;
+  return (
+    <Notice title={t('team.renewal')} text={t(`team.renewal.${renewal.by}`)}>
+      <p>
+        <Literal>{listText(renewal.people.map(({ name, id }) => personNameText(name, id)))}</Literal>
+      </p>
+    </Notice>
   );
 }
