@@ -87,7 +87,7 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
   return (
     <Panel title={title} actions={add} icon={SECTION_ICONS.get(section) ?? 'other'}>
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
-      {isPartial && gap === null ? <Notice tone="busy" text={t('record.partial')} /> : null}
+      {isPartial && gap === null ? <p class="small">{t('record.partial')}</p> : null}
       {items.length + remarks.length === 0 ? null : (
         <ul class="held" data-section={section} data-grave={isGrave && items.length > 0 ? '' : undefined}>
           {[...items, ...remarks].map(({ kind, text, head, record, isItem }, i) => (
