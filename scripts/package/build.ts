@@ -85,7 +85,8 @@ async function bundle(
   const build = await rolldown({
     input: join(ROOT, entry),
     platform,
-    external: isExternal,
+    // For browsers, a library's `browser` field replaces Node's modules, as dicom-parser's does for `zlib`.
+    external: platform === 'node' ? isExternal : [],
     plugins: [
       SKIP_DASHBOARD_BUILD,
       sharePdfLibrary(outputFolder),
@@ -110,7 +111,9 @@ async function bundle(
   )
     throw new Error(`${entry} is more than one file`);
   return files.flatMap(({ modules }) =>
-    Object.keys(modules).map((id) => relative(ROOT, id).replaceAll(sep, '/')),
+    Object.keys(modules)
+      .filter((id) => !id.startsWith('\0'))
+      .map((id) => relative(ROOT, id).replaceAll(sep, '/')),
   );
 }
 
