@@ -64,7 +64,7 @@ it('undoes the import after a reload, and says that a correction stays', async (
   const [reading] = (await chart.search({ type: 'Observation' })).entries;
   await chart.update(reading, { ...reading.resource, status: 'corrected' });
   await page.reload();
-  await signInWithForm(page, 'maria', PATIENT_PASSPHRASE);
+  await signInWithForm(page, 'maria-folder-import', PATIENT_PASSPHRASE);
   await page.waitForURL((url) => url.pathname.startsWith('/patient'));
   await navigateInApp(page, '/patient/add');
   await page.getByRole('tab', { name: uiText('patient.add.import') }).click();
