@@ -74,6 +74,7 @@ export {
 export type { Chart } from './chart/chart.ts';
 export { findErased } from './records/find-erased.ts';
 export { RECORD_VIEW_NAMES } from './chart/erase/cached-views.ts';
+export { erasureWindowMs } from './chart/erase/rights.ts';
 export type { EntryCopy } from './chart/erase/copies.ts';
 export type { ChartExport } from './chart/export/chart-export.ts';
 export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';

@@ -16,6 +16,7 @@ import {
   rulesAt,
   UNCLAIMED_ERASURE_WINDOW_MS,
   wasGivenKeys,
+  type Get,
 } from '#consensus/ledger';
 import type { PhrClient } from '../../client.ts';
 import { followState } from '../../ledger/follow-state.ts';
@@ -28,6 +29,10 @@ export interface ErasureRight {
   /** When the wait for that request ends, or would end for a request made now. */
   readonly fromMs: number;
 }
+
+/** How long a requested erasure waits for objections. It is longer for a patient who has no account. */
+export const erasureWindowMs = (get: Get, patient: Uint8Array): number =>
+  readCare(get, patient).enrolment === null ? OBJECTION_WINDOW_MS : UNCLAIMED_ERASURE_WINDOW_MS;
 
 export async function isPatientOrGuardian(
   client: PhrClient,
@@ -57,8 +62,7 @@ export async function withRights<T extends { readonly id: Uint8Array }>(
   return await followState(
     client,
     (get, { timeMs, height }) => {
-      const windowMs =
-        readCare(get, patient).enrolment === null ? OBJECTION_WINDOW_MS : UNCLAIMED_ERASURE_WINDOW_MS;
+      const windowMs = erasureWindowMs(get, patient);
       const requestedMs = new Map(
         readErasureRequests(get, patient, timeMs)
           .filter(

@@ -25,7 +25,7 @@ import {
 import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { followState } from '#client/sdk';
+import { erasureWindowMs, followState } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 
 /** Ids and keys are hex. `person` is whom the alert is about. */
@@ -225,7 +225,7 @@ function guardianshipAlerts(subject: Subject): Alert[] {
 
 function erasureAlerts({ get, nowMs, id, me, amActive }: Subject): Alert[] {
   return readErasureRequests(get, id, nowMs).map(({ by, records, height, timeMs }) => {
-    const fromMs = timeMs + OBJECTION_WINDOW_MS;
+    const fromMs = timeMs + erasureWindowMs(get, id);
     const isMine = equalBytes(by, me) && height > readRecoveredHeight(get, me);
     return {
       kind: 'erasure',
