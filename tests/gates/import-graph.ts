@@ -90,7 +90,10 @@ export function parseImports(text: string): ImportStatement[] {
   for (const [, specifier] of code.matchAll(/(?:^|;)\s*import\s*['"]([^'"]+)['"]/gm)) {
     found.push({ specifier: specifier ?? '', typeOnly: false });
   }
-  for (const [, specifier] of code.matchAll(/(?<![\w.#-])import\s*\(\s*(?:['"]([^'"]+)['"])?/g)) {
+  // Neither a method that is named `import` nor a pattern that begins with the word loads anything.
+  for (const [, specifier] of code.matchAll(
+    /(?<![\w.#-]|\basync |\/\^)import\s*\(\s*(?:['"]([^'"]+)['"])?/g,
+  )) {
     found.push({ specifier: specifier ?? '(computed)', typeOnly: false });
   }
   for (const [, specifier] of code.matchAll(/(?<![\w.#])require\s*\(\s*['"]([^'"]+)['"]\s*\)/g)) {
