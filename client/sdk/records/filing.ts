@@ -10,12 +10,14 @@ import {
   categoryOf,
   clinicalMonthOf,
   correctionOrigin,
+  createRecordContext,
   filingMonthOf,
   findVersions,
   isCurrentListEntry,
   isListEntry,
   KEYWORDS_MAX,
   LIST_CATEGORIES,
+  monthAt,
   MORE_WORDS_KEYWORD,
   toR4,
   versionKeyOf,
@@ -75,11 +77,14 @@ export class Filing {
     );
     const amended = await this.#amended(patient, records, options);
     const namesakes = await this.#namesakes(patient, unlinked, options);
+    const drugs = prescribedDrugs(drafts, nowMs);
     return drafts.map((draft) => {
       const { record, idKeyword } = draft;
       const previous = record.amends && amended.get(toHex(record.amends.recordId));
       if (previous !== undefined)
         return placed(withSource(record, previous), correctionPlacement(draft, previous, nowMs));
+      if (drugs.has(draft.resource))
+        return placed(record, { ...draft.placement, months: [record.month, monthAt(nowMs)] });
       const versions = namesakes.get(idKeyword) ?? [];
       return versions.length > 1 ? placed(record, importPlacement(draft, versions)) : record;
     });
@@ -213,6 +218,19 @@ function draftOf(given: QueuedRecord, nowMs: number): Draft {
     : given.keywords;
   const record = resource ? { ...given, month, keywords } : given;
   return { record, resource, idKeyword, placement: { categories: [category], labels, months: [month] } };
+}
+
+/** The Medications that name the drugs of an upload's current entries. They have no date, but a share needs them too. */
+function prescribedDrugs(drafts: readonly Draft[], nowMs: number): Set<unknown> {
+  const resources = drafts.flatMap(({ resource }) => resource ?? []);
+  if (!resources.some(({ resourceType }) => resourceType === 'Medication')) return new Set();
+  const context = createRecordContext(resources, { nowMs });
+  return new Set(
+    resources
+      .filter((resource) => isCurrentListEntry(resource, nowMs))
+      .flatMap((entry) => context.candidatesFor(entry['medicationReference'], entry))
+      .filter(({ resourceType }) => resourceType === 'Medication'),
+  );
 }
 
 /** Gives a correction its predecessor's source, which resolves its references and links it to other imported versions. */

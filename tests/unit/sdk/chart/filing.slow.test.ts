@@ -133,6 +133,21 @@ describe('filing in a chart', () => {
     ]);
   });
 
+  it('shares the drug that a new prescription refers to, but not that of an ended one', async () => {
+    const shared = await share(['medication'], ['2026-11']);
+    const prescribed = (state) => [
+      { resourceType: 'Medication', id: state, code: { text: `Drug ${state}` } },
+      warfarin({
+        id: state,
+        status: state,
+        medicationCodeableConcept: undefined,
+        medicationReference: { reference: `Medication/${state}` },
+      }),
+    ];
+    await importAll(maria, ...['active', 'stopped'].flatMap(prescribed).map((one) => imported(one)));
+    expect(await read(shared, 'code', { type: 'Medication' })).toEqual([{ text: 'Drug active' }]);
+  });
+
   it('keeps the readers of a result whose date and category are corrected', async () => {
     const amends = await alice.createResource(potassium('2019-03-01', { category: undefined }), { patient });
     const [before, after] = [await share(['other'], ['2019-03']), await share(['laboratory'], ['2020-03'])];
