@@ -44,7 +44,7 @@ export const CLIENT_ERROR_REASONS = {
   'card-blocked': ['no-access', 'card blocked'],
   'record-closed': ['no-access', 'record closed'],
   'enrolment-unfinished': ['no-access', 'enrolment unfinished'],
-  'team-key': ['no-access'],
+  'team-key': ['no-access', 'team key'],
   'act-not-pending': ['not-found', 'pending act'],
   'same-record': ['input-invalid', 'same record'],
   'survivor-is-duplicate': ['input-invalid', 'survivor is a duplicate'],

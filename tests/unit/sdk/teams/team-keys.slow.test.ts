@@ -6,7 +6,7 @@ import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
 import { anchoredSince, openableWith, snapshotKeys } from '../support/key-snapshots.ts';
 import { administratorsAt, approvePending, createTeam, keyHolders, openRegion } from '../support/region.ts';
 
-const LACKS_KEY = { code: 'no-access', facts: { what: 'team-key' } };
+const LACKS_KEY = { code: 'no-access', reason: 'team-key', facts: { what: 'team key' } };
 const UNAVAILABLE = { api: { code: 'block-unavailable' } };
 
 let region, network, administrators;
