@@ -91,6 +91,10 @@ async function exportFile(args: CommandArgs): Promise<ExitCode> {
   spool.close({ isKept: false });
   const ms = Math.round(performance.now() - begun);
   for (const gap of report.gaps) io.err(gapWarning(gap));
+  if (report.partOf !== undefined)
+    io.err(
+      `Warning: this is one part of a share. Grant ${report.partOf} exports all parts, so do not use both.\n`,
+    );
   if (dates !== undefined && dates !== 'years')
     io.err('This file keeps more of each date than the year, so it does not meet Safe Harbor.\n');
   io.out(

@@ -56,6 +56,8 @@ export interface ExportReport {
   readonly filesLeftOut?: number;
   /** Resources that the records refer to and that were never in the record. */
   readonly unresolved?: number;
+  /** The first grant of the share, when a later part of it was exported. */
+  readonly partOf?: string;
   /** Why records may be missing. */
   readonly gaps: readonly ChartGap['reason'][];
 }
@@ -67,8 +69,8 @@ export interface ExportReport {
 export async function runExport(run: ExportRun): Promise<ExportReport> {
   const { client, patient, grant, months, spool, timeMs, options } = run;
   const chart = client.chart(grant ? { grant } : { patient });
-  const received = run.format === 'research' ? await chart.receivedShare(options) : undefined;
-  if (received?.terms && purposeOf(received.terms.purpose)?.code !== 'HRESCH')
+  const received = await chart.receivedShare(options);
+  if (run.format === 'research' && received?.terms && purposeOf(received.terms.purpose)?.code !== 'HRESCH')
     throw new UsageError('the grant is not for research: its purpose is not HRESCH');
   // The command has no use for the receipts, which would grow with the record.
   const { share } = chart.records;
@@ -78,7 +80,10 @@ export async function runExport(run: ExportRun): Promise<ExportReport> {
   if (gaps.includes('partial')) throw new UsageError('too many records for one export; choose fewer months');
   const written = await writeFormat(run, exported);
   const { count: records, unresolved } = exported;
-  return { records, consents: 0, auditEvents: 0, gaps, ...written, ...(unresolved > 0 && { unresolved }) };
+  // The issuer wrote this text, and it goes to a terminal.
+  const partOf = /^[0-9a-f]{64}$/.exec(received?.letter.partOf ?? '')?.[0];
+  const notes = { ...(unresolved > 0 && { unresolved }), ...(partOf !== undefined && { partOf }) };
+  return { records, consents: 0, auditEvents: 0, gaps, ...written, ...notes };
 }
 
 async function writeFormat(run: ExportRun, exported: ChartExport): Promise<Partial<ExportReport>> {

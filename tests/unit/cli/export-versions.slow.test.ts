@@ -21,7 +21,7 @@ import { until } from '../../until.ts';
 const cwd = mkdtempSync(join(tmpdir(), 'phr-versions-'));
 afterAll(() => rmSync(cwd, { recursive: true }));
 const OUTDATED = /methotrexate daily|warfarin running/;
-let network, maria, alice, rita, grant;
+let network, maria, alice, rita, grant, laterPart;
 
 beforeAll(async () => {
   ({ network, maria, alice } = await openClinic());
@@ -29,7 +29,11 @@ beforeAll(async () => {
   await writeVersions(maria);
   const purpose = studyPurpose({ protocol: 'PHR-1', title: 'Doses' });
   grant = await shareWith(maria, rita, { purpose, months: ['2026-09'] });
-  await shareWith(maria, rita, { purpose, months: ['2026-10'], letter: { partOf: toHex(grant) } });
+  laterPart = await shareWith(maria, rita, {
+    purpose,
+    months: ['2026-10'],
+    letter: { partOf: toHex(grant) },
+  });
 });
 
 /** Returns a function that runs a command as this person, and expects it to succeed. */
@@ -67,6 +71,12 @@ const statusesIn = (ndjson) =>
     .split('\n')
     .map((line) => String(JSON.parse(line).status))
     .toSorted();
+
+it('warns that the later part of a share is also in the export of its first grant', async () => {
+  const run = await commandsOf(rita);
+  expect((await run(`export --grant ${toHex(laterPart)} --out part.json`)).err).toContain(toHex(grant));
+  expect((await run(`export --grant ${toHex(grant)} --out whole.json`)).err).not.toContain('one part');
+});
 
 describe('only current versions are in', () => {
   it.each(['bundle', 'ndjson', 'bulk', 'everything', 'archive'])('phr export --format %s', async (format) => {
