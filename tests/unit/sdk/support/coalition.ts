@@ -24,14 +24,24 @@ import {
   readTeam,
   readTeamKey,
 } from '#consensus/ledger';
+import { monthAt } from '#client/clinical';
 import { deriveSealKeys } from '../../../../crypto/keys/person.ts';
 import { unseal } from '../../../../crypto/sharing/deposit.ts';
 import { ShareStore } from '../../../../node/proxy/share-store.ts';
 import { NetworkKeyShares } from '../../../../node/proxy/network-key-shares.ts';
+import { NETWORK_START_MS } from './fake-network.ts';
 import { committedTransactions, generationOf, newestSerial } from './generations.ts';
 import { anchoredSince, openableWith } from './key-snapshots.ts';
 
 const { Fn } = ristretto255.Point;
+
+/** The periods under which the test's entries can be filed: `all`, and every month since the network began. */
+function periodsSoFar(network) {
+  const periods = new Set(['all', monthAt(network.timeMs)]);
+  for (let timeMs = NETWORK_START_MS; timeMs < network.timeMs; timeMs += 86_400_000)
+    periods.add(monthAt(timeMs));
+  return periods;
+}
 
 /** Interpolates the shares, which gives the network key only if they are enough. */
 function interpolate(shares) {
@@ -146,13 +156,14 @@ export async function textsOpenedBy(
       for (const category of ['procedure', 'allergy'].filter(
         (one) => scope === 'full' || scopeOfCategory(one) === scope,
       ))
-        compartments.push(
-          deriveCompartment(backend, categorySeed({ scope, secret }, category), {
-            category,
-            generation: serial,
-            period: 'all',
-          }),
-        );
+        for (const period of periodsSoFar(network))
+          compartments.push(
+            deriveCompartment(backend, categorySeed({ scope, secret }, category), {
+              category,
+              generation: serial,
+              period,
+            }),
+          );
     }
   }
   const opened = await openableWith(network, compartments, anchoredSince(network, 0));
