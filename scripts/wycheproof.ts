@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import {
   copyFileSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -18,10 +19,9 @@ import { join } from 'node:path';
 
 const COMMIT = 'ee7b4f7';
 const UPSTREAM = `https://raw.githubusercontent.com/C2SP/wycheproof/${COMMIT}/testvectors_v1`;
-/** Debian's package of the same commit. */
+/** Debian keeps only the newest version of its package, which serves as long as the checksums match. */
 const DEBIAN = {
   name: 'golang-github-c2sp-wycheproof-dev',
-  version: `0.0~git20260625.${COMMIT}-1`,
   suite: 'forky',
   folder: 'usr/share/gocode/src/github.com/c2sp/wycheproof/testvectors_v1',
 };
@@ -78,8 +78,8 @@ function downloadFromDebian(): void {
       'Acquire::Languages=none',
     ].flatMap((option) => ['-o', option]);
     run('apt-get', ...options, 'update');
-    run('apt-get', ...options, 'download', `${DEBIAN.name}=${DEBIAN.version}`);
-    run('dpkg-deb', '--extract', `${DEBIAN.name}_${DEBIAN.version}_all.deb`, '.');
+    run('apt-get', ...options, 'download', DEBIAN.name);
+    run('dpkg-deb', '--extract', ...globSync('*.deb', { cwd }), '.');
     for (const name of missingFiles()) copyFileSync(join(cwd, DEBIAN.folder, name), join(FOLDER, name));
   } finally {
     rmSync(cwd, { recursive: true, force: true });
