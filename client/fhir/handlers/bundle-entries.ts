@@ -108,7 +108,8 @@ function patchIn(value: unknown, place: string): unknown {
 }
 
 export function writtenEntry(request: FhirRequest, result: WriteResult): object {
-  if (result.status === 204) return answeredEntry(result);
+  if (result.status === 204)
+    return { response: { status: '204', ...(result.outcome && { outcome: result.outcome }) } };
   const { view, status } = result;
   return {
     fullUrl: `${request.base}/${view.key}`,

@@ -92,7 +92,8 @@ export async function write(records: RecordSet, request: FhirRequest, type: stri
   const prepared = await writer.prepare([draft]);
   await writer.commit([prepared]);
   const result = await writer.resultOf(prepared, draft);
-  if (result.status === 204) return result;
+  if (result.status === 204)
+    return result.outcome ? { status: 200, resource: result.outcome } : { status: 204 };
   const answer = resourceResponse(result.view.resource, result.status, {
     location: locationHeader(base, result.view),
   });

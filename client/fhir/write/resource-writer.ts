@@ -7,7 +7,7 @@ import {
   type UploadedRecord,
   type UploadRecord,
 } from '#client/sdk';
-import { correctionOrigin } from '#client/clinical';
+import { correctionOrigin, type Resource } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
 import type { Applicant } from '../account/patient-registration.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
@@ -15,6 +15,7 @@ import { isPlaceholder, newestVersion, NO_PATIENT, type ResourceView } from '../
 import { FhirError, fhirError, toFhirError, type OutcomeIssue } from '../fhir-error.ts';
 import { shouldReturnResource, type FhirRequest } from '../request-response.ts';
 import { requireAtomic } from './atomicity.ts';
+import { eraseResource } from './erase-resource.ts';
 import { isMarkedDeleted } from './meta-tags.ts';
 import { PatientDrafts } from './patient-drafts.ts';
 import type { ResourceDraft } from './resource-draft.ts';
@@ -33,7 +34,8 @@ export interface PreparedWrite {
 
 export type WriteResult =
   | { readonly status: 200 | 201; readonly view: ResourceView }
-  | { readonly status: 204 };
+  /** The `outcome` of an erasure names the copies that remain. */
+  | { readonly status: 204; readonly outcome: Resource | undefined };
 
 /** Writes the resources of one request as records. The caller holds the server's write lock. */
 export class ResourceWriter {
@@ -48,6 +50,7 @@ export class ResourceWriter {
   readonly #progress = new Map<PlannedWrite, 'unsent' | 'sent' | 'stored'>();
   /** The write behind the bytes of each upload. */
   readonly #writeOf = new Map<Uint8Array, PlannedWrite>();
+  readonly #erasureOutcomes = new Map<ResourceView, Resource | undefined>();
 
   constructor(records: RecordSet, request: FhirRequest, { isAtomic = false } = {}) {
     this.#isAtomic = isAtomic;
@@ -143,7 +146,8 @@ export class ResourceWriter {
         else if (patient === NO_PATIENT) await shared?.put(resource);
         this.#progress.set(write, 'stored');
       }
-      for (const view of erasures) await this.#erase(view);
+      for (const view of erasures)
+        this.#erasureOutcomes.set(view, await eraseResource(account.clientFor(view.patient), view));
       account.registration?.finish(prepared.flatMap(({ applicants }) => applicants));
     } finally {
       for (const { patient } of [...writes, ...erasures]) this.#records.reload(patient);
@@ -183,24 +187,15 @@ export class ResourceWriter {
 
   /** What became of a draft after `commit`. */
   async resultOf({ results }: PreparedWrite, draft: ResourceDraft): Promise<WriteResult> {
-    if (draft.method === 'DELETE') return { status: 204 };
     const write = results.get(draft);
+    if (draft.method === 'DELETE')
+      return { status: 204, outcome: write?.current && this.#erasureOutcomes.get(write.current) };
     const view = write && locate(write, await this.#records.chart(write.patient));
     if (write === undefined || view === undefined) throw erased(draft.place);
     const { current, isNeeded } = write;
     const wasAbsent = current === undefined || current.isDeleted || isPlaceholder(current);
     const isCreated = isNeeded && wasAbsent && draft.replaces === undefined && !this.#repeated.has(write);
     return { status: isCreated ? 201 : 200, view: underId(view, draft.id) };
-  }
-
-  /** @throws FhirError 409 if the erasure has to wait, as for a recovered account */
-  async #erase({ patient, kept }: ResourceView): Promise<void> {
-    const chart = this.#records.repository.account.clientFor(patient).chart({ patient: fromHex(patient) });
-    const { waiting } = await chart.erase(fromHex(newestVersion(kept).recordId ?? kept.id));
-    const held = waiting.find(({ kind }) => kind === 'version');
-    if (held === undefined) return;
-    const from = new Date(held.fromMs).toISOString();
-    throw fhirError(409, 'conflict', `the erasure was requested and must wait: delete again from ${from}`);
   }
 
   /** An answer that has more than the caller sent is a disclosure. */

@@ -1,7 +1,8 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { utf8 } from '#crypto';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { toHex, utf8 } from '#crypto';
 import { attach } from '#client/clinical';
 import { ClientError, resourceRecord, type PhrClient } from '#client/sdk';
+import { createRouterCaller, createTestRouter } from '../../fhir/router-fixture.ts';
 import { failureCode, openClinic, registerAndApprove } from '../support/clinic.ts';
 import { NETWORK_START_MS } from '../support/fake-network.ts';
 import { memoryFileSource } from '../support/file-bytes.ts';
@@ -245,6 +246,64 @@ describe('chart.erase', () => {
     await gp.cards.copyDuplicate(id);
     const { entries } = await erna.chart().search({ type: 'Procedure' });
     expect((await erna.chart().erase(entries[0])).kept).toEqual([{ id, kind: 'duplicate' }]);
+  });
+});
+
+it('does not report an import as undone while an emergency summary quotes it', async () => {
+  await chart.import({
+    resourceType: 'Bundle',
+    type: 'collection',
+    entry: [{ resource: condition('private') }],
+  });
+  const { emergency } = await bob.emergencies.request({
+    patient,
+    reason: 'ETREAT',
+    text: 'unconscious',
+    lifetimeMs: DAY_MS,
+  });
+  await administratorsAt(network, 1)[0].emergencies.countersign(emergency);
+  await alice.care.startGeneration(patient);
+  await expect(chart.undoImport()).rejects.toMatchObject({ reason: 'summary-remains' });
+  wait(network, 2 * DAY_MS);
+  await chart.undoImport();
+  expect(await words()).toEqual(['kept']);
+});
+
+describe('DELETE over FHIR', () => {
+  function serverOf(client) {
+    const router = createTestRouter(client);
+    onTestFinished(() => router.close());
+    return createRouterCaller(router);
+  }
+
+  it('names a shared file that remains, alone and in a Bundle', async () => {
+    const { file } = await uploadFile();
+    for (const id of ['b', 'c']) await chart.create(documentOf(`urn:phr-mesh:file:${file}`, id));
+    const call = serverOf(maria);
+    const { entry } = (await call('GET', 'DocumentReference')).body;
+    const [first, second, last] = entry.map(({ resource }) => `DocumentReference/${resource.id}`);
+    const warning = { severity: 'warning', diagnostics: expect.stringContaining('an attached file') };
+    const outcome = { resourceType: 'OperationOutcome', issue: [warning, warning] };
+    expect(await call('DELETE', first)).toMatchObject({ status: 200, body: outcome });
+    const body = {
+      resourceType: 'Bundle',
+      type: 'batch',
+      entry: [{ request: { method: 'DELETE', url: second } }],
+    };
+    expect((await call('POST', '', { body })).body.entry).toMatchObject([{ response: { outcome } }]);
+    expect((await call('DELETE', last)).status).toBe(204);
+    expect(await words()).toEqual(['kept']);
+  });
+
+  it('answers 409 while the erasure has to wait', async () => {
+    const { recordId } = await chart.create(condition('private'));
+    const waiting = [{ id: recordId, kind: 'version', fromMs: Date.parse(DATE) }];
+    const erase = vi.spyOn(Object.getPrototypeOf(chart), 'erase').mockResolvedValue({ waiting });
+    onTestFinished(() => erase.mockRestore());
+    await expect(serverOf(maria)('DELETE', `Condition/${toHex(recordId)}`)).rejects.toMatchObject({
+      status: 409,
+      message: expect.stringContaining('2026-11-20T08:00'),
+    });
   });
 });
 
