@@ -16,6 +16,7 @@ import {
   selectAllRecords,
   wearableReadings,
 } from '../../sdk/support/clinic.ts';
+import { administratorsAt, openRegion, wait } from '../../sdk/support/region.ts';
 
 const DAY_MS = 24 * 3_600_000;
 const { 'account.alerts': list, 'account.alert-kinds': kinds, 'account.decide': decide } = alertCalls;
@@ -201,4 +202,23 @@ it('shows a requested erasure to a dismissed doctor, who cancels it; an unoppose
   await decide(his, { act: 'complete-erasure', person, records: null });
   expect(await one.people.find(id)).toMatchObject({ status: 'revoked' });
   expect(await alertsOf(his)).toEqual([]);
+});
+
+it('offers to complete an erasure only after thirty days for a patient without an account', async () => {
+  const { network, patient, card, join } = await openRegion();
+  const gwen = await join('gwen', 'patient', 0);
+  const [one, two] = administratorsAt(network, 0);
+  await one.guardians.propose({ patient, guardian: gwen.keys.id, untilMs: network.timeMs + 200 * DAY_MS });
+  await one.cards.consent({ patient, subject: gwen.keys.id, card });
+  await two.guardians.confirm(patient, gwen.keys.id);
+  const context = benchWorkerContext(gwen, 'patient');
+  const erasuresAfter = async (days) => {
+    wait(network, days * DAY_MS);
+    vi.setSystemTime(network.timeMs);
+    return (await alertsOf(context)).filter(({ kind }) => kind === 'erasure');
+  };
+  expect(await erasuresAfter(31)).toEqual([]);
+  await decide(context, { act: 'request-erasure', person: toHex(patient) });
+  expect(await erasuresAfter(29)).toMatchObject([{ mayComplete: false }]);
+  expect(await erasuresAfter(2)).toMatchObject([{ mayComplete: true }]);
 });
