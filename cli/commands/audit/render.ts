@@ -127,7 +127,7 @@ async function* auditBundleEntries(
   }
 }
 
-/** What a grant covers is sealed, so the Consent does not say it. */
+/** A grant's terms are encrypted, so the Consent does not have them. */
 function consentEntry(grant: Grant, patient: string, timeMs: number): ExportEntry {
   const facts = {
     grant: toHex(grant.id),

@@ -22,7 +22,7 @@ const checkpointSchema = z.strictObject({
     items: z.number().int().min(0),
     fingerprint: z.string().regex(/^[0-9a-f]{16}$/),
   }),
-  /** What was said of the file: read otherwise, it would be another one. */
+  /** The options for reading the file. Other options would give other records. */
   answers: z
     .strictObject({
       zone: z.string(),

@@ -20,7 +20,7 @@ export interface ExportFile {
 }
 
 export interface ExportLine {
-  /** What `add` was given with the resource. It has no tab or line break. */
+  /** The text that `add` was given with the resource. It has no tab or line break. */
   readonly source: string;
   readonly json: string;
 }

@@ -9,7 +9,7 @@ import {
   type Resource,
 } from '#client/clinical';
 
-/** What devices and apps write is about their owner, and names nobody. */
+/** Files from devices and apps are about their owner, and name nobody. */
 const OWNER_ONLY_FORMATS: ReadonlySet<ImportFormat> = new Set(['csv', 'xlsx', 'json', 'apple-health', 'ecg']);
 const ACCOUNT_ID = /^[0-9a-f]{64}$/;
 
