@@ -6,7 +6,6 @@ import { toHex, utf8 } from '#crypto';
 import {
   readLimits,
   readRecord,
-  readSignKeysAt,
   RULES,
   rulesAt,
   SILENCE_HOURS_MAX,
@@ -35,7 +34,7 @@ import { OWNER_RECORD } from '../people/owner-resource.ts';
 import { accountPatient, knownPatients } from '../people/patient-lookup.ts';
 import { locateRecord } from '../records/named-record.ts';
 import { resourceRecord, tryParseResource } from '../records/resource-record.ts';
-import { messageContext, openFrom, sealTo } from '../sharing/sealed-note.ts';
+import { findNoteSender, messageContext, openNote, sealTo } from '../sharing/sealed-note.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** Twice the time for which a gateway holds readings back while nobody looks. */
@@ -179,18 +178,13 @@ export class LimitsStore {
     const link = entry?.boxes.find(({ device }) => toHex(device) === toHex(me))?.box;
     if (entry === undefined || link === undefined) return { limits: {} };
     const { by, height } = entry;
-    const { get } = await connection.state.read([stateKeys.person(by), stateKeys.keyHistory(by)], options);
+    const from = await findNoteSender(connection, by, { fromHeight: height, toHeight: height }, options);
     const box = await connection.blocks.get(link, options);
-    try {
-      const sender = { id: by, signKeys: readSignKeysAt(get, by, height) };
-      const text = new TextDecoder().decode(
-        openFrom(connection, sender, messageContext(connection, by, me), box),
-      );
-      const { limits, birthDate } = JSON.parse(text) as WriterLimits;
+    const note = openNote(connection, { from, box }, (plaintext) => {
+      const { limits, birthDate } = JSON.parse(new TextDecoder().decode(plaintext)) as WriterLimits;
       return { limits: areValidLimits(limits) ? limits : {}, birthDate: textOf(birthDate) };
-    } catch {
-      return { limits: {} };
-    }
+    });
+    return note.kind === 'opened' ? note.value : { limits: {} };
   }
 
   async #openRecord(

@@ -1,10 +1,10 @@
 import { decode, encode, equalBytes, expectList, expectMap, type CID } from '#crypto';
-import { readFormerKeys, readPerson, stateKeys, type Guardianship, type Person } from '#consensus/ledger';
+import { readPerson, stateKeys, type Guardianship, type Person } from '#consensus/ledger';
 import { Profiles } from '../people/profile.ts';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { messageContext, openFrom, sealTo } from '../sharing/sealed-note.ts';
+import { fetchNoteBlock, findNoteSender, messageContext, openNote, sealTo } from '../sharing/sealed-note.ts';
 
 const NAME_LENGTH_MAX = 200;
 const BLOCK_BYTES_MAX = 8 * 1024;
@@ -56,22 +56,25 @@ export async function openGuardianshipName(
   options: CallOptions,
 ): Promise<string> {
   if (reason === null) return '';
-  const { blocks, keys, state } = connection;
-  const block = await blocks.get(reason, options);
-  const { get } = await state.read([stateKeys.person(createdBy), stateKeys.keyHistory(createdBy)], options);
-  const holders = [readPerson(get, createdBy)?.keys ?? [], readFormerKeys(get, createdBy)].flat();
-  const signKeys = holders.map(({ sign }) => sign);
+  const block = await fetchNoteBlock(connection, reason, options);
+  const box = block && boxIn(block, connection.keys.id);
+  if (box === undefined) return '';
+  const from = await findNoteSender(connection, createdBy, {}, options);
+  const note = openNote(connection, { from, box }, (plaintext) => {
+    const { name } = expectMap(decode(plaintext, BLOCK_BYTES_MAX), ['name', 'salt'], 'name');
+    return typeof name === 'string' ? name.slice(0, NAME_LENGTH_MAX) : '';
+  });
+  return note.kind === 'opened' ? note.value : '';
+}
+
+function boxIn(block: Uint8Array, reader: Uint8Array): Uint8Array | undefined {
   try {
     const { boxes } = expectMap(decode(block, BLOCK_BYTES_MAX), ['version', 'boxes'], 'names');
     const entries = expectList(boxes, 1, 2, 'boxes').map((value) => expectMap(value, ['to', 'box'], 'box'));
-    const mine = entries.find(({ to }) => to instanceof Uint8Array && equalBytes(to, keys.id))?.box;
-    if (!(mine instanceof Uint8Array)) return '';
-    const context = messageContext(connection, createdBy, keys.id);
-    const plaintext = openFrom(connection, { id: createdBy, signKeys }, context, mine);
-    const { name } = expectMap(decode(plaintext, BLOCK_BYTES_MAX), ['name', 'salt'], 'name');
-    return typeof name === 'string' ? name.slice(0, NAME_LENGTH_MAX) : '';
+    const box = entries.find(({ to }) => to instanceof Uint8Array && equalBytes(to, reader))?.box;
+    return box instanceof Uint8Array ? box : undefined;
   } catch {
-    // Of another program: the ground of a guardianship may be any sealed block.
-    return '';
+    // Another program may link any sealed block as the ground of a guardianship.
+    return undefined;
   }
 }

@@ -191,7 +191,7 @@ export class Emergencies {
     const found = await this.find(emergency, options);
     if (!found) throw new ClientError('not-found', { what: 'emergency' });
     const reason = await openSealedReason(this.#connection, found, options);
-    this.#reasons.set(name, reason);
+    if (reason.kind !== 'sealed') this.#reasons.set(name, reason);
     return reason;
   }
 

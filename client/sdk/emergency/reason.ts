@@ -16,7 +16,6 @@ import {
   readCustodians,
   readGuardians,
   readPerson,
-  readSignKeysAt,
   STATE,
   stateKeys,
   type Emergency,
@@ -26,7 +25,13 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { readRoster } from '../consortium/roster.ts';
-import { messageContext, openFrom, purposeCommitment, sealTo } from '../sharing/sealed-note.ts';
+import {
+  findNoteSender,
+  messageContext,
+  openNote,
+  purposeCommitment,
+  sealTo,
+} from '../sharing/sealed-note.ts';
 import { uniqueIds } from '../collections.ts';
 
 /** Letters of a reason. */
@@ -36,7 +41,7 @@ const READERS_MAX = 64;
 const REASON_BYTES_MAX = 16 * 1024;
 const BLOCK_READ_BYTES_MAX = 1024 * 1024;
 
-/** `sealed`: there is a reason, and it was not sealed to the reader. `none`: the request named no text. */
+/** `sealed`: there is a reason, and it was not sealed to keys that the reader has. `none`: the request named no text. */
 export type EmergencyReasonText =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'sealed' }
@@ -119,27 +124,30 @@ export async function openSealedReason(
 ): Promise<EmergencyReasonText> {
   const { doctor, text: link, textCommitment, height } = emergency;
   if (link === null) return { kind: 'none' };
-  const { blocks, keys, state } = connection;
-  const block = await blocks.get(link, options);
-  const proven = await state.read([stateKeys.person(doctor), stateKeys.keyHistory(doctor)], options);
-  const signKeys = readSignKeysAt(proven.get, doctor, height);
+  const box = boxIn(await connection.blocks.get(link, options), connection.keys.id);
+  if (box === undefined) return { kind: 'sealed' };
+  const from = await findNoteSender(connection, doctor, { fromHeight: height, toHeight: height }, options);
+  const note = openNote(connection, { from, box }, parseReason);
+  if (note.kind === 'sealed') return { kind: 'sealed' };
+  if (note.kind !== 'opened') throw new ClientError('record-invalid', { what: 'reason' });
+  const { text, salt } = note.value;
+  if (!equalBytes(purposeCommitment(salt, text), textCommitment))
+    throw new ClientError('record-invalid', { what: 'reason: not what the ledger commits to' });
+  return { kind: 'text', text };
+}
+
+function parseReason(plaintext: Uint8Array): { text: string; salt: Uint8Array } {
+  const map = expectMap(decode(plaintext, REASON_BYTES_MAX), ['version', 'text', 'salt'], 'reason');
+  expectInteger(map.version, 1, 1, 'version');
+  return { text: expectText(map.text, REASON_LENGTH_MAX, 'text'), salt: expectBytes(map.salt, 32, 'salt') };
+}
+
+/** @throws ClientError `record-invalid` */
+function boxIn(block: Uint8Array, reader: Uint8Array): Uint8Array | undefined {
   try {
-    const boxes = boxesOf(block);
-    const mine = boxes.find(({ to }) => equalBytes(to, keys.id));
-    if (mine === undefined) return { kind: 'sealed' };
-    const context = messageContext(connection, doctor, keys.id);
-    const plaintext = openFrom(connection, { id: doctor, signKeys }, context, mine.box);
-    const map = expectMap(decode(plaintext, REASON_BYTES_MAX), ['version', 'text', 'salt'], 'reason');
-    expectInteger(map.version, 1, 1, 'version');
-    const text = expectText(map.text, REASON_LENGTH_MAX, 'text');
-    const commitment = purposeCommitment(expectBytes(map.salt, 32, 'salt'), text);
-    if (!equalBytes(commitment, textCommitment))
-      throw new ClientError('record-invalid', { what: 'reason: not what the ledger commits to' });
-    return { kind: 'text', text };
+    return boxesOf(block).find(({ to }) => equalBytes(to, reader))?.box;
   } catch (cause) {
-    throw cause instanceof ClientError
-      ? cause
-      : new ClientError('record-invalid', { what: 'reason' }, { cause });
+    throw new ClientError('record-invalid', { what: 'reason' }, { cause });
   }
 }
 

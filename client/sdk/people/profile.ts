@@ -13,12 +13,12 @@ import {
   type PublicKeys,
 } from '#crypto';
 
-import { readFormerKeys, readPerson, stateKeys, type Person, type PersonRole } from '#consensus/ledger';
+import type { Person, PersonRole } from '#consensus/ledger';
 import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
 import { uniqueBy } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { openFrom, sealTo } from '../sharing/sealed-note.ts';
+import { findNoteSender, openNote, sealTo } from '../sharing/sealed-note.ts';
 
 export const PROFILE_RECIPIENTS_MAX = 12;
 
@@ -111,36 +111,32 @@ export class Profiles {
     if (person.profile === null) return undefined;
     const link = person.profile.toString();
     if (this.#known.has(link)) return this.#known.get(link);
-    const block = await this.#connection.blocks.get(person.profile, options);
-    const profile = await this.#read(block, person, options);
-    this.#known.set(link, profile);
-    return profile;
-  }
-
-  async #read(block: Uint8Array, person: Person, options: CallOptions): Promise<Profile | undefined> {
-    const { keys, state } = this.#connection;
-    const { shown, boxes, by = person.id } = decodeBlock(block);
-    const mine = boxes.find(({ to }) => equalBytes(to, keys.id));
-    if (mine === undefined) return shown ?? undefined;
-    const proven = await state.read([stateKeys.person(by), stateKeys.keyHistory(by)], options);
-    const author = equalBytes(by, person.id) ? person : readPerson(proven.get, by);
-    // Sealed with whatever keys its author had then.
-    const signKeys = [author?.keys ?? [], readFormerKeys(proven.get, by)].flat().map(({ sign }) => sign);
-    return this.#open(mine.box, person.id, { id: by, signKeys });
-  }
-
-  #open(box: Uint8Array, personId: Uint8Array, author: Parameters<typeof openFrom>[1]): Profile {
-    const { chainId, keys } = this.#connection;
-    const context = profileBoxContext(chainId, personId, keys.id);
-    try {
-      const plaintext = openFrom(this.#connection, author, context, box);
-      const map = expectMap(decode(plaintext, PROFILE_BYTES_MAX), ['profile', 'salt'], 'profile');
-      return profileSchema.parse(map.profile);
-    } catch (cause) {
-      throw new ClientError('record-invalid', { what: 'profile' }, { cause });
+    const connection = this.#connection;
+    const {
+      shown,
+      boxes,
+      by = person.id,
+    } = decodeBlock(await connection.blocks.get(person.profile, options));
+    const box = boxes.find(({ to }) => equalBytes(to, connection.keys.id))?.box;
+    if (box === undefined) {
+      this.#known.set(link, shown ?? undefined);
+      return shown ?? undefined;
     }
+    const from = await findNoteSender(connection, by, {}, options);
+    const context = profileBoxContext(connection.chainId, person.id, connection.keys.id);
+    const note = openNote(connection, { from, box, context }, parseProfile);
+    // Not cached, because the reader may get her former keys back.
+    if (note.kind === 'sealed') return shown ?? undefined;
+    if (note.kind !== 'opened') throw new ClientError('record-invalid', { what: 'profile' });
+    this.#known.set(link, note.value);
+    return note.value;
   }
 }
+
+const parseProfile = (plaintext: Uint8Array): Profile =>
+  profileSchema.parse(
+    expectMap(decode(plaintext, PROFILE_BYTES_MAX), ['profile', 'salt'], 'profile').profile,
+  );
 
 function decodeBlock(block: Uint8Array): {
   /** The administrator who sealed a correction; absent if the person sealed it herself. */

@@ -15,7 +15,7 @@ import {
   toHex,
   utf8,
 } from '#crypto';
-import { readFormerKeys, readPerson, STATE, stateKeys, type Person } from '#consensus/ledger';
+import { readPerson, STATE, type Person } from '#consensus/ledger';
 import {
   ADVICE_BOX_BYTES_MAX,
   ADVICE_LENGTH_MAX,
@@ -27,7 +27,7 @@ import {
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { uniqueBy } from '../collections.ts';
-import { openFrom, sealTo } from './sealed-note.ts';
+import { noteSenderKeys, openNote, readNoteSender, sealTo, type NoteSender } from './sealed-note.ts';
 
 /** One message between the issuer and the delegate of a grant. */
 export interface ConsultNote {
@@ -41,7 +41,7 @@ export interface ConsultNote {
 const STEP_BYTES = 1024;
 
 /** One of the two, with every key that has signed for them since the grant was given. */
-type Party = Person & { readonly signKeys: readonly Uint8Array[] };
+type Party = Person & NoteSender;
 
 /**
  * What the issuer of a grant and the doctor who was given it write to each other. Each note is sealed to the reader and signed
@@ -110,13 +110,11 @@ export class Consults {
     const otherId = two.find((id) => !equalBytes(id, keys.id));
     if (found === undefined || otherId === undefined || !two.some((id) => equalBytes(id, keys.id)))
       throw new ClientError('not-found', { what: 'grant' });
-    const wanted = two.flatMap((id) => [stateKeys.person(id), stateKeys.keyHistory(id)]);
-    const { get } = await state.read(wanted, options);
+    const { get } = await state.read(two.flatMap(noteSenderKeys), options);
     const partyOf = (id: Uint8Array): Party => {
       const person = readPerson(get, id);
       if (person === undefined) throw new ClientError('not-found', { what: 'person' });
-      const former = readFormerKeys(get, id).filter(({ untilHeight }) => untilHeight >= found.height);
-      return { ...person, signKeys: [person.keys.sign, ...former.map(({ sign }) => sign)] };
+      return { ...person, ...readNoteSender(get, id, { fromHeight: found.height }) };
     };
     return { me: partyOf(keys.id), other: partyOf(otherId) };
   }
@@ -127,20 +125,32 @@ export class Consults {
 
   #open(address: NoteAddress, box: string): ConsultNote['said'] {
     const context = this.#contextOf(address, this.#connection.keys.id);
-    try {
-      const plaintext = openFrom(this.#connection, address.from, context, fromBase64Url(box));
-      const fields = ['version', 'text', 'timeMs', 'padding'] as const;
-      const map = expectMap(decode(plaintext, ADVICE_BOX_BYTES_MAX), fields, 'advice');
-      expectInteger(map.version, 1, 1, 'version');
-      return {
-        text: expectText(map.text, ADVICE_BOX_BYTES_MAX, 'text'),
-        timeMs: expectInteger(map.timeMs, 0, TIME_MS_MAX, 'time'),
-      };
-    } catch {
-      // One that is spoilt hides no other.
-      return null;
-    }
+    const note = openNote(
+      this.#connection,
+      { from: address.from, box: decodeBox(box), context },
+      parseMessage,
+    );
+    return note.kind === 'opened' ? note.value : null;
   }
+}
+
+/** A malformed box is as unreadable as an empty one. */
+function decodeBox(text: string): Uint8Array {
+  try {
+    return fromBase64Url(text);
+  } catch {
+    return new Uint8Array(0);
+  }
+}
+
+function parseMessage(plaintext: Uint8Array): ConsultNote['said'] {
+  const fields = ['version', 'text', 'timeMs', 'padding'] as const;
+  const map = expectMap(decode(plaintext, ADVICE_BOX_BYTES_MAX), fields, 'advice');
+  expectInteger(map.version, 1, 1, 'version');
+  return {
+    text: expectText(map.text, ADVICE_BOX_BYTES_MAX, 'text'),
+    timeMs: expectInteger(map.timeMs, 0, TIME_MS_MAX, 'time'),
+  };
 }
 
 /** The last moment that a `Date` has. */

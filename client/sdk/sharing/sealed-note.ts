@@ -1,3 +1,7 @@
+/**
+ * Sealed notes: boxes that one person signs and seals to another. Requests, refusals, consultations, emergency reasons, profiles,
+ * guardians' names and devices' limits all use them. Either person's keys may have changed since a note was written.
+ */
 import {
   decode,
   DOMAIN,
@@ -6,16 +10,18 @@ import {
   expectMap,
   expectText,
   hash,
-  openBox,
+  equalBytes,
+  personIdOf,
   sealBox,
+  unsealBox,
   utf8,
   type CID,
   type PublicKeys,
 } from '#crypto';
+import { readFormerKeys, readPerson, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { tryEachKey } from '../key-rotation/former-keys.ts';
 
 /** Messages, reasons and profiles: short texts that only one person may read; the ledger has their links. */
 export const SEALED_NOTE_LENGTH_MAX = 4000;
@@ -36,16 +42,80 @@ export function sealTo(
   return sealBox(backend, { sender, recipientSeal: recipient.seal, context, plaintext });
 }
 
-/** Opens a box to the signed-in person that one of the sender's keys signed. @throws as `tryEachKey` */
-export function openFrom(
-  { backend, keys }: Connection,
-  { id, signKeys }: { readonly id: Uint8Array; readonly signKeys: readonly Uint8Array[] },
-  context: Uint8Array,
-  box: Uint8Array,
-): Uint8Array {
-  return tryEachKey(signKeys, (senderPublicKey) =>
-    openBox(backend, { senderPublicKey, senderId: id, recipient: keys.seal, context, box }),
+/** The blocks in which a note can have been written. A bound that is not known is left out. */
+export interface NoteTime {
+  readonly fromHeight?: number;
+  readonly toHeight?: number;
+}
+
+/** The sender of a note, with the keys that signed for that person when it was written. */
+export interface NoteSender {
+  readonly id: Uint8Array;
+  readonly signKeys: readonly Uint8Array[];
+}
+
+/** `sealed`: the reader's keys have changed, and none that she has opens it. `invalid`: it is damaged, or not the sender's. */
+export type OpenedNote<T> =
+  | { readonly kind: 'opened'; readonly value: T }
+  | { readonly kind: 'sealed' | 'invalid' };
+
+/** Looks up the keys that a note's sender had at that time. */
+export async function findNoteSender(
+  { state }: Connection,
+  id: Uint8Array,
+  time: NoteTime,
+  options: CallOptions,
+): Promise<NoteSender> {
+  const { get } = await state.read(noteSenderKeys(id), options);
+  return readNoteSender(get, id, time);
+}
+
+/** The state keys that `readNoteSender` reads. */
+export const noteSenderKeys = (id: Uint8Array): Uint8Array[] => [
+  stateKeys.person(id),
+  stateKeys.keyHistory(id),
+];
+
+/** Like `findNoteSender`, on state that is already proven. */
+export function readNoteSender(
+  get: Get,
+  id: Uint8Array,
+  { fromHeight = 0, toHeight = Infinity }: NoteTime,
+): NoteSender {
+  const current = readPerson(get, id)?.keys.sign;
+  const all = current ? [...readFormerKeys(get, id), { sign: current, untilHeight: Infinity }] : [];
+  const used = all.filter(
+    ({ untilHeight }, i) => fromHeight <= untilHeight && (all[i - 1]?.untilHeight ?? 0) <= toHeight,
   );
+  return { id, signKeys: used.map(({ sign }) => sign) };
+}
+
+/**
+ * Opens a note to the signed-in person, with her present keys or her former ones. It never throws for a bad note, so that one
+ * note cannot fail a list.
+ * @param parse throws if the plaintext is malformed
+ */
+export function openNote<T>(
+  connection: Connection,
+  note: { readonly from: NoteSender; readonly box: Uint8Array; readonly context?: Uint8Array },
+  parse: (plaintext: Uint8Array) => T,
+): OpenedNote<T> {
+  const { backend, keys } = connection;
+  const { from, box, context = messageContext(connection, from.id, keys.id) } = note;
+  let unsealed: ReturnType<typeof unsealBox>;
+  try {
+    unsealed = unsealBox({ senderId: from.id, recipient: keys.seal, context, box });
+  } catch {
+    return { kind: equalBytes(keys.id, personIdOf(keys.publicKeys)) ? 'invalid' : 'sealed' };
+  }
+  const { plaintext, signature, message } = unsealed;
+  if (!from.signKeys.some((key) => backend.signatures.verify(signature, message, key)))
+    return { kind: 'invalid' };
+  try {
+    return { kind: 'opened', value: parse(plaintext) };
+  } catch {
+    return { kind: 'invalid' };
+  }
 }
 
 /** Seals a text to one person and stores it. @throws ClientError `input-invalid` when it is too long. */
@@ -62,23 +132,39 @@ export async function storeSealedNote(
   return await blocks.putRaw(box, options);
 }
 
-/** Opens a text that `from` sealed to us. @throws ClientError `record-invalid` */
+/** Opens a text that one of `senders` stored with `storeSealedNote`. Undefined if it does not open, or no node has it. */
 export async function openSealedNote(
   connection: Connection,
   link: CID,
-  from: { readonly id: Uint8Array; readonly keys: PublicKeys },
+  { senders, ...time }: NoteTime & { readonly senders: readonly Uint8Array[] },
   options: CallOptions,
-): Promise<string> {
-  const box = await connection.blocks.get(link, options);
-  const context = messageContext(connection, from.id, connection.keys.id);
-  try {
-    const plaintext = openFrom(connection, { id: from.id, signKeys: [from.keys.sign] }, context, box);
-    const map = expectMap(decode(plaintext, NOTE_BYTES_MAX), ['version', 'text', 'salt'], 'note');
-    expectInteger(map.version, 1, 1, 'version');
-    return expectText(map.text, SEALED_NOTE_LENGTH_MAX, 'text');
-  } catch (cause) {
-    throw new ClientError('record-invalid', { what: 'sealed text' }, { cause });
+): Promise<string | undefined> {
+  const box = await fetchNoteBlock(connection, link, options);
+  if (box === undefined) return undefined;
+  const { get } = await connection.state.read(senders.flatMap(noteSenderKeys), options);
+  for (const id of senders) {
+    const note = openNote(connection, { from: readNoteSender(get, id, time), box }, parseText);
+    if (note.kind === 'opened') return note.value;
   }
+  return undefined;
+}
+
+/** Fetches the block of a note. Undefined if no node has it, because a sender can link a block that she never stored. */
+export async function fetchNoteBlock(
+  { blocks }: Connection,
+  link: CID,
+  options: CallOptions,
+): Promise<Uint8Array | undefined> {
+  return await blocks.get(link, options).catch((error: unknown) => {
+    if (error instanceof ClientError && error.api?.code === 'block-unavailable') return undefined;
+    throw error;
+  });
+}
+
+function parseText(plaintext: Uint8Array): string {
+  const map = expectMap(decode(plaintext, NOTE_BYTES_MAX), ['version', 'text', 'salt'], 'note');
+  expectInteger(map.version, 1, 1, 'version');
+  return expectText(map.text, SEALED_NOTE_LENGTH_MAX, 'text');
 }
 
 /** A salted commitment to a purpose: the salt shows later what was committed to, and nothing before. */

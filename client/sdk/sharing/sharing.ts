@@ -134,30 +134,22 @@ export class Sharing {
     return { entries: await state.entries(STATE.request, ids, options), older };
   }
 
-  /** Returns the reason why the caller's request was refused, or undefined if none was given. */
+  /** Returns the reason why the caller's request was refused. Undefined if none was given, or if it cannot be opened. */
   async refusal(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
-    const { reason, to, patient } = request;
+    const { reason, to, patient, height } = request;
     if (!reason) return undefined;
     // The patient and her guardians can refuse too, and the request does not say who did.
     const { get } = await this.#connection.state.read([stateKeys.guardians(patient)], options);
-    for (const author of [to, patient, ...readGuardianships(get, patient).map(({ guardian }) => guardian)]) {
-      try {
-        return await this.#note(reason, author, options);
-      } catch (error) {
-        if (!(error instanceof ClientError) || error.code !== 'record-invalid') throw error;
-      }
-    }
-    throw new ClientError('record-invalid', { what: 'sealed text' });
+    const senders = [to, patient, ...readGuardianships(get, patient).map(({ guardian }) => guardian)];
+    return await openSealedNote(this.#connection, reason, { senders, fromHeight: height }, options);
   }
 
-  /** Returns the requester's message, or undefined if there is none. */
+  /** Returns the requester's message. Undefined if there is none, or if the caller cannot open it. */
   async message(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
-    if (!request.message) return undefined;
-    return await this.#note(request.message, request.from, options);
-  }
-
-  async #note(link: CID, from: Uint8Array, options: CallOptions): Promise<string> {
-    return await openSealedNote(this.#connection, link, await this.#keyrings.person(from, options), options);
+    const { message, from, height } = request;
+    if (!message) return undefined;
+    const origin = { senders: [from], fromHeight: height, toHeight: height };
+    return await openSealedNote(this.#connection, message, origin, options);
   }
 
   /** Refuses a request; the reason is sealed to the requester. */

@@ -80,21 +80,10 @@ async function requestRow(
     height: request.height,
     grant: request.grant === null ? '' : toHex(request.grant),
     ...splitStudyMessage(
-      direction === 'to-me'
-        ? await client.sharing.message(request, options).then((text) => text ?? '', unreadable)
-        : '',
+      direction === 'to-me' ? ((await client.sharing.message(request, options)) ?? '') : '',
     ),
-    reason:
-      direction === 'from-me'
-        ? await client.sharing.refusal(request, options).then((text) => text ?? '', unreadable)
-        : '',
+    reason: direction === 'from-me' ? ((await client.sharing.refusal(request, options)) ?? '') : '',
   };
-}
-
-/** A text that can not be opened any more is none; a broken connection is an error. */
-function unreadable(error: unknown): string {
-  if (error instanceof ClientError && error.code === 'record-invalid') return '';
-  throw error;
 }
 
 /** Who can be asked about a patient: her guardians, herself, and the doctors in charge of her. */

@@ -29,14 +29,13 @@ async function mayAnswer(
   return readGuardians(get, patient, Date.now()).some((id) => equalBytes(id, client.keys.id));
 }
 
-/** What the requester wrote. Null if it is sealed to somebody else: a guardian cannot open what was sent to her ward. */
+/** What the requester wrote. Null if the reader cannot open it: it was sealed to her ward, or to keys that she has lost. */
 export async function readRequestMessage(
   client: PhrClient,
   request: GrantRequest,
   options: CallOptions,
 ): Promise<string | null> {
-  if (request.message !== null && !equalBytes(request.to, client.keys.id)) return null;
-  return (await client.sharing.message(request, options)) ?? '';
+  return request.message === null ? '' : ((await client.sharing.message(request, options)) ?? null);
 }
 
 export const refuseRequest = transaction(
