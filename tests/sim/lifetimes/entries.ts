@@ -1,0 +1,44 @@
+/** Clinical entries for a simulated record. Each carries one token, such as `zqlatex`, by which a check recognises it. */
+
+export const CATEGORY_OF = {
+  allergy: 'allergy',
+  condition: 'condition',
+  lab: 'laboratory',
+  pulse: 'vital-signs',
+  urgent: 'vital-signs',
+  file: 'document',
+} as const;
+
+export type EntryKind = keyof typeof CATEGORY_OF;
+
+/** The tokens that a value quotes anywhere, sorted. */
+export const tokensIn = (value: unknown): string[] =>
+  [...new Set(JSON.stringify(value).match(/\bzq[a-z0-9]+/g) ?? [])].toSorted();
+
+export const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
+
+const HL7 = 'http://terminology.hl7.org/CodeSystem';
+const active = (type: string) => ({ coding: [{ system: `${HL7}/${type}-clinical`, code: 'active' }] });
+
+export function resourceOf(kind: Exclude<EntryKind, 'file'>, text: string, timeMs = Date.now()) {
+  const date = new Date(timeMs).toISOString();
+  if (kind === 'allergy' || kind === 'condition') {
+    const resourceType = kind === 'allergy' ? 'AllergyIntolerance' : 'Condition';
+    return {
+      resourceType,
+      clinicalStatus: active(resourceType.toLowerCase()),
+      code: { text },
+      recordedDate: date,
+    };
+  }
+  const [code, value, unit] =
+    kind === 'lab' ? ['4548-4', 5.4, '%'] : ['8867-4', kind === 'urgent' ? 192 : 70, '/min'];
+  return {
+    resourceType: 'Observation',
+    status: 'final',
+    effectiveDateTime: date,
+    category: [{ coding: [{ system: `${HL7}/observation-category`, code: CATEGORY_OF[kind] }] }],
+    code: { coding: [{ system: 'http://loinc.org', code }], text },
+    valueQuantity: { value, unit, system: 'http://unitsofmeasure.org', code: unit },
+  };
+}

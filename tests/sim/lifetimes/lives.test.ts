@@ -1,0 +1,195 @@
+/** Lives written by hand: combinations of features that must go on working. */
+import { describe, expect, it } from 'vitest';
+import { CATEGORIES } from '#client/clinical';
+import { DAY_MS, outcomeOf, World } from './world.ts';
+
+const everything = (...tokens: string[]) => ({ tokens, complete: true });
+
+describe('a practice', () => {
+  it('keeps its patients when all its first doctors have retired', async () => {
+    using world = await World.open();
+    await world.enrol();
+    await world.write('gp', 'allergy', 'zqpenicillin');
+    await world.hire('partner', 'practice', 'locum', 'carl');
+    await world.dismiss('gp', 'practice', 'partner');
+    await world.hire('gp', 'practice', 'alice', 'desk');
+    await world.setLeads('practice', ['alice']);
+    for (const name of ['gp', 'locum', 'carl']) await world.dismiss('alice', 'practice', name);
+    world.wait(3650);
+    expect(await world.read('alice')).toMatchObject(everything('zqpenicillin'));
+  });
+
+  it('restores the keys of a recovered patient', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqpenicillin');
+    const team = await world.team('practice');
+    await (await world.as('pat')).carePeriods.setHomeTeam({ patient: world.patient, team });
+    await world.recover('pat');
+    await (await world.as('gp')).care.giveKeys(world.patient, world.patient);
+    expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
+  });
+
+  it('gives a share that a nurse elsewhere carries into new keys', async () => {
+    using world = await World.open();
+    await world.enrol();
+    const grant = await world.share('gp', 'bob');
+    await world.refer('gp', 'ward');
+    await world.administrator(0).cards.block(world.patient);
+    await world.write('nurse', 'allergy', 'zqlatex');
+    expect(await world.read('bob', { grant })).toMatchObject(everything('zqlatex'));
+  });
+});
+
+describe('a ward', () => {
+  it('goes on after its only lead was recovered', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.refer('pat', 'ward');
+    await world.recover('chief');
+    await world.setLeads('ward', ['nurse']);
+    await world.hire('nurse', 'ward', 'chief');
+    expect(await world.read('chief')).toMatchObject(everything('zqlatex'));
+  });
+
+  it('reads, as a delegate does, while the patient is suspended', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.refer('pat', 'ward');
+    const grant = await world.share('pat', 'bob');
+    await world.suspend('pat');
+    expect(await world.read('night')).toMatchObject(everything('zqlatex'));
+    expect(await world.read('bob', { grant })).toMatchObject(everything('zqlatex'));
+  });
+});
+
+describe('a card', () => {
+  it('admits after ten years and two changes of members', async () => {
+    using world = await World.open();
+    await world.enrol();
+    await world.write('gp', 'file', 'zqletter');
+    await world.memberJoins();
+    await world.memberLeaves();
+    world.wait(3650);
+    await world.admit('nurse', 'ward');
+    expect(await world.read('night')).toMatchObject(everything('zqletter'));
+    await world.claim();
+    expect(await world.read('pat')).toMatchObject(everything('zqletter'));
+  });
+
+  it('stops, with emergency access, when a death is recorded', async () => {
+    using world = await World.open();
+    await world.enrol();
+    await world.close('gp', { reason: 'death', survivor: null });
+    expect(await outcomeOf(world.emergency('erik'))).not.toBe('ok');
+    expect(await outcomeOf(world.admit('nurse', 'ward'))).not.toBe('ok');
+  });
+});
+
+describe('a wearable', () => {
+  /** Alice changes the keys by stopping a share, and the watch writes with the new ones. */
+  async function watchOnKeysOfAlice(world: World): Promise<string> {
+    await world.assign('alice');
+    const watch = await world.device();
+    await (await world.as('alice')).sharing.revoke(await world.share('alice', 'erik'));
+    await world.write(watch, 'pulse', 'zqcalm');
+    return watch;
+  }
+
+  const unassign = async (world: World, doctor: string) =>
+    await world.administrator(0).care.endAssignment(world.patient, await world.id(doctor));
+
+  it('alerts a delegate after the doctor who made its keys has left', async () => {
+    using world = await World.open();
+    const watch = await watchOnKeysOfAlice(world);
+    await world.refer('alice', 'ward');
+    const terms = { categories: [...CATEGORIES], expiresAtMs: world.now + 30 * DAY_MS };
+    const grant = await world.share('chief', 'bob', terms);
+    await unassign(world, 'alice');
+    await world.write(watch, 'urgent', 'zqfast');
+    expect((await (await world.fresh('bob')).alerts.list({ grant })).alerts).toHaveLength(1);
+  });
+
+  it('keeps the limits of a ward doctor after the discharge and new keys', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const watch = await world.device();
+    await world.refer('alice', 'ward');
+    const { patient } = world;
+    await (
+      await world.as('chief')
+    ).alerts.setLimits(patient, { limits: { '8867-4': { low: 30, high: 65 } } });
+    await (await world.replaceKeys('chief')).carePeriods.end(patient, await world.team('ward'));
+    await world.replaceKeys('pat');
+    await world.write(await world.fresh(watch), 'pulse', 'zqhigh');
+    expect((await (await world.fresh('alice')).alerts.list({ patient })).alerts).toHaveLength(1);
+  });
+});
+
+describe('new keys', () => {
+  it('come from a stored recovery key after a member has joined and one has left', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqpenicillin');
+    await (await world.as('pat')).recoveries.deposit({ passphrase: null });
+    await world.memberJoins();
+    await world.memberLeaves();
+    await (await world.recover('pat')).recoveries.regain(null);
+    expect(await world.read('pat')).toMatchObject(everything('zqpenicillin'));
+  });
+
+  it('let an administrator read applications and name a guardian', async () => {
+    using world = await World.open();
+    await world.replaceAdministratorKeys(0, 0);
+    await world.appoint('dad');
+    const { profiles, people } = world.administrator(0);
+    expect(await profiles.of(await people.find(world.patient))).toMatchObject({ given: 'pat' });
+  });
+
+  it('open a new share, whether they were replaced or recovered', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqpenicillin');
+    await world.replaceKeys('bob');
+    await world.recover('rosa');
+    for (const name of ['bob', 'rosa']) {
+      const grant = await world.share('pat', name);
+      expect(await world.read(name, { grant })).toMatchObject(everything('zqpenicillin'));
+    }
+  });
+
+  it('keep a study from rules 3 through the vote and a card', async () => {
+    using world = await World.open(3);
+    await world.write('pat', 'lab', 'zqresult');
+    const pat = await world.as('pat');
+    await pat.records.label((await world.read(pat)).hits, ['study-heart']);
+    await world.voteRules();
+    await pat.cards.issue(world.patient);
+    await world.replaceKeys('pat');
+    const grant = await world.share('pat', 'rosa', { categories: ['study-heart'], purpose: 'HRESCH' });
+    expect(await world.read('rosa', { grant })).toMatchObject(everything('zqresult'));
+  });
+});
+
+describe('a guardianship', () => {
+  it('can be made again after it ran out', async () => {
+    using world = await World.open();
+    await world.enrol();
+    await world.appoint('dad', 'gp');
+    world.wait(740);
+    await world.write('gp', 'allergy', 'zqegg');
+    await world.appoint('dad', 'gp');
+    expect(await world.read('dad')).toMatchObject(everything('zqegg'));
+  });
+});
+
+describe('an erased diagnosis', () => {
+  it('is not written back into the summary by a page that stayed open', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const pat = await world.as('pat');
+    await pat.emergencies.allow(world.patient);
+    const { recordId } = await world.write('alice', 'condition', 'zqprivate');
+    await pat.erasure.erase(world.patient, [recordId]);
+    await world.write('alice', 'allergy', 'zqlatex');
+    const { tokens } = await world.readEmergency('erik', await world.emergency('erik'));
+    expect(tokens).toEqual(['zqlatex']);
+  });
+});
