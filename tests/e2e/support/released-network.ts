@@ -18,9 +18,10 @@ import { PORTS_PER_NODE } from '../../../scripts/devnet/plan.ts';
 import { requireFreePorts } from '../../../scripts/devnet/ports.ts';
 import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
 import { NODE_ENTRY, ROOT } from '../../../scripts/devnet/entry-points.ts';
-import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
+import { inspectNodes, waitReady } from '../../../scripts/devnet/processes/readiness.ts';
 import { seededPassphrase, seededPersonKeys } from '../../../scripts/devnet/seeded-keys.ts';
 import { requireDevnetState } from '../../../scripts/devnet/state-file.ts';
+import { until } from '../../until.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/released');
 const PORT_WAIT_MS = 300_000;
@@ -62,6 +63,26 @@ export class ReleasedNetwork {
     await stopNodes(this.dataDir);
     this.#portLock?.close();
     rmSync(this.scratch, { recursive: true, force: true });
+  }
+
+  /** Has the administrators vote for a version of the rules, unless it is in force, and waits until every node applies it. */
+  async adoptRules(version: number): Promise<void> {
+    const inForce = async () =>
+      (await inspectNodes(this.dataDir)).map((view) => view.answers && view.status.rules?.inForce);
+    if ((await inForce()).every((one) => one === version)) return;
+    // All at one node, so that each voter sees the proposal.
+    const names = this.plan.nodes.slice(0, 3).flatMap(({ administrators }) => administrators.slice(0, 2));
+    const [proposer, ...voters] = await Promise.all(names.map((name) => this.signIn(name, 0, 'keys')));
+    const fromHeight = (await proposer!.head()).height + 2;
+    const { hash } = await proposer!.consortium.proposeRules({ version, fromHeight });
+    for (const voter of voters) await voter.consortium.vote(hash);
+    // An idle network makes one block a minute, so each attempt adds one.
+    const doctor = await this.signIn('alice-berg', 0, 'keys');
+    const { id: patient } = seededPersonKeys(doctor.backend, this.plan.seed, 'ove-lindqvist');
+    await until(async () => {
+      await doctor.createResource({ resourceType: 'Basic', code: { text: 'Vote' } }, { patient });
+      expect(await inForce()).toEqual(this.plan.nodes.map(() => version));
+    });
   }
 
   async signIn(name: string, nodeIndex: number, by: 'passphrase' | 'keys' = 'passphrase') {

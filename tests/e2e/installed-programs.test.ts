@@ -1,0 +1,147 @@
+/**
+ * The stored network of release 0.3.0 runs on today's nodes and votes for today's rules. The SDK, `phr` and gateway that
+ * release built must go on working. tests/unit/sdk/released-sdk.slow.test.ts tries that SDK against each newer act.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { toHex } from '#crypto';
+import { RULES_KNOWN } from '#consensus/ledger';
+import type { PhrClient } from '#client/sdk';
+import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
+import { genesisFile } from '../../scripts/devnet/prepare.ts';
+import { seededPassphrase } from '../../scripts/devnet/seeded-keys.ts';
+import { unpackReleasedPrograms, type ReleasedPrograms } from '../support/released-programs.ts';
+import { until } from '../until.ts';
+import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
+
+const PATIENT = 'mei-tanaka';
+/** The stored card of a patient who has no account. */
+const CARD =
+  'PHR10ZCGE9ZJ70S2NM4E2D84Z4N4FYW4ZBVRMQESSAEWMBRSZP0C2PXCYRWAS7XJ08H9Z3F72ABBCRE9RWRJSG475F7HK1GAA3D2W9D8VRWJ83GXJR5G';
+const NODE = { north: 0, east: 1, south: 2, west: 3 };
+
+const network = new ReleasedNetwork('0.3.0');
+const genesis = new Uint8Array(readFileSync(genesisFile(network.dataDir)));
+const file = (name: string): string => join(network.scratch, name);
+const urlOf = (node: number): string => network.plan.nodes[node]!.apiUrl;
+let old: ReleasedPrograms;
+let patient: PhrClient;
+
+function signIn(name: string, node: number): Promise<PhrClient> {
+  const unlock = { kind: 'passphrase', name, passphrase: seededPassphrase(network.plan.seed, name) } as const;
+  return old.sdk.connect({ node: urlOf(node), genesis, backend: old.backend, unlock });
+}
+
+/** The sign-in options of `phr`. */
+function signedInAs(name: string, node: number): string[] {
+  writeFileSync(file(name), seededPassphrase(network.plan.seed, name));
+  const account = ['--account', name, '--passphrase-file', file(name)];
+  return ['--node', urlOf(node), '--genesis', genesisFile(network.dataDir), ...account];
+}
+
+const phr = (...words: string[]): Promise<string> => runNodeProgram(old.phr, ...words);
+const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: { text } }) as const;
+const reaches = (client: PhrClient, height: number) =>
+  until(async () => expect((await client.head()).height).toBeGreaterThanOrEqual(height));
+
+beforeAll(async () => {
+  old = await unpackReleasedPrograms(file('installed'));
+  await network.start();
+  await network.adoptRules(RULES_KNOWN);
+  patient = await signIn(PATIENT, NODE.south);
+});
+afterAll(() => network.stop());
+
+it('lets the SDK write, search, share, open and prove who has read', async () => {
+  const { id } = patient.keys;
+  const delegate = await signIn('elena-petrova', NODE.west);
+  await patient.createResource(allergy('Penicillin'), { patient: id });
+  const own = await patient.searchResources({ patient: id });
+  expect(own.complete).toBe(true);
+  expect(own.resources.length).toBeGreaterThan(5);
+
+  const { grant, height } = await patient.sharing.grant({
+    patient: id,
+    delegate: delegate.keys.id,
+    categories: ['allergy'],
+    includeNew: true,
+    expiresAtMs: Date.now() + 3_600_000,
+  });
+  await reaches(delegate, height);
+  const { hits, complete } = await delegate.sharing.search({ grant, keywords: '*' });
+  const { records, receipts } = await delegate.sharing.openShared({ grant, hits });
+  expect(complete).toBe(true);
+  expect(records.map(({ resource }) => Buffer.from(resource).toString()).join()).toContain('Penicillin');
+  expect(receipts).not.toEqual([]);
+  for (const receipt of receipts) old.sdk.verifyReceipt(old.backend, genesis, receipt);
+
+  await reaches(patient, (await delegate.head()).height);
+  const { lines } = old.sdk.verifyAudit(old.backend, genesis, await patient.audit.export(id));
+  expect(lines.findLast(({ kind }) => kind === 'access.request')?.actor).toEqual(delegate.keys.id);
+});
+
+it('lets a team member admit a patient, write for her and read', async () => {
+  const consultant = await signIn('noor-jansen', NODE.south);
+  const [team] = await consultant.teams.mine();
+  const admitted = await consultant.carePeriods.admit({ card: CARD, team: team!.id });
+  await consultant.createResource(allergy('Latex'), { patient: admitted.patient });
+
+  const doctor = await signIn('elena-petrova', NODE.west);
+  await reaches(doctor, (await consultant.head()).height);
+  const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
+  expect(found.complete).toBe(true);
+  expect(JSON.stringify(found.resources)).toContain('Latex');
+});
+
+it('lets phr show the status and the members, export records, and save and verify an audit', async () => {
+  expect(await releasedStatusOutput(old.phr, network, 'north')).toContain('working');
+  expect(await phr('member', 'list', ...signedInAs('north-admin-1', NODE.north))).toContain('No proposal');
+
+  const account = signedInAs(PATIENT, NODE.south);
+  await phr('export', '--format', 'everything', '--out', file('export.json'), ...account);
+  expect(readFileSync(file('export.json'), 'utf8')).toContain('AuditEvent');
+  await phr('audit', 'save', '--out', file('audit'), ...account);
+  const verified = await phr('audit', 'verify', '--genesis', genesisFile(network.dataDir), file('audit'));
+  expect(verified).toContain(toHex(patient.keys.id));
+});
+
+it('lets a gateway enrol and store a reading', async () => {
+  const account = signedInAs(PATIENT, NODE.south);
+  const [code, answer] = [
+    ['--code', file('code')],
+    ['--answer', file('answer')],
+  ];
+  const home = ['--data', file('gateway'), '--passphrase-file', file(PATIENT)];
+  await phr('gateway', 'invite', ...account, ...code);
+  await phr('gateway', 'enrol', ...home, ...code, ...answer);
+  await phr('gateway', 'admit', ...account, ...code, ...answer, '--months', '2');
+  const { secret } = JSON.parse(await phr('gateway', 'source', ...home, '--name', 'watch')) as {
+    secret: string;
+  };
+
+  const port = await findFreeBasePort(1, 27_000);
+  const options = ['--port', String(port), '--segment-seconds', '1', '--quiet-minutes', '1'];
+  const gateway = spawn(process.execPath, [old.phr, 'gateway', 'run', ...home, ...options], {
+    stdio: 'ignore',
+  });
+  const exited = once(gateway, 'exit');
+  onTestFinished(async () => {
+    gateway.kill();
+    await exited;
+  });
+  const readings = [{ n: 1, timeMs: Date.now(), code: '8867-4', value: 192 }];
+  await until(async () => {
+    const response = await fetch(`http://127.0.0.1:${port}/v1/readings`, {
+      method: 'POST',
+      headers: { 'phr-source': 'watch', authorization: `Bearer ${secret}` },
+      body: JSON.stringify({ readings }),
+    });
+    expect(await response.json()).toMatchObject({ next: 2 });
+  }, 500);
+
+  const query = { patient: patient.keys.id, categories: ['vital-signs'], keywords: 'source:watch' };
+  await until(async () => expect((await patient.records.search(query)).hits).not.toEqual([]), 1000);
+});
