@@ -82,5 +82,12 @@ export function olderClientsText(members: readonly OlderClients[], version: numb
       : 'unknown: its node is away or needs an update';
     return `  ${oneLine(name).padEnd(20)} ${text}\n`;
   });
-  return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}`;
+  return `Older clients, which will stop working under rules version ${version}:\n${lines.join('')}${UPDATE_ADVICE}`;
 }
+
+const UPDATE_ADVICE = `
+Before the vote, each institution must update the programs that read whole
+blocks together with its node: its FHIR server, its backup, and any program that
+replays the ledger or lists its events. The counts above may not include them.
+Other installed SDKs, phr and gateways of release 0.3.0 or later go on working.
+`;

@@ -26,6 +26,7 @@ import {
 import {
   backupsSchema,
   ClientError,
+  LASTING_CLIENT_RULES,
   olderClientsSchema,
   type NodeBackup,
   type OlderClients,
@@ -157,13 +158,17 @@ export class Consortium {
     return await readOpenProposals(this.#connection, await this.members(options), options);
   }
 
-  /** Counts each member's recent sign-ins by clients that do not know this version of the rules. For administrators. */
+  /**
+   * Counts each member's recent sign-ins by clients that will stop working under this version of the rules. Clients that know
+   * version 4 keep working under later ones. For administrators.
+   */
   async olderClients(version: number, options: CallOptions = {}): Promise<OlderClients[]> {
+    const needed = Math.min(version, LASTING_CLIENT_RULES);
     try {
       const { members } = await this.#connection.api.get('/clients', olderClientsSchema, options);
       return members.map(({ report, ...member }) => ({
         ...member,
-        report: report && { ...report, clients: report.clients.filter(({ rules }) => rules < version) },
+        report: report && { ...report, clients: report.clients.filter(({ rules }) => rules < needed) },
       }));
     } catch (error) {
       // Nodes of earlier releases count nothing.

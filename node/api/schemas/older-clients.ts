@@ -7,6 +7,8 @@ import { hex32 } from './fields.ts';
 export const RULES_MEDIA_TYPE = `application/vnd.phr.rules-${RULES_KNOWN}`;
 /** Clients that name no version know this one at most. */
 const UNNAMED_RULES = 3;
+/** Clients that know this version (release 0.3.0) keep working under every later one. */
+export const LASTING_CLIENT_RULES = 4;
 
 export const rulesOfClient = (accept: string | undefined): number =>
   Math.max(UNNAMED_RULES, Number(/\bapplication\/vnd\.phr\.rules-(\d{1,5})\b/.exec(accept ?? '')?.[1] ?? 0));

@@ -68,6 +68,7 @@ function ProposalPanel({ proposal, onAsk }: { proposal: Proposal; onAsk: (questi
       {atRisk > 0 && <Notice tone="halt" text={t('proposals.at-risk', { number: atRisk })} />}
       <SummaryList rows={factsOf(proposal)} />
       {rules && <OlderClients members={rules.olderClients} />}
+      {rules && <p>{t('proposals.clients.update')}</p>}
       {kind === 'node-key' && <p class="soft">{t('proposals.key-finish')}</p>}
       {hasVoted && <p>{t('proposals.voted')}</p>}
       <div class="actions">
