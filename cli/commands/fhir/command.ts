@@ -8,7 +8,7 @@ import { nodeVersion } from '#node/version.ts';
 import { EXIT, jsonLine, UsageError, type Command, type CommandArgs, type ExitCode } from '../../command.ts';
 import { obtainPassphrase } from '../../passphrase.ts';
 import { readAuthorization } from './authorization.ts';
-import { createPatientRegistration } from './patient-registration.ts';
+import { openRegistrar, REGISTRAR_OPTIONS } from './registrar.ts';
 import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
 import { lazyOfflineDirectory, openOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
@@ -51,11 +51,7 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     },
     '--shared <directory>':
       "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default: inside --index, or else PHR_STATE_DIR)",
-    '--registrar <account>':
-      "an administrator's account, with which programs can register patients for the doctor; prefer --index and enrolment at a desk",
-    '--registrar-passphrase-file <file>':
-      "file whose first line is the registrar's passphrase; without it, a terminal prompts for it",
-    '--codes <directory>': "where to write the new patients' recovery codes",
+    ...REGISTRAR_OPTIONS,
     ...HL7_OPTIONS,
     ...PERSON_OPTIONS,
   },
@@ -90,7 +86,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     const shared = await openSharedStore(client, args);
     const account =
       index === undefined
-        ? new PersonAccount(client, onFailure, await createPatientRegistration(client, args))
+        ? new PersonAccount(client, onFailure, await openRegistrar(client, args))
         : await openTeamAccount(client, index, io, onFailure);
     return { account, shared, numberSystems };
   };

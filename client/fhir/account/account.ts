@@ -6,7 +6,7 @@ import type { ChartPool } from './chart-pool.ts';
 import type { FhirCaller } from '../request-response.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { Outline } from '../institution/outline.ts';
-import type { PatientRegistration } from './patient-registration.ts';
+import type { Registrar } from '../registrar/registrar.ts';
 import type { ResourceView } from './resource-view.ts';
 
 /** Audit lines that are sent for one block: a first search needs hundreds. */
@@ -38,7 +38,7 @@ export interface FhirAccount {
     caller: FhirCaller,
   ): Promise<void>;
   /** Absent where patients register themselves. */
-  readonly registration?: Pick<PatientRegistration, 'register' | 'finish'>;
+  readonly registration?: Registrar;
   /** Writes into this patient's record. */
   clientFor(patient: string): PhrClient;
   /** What the ledger says of a record, whosever it is. */

@@ -1,10 +1,10 @@
 import { toHex } from '#crypto';
 import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
 import type { FhirCaller } from '../request-response.ts';
-import { ClientAccount, type FhirAccount } from './account.ts';
+import { ClientAccount } from './account.ts';
 import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
 import { ChartPool } from './chart-pool.ts';
-import type { PatientRegistration } from './patient-registration.ts';
+import type { Registrar } from '../registrar/registrar.ts';
 
 const OPEN_RECORDS_MAX = 200_000;
 /** Maximum age of demographics in a list of many patients, since refreshing takes a request for each. */
@@ -15,10 +15,10 @@ const PATIENTS_MS = 5_000;
 
 /** One's own record, or those of the patients whom a doctor is in charge of. */
 export class PersonAccount extends ClientAccount {
-  readonly registration?: NonNullable<FhirAccount['registration']>;
+  readonly registration?: Registrar;
   #patients: { readonly ids: readonly string[]; readonly untilMs: number } = { ids: [], untilMs: 0 };
 
-  constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: PatientRegistration) {
+  constructor(client: PhrClient, onFailure: (error: unknown) => void, registration?: Registrar) {
     super(client, new ChartPool(client, { recordsMax: OPEN_RECORDS_MAX }), onFailure);
     if (registration !== undefined)
       this.registration = {

@@ -8,7 +8,7 @@ import {
   requireSamePerson,
   singlePatient,
 } from '../account/patient-matching.ts';
-import type { Applicant } from '../account/patient-registration.ts';
+import type { Applicant } from '../registrar/registrar.ts';
 import { LEDGER_ID, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, isRecordOwner, type ResourceView } from '../account/resource-view.ts';
 import { fhirError, type FhirError } from '../fhir-error.ts';

@@ -9,7 +9,7 @@ import {
 } from '#client/sdk';
 import { correctionOrigin, type Resource } from '#client/clinical';
 import { disclose } from '../account/disclosure.ts';
-import type { Applicant } from '../account/patient-registration.ts';
+import type { Applicant } from '../registrar/registrar.ts';
 import { underId, type RecordSet } from '../account/record-set.ts';
 import { isPlaceholder, newestVersion, NO_PATIENT, type ResourceView } from '../account/resource-view.ts';
 import { FhirError, fhirError, toFhirError, type OutcomeIssue } from '../fhir-error.ts';

@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { fromHex, toHex } from '#crypto';
 import { ClientError, updateOwner, writeOwnerOnce } from '#client/sdk';
 import { IDENTITY_EVALUATIONS_PER_HOUR } from '#node/services/identity-oracle.ts';
-import { CHECKS_PER_HOUR_MAX } from '../../../client/fhir/account/patient-registration.ts';
+import { CHECKS_PER_HOUR_MAX } from '../../../client/fhir/registrar/patient-registration.ts';
 import { catchFhirError, createRouterCaller, fhirUploadRecord, responseResources } from './router-fixture.ts';
 import {
   createFhirClient,

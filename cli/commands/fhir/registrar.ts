@@ -1,3 +1,4 @@
+/** `phr fhir --registrar`, for networks without care teams. It keeps working and gains no features. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex } from '#crypto';
@@ -8,8 +9,16 @@ import { readGenesisFile } from '../../membership/genesis-file.ts';
 import { connectAs, parseNodeOrigin } from '../../connect.ts';
 import { writeNewPrivateFile } from '../../files/small-file.ts';
 
+export const REGISTRAR_OPTIONS = {
+  '--registrar <account>':
+    "an administrator's account, with which programs can register patients for the doctor; prefer --index and enrolment at a desk",
+  '--registrar-passphrase-file <file>':
+    "file whose first line is the registrar's passphrase; without it, a terminal prompts for it",
+  '--codes <directory>': "where to write the new patients' recovery codes",
+};
+
 /** Registers the patients whom programs create, where an administrator lends her account for it. */
-export async function createPatientRegistration(
+export async function openRegistrar(
   doctor: PhrClient,
   { options, io }: CommandArgs,
 ): Promise<PatientRegistration | undefined> {

@@ -1,25 +1,15 @@
+/** The registrar. Networks with care teams enrol patients at a desk instead, so this keeps working and gains no features. */
 import { derivePersonKeys, equalBytes, recoveryCodeOf, toHex, type PersonKeys } from '#crypto';
-import { objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
+import { objectsOf, textOf } from '#client/clinical';
 import { ClientError, type CallOptions, type PhrClient, type Profile } from '#client/sdk';
 import { canonicalJson } from '../format/exact-json.ts';
 import { FhirError, fhirError } from '../fhir-error.ts';
+import type { Applicant, Registrar } from './registrar.ts';
 
 const ROOT_BYTES = 32;
 const HOUR_MS = 3_600_000;
 /** The number of duplicate checks that a node answers for one institution in an hour. */
 export const CHECKS_PER_HOUR_MAX = 240;
-
-/** A Patient whom the server does not know. */
-export interface Applicant {
-  readonly resource: Resource;
-  readonly place: string;
-  /** Her identifiers in the systems that are declared unique. */
-  readonly numbers: readonly JsonObject[];
-  /** The server's own patients who have her name and could have her date of birth. */
-  readonly namesakes: readonly string[];
-  /** Whether an account with her name and date of birth is known to be somebody else's. */
-  isDistinctFrom(this: void, patient: string): boolean;
-}
 
 interface Application {
   readonly client: PhrClient;
@@ -54,7 +44,7 @@ export interface PatientRegistrationInit {
  * Registers whom a program of the hospital creates, as its office would: with an account of her own, whose keys are
  * forgotten here as soon as her Patient is stored.
  */
-export class PatientRegistration {
+export class PatientRegistration implements Registrar {
   readonly #init: PatientRegistrationInit;
   /** Accounts whose Patient is not stored yet. A request that is sent again after a failure continues with them. */
   readonly #unfinished = new Map<string, Application>();
