@@ -120,7 +120,7 @@ export type { GrantInit } from './sdk/sharing/sharing.ts';
 
 // Emergencies
 export type { EmergencyNotice } from './sdk/emergency/notices.ts';
-export type { EmergencyOpening } from './sdk/emergency/open-records.ts';
+export type { EmergencyOpening } from './sdk/emergency/compartment.ts';
 export type { SummaryStatus } from './sdk/emergency/summary-status.ts';
 
 // Devices

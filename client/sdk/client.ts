@@ -263,7 +263,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     audit: bindMethods(new Audit(connection, keyrings)),
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
     cards: bindMethods(new Cards(connection, keyrings, records, files)),
-    carePeriods: bindMethods(new CarePeriods(connection, keyrings)),
+    carePeriods: bindMethods(new CarePeriods(connection, keyrings, upkeep)),
     teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),

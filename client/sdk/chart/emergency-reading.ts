@@ -1,5 +1,5 @@
 /** A chart as an emergency doctor gets it: the entries of the emergency summary, and what was written since. */
-import { utf8 } from '#crypto';
+import { scopeOfCategory, utf8 } from '#crypto';
 import {
   categoryOf,
   clinicalMonthOf,
@@ -13,12 +13,14 @@ import {
   type Resource,
 } from '#client/clinical';
 import type { PhrClient } from '../client.ts';
+import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
 import { newestSummary, SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { ChartRecords } from './chart-records.ts';
 import { completenessOf, searchGaps } from './gaps.ts';
 import type { ChartQuery, Reading } from './read-current.ts';
-import { currentRecords, parseRecordResource } from './versions.ts';
+import { currentRecords, isReplaced, parseRecordResource } from './versions.ts';
 
 export interface EmergencyReading extends Reading {
   /** The summary's entries by the URLs through which they refer to each other. */
@@ -42,17 +44,45 @@ export async function readEmergency(
   const quoted = summary ? quotedRecords(summary) : [];
   return {
     records: currentRecords([...quoted, ...records.filter((record) => !summaries.includes(record))]),
-    urls: new Map(
-      quoted.flatMap((record) => {
-        const resource = parseRecordResource(record);
-        return resource ? [[record.fullUrl, resource]] : [];
-      }),
-    ),
+    urls: urlsOf(quoted),
     ...completenessOf(complete ? [] : [{ reason: 'summary-behind', records: [] }]),
   };
 }
 
-function quotedRecords(summary: OpenedRecord): (OpenedRecord & { fullUrl: string })[] {
+/**
+ * What the stored summary quotes from outside the summary scope, such as a blood group or an implant. A team that has only
+ * that scope finds these nowhere else.
+ */
+export async function readQuotesOutsideScope(
+  chart: ChartRecords,
+  options: CallOptions,
+): Promise<Pick<EmergencyReading, 'records' | 'urls'>> {
+  const query = {
+    categories: [EMERGENCY_COMPARTMENT.category],
+    keywords: [SUMMARY_KEYWORD],
+    isByPeople: true,
+  };
+  const hits = (await chart.find(query, options)).hits.filter((hit) => !isReplaced(hit));
+  const summary = newestSummary((await chart.openAvailable(hits, options)).records);
+  const quoted = summary ? quotedRecords(summary) : [];
+  const records = quoted.filter((record) => {
+    const resource = parseRecordResource(record);
+    return resource?.resourceType !== 'Composition' && scopeOfCategory(categoryOf(resource)) === 'full';
+  });
+  return { records, urls: urlsOf(quoted) };
+}
+
+type QuotedRecord = OpenedRecord & { fullUrl: string };
+
+const urlsOf = (quoted: readonly QuotedRecord[]): Map<string, Resource> =>
+  new Map(
+    quoted.flatMap((record) => {
+      const resource = parseRecordResource(record);
+      return resource ? [[record.fullUrl, resource]] : [];
+    }),
+  );
+
+function quotedRecords(summary: OpenedRecord): QuotedRecord[] {
   return objectsOf(parseRecordResource(summary)?.['entry']).flatMap((entry) => {
     const [{ fullUrl, resource }, { origin }] = [entry, readEntryOrigin(entry)];
     if (!isObject(resource)) return [];

@@ -1,4 +1,5 @@
 /** Reads a chart's key information: allergies, medicines, conditions and whatever else a doctor needs first. */
+import { scopeOfCategory } from '#crypto';
 import {
   buildKeyInformation,
   ENGLISH_DISPLAY_MESSAGES,
@@ -17,7 +18,7 @@ import type { Reading } from './read-current.ts';
 import type { FoundRecords, RecordQuery } from './source.ts';
 import { buildDisplayContext, isReplaced } from './versions.ts';
 import type { ChartContext } from './context.ts';
-import { readEmergency, type EmergencyReading } from './emergency-reading.ts';
+import { readEmergency, readQuotesOutsideScope, type EmergencyReading } from './emergency-reading.ts';
 import { isOwner } from '../people/owner-resource.ts';
 
 /** One section of the key information, such as `allergies`, `drugs` or `conditions`. */
@@ -46,7 +47,7 @@ export async function openKeyInformation(
   chart: ChartRecords,
   found: FoundRecords,
   options: CallOptions,
-): Promise<Reading> {
+): Promise<Reading & Partial<EmergencyReading>> {
   const entries = await chart.openAvailable(
     found.hits.filter((hit) => !isReplaced(hit)),
     options,
@@ -56,8 +57,14 @@ export async function openKeyInformation(
     async (query) => (await chart.find({ ...query, isByPeople: true }, options)).hits,
   );
   const originals = await chart.openAvailable(hits, options);
+  const isSummaryOnly =
+    found.gap === 'keys-missing' &&
+    chart.share === undefined &&
+    found.hits.every(({ compartment }) => scopeOfCategory(compartment.category) === 'summary');
+  const quotes = isSummaryOnly ? await readQuotesOutsideScope(chart, options) : { records: [] };
   return {
-    records: [...entries.records, ...originals.records],
+    ...quotes,
+    records: [...entries.records, ...originals.records, ...quotes.records],
     ...completenessOf(
       searchGaps(found),
       recordGaps('unavailable', [...entries.unavailable, ...originals.unavailable]),

@@ -16,9 +16,10 @@ import type { Connection } from '../connection.ts';
 import { readCountedList, type NewestItems } from '../ledger/counted-list.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { currentDepositThreshold } from './deposit.ts';
+import type { EmergencyOpening } from './compartment.ts';
+import { openDeposit } from './deposit/open-deposit.ts';
+import { depositNewGeneration, optIn } from './deposit/opt-in.ts';
 import { emergencyNotices, type EmergencyNotice, type EmergencyNoticeOptions } from './notices.ts';
-import { openEmergencyRecords, type EmergencyOpening } from './open-records.ts';
 import type { EmergencySummaryUpdater } from './summary-updater.ts';
 import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
 import { openSealedReason, storeSealedReason, type EmergencyReasonText } from './reason.ts';
@@ -75,7 +76,7 @@ export class Emergencies {
     init: { readonly patient: Uint8Array; readonly threshold?: number },
     options: CallOptions = {},
   ): Promise<Submitted> {
-    return (await this.#upkeep.deposit(init, false, options)).deposit;
+    return (await optIn(this.#upkeep, init, options)).deposit;
   }
 
   /**
@@ -86,9 +87,7 @@ export class Emergencies {
     init: { readonly patient: Uint8Array; readonly threshold?: number },
     options: CallOptions = {},
   ): Promise<{ moved: number; deposit: Submitted }> {
-    const before = await this.deposit(init.patient, options);
-    const kept = before && { threshold: await currentDepositThreshold(this.#connection, before, options) };
-    return await this.#upkeep.deposit({ ...kept, ...init }, true, options);
+    return await depositNewGeneration(this.#upkeep, init, options);
   }
 
   /**
@@ -133,7 +132,7 @@ export class Emergencies {
     const [{ patient }, { keywords = '*' }] = [found, options];
     const care = await this.#connection.state.entry(STATE.care, patient, options);
     if (!isSameId(care?.emergency, found.sharing))
-      return await openEmergencyRecords(this.#connection, found, keywords, options);
+      return await openDeposit(this.#connection, found, keywords, options);
     if (found.phase !== 'open') throw new ClientError('no-access', { what: 'emergency not open' });
     return await openSummaryScope(this.#connection, this.#records, { patient, keywords }, options);
   }

@@ -2,9 +2,10 @@
 import type { Connection } from '../connection.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './open-records.ts';
+import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
 import { SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
-import { readDepositState, readSummaryStatus } from './summary-status.ts';
+import { readSummaryState } from './summary-audience.ts';
+import { readSummaryStatus } from './summary-status.ts';
 
 /**
  * The stored summary still matters, because it quotes what lies outside the scope, such as a blood group or an implant. Where
@@ -18,7 +19,7 @@ export async function openSummaryScope(
 ): Promise<EmergencyOpening> {
   const [summary, access] = await Promise.all([
     readSummaryStatus(connection, patient, options),
-    readDepositState(connection, patient, 0, options),
+    readSummaryState(connection, patient, 0, options),
   ]);
   const { category } = EMERGENCY_COMPARTMENT;
   const categories =

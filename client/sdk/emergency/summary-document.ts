@@ -16,7 +16,7 @@ import {
 import { isOwner } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { QueuedRecord, UploadRecord } from '../records/seal-and-upload.ts';
-import { EMERGENCY_COMPARTMENT } from './open-records.ts';
+import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 
 /** A search takes a word with a colon as one. */
 export const SUMMARY_KEYWORD = 'summary:emergency';

@@ -5,8 +5,7 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import type { EmergencyDependencies } from './deposit.ts';
-import { EMERGENCY_COMPARTMENT } from './open-records.ts';
+import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from './compartment.ts';
 import {
   isOmittedFromSummary,
   newestSummary,

@@ -4,7 +4,7 @@ import { listCountKey, readerKeys, stateKeys } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { VaultKeyring } from '../account/vault.ts';
 import type { Connection } from '../connection.ts';
-import { depositStateKeys } from '../emergency/summary-status.ts';
+import { summaryStateKeys } from '../emergency/summary-audience.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { withSnapshot } from '../ledger/state-snapshot.ts';
 import { laneStateKeys } from '../search/record-log.ts';
@@ -41,7 +41,7 @@ export class WritePrefetcher {
     const { keys, nodeId } = this.#connection;
     // For a first write, assume that only the patient and this writer hold her keys.
     const hinted = this.#hints.get(this.#keyrings.remembered(patient))?.map((name) => fromHex(name)) ?? [
-      ...depositStateKeys(patient, this.#keyrings.kitSerial(patient)),
+      ...summaryStateKeys(patient, this.#keyrings.kitSerial(patient)),
       ...[patient, keys.id].flatMap((id) => [
         stateKeys.person(id),
         stateKeys.keyHistory(id),

@@ -13,6 +13,7 @@ import {
 import { ClientError, errorFor } from '#node/api';
 import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
+import type { EmergencySummaryUpdater } from '../emergency/summary-updater.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
@@ -35,8 +36,10 @@ export interface CareTerms {
 export class CarePeriods {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
+  readonly #summaries: EmergencySummaryUpdater;
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor(connection: Connection, keyrings: Keyrings, summaries: EmergencySummaryUpdater) {
+    this.#summaries = summaries;
     this.#connection = connection;
     this.#keyrings = keyrings;
   }
@@ -108,13 +111,15 @@ export class CarePeriods {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const terms = await this.#complete(init, init.patient, options);
-    return await this.#keyrings.addLockedReader(
+    const submitted = await this.#keyrings.addLockedReader(
       init.patient,
       { id: terms.team, scope: terms.scope },
       (sealing) =>
         this.#connection.submission.submit('care.open', { ...sealing, ...terms, consent: null }, options),
       options,
     );
+    if (terms.scope === 'summary') await this.#summaries.afterNewAudience(init.patient, options);
+    return submitted;
   }
 
   /**

@@ -4,7 +4,7 @@ import { readRecord, stateKeys, type RecordEntry } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../../client.ts';
 import { uniqueIds } from '../../collections.ts';
-import { EMERGENCY_COMPARTMENT } from '../../emergency/open-records.ts';
+import { EMERGENCY_COMPARTMENT } from '../../emergency/compartment.ts';
 import { SUMMARY_KEYWORD } from '../../emergency/summary-document.ts';
 import type { Hit } from '../../search/search.ts';
 import type { CallOptions } from '../../transport/call-options.ts';

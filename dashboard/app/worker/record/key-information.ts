@@ -75,12 +75,21 @@ const owners = mapPerClient<Resource>();
 /** Everything of a whole life that may hold today, opened. */
 export async function keyInformationRecords(
   chart: ChartAccess,
-): Promise<{ records: readonly OpenedRecord[]; proof: ProofView; isComplete: boolean }> {
+): Promise<{
+  records: readonly OpenedRecord[];
+  proof: ProofView;
+  isComplete: boolean;
+  urls?: ReadonlyMap<string, Resource>;
+}> {
   const { client, options } = chart;
   const found = await findHits(chart, KEY_INFORMATION_QUERY);
-  const { records, missing, complete } = await openKeyInformation(chartOf(chart).records, found, options);
+  const { records, missing, complete, urls } = await openKeyInformation(
+    chartOf(chart).records,
+    found,
+    options,
+  );
   const proof = withGaps(await proofAtHeight(client, found.height, options), missing);
-  return { records, proof, isComplete: complete };
+  return { records, proof, isComplete: complete, ...(urls && { urls }) };
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
@@ -97,8 +106,12 @@ export async function patientIdentity(
 /** As far as the reader may open it. */
 export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInformationView> {
   try {
-    const { records, proof, isComplete } = await keyInformationRecords(chart);
-    const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
+    const { records, proof, isComplete, urls } = await keyInformationRecords(chart);
+    const displayContext = buildDisplayContext(
+      records,
+      await patientIdentity(chart, records),
+      urls && { urls },
+    );
     // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
     const gap = chart.share === undefined ? null : 'unshared';
     const { banner, sections } = buildKeyInformationView(

@@ -1,40 +1,82 @@
-/** Making and renewing the deposit that opens a patient's emergency compartment (SCHEME 7). */
-import { emergencySecret } from '#crypto';
+/**
+ * Emergency access by deposit (SCHEME 7): the key of one generation of the emergency compartment, split among the
+ * institutions. Only networks without a network key need it. It keeps working and gains no features.
+ */
+import { emergencySecret, sharingIdOf } from '#crypto';
 import {
   holdsDeposit,
+  isDepositOutdated,
   readEmergency,
+  readKitSerial,
   readPerson,
   readRunningEmergencies,
+  readSharing,
   reshareThreshold,
+  RULES,
+  rulesAt,
   RUNNING_EMERGENCIES_MAX,
   stateKeys,
   type EmergencyShareBody,
   type EmergencySharing,
+  type Get,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
-import type { Connection } from '../connection.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { Consortium } from '../consortium/consortium.ts';
-import { storeDeposit } from '../threshold/store-deposit.ts';
-import { readNewest } from '../ledger/counted-list.ts';
-import { EMERGENCY_COMPARTMENT } from './open-records.ts';
-import type { DepositState } from './summary-status.ts';
-import type { Keyrings } from '../keyring/keyring.ts';
-import type { Records } from '../records/records.ts';
-import type { Uploader } from '../records/seal-and-upload.ts';
-
-/** The parts of a client that the emergency compartment is kept with. */
-export interface EmergencyDependencies {
-  readonly connection: Connection;
-  readonly keyrings: Keyrings;
-  readonly records: Pick<Records, 'search' | 'openAll'>;
-  /** Writes under the keys that are loaded, and sets off no further steps. */
-  readonly uploader: Pick<Uploader, 'upload'>;
-}
+import type { Connection } from '../../connection.ts';
+import { Consortium } from '../../consortium/consortium.ts';
+import { readNewest } from '../../ledger/counted-list.ts';
+import { storeDeposit } from '../../threshold/store-deposit.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from '../compartment.ts';
+import type { SummaryAudience, Renewal } from '../summary-audience.ts';
 
 export interface EmergencyDepositInit {
   readonly patient: Uint8Array;
   readonly threshold?: number;
+}
+
+/** Undefined unless the patient has a deposit that has not ended. */
+export function depositAudience(get: Get, patient: Uint8Array, height: number): SummaryAudience | undefined {
+  const sharing = readSharing(get, patient);
+  if (sharing?.endedHeight !== null) return undefined;
+  const hasRenewals = rulesAt(get, height + 1) >= RULES.currentSummary;
+  const held = { sharing, hasRenewals, serial: readKitSerial(get, patient) };
+  return {
+    emergencyAccess: sharing.id,
+    isConfirmable: hasRenewals,
+    isOutdated: isDepositOutdated(get, sharing),
+    renew: (parts, options) => renewDeposit(parts, held, options),
+    prepare: (parts, options) => moveToNewestGeneration(parts, patient, options),
+  };
+}
+
+interface HeldDeposit {
+  readonly sharing: EmergencySharing;
+  /** Whether the ledger's rules have renewals and `emergency.confirm`. */
+  readonly hasRenewals: boolean;
+  /** The kit serial of the newest key generation. */
+  readonly serial: number;
+}
+
+async function renewDeposit(
+  parts: EmergencyDependencies,
+  held: HeldDeposit,
+  options: CallOptions,
+): Promise<Renewal | undefined> {
+  const { connection, keyrings } = parts;
+  const { sharing, hasRenewals, serial } = held;
+  const { patient } = sharing;
+  if (keyrings.kitSerial(patient) !== serial || !(await mayRenewDeposit(connection, held, options)))
+    return undefined;
+  // The records go first: a deposit that came before them would open an empty compartment for a while.
+  const written = await moveToNewestGeneration(parts, patient, options);
+  const threshold = await currentDepositThreshold(connection, sharing, options);
+  const body = await createEmergencyDeposit(parts, { patient, threshold }, options);
+  await connection.submission.submit(
+    'emergency.share',
+    hasRenewals ? { ...body, renewsFor: serial } : body,
+    options,
+  );
+  return { emergencyAccess: sharingIdOf(connection.keys.id, patient, body.nonce), written };
 }
 
 /**
@@ -63,9 +105,9 @@ export async function currentDepositThreshold(
 }
 
 /** Whether this reader may renew the deposit now: no emergency holds it, and the rules let a doctor do it. */
-export async function mayRenewDeposit(
+async function mayRenewDeposit(
   connection: Connection,
-  { sharing, hasRenewals }: DepositState,
+  { sharing, hasRenewals }: HeldDeposit,
   options: CallOptions,
 ): Promise<boolean> {
   const { state, keys, genesis } = connection;

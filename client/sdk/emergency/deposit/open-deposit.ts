@@ -1,3 +1,4 @@
+/** Opens an emergency by deposit: enough institutions release their parts of the compartment's key. */
 import {
   combineReleases,
   openSlot,
@@ -8,43 +9,26 @@ import {
 } from '#crypto';
 import { ACCESS_ITEMS_MAX, STATE, type Emergency, type EmergencySharing } from '#consensus/ledger';
 import { ClientError } from '#node/api';
-import { mapConcurrently } from '../transport/concurrency.ts';
-import type { Connection } from '../connection.ts';
-import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../../transport/concurrency.ts';
+import type { Connection } from '../../connection.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
 import {
   encodeEmergencyReceipt,
   fetchEmergencyProof,
   type EmergencyProof,
-} from '../evidence/emergency-receipt.ts';
-import { fetchVerifiedHeaders, openUnlessErased, type OpenedRecord } from '../records/open-record.ts';
-import type { HolderInstitution } from '../threshold/verify-conversion.ts';
+} from '../../evidence/emergency-receipt.ts';
+import { fetchVerifiedHeaders, openUnlessErased, type OpenedRecord } from '../../records/open-record.ts';
+import type { HolderInstitution } from '../../threshold/verify-conversion.ts';
 import {
   collectVerifiedReleases,
   type CollectedReleases,
-  type FalseRelease,
   type ReleaseInit,
-} from '../threshold/collect-releases.ts';
-import { askCurrentHolders, readHolders } from '../threshold/collect-shares.ts';
-import { search, type Hit } from '../search/search.ts';
-import { readSummaryStatus, type SummaryStatus } from './summary-status.ts';
-import { uniqueBy } from '../collections.ts';
-
-/** Every patient has one emergency compartment; its generation is a label that no release tells. */
-export const EMERGENCY_COMPARTMENT = { category: 'emergency', period: 'all' } as const;
-
-/** The result of `emergencies.open`. */
-export interface EmergencyOpening {
-  /** Of each record the newest version that the deposit opens. */
-  readonly records: readonly OpenedRecord[];
-  /** True when the summary is `current` and no keyword narrowed the search. Otherwise an allergy may be missing. */
-  readonly complete: boolean;
-  readonly summary: SummaryStatus;
-  /** Receipt files, see `verifyEmergencyReceipt`: of the index first, then of every 64 records. None after `emergencies.allow`. */
-  readonly receipts: readonly Uint8Array[];
-  readonly liars: readonly FalseRelease[];
-  /** Institutions that did not release, and the code that they gave. */
-  readonly refusals: readonly { readonly node: string; readonly code: string }[];
-}
+} from '../../threshold/collect-releases.ts';
+import { askCurrentHolders, readHolders } from '../../threshold/collect-shares.ts';
+import { search, type Hit } from '../../search/search.ts';
+import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from '../compartment.ts';
+import { readSummaryStatus } from '../summary-status.ts';
+import { uniqueBy } from '../../collections.ts';
 
 interface OpenedBatch {
   readonly records: readonly OpenedRecord[];
@@ -53,7 +37,7 @@ interface OpenedBatch {
 }
 
 /** See `Emergencies.open`. */
-export async function openEmergencyRecords(
+export async function openDeposit(
   connection: Connection,
   emergency: Emergency,
   keywords: string | readonly string[],

@@ -1,0 +1,96 @@
+/** Whom a patient's emergency summary is kept for. The code that keeps the summary never asks which kind it is. */
+import {
+  isSameId,
+  readCare,
+  readKitSerial,
+  readSharing,
+  readSummaryCoverage,
+  readWriters,
+  runningPeriods,
+  stateKeys,
+  type Get,
+  type SummaryCoverage,
+} from '#consensus/ledger';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { EmergencyDependencies } from './compartment.ts';
+import { depositAudience } from './deposit/emergency-deposit.ts';
+
+/** Doctors in an emergency, under the network key or by deposit, or else the teams that have only the summary scope. */
+export interface SummaryAudience {
+  /** The id that emergencies and confirmations name. Undefined if emergency access is off. */
+  readonly emergencyAccess: Uint8Array | undefined;
+  /** Whether the ledger takes a reader's confirmation of the summary. */
+  readonly isConfirmable: boolean;
+  /** Whether the audience could not open a summary under the newest keys, until `renew`. */
+  readonly isOutdated: boolean;
+  /** Resolves to undefined if this client cannot renew the access now. */
+  renew(parts: EmergencyDependencies, options: CallOptions): Promise<Renewal | undefined>;
+  /** Runs before a summary is written. Resolves to the number of records that it wrote. */
+  prepare(parts: EmergencyDependencies, options: CallOptions): Promise<number>;
+}
+
+export interface Renewal {
+  readonly emergencyAccess: Uint8Array;
+  /** The number of records that the renewal wrote. */
+  readonly written: number;
+}
+
+/** A summary's audience, with what the ledger says about the summary. */
+export interface SummaryState {
+  readonly patient: Uint8Array;
+  readonly audience: SummaryAudience;
+  /** Undefined unless it was confirmed for the present emergency access. */
+  readonly coverage: SummaryCoverage | undefined;
+  readonly writers: readonly Uint8Array[];
+}
+
+export const summaryStateKeys = (patient: Uint8Array, knownSerial: number): Uint8Array[] => [
+  stateKeys.sharing(patient),
+  stateKeys.care(patient),
+  stateKeys.kits(patient),
+  stateKeys.kitSince(patient, knownSerial),
+  stateKeys.rules(),
+  stateKeys.summaryCoverage(patient),
+  stateKeys.writers(patient),
+];
+
+/** Undefined if nobody needs a summary. One request, unless a deposit exists and `knownSerial` is not the newest. */
+export async function readSummaryState(
+  connection: Connection,
+  patient: Uint8Array,
+  knownSerial: number,
+  options: CallOptions,
+): Promise<SummaryState | undefined> {
+  const { get, height, header } = await connection.state.read(
+    summaryStateKeys(patient, knownSerial),
+    options,
+  );
+  const serial = readKitSerial(get, patient);
+  if (serial !== knownSerial && readSharing(get, patient)?.endedHeight === null)
+    return await readSummaryState(connection, patient, serial, options);
+  const audience = depositAudience(get, patient, height) ?? lockedAudience(get, patient, header?.time ?? 0);
+  if (audience === undefined) return undefined;
+  const coverage = readSummaryCoverage(get, patient);
+  const isCovered = coverage !== undefined && isSameId(audience.emergencyAccess, coverage.sharing);
+  return {
+    patient,
+    audience,
+    coverage: isCovered ? coverage : undefined,
+    writers: readWriters(get, patient),
+  };
+}
+
+/** Readers under the network key get every new generation with everybody else, so there is nothing to renew or move. */
+function lockedAudience(get: Get, patient: Uint8Array, timeMs: number): SummaryAudience | undefined {
+  const care = readCare(get, patient);
+  const hasSummaryTeam = runningPeriods(care, timeMs).some(({ scope }) => scope === 'summary');
+  if (care.emergency === null && !hasSummaryTeam) return undefined;
+  return {
+    emergencyAccess: care.emergency ?? undefined,
+    isConfirmable: care.emergency !== null,
+    isOutdated: false,
+    renew: () => Promise.resolve(undefined),
+    prepare: () => Promise.resolve(0),
+  };
+}
