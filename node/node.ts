@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
 import { hashHeader, quorum, roundInTerm } from '#consensus';
-import { readGrantIds } from '#consensus/ledger';
+import { readEndedWith, readGrantIds } from '#consensus/ledger';
 import type { LostPart, NodeStatus } from '#node/api';
 import { createSelfSealer } from './backup/self-sealed-box.ts';
 import { PROXY_LIMITS, PROXY_PROTOCOL } from './proxy/reencryption-proxy.ts';
@@ -277,12 +277,13 @@ class RunningNode implements PhrNode {
   #committed({ block, certificate }: CommittedBlock): void {
     const { header, transactions } = block;
     const { application, proxy, retention } = this.#parts;
+    const get = (key: Uint8Array): Uint8Array | undefined => application.state.get(key);
     let isAboutBlocks = false;
     for (const wire of transactions) {
       const { transaction, hash } = application.decode(wire);
-      if (transaction.kind === 'grant.revoke')
-        for (const id of readGrantIds((key) => application.state.get(key), transaction.body.grant))
-          proxy.revoked(id);
+      const revoked = transaction.kind === 'care.end' ? readEndedWith(get, hash).grants : [];
+      if (transaction.kind === 'grant.revoke') revoked.push(transaction.body.grant);
+      for (const id of revoked.flatMap((grant) => readGrantIds(get, grant))) proxy.revoked(id);
       isAboutBlocks ||= retentionEffects(transaction, hash, application.state).length > 0;
     }
     // What is to be kept or to go does not wait for other blocks.

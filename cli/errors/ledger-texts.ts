@@ -173,6 +173,10 @@ export const LEDGER_REFUSAL_TEXTS: Readonly<Record<RefusalCode, ErrorHelp>> = {
     'This patient needs a home team with full access.',
     'Hand the patient over to another home team instead.',
   ],
+  'card-on-hold': [
+    'An administrator has handled this card, so it admits nobody for seven days.',
+    'Ask for a referral, or ask her home team’s doctor to print a new card. Emergency access is not affected.',
+  ],
   'card-blocked': [
     'This card has been blocked or replaced.',
     'Ask for the patient’s newest card, or for a referral.',

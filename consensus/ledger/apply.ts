@@ -6,7 +6,7 @@ import type { LedgerState, StateChange } from './ledger-state.ts';
 import { Overlay } from './overlay.ts';
 import { readsOf } from './reads.ts';
 import type { BlockContext } from './rules/rule.ts';
-import { RULES_KNOWN, rulesAt } from './schema/index.ts';
+import { comesLast, RULES_KNOWN, rulesAt } from './schema/index.ts';
 import { decodeTransaction, type DecodedTransaction } from './transaction.ts';
 
 /** A state after a block, what the block changed (sorted by key) and what happened, in order. */
@@ -42,9 +42,14 @@ export function applyTransactions(
   const events: LedgerEvent[] = [];
   const fault = recordEvidence(backend, block, context, evidence);
   if (fault !== undefined) return { ok: false, index: -1, code: fault, facts: {} };
+  let isInLastPart = false;
   for (const [index, wire] of transactions.entries()) {
     const decoded = decodedOrRefusal(wire, context.decode ?? decodeTransaction);
-    const result = 'ok' in decoded ? decoded : execute(backend, block.get, context, decoded);
+    if ('ok' in decoded) return { ...decoded, index };
+    if (isInLastPart && !isLast(decoded))
+      return { ok: false, index, code: 'malformed', facts: { field: 'order' } };
+    isInLastPart = isLast(decoded);
+    const result = execute(backend, block.get, context, decoded);
     if (!result.ok) return { ...result, index };
     block.absorb(result.writes);
     events.push(result.event);
@@ -52,6 +57,8 @@ export function applyTransactions(
   const changes = block.changes();
   return { ok: true, state: state.with(changes), changes, events };
 }
+
+const isLast = ({ transaction }: DecodedTransaction): boolean => comesLast(transaction.kind);
 
 /** A program that does not know the rules of a height judges nothing there, and changes nothing. */
 function unknownRules(state: LedgerState, context: BlockContext): Refusal | undefined {
@@ -95,7 +102,8 @@ export interface Selection extends Applied {
 /**
  * Takes the candidates in order and leaves out what does not apply, so that the block of `chosen` always does. The
  * evidence must be good (`checkEvidence`) and name each occasion once.
- * A transaction that comes before its sender's earlier one is taken as soon as that one was.
+ * A transaction that comes before its sender's earlier one is taken as soon as that one was. Kinds that come last
+ * (`shownAs`) are moved to the end, and any other kind that follows one of them waits for the next block.
  */
 export function selectTransactions(
   backend: Backend,
@@ -110,7 +118,7 @@ export function selectTransactions(
   const events: LedgerEvent[] = [];
   const refused: Selection['refused'] = [];
   const waiting = new Map<string, { transaction: DecodedTransaction; refusal: Refusal }>();
-  for (const candidate of candidates) {
+  for (const candidate of candidates.toSorted((a, b) => Number(isLast(a)) - Number(isLast(b)))) {
     let next: DecodedTransaction | undefined = candidate;
     while (next !== undefined) {
       const transaction: DecodedTransaction = next;
@@ -123,7 +131,8 @@ export function selectTransactions(
         events.push(result.event);
         const follower = slotOf(sender, nonce + 1);
         next = waiting.get(follower)?.transaction;
-        waiting.delete(follower);
+        if (next && isLast(transaction) && !isLast(next)) next = undefined;
+        else waiting.delete(follower);
       } else if (result.code === 'nonce-ahead' && !waiting.has(slotOf(sender, nonce))) {
         waiting.set(slotOf(sender, nonce), { transaction, refusal: result });
       } else {

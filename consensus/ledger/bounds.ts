@@ -49,6 +49,17 @@ export const TEAM_MEMBERS_MAX = 256;
 export const TEAM_MEMBERS_MIN = 2;
 /** Boxes of one team key. A lead makes the next key when they are used up. */
 export const TEAM_BOXES_MAX = 512;
+/** Staff of one team whose job a lead has chosen: all its members, and as many receptionists. */
+export const TEAM_STAFF_MAX = 2 * TEAM_MEMBERS_MAX;
+/** Repairs of the link to one earlier team key. They cannot be verified, so a false one must not displace a true one. */
+export const TEAM_LINKS_MAX = TEAM_MEMBERS_MAX;
+/** Grounds of one team's care period besides the one that it shows. */
+export const OTHER_GROUNDS_MAX = 4;
+/** Live shares of one patient that rest on a team's care, and those that one team gave. A bar revokes them in one block. */
+export const TEAM_SHARES_MAX = 256;
+export const SHARES_OF_TEAM_MAX = 64;
+/** Merged records that are erased together with the surviving one. */
+export const DUPLICATES_MAX = 16;
 /** Teams that care for one patient at a time. */
 export const CARE_PERIODS_MAX = 32;
 /** Those of one institution, so that a copied card cannot take all the places. */

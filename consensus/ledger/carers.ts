@@ -16,6 +16,7 @@ import {
   readRecoveredHeight,
   readTeam,
   readTeamKey,
+  readTeamStaff,
   STATE,
   type CarePeriod,
   type Emergency,
@@ -23,7 +24,9 @@ import {
   type LockedBox,
   type PatientCare,
   type Team,
+  type TeamJob,
   type TeamMember,
+  type TeamStaff,
 } from './schema/index.ts';
 
 /** A reader with two locks, and the keys under which its next box must be. */
@@ -44,8 +47,10 @@ export const runningPeriods = ({ periods }: PatientCare, timeMs: number): CarePe
   periods.filter(({ untilMs }) => untilMs === null || timeMs < untilMs);
 
 /** Administrators can recover an account, so a recovery ends the membership until a lead adds the person again. */
-const isPresent = (get: Get, { person, sinceHeight }: TeamMember): boolean =>
-  readRecoveredHeight(get, person) < sinceHeight;
+export const isPresent = (
+  get: Get,
+  { person, sinceHeight }: Pick<TeamMember, 'person' | 'sinceHeight'>,
+): boolean => readRecoveredHeight(get, person) < sinceHeight;
 
 export const presentMembers = (get: Get, team: Team | undefined): TeamMember[] =>
   team?.members.filter((member) => isPresent(get, member)) ?? [];
@@ -56,6 +61,21 @@ export function findMember(get: Get, team: Uint8Array, id: Uint8Array): TeamMemb
   );
 }
 
+/** Undefined until a lead has chosen one. */
+export const readJob = (get: Get, team: Uint8Array, id: Uint8Array): TeamJob | undefined =>
+  readTeamStaff(get, team).find(({ person }) => equalBytes(person, id))?.job;
+
+/** Includes those whose accounts were recovered since, see `isPresent`. */
+export const readReceptionists = (get: Get, team: Uint8Array): TeamStaff[] =>
+  readTeamStaff(get, team).filter(({ job }) => job === 'receptionist');
+
+export const findReceptionist = (get: Get, team: Uint8Array, id: Uint8Array): TeamStaff | undefined =>
+  readReceptionists(get, team).find((one) => equalBytes(one.person, id) && isPresent(get, one));
+
+/** Whether the person is a member or a receptionist of the team. */
+export const worksFor = (get: Get, team: Uint8Array, id: Uint8Array): boolean =>
+  (findMember(get, team, id) ?? findReceptionist(get, team, id)) !== undefined;
+
 /** The running periods of the teams that `id` is in. */
 export const periodsOfCarer = (get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): CarePeriod[] =>
   runningPeriods(readCare(get, patient), timeMs).filter(
@@ -65,17 +85,23 @@ export const periodsOfCarer = (get: Get, patient: Uint8Array, id: Uint8Array, ti
 export const isFullCarer = (get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean =>
   periodsOfCarer(get, patient, id, timeMs).some(({ scope }) => scope === 'full');
 
-/** The doctors in the teams of these periods. */
-export const doctorsOfPeriods = (get: Get, periods: readonly CarePeriod[]): Uint8Array[] =>
-  periods
+/** The home team's period. A patient who was enrolled for one stay has none, so that hospital's full periods stand in. */
+export function homePeriods(get: Get, patient: Uint8Array, timeMs: number): CarePeriod[] {
+  const care = readCare(get, patient);
+  const periods = runningPeriods(care, timeMs);
+  const home = periods.filter(({ untilMs }) => untilMs === null);
+  if (home.length > 0 || periods.length === 0) return home;
+  const dormant = STATE.dormantTeam.read(get, patient);
+  const hospital = dormant && readTeam(get, dormant)?.home;
+  return periods.filter(
+    ({ team, scope }) => hospital && scope === 'full' && isSameId(readTeam(get, team)?.home, hospital),
+  );
+}
+
+export const homeTeamDoctors = (get: Get, patient: Uint8Array, timeMs: number): Uint8Array[] =>
+  homePeriods(get, patient, timeMs)
     .flatMap(({ team }) => readTeam(get, team)?.members ?? [])
     .flatMap((member) => (member.role === 'doctor' && isPresent(get, member) ? [member.person] : []));
-
-export const homeTeamDoctors = (get: Get, patient: Uint8Array): Uint8Array[] =>
-  doctorsOfPeriods(
-    get,
-    readCare(get, patient).periods.filter(({ untilMs }) => untilMs === null),
-  );
 
 /** A doctor's open emergency under the patient's present emergency access. */
 export function openEmergencyOf(
@@ -115,13 +141,16 @@ export function isClaimedByCard(get: Get, patient: Uint8Array): boolean {
 
 /** Everything of this patient that nodes unlock for `id`. */
 export function unlockRights(get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): UnlockRight[] {
-  const { card } = readCare(get, patient);
+  const care = readCare(get, patient);
+  const { card } = care;
   if (equalBytes(id, patient))
     return card && isClaimedByCard(get, patient) ? [{ reader: card, scope: 'full', team: null }] : [];
-  const rights = periodsOfCarer(get, patient, id, timeMs).flatMap(
-    ({ team, scope, card: shown }): UnlockRight[] =>
-      (card && isSameId(shown, card) ? [team, card] : [team]).map((reader) => ({ reader, scope, team })),
-  );
+  const rights = runningPeriods(care, timeMs).flatMap(({ team, scope, card: shown }): UnlockRight[] => {
+    const byCard = card && isSameId(shown, card) ? [{ reader: card, scope, team }] : [];
+    if (findMember(get, team, id)) return [{ reader: team, scope, team }, ...byCard];
+    // A receptionist has no team key. She needs the card's box to seal one to the team.
+    return byCard.length > 0 && findReceptionist(get, team, id) ? byCard : [];
+  });
   return openEmergencyOf(get, patient, id, timeMs)
     ? [...rights, { reader: EMERGENCY_READER, scope: 'summary', team: null }]
     : rights;
@@ -144,12 +173,16 @@ export function lockedReaderOf(get: Get, id: Uint8Array, scope: Scope): LockedRe
   );
 }
 
-/** The teams, the card and the emergency service to which every generation of this patient must be sealed. */
+/** The caring and dormant teams, the card and the emergency service to which every generation of this patient must be sealed. */
 export function lockedReaders(get: Get, patient: Uint8Array, timeMs: number): LockedReader[] {
   const care = readCare(get, patient);
   const { card, emergency } = care;
+  const periods = runningPeriods(care, timeMs);
+  const dormant = get(STATE.care.key(patient)) && STATE.dormantTeam.read(get, patient);
+  const isAwake = periods.some(({ team, scope }) => scope === 'full' && isSameId(dormant, team));
   return [
-    ...runningPeriods(care, timeMs).map(({ team, scope }) => lockedReaderOf(get, team, scope)),
+    ...periods.map(({ team, scope }) => lockedReaderOf(get, team, scope)),
+    ...(dormant && !isAwake ? [lockedReaderOf(get, dormant, 'full')] : []),
     ...(card ? [lockedReaderOf(get, card, 'full'), lockedReaderOf(get, card, 'summary')] : []),
     ...(emergency ? [lockedReaderOf(get, EMERGENCY_READER, 'summary')] : []),
   ].filter((reader) => reader !== undefined);

@@ -2,16 +2,20 @@ import { equalBytes } from '#crypto';
 import { COUNTERSIGN_WINDOW_MS } from './bounds.ts';
 import { isMemberAt } from './membership.ts';
 import {
+  readCare,
   readEmergency,
   readKitSerial,
   readKitSince,
   readPerson,
   readSharing,
+  RULES,
+  rulesAt,
   type Emergency,
   type EmergencyReview,
   type EmergencySharing,
   type EmergencyVerdict,
   type Get,
+  type Person,
 } from './schema/index.ts';
 
 /**
@@ -67,8 +71,8 @@ export function isServed(get: Get, person: Uint8Array, height: number): boolean 
 
 /**
  * All that a node asks of the state before it releases its part, `timeMs` and `height` being those of its newest
- * certified block: the emergency is open, its deposit is the patient's newest and not taken back, doctor and patient are
- * active, and the doctor's institution, which vouched for him, belongs. Gives the emergency, or undefined.
+ * certified block: the emergency is open, its deposit is the patient's newest and not taken back, the doctor is active,
+ * the record is open, and the doctor's institution, which vouched for him, belongs. Gives the emergency, or undefined.
  */
 export function readReleasable(
   get: Get,
@@ -80,8 +84,15 @@ export function readReleasable(
   const sharing = readSharing(get, emergency.patient);
   const isDeposited =
     sharing !== undefined && sharing.endedHeight === null && equalBytes(sharing.id, emergency.sharing);
-  const areActive = [emergency.doctor, emergency.patient].every(
-    (person) => readPerson(get, person)?.status === 'active',
-  );
-  return isDeposited && areActive && isServed(get, emergency.doctor, height) ? emergency : undefined;
+  const rules = rulesAt(get, height + 1);
+  const isOpen =
+    isCaredFor(readPerson(get, emergency.patient), rules) &&
+    (rules < RULES.oneModelOfCare || readCare(get, emergency.patient).closure === null);
+  const isDoctorServed =
+    readPerson(get, emergency.doctor)?.status === 'active' && isServed(get, emergency.doctor, height);
+  return isDeposited && isOpen && isDoctorServed ? emergency : undefined;
 }
+
+/** Whether others can act on this patient's record. From version 5 a suspension stops only her own signature. */
+export const isCaredFor = (patient: Person | undefined, rules: number): boolean =>
+  patient?.status === 'active' || (patient?.status === 'suspended' && rules >= RULES.suspendedPatients);

@@ -32,6 +32,7 @@ import { RECORD_RULES } from './rules/record.ts';
 import { RECOVERY_DEPOSIT_RULES } from './rules/recovery-deposit.ts';
 import { RESHARING_RULES } from './rules/resharing.ts';
 import { VERSION_RULES } from './rules/rule-versions.ts';
+import { TEAM_STAFF_RULES } from './rules/team-staff.ts';
 import { TEAM_RULES } from './rules/team.ts';
 import { append, Refused, type BlockContext, type Outcome, type Rule, type Run } from './rules/rule.ts';
 import {
@@ -41,6 +42,7 @@ import {
   readPerson,
   RULES,
   rulesAt,
+  shownKindOf,
   STATE,
   type Get,
   type Person,
@@ -93,6 +95,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...RESHARING_RULES,
   ...RESTART_RULES,
   ...TEAM_RULES,
+  ...TEAM_STAFF_RULES,
   ...VERSION_RULES,
 };
 
@@ -109,11 +112,13 @@ export function execute(
   const judged = judge(backend, below, context, decoded);
   if (!judged.ok) return judged;
   const { state, outcome } = judged;
-  const { sender, nonce } = decoded.transaction;
+  const { sender, nonce, kind } = decoded.transaction;
   STATE.nonce.write(state, sender, { count: nonce + 1 });
   appendAudit(state, context, decoded, outcome);
-  for (const { patient, subject } of outcome.audited ?? [])
-    appendAudit(state, context, decoded, { patient, audit: { subject } });
+  for (const { patient, ...audit } of outcome.audited ?? [])
+    appendAudit(state, context, decoded, { patient, audit });
+  const act = outcome.act ?? (shownKindOf(kind) === kind ? undefined : kind);
+  if (act !== undefined && outcome.audit !== null) STATE.auditDetail.write(state, decoded.hash, { act });
   return { ok: true, writes: state, event: eventOf(context, decoded, outcome) };
 }
 
@@ -175,10 +180,11 @@ function admit(
   if (fault !== undefined) return fault;
   if (nonce > expected) return refusal('nonce-ahead', { expected, given: nonce });
   if (kind === 'person.register') return known === undefined ? sender : refusal('already-registered');
-  const { by, since = 1, objection = false } = KINDS[kind];
+  const { by, alsoBy, since = 1, objection = false } = KINDS[kind];
   const isHeard = objection && sender.status === 'suspended' && rulesAt(get, height) >= RULES.objections;
   if (sender.status !== 'active' && !isHeard) return refusal('sender-not-active', { status: sender.status });
-  if (!by.includes(sender.role)) return refusal('role-not-allowed', { role: sender.role, kind });
+  const isAdded = alsoBy?.roles.includes(sender.role) === true && rulesAt(get, height) >= alsoBy.since;
+  if (!by.includes(sender.role) && !isAdded) return refusal('role-not-allowed', { role: sender.role, kind });
   // Staff act for their institution; a patient, and her devices, are nobody's.
   const isStaff = sender.role !== 'patient' && sender.role !== 'device';
   if (isStaff && !isMemberAt(get, height, sender.home))
@@ -246,7 +252,7 @@ function appendAudit(
 ): void {
   if (outcome.audit === null || outcome.patient === null) return;
   const line = STATE.audit.encode({
-    kind: decoded.transaction.kind,
+    kind: shownKindOf(decoded.transaction.kind),
     height: context.height,
     timeMs: context.timeMs,
     transaction: decoded.hash,
@@ -270,7 +276,7 @@ function eventOf(
   const { patient, persons = [] } = outcome;
   const concerned = [sender, ...(patient === null ? [] : [patient]), ...persons];
   return {
-    kind,
+    kind: shownKindOf(kind),
     height,
     timeMs,
     transaction: decoded.hash,

@@ -28,12 +28,16 @@ export {
   trustedSince,
   wasGivenKeys,
 } from './readers.ts';
-export { objectorKeys, objectorsOf } from './objectors.ts';
-export { responderCandidates, respondersOf, standingNotices } from './responders.ts';
+export { duplicatesErasedWith, survivorsOf } from './duplicates.ts';
+export { positionsOf, type Position } from './grounds.ts';
+export { ACTS, GROUNDS, rightOf, type Act, type Ground, type Right } from './rights.ts';
+export { isInCharge, objectorsOf, peopleWith, standing, type Moment, type Standing } from './standing.ts';
+export { isForFormerKeys, respondersOf, standingNotices } from './responders.ts';
 export { readRecoverable, type Recoverable } from './recovery-phase.ts';
 export {
   emergencyPhase,
   holdsDeposit,
+  isCaredFor,
   isDepositOutdated,
   isServed,
   readReleasable,

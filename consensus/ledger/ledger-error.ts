@@ -75,6 +75,7 @@ export const REFUSAL_CODES = [
   'too-many-teams',
   'home-team-needed',
   'card-blocked',
+  'card-on-hold',
   'consent-invalid',
   'consent-needed',
   'record-closed',

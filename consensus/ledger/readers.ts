@@ -6,6 +6,7 @@
  * keys. The chain of gifts starts with the patient herself.
  */
 import { equalBytes } from '#crypto';
+import { homeTeamDoctors } from './carers.ts';
 import {
   guardianKeys,
   KEYRING_PLACES,
@@ -18,32 +19,55 @@ import {
   readRecoveredHeight,
   readRestartHeight,
   recoveredKeys,
+  STATE,
   stateKeys,
+  type Cover,
   type Get,
 } from './schema/index.ts';
 
-/** The state keys that `inChargeOf` reads. */
+/** The state keys that `inChargeOf` reads, unless a home team's doctor has named cover. */
 export const inChargeKeys = (patient: Uint8Array): Uint8Array[] => [
   stateKeys.custodians(patient),
   ...guardianKeys(patient),
   stateKeys.covers(patient),
+  stateKeys.teamCovers(patient),
 ];
 
 /**
  * Who is in charge of a patient at `timeMs` of block time: she herself first, then her doctors, guardians and covering
- * doctors. A cover counts while whoever named it is in charge and, as far as `isActive` can tell, active.
+ * doctors. `standing` says what each of them may do.
  */
 export function inChargeOf(
   get: Get,
   patient: Uint8Array,
   timeMs: number,
-  isActive: (id: Uint8Array) => boolean = () => true,
+  backsCover?: (id: Uint8Array) => boolean,
 ): Uint8Array[] {
-  const inCharge = [patient, ...readCustodians(get, patient), ...readGuardians(get, patient, timeMs)];
-  const covers = readCovers(get, patient).filter(
-    ({ by, untilMs }) => timeMs < untilMs && isActive(by) && inCharge.some((one) => equalBytes(one, by)),
-  );
-  return [...inCharge, ...covers.map(({ doctor }) => doctor)];
+  const covers = standingCovers(get, patient, timeMs, backsCover);
+  return [...patientAndAppointees(get, patient, timeMs), ...covers.map(({ doctor }) => doctor)];
+}
+
+const patientAndAppointees = (get: Get, patient: Uint8Array, timeMs: number): Uint8Array[] => [
+  patient,
+  ...readCustodians(get, patient),
+  ...readGuardians(get, patient, timeMs),
+];
+
+/** A cover counts while the person who named it could still do so, and `backsCover` accepts that person's status. */
+export function standingCovers(
+  get: Get,
+  patient: Uint8Array,
+  timeMs: number,
+  backsCover: (id: Uint8Array) => boolean = () => true,
+): Cover[] {
+  return readCovers(get, patient).filter(({ by, untilMs }) => {
+    if (untilMs <= timeMs || !backsCover(by)) return false;
+    const isAmong = (ids: readonly Uint8Array[] = []): boolean => ids.some((id) => equalBytes(id, by));
+    return (
+      isAmong(patientAndAppointees(get, patient, timeMs)) ||
+      (isAmong(STATE.teamCovers.read(get, patient)?.namers) && isAmong(homeTeamDoctors(get, patient, timeMs)))
+    );
+  });
 }
 
 /** The state keys that `wasGivenKeys` and `needsGift` read, besides `inChargeKeys`. */

@@ -1,44 +1,39 @@
 /** Responders: the doctors who are told of a patient's urgent values, and who may acknowledge them. */
 import { toHex } from '#crypto';
-import { inChargeOf } from './readers.ts';
 import {
-  readCare,
+  readFormerKeys,
   readGrant,
   readNotices,
   readPerson,
   readRecord,
   readRunningGrants,
+  RULES,
+  rulesAt,
   type Get,
+  type Grant,
   type Notices,
 } from './schema/index.ts';
-import { doctorsOfPeriods, runningPeriods } from './carers.ts';
+import { peopleWith, type Moment } from './standing.ts';
 
-/** Everybody who is in charge of the patient, is a doctor in one of her teams or has a running grant of hers, whatever the role and status. */
-export function responderCandidates(
+/** The active doctors who may acknowledge by their standing, and those with a running grant that they can still open. */
+export function respondersOf(get: Get, patient: Uint8Array, moment: Moment): Uint8Array[] {
+  const checksKeys = rulesAt(get, moment.height + 1) >= RULES.oneModelOfCare;
+  const delegates = readRunningGrants(get, patient, moment.timeMs)
+    .flatMap(({ grant }) => readGrant(get, grant) ?? [])
+    .filter((grant) => !(checksKeys && isForFormerKeys(get, grant)))
+    .map(({ delegate }) => delegate);
+  const doctors = [...peopleWith(get, patient, 'acknowledge', moment), ...delegates].filter((id) => {
+    const person = readPerson(get, id);
+    return person?.role === 'doctor' && person.status === 'active';
+  });
+  return [...new Map(doctors.map((id) => [toHex(id), id])).values()];
+}
+
+/** Whether the delegate's keys have changed since the grant was made, so that she can no longer open it. */
+export const isForFormerKeys = (
   get: Get,
-  patient: Uint8Array,
-  timeMs: number,
-  isActive?: (id: Uint8Array) => boolean,
-): Uint8Array[] {
-  const delegates = readRunningGrants(get, patient, timeMs).flatMap(
-    ({ grant }) => readGrant(get, grant)?.delegate ?? [],
-  );
-  const periods = runningPeriods(readCare(get, patient), timeMs).filter(({ scope }) => scope === 'full');
-  const all = [
-    ...inChargeOf(get, patient, timeMs, isActive),
-    ...doctorsOfPeriods(get, periods),
-    ...delegates,
-  ];
-  return [...new Map(all.map((id) => [toHex(id), id])).values()];
-}
-
-/** The active doctors in charge, those who cover for them, and those with a running grant. Reads each candidate's person. */
-export function respondersOf(get: Get, patient: Uint8Array, timeMs: number): Uint8Array[] {
-  const isActive = (id: Uint8Array): boolean => readPerson(get, id)?.status === 'active';
-  return responderCandidates(get, patient, timeMs, isActive).filter(
-    (id) => isActive(id) && readPerson(get, id)?.role === 'doctor',
-  );
-}
+  { delegate, height }: Pick<Grant, 'delegate' | 'height'>,
+): boolean => (readFormerKeys(get, delegate).at(-1)?.untilHeight ?? 0) > height;
 
 /** The patient's notices without those of erased records, which nobody can look at any more. Reads each open record. */
 export function standingNotices(get: Get, patient: Uint8Array): Notices {

@@ -76,6 +76,8 @@ function faultOf(
   }
   if (transaction.kind === 'device.enrol')
     return newKeysFault(backend, chainId, transaction.sender, transaction.body, verifyDeviceConsent);
+  if (transaction.kind === 'device.enrol-for')
+    return newKeysFault(backend, chainId, transaction.body.patient, transaction.body, verifyDeviceConsent);
   if (transaction.kind === 'person.rotate-keys')
     return newKeysFault(backend, chainId, transaction.sender, transaction.body, verifyKeyChange);
   if (transaction.kind === 'recovery.start')

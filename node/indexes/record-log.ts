@@ -1,6 +1,7 @@
 import { concatBytes, decode, encode, uint64 } from '#crypto';
 import { encodeHeader, transactionPaths } from '#consensus';
 import {
+  readEndedWith,
   readPerson,
   readsOf,
   type AnchorBody,
@@ -139,8 +140,11 @@ export class RecordLog {
     let paths: Uint8Array[][] | undefined;
     return transactions.flatMap((wire, index): PrivateRow[] => {
       const span = next(wire);
-      const { transaction } = this.#init.decode(wire);
-      if (transaction.kind === 'person.erase') this.#forget(transaction.body.patient);
+      const { transaction, hash } = this.#init.decode(wire);
+      if (transaction.kind === 'person.erase') {
+        const { patients } = readEndedWith(readsOf(this.#init.state()), hash);
+        for (const patient of [transaction.body.patient, ...patients]) this.#forget(patient);
+      }
       if (transaction.kind !== 'record.anchor' && transaction.kind !== 'record.erase') return [];
       const { patient } = transaction.body;
       if (this.#isGone(patient)) return [];

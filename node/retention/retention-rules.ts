@@ -6,11 +6,14 @@ import {
   personConcerned,
   readCount,
   readDeal,
+  readEndedWith,
   readGrant,
   readGrantIds,
   readHeld,
   readItem,
   readRecord,
+  readRecoverySharing,
+  readSharing,
   type Held,
   type LedgerState,
   type Transaction,
@@ -46,6 +49,7 @@ export function retentionEffects(
   state: LedgerState,
 ): RetentionEffect[] {
   const { sender } = transaction;
+  const get = (key: Uint8Array): Uint8Array | undefined => state.get(key);
   switch (transaction.kind) {
     case 'record.anchor': {
       const { patient, replaces = [] } = transaction.body;
@@ -58,7 +62,7 @@ export function retentionEffects(
         })),
         // What somebody had amended is in the state still, and kept.
         ...replaces
-          .filter(({ record }) => readRecord((key) => state.get(key), record) === undefined)
+          .filter(({ record }) => readRecord(get, record) === undefined)
           .map(({ record }): RetentionEffect => ({ kind: 'release', owner: record, person: patient })),
       ];
     }
@@ -67,7 +71,22 @@ export function retentionEffects(
       return records.map((owner) => ({ kind: 'release', owner, person: patient }));
     }
     case 'person.erase':
-      return [{ kind: 'forget', person: transaction.body.patient }];
+      return [transaction.body.patient, ...readEndedWith(get, hash).patients].map((person) => ({
+        kind: 'forget',
+        person,
+      }));
+    case 'care.end':
+      return readEndedWith(get, hash).grants.flatMap((grant) => revocationOf(grant, state));
+    case 'person.close': {
+      const { patient } = transaction.body;
+      const deposits = [
+        ['emergency.share', readSharing(get, patient)],
+        ['recovery.share', readRecoverySharing(get, patient)],
+      ] as const;
+      return deposits.flatMap(([kind, deposit]) =>
+        deposit && deposit.endedHeight !== null ? newestOf(kind, patient, { boxes: null, sealed: null }) : [],
+      );
+    }
     case 'grant.create':
     case 'grant.extend': {
       const { patient, nonce, shares, terms } = transaction.body;
@@ -80,12 +99,12 @@ export function retentionEffects(
     }
     case 'reshare.deal': {
       const { owner: id, boxes } = transaction.body;
-      const held = readHeld((key) => state.get(key), id);
+      const held = readHeld(get, id);
       if (held === undefined || isObsolete(held, hash, state)) return [];
       return [{ kind: 'keep', owner: hash, person: held.patient, cids: boxes.map(({ box }) => box) }];
     }
     case 'reshare.confirm': {
-      const held = readHeld((key) => state.get(key), transaction.body.owner);
+      const held = readHeld(get, transaction.body.owner);
       return held === undefined ? [] : obsoleteOf(held, state);
     }
     case 'grant.revoke':
@@ -120,7 +139,7 @@ export function retentionEffects(
     default: {
       const cids = attachmentsOf(transaction);
       if (cids.length === 0) return [];
-      const person = personConcerned(transaction, (key) => state.get(key));
+      const person = personConcerned(transaction, get);
       return [{ kind: 'keep', owner: hash, person, cids }];
     }
   }

@@ -134,7 +134,10 @@ export class ConsultRelay {
     const isWritten =
       author?.status === 'active' && equalBytes(author.id, writer) && equalBytes(author.home, from);
     const isBetween =
-      delegate?.role === 'doctor' && reader?.status === 'active' && patient?.status === 'active';
+      delegate?.role === 'doctor' &&
+      reader?.status === 'active' &&
+      patient !== undefined &&
+      patient.status !== 'revoked';
     if (!isRunning || !isWritten || !isBetween) throw new ServiceError('forbidden', { what: 'advice' });
     if (!this.#hours.take(toHex(writer), 1)) throw new ServiceError('rate-limited');
     return { grant, reader };

@@ -133,7 +133,11 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
       if (found === undefined) return [];
       return notificationTargets(found.block, { nodeId: init.nodeId, get, decode: application.decode });
     },
-    openAlert: (patient) => readOpenAlert({ get, nodeId: init.nodeId, nowMs: init.now() }, patient),
+    openAlert: (patient) =>
+      readOpenAlert(
+        { get, nodeId: init.nodeId, nowMs: init.now(), height: application.head().height },
+        patient,
+      ),
     reportAlertMail: async (mail, { signal }) => {
       await submit(
         init,

@@ -80,7 +80,10 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
 function circleOf({ nodeId, get }: NotificationTargetsInit, timeMs: number) {
   return {
     withGuardians: (patient: Uint8Array) => [patient, ...readGuardians(get, patient, timeMs)],
-    doctors: (patient: Uint8Array) => [...readCustodians(get, patient), ...homeTeamDoctors(get, patient)],
+    doctors: (patient: Uint8Array) => [
+      ...readCustodians(get, patient),
+      ...homeTeamDoctors(get, patient, timeMs),
+    ],
     isHere: (home: Uint8Array | undefined) => home !== undefined && equalBytes(home, nodeId),
     person: (id: Uint8Array) => readPerson(get, id),
   };

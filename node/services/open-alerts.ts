@@ -31,7 +31,7 @@ export interface OpenAlert {
 
 /** Undefined when the patient has no open notice, or has left. */
 export function readOpenAlert(
-  { get, nodeId, nowMs }: { get: Get; nodeId: Uint8Array; nowMs: number },
+  { get, nodeId, nowMs, height }: { get: Get; nodeId: Uint8Array; nowMs: number; height: number },
   patient: Uint8Array,
 ): OpenAlert | undefined {
   const { open } = standingNotices(get, patient);
@@ -46,7 +46,7 @@ export function readOpenAlert(
     firstHeight: first.height,
     lastHeight: last.height,
     sinceMs: first.timeMs,
-    doctors: respondersOf(get, patient, nowMs).filter(isHere),
+    doctors: respondersOf(get, patient, { timeMs: nowMs, height }).filter(isHere),
     family: [patient, ...readGuardians(get, patient, nowMs)],
     writer: readRecord(get, last.record)?.writer,
   };

@@ -121,10 +121,10 @@ export class Alerts {
     const nowMs = clock.now();
     return await followState(
       state,
-      (get) => ({
+      (get, { height }) => ({
         ...standingNotices(get, patient),
         isChosen: get(stateKeys.notices(patient)) !== undefined,
-        responders: respondersOf(get, patient, nowMs),
+        responders: respondersOf(get, patient, { timeMs: nowMs, height }),
       }),
       options,
     );

@@ -1,4 +1,6 @@
 import { equalBytes, toHex } from '#crypto';
+import { LATE_REPORT_GENERATIONS } from '../bounds.ts';
+import { unlockRights } from '../carers.ts';
 import {
   readGrant,
   readKeyringEntries,
@@ -13,18 +15,17 @@ import {
   type Grant,
 } from '../schema/index.ts';
 import { requireNotErased } from './record.ts';
+import { standingOf } from './rights.ts';
 import {
   allDistinct,
   recordOf,
   refuse,
   require,
   requirePatient,
-  requireWriter,
   type Outcome,
   type Rule,
   type Run,
 } from './rule.ts';
-import { LATE_REPORT_GENERATIONS } from '../bounds.ts';
 
 /**
  * The delegate's entry in the audit list, without which no proxy converts. The grant must be alive in this very
@@ -95,8 +96,7 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   if (!isSuspended || rules < RULES.lateReports) requirePatient(run, body.patient);
   // A line that waited for a quorum may arrive after the sender's right has ended. A plain report is still refused then,
   // which is how a former custodian's client learns that it must open nothing more.
-  const hadKeys = isLate && hasHadKeys(run, body.patient);
-  if (!hadKeys) requireWriter(run, body.patient);
+  require((isLate && hasHadKeys(run, body.patient)) || mayReport(run, body.patient), 'not-permitted');
   require(allDistinct(body.records), 'duplicate', { field: 'records' });
   for (const record of body.records) {
     const entry = readRecord(state.get, record);
@@ -107,6 +107,16 @@ const reportAccess: Rule<'access.report'> = (run, { body }) => {
   if (disclosure !== undefined) STATE.disclosure.write(state, run.hash, { recipient: disclosure.recipient });
   return { patient: body.patient, audit: { records: body.records, action: body.action } };
 };
+
+/** Besides writers, that is a guardian without keys, and a receptionist who reads a name while she admits by card. */
+function mayReport(run: Run, patient: Uint8Array): boolean {
+  const { acts, grounds } = standingOf(run, patient);
+  return (
+    acts.has('write') ||
+    grounds.includes('guardian') ||
+    unlockRights(run.state.get, patient, run.sender.id, run.context.timeMs).length > 0
+  );
+}
 
 /** Whether the sender has a box of the patient, or unlocked one of her recent generations. */
 function hasHadKeys({ state, sender }: Run, patient: Uint8Array): boolean {

@@ -10,24 +10,13 @@ import {
   type AnchorBody,
 } from '../schema/index.ts';
 import { listCovers } from './cover.ts';
-import {
-  allDistinct,
-  includesId,
-  recordOf,
-  require,
-  requirePatient,
-  requirePatientOrGuardian,
-  requireReader,
-  type Rule,
-  type Run,
-} from './rule.ts';
-import { isFullCarer } from '../carers.ts';
-import { isOnPatientsSide } from './care-entry.ts';
+import { may, momentOf, requireRight } from './rights.ts';
+import { allDistinct, includesId, recordOf, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /** Turning it off closes the open notices, so that no further e-mail goes out. */
 const setConsent: Rule<'alert.consent'> = (run, { body: { patient, isOn } }) => {
   requirePatient(run, patient);
-  if (!isOnPatientsSide(run, patient)) requirePatientOrGuardian(run, patient);
+  if (!may(run, patient, 'consent')) requireRight(run, patient, 'manage');
   const kept = isOn ? standingNotices(run.state.get, patient) : { open: [], mailed: [] };
   STATE.notices.write(run.state, patient, { ...kept, isOn });
   // Doctors who were named as cover under earlier rules are mailed too.
@@ -62,7 +51,7 @@ const setLimits: Rule<'alert.limits'> = (run, { body }) => {
   const { state, sender, context } = run;
   const { patient, record, silenceHours, boxes } = body;
   requirePatient(run, patient);
-  requireReader(run, patient);
+  requireRight(run, patient, 'read');
   const { record: before = null, silenceHours: hoursBefore = null } = readLimits(state.get, patient) ?? {};
   const isSameRecord = record === null || before === null ? record === before : equalBytes(record, before);
   if (isSameRecord) {
@@ -83,12 +72,13 @@ const setLimits: Rule<'alert.limits'> = (run, { body }) => {
 };
 
 /** A node speaks only for the doctors of its own institution. */
-const reportMail: Rule<'alert.mailed'> = ({ state, sender, context }, { body: { patient, doctors } }) => {
+const reportMail: Rule<'alert.mailed'> = (run, { body: { patient, doctors } }) => {
+  const { state, sender, context } = run;
   const { timeMs } = context;
   const notices = standingNotices(state.get, patient);
   require(notices.open.length > 0, 'not-permitted');
   require(allDistinct(doctors), 'duplicate', { field: 'doctors' });
-  const responders = respondersOf(state.get, patient, timeMs);
+  const responders = respondersOf(state.get, patient, momentOf(run));
   for (const doctor of doctors) {
     require(includesId(responders, doctor), 'not-permitted');
     const home = readPerson(state.get, doctor)?.home;
@@ -103,9 +93,8 @@ const reportMail: Rule<'alert.mailed'> = ({ state, sender, context }, { body: { 
 /** The first acknowledgement of a record stands. A later one is not refused, so two doctors at once both succeed. */
 const acknowledge: Rule<'alert.acknowledge'> = (run, { body: { patient, records } }) => {
   const { state, sender, context } = run;
-  const isCarer = isFullCarer(state.get, patient, sender.id, context.timeMs);
-  require(isCarer ||
-    includesId(respondersOf(state.get, patient, context.timeMs), sender.id), 'not-permitted');
+  require(may(run, patient, 'acknowledge') ||
+    includesId(respondersOf(state.get, patient, momentOf(run)), sender.id), 'not-permitted');
   require(allDistinct(records), 'duplicate', { field: 'records' });
   for (const record of records) recordOf(run, patient, record);
   const { timeMs } = context;

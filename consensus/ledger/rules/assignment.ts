@@ -14,15 +14,14 @@ import {
   type Assignment,
   type AssignmentBody,
 } from '../schema/index.ts';
+import { requireNewCare } from './care-entry.ts';
+import { isReaderSince, requireRight, standingOf } from './rights.ts';
 import {
   append,
-  isReader,
-  isReaderSince,
   refuse,
   require,
   requireDoctor,
   requirePatient,
-  requirePatientOrGuardian,
   type Outcome,
   type Rule,
   type Run,
@@ -41,7 +40,7 @@ const requestAssignment: Rule<'assignment.request'> = (run, { body }) => {
   const { sender, hash, context } = run;
   const patient = requirePatient(run, body.patient);
   if (sender.role === 'doctor') require(equalBytes(body.doctor, sender.id), 'not-permitted');
-  else requirePatientOrGuardian(run, body.patient);
+  else requireRight(run, body.patient, 'request');
   requireDoctor(run, body.doctor);
   begin(run, body, 'requested', ['ended']);
   const request = { id: hash, ...body, by: sender.id, height: context.height };
@@ -67,6 +66,7 @@ function begin(
   from: readonly Assignment['status'][],
 ): void {
   const { state, sender, context } = run;
+  requireNewCare(run, body.patient);
   const existing = readAssignment(state.get, body.patient, body.doctor);
   require(existing === undefined || from.includes(existing.status), 'assignment-exists');
   putAssignment(state, {
@@ -86,9 +86,10 @@ function begin(
 /** Only the patient, or a guardian in her place, makes a doctor a custodian. */
 const acceptAssignment: Rule<'assignment.accept'> = (run, { body }) => {
   const { state, context } = run;
-  requirePatientOrGuardian(run, body.patient);
-  // A guardian is there after a suspension and an erasure as well: nobody new is put in charge then.
+  requireRight(run, body.patient, 'manage');
+  // A guardianship outlasts the ward's erasure, and nobody new is put in charge then.
   requirePatient(run, body.patient);
+  requireNewCare(run, body.patient);
   const assignment = assignmentIn(run, body, ['proposed']);
   requireDoctor(run, body.doctor);
   const custodians = readCustodians(state.get, body.patient);
@@ -108,7 +109,7 @@ const endAssignment: Rule<'assignment.end'> = (run, { body }) => {
   } else if (sender.role === 'doctor') {
     require(equalBytes(body.doctor, sender.id), 'not-permitted');
   } else {
-    requirePatientOrGuardian(run, body.patient);
+    requireRight(run, body.patient, 'manage');
   }
   if (run.rules >= RULES.objections) noteDismissal(run, assignment);
   putAssignment(state, { ...assignment, status: 'ended', changedHeight: context.height });
@@ -145,7 +146,7 @@ function hadKeys(run: Run, { patient, doctor, changedHeight }: Assignment): bool
   const { get } = run.state;
   const from = Math.max(changedHeight, readRecoveredHeight(get, doctor) + 1);
   return (
-    isReader(run, patient, doctor) ||
+    standingOf(run, patient, doctor).scope === 'full' ||
     readKeyringEntries(get, patient, doctor).some(({ height }) => height >= from)
   );
 }

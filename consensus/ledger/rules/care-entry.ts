@@ -1,20 +1,14 @@
 /** Helpers for the rules on a patient's teams, card and emergency access. */
 import { DOMAIN, equalBytes, verifyTagged } from '#crypto';
 import { CARD_USES_MAX } from '../bounds.ts';
-import { cardConsentBytes, homeTeamDoctors, runningPeriods } from '../carers.ts';
-import { readAuditCount, readCare, STATE, type PatientCare } from '../schema/index.ts';
-import {
-  append,
-  includesId,
-  isNamedReader,
-  isPatientOrGuardian,
-  require,
-  takeOut,
-  type Run,
-} from './rule.ts';
+import { cardConsentBytes, runningPeriods } from '../carers.ts';
+import { readAuditCount, readCare, RULES, STATE, type PatientCare } from '../schema/index.ts';
+import { endGrounds, pruneGrounds } from './period-grounds.ts';
+import { append, includesId, require, takeOut, type Run } from './rule.ts';
 
 /** Changes a patient's entry, drops periods that have run out, and keeps the teams' lists of patients in step. */
-export function updateCare({ state, context }: Run, patient: Uint8Array, change: Partial<PatientCare>): void {
+export function updateCare(run: Run, patient: Uint8Array, change: Partial<PatientCare>): void {
+  const { state, context, rules } = run;
   const before = readCare(state.get, patient);
   const periods = runningPeriods({ ...before, ...change }, context.timeMs);
   const teams = periods.map(({ team }) => team);
@@ -24,44 +18,49 @@ export function updateCare({ state, context }: Run, patient: Uint8Array, change:
     const moved = takeOut(state, 'team-patients', team, place.position);
     if (moved !== undefined) STATE.teamPatient.write(state, team, moved, place);
     state.remove(STATE.teamPatient.key(team, patient));
+    if (rules >= RULES.teamJobs) state.remove(STATE.rosterEntry.key(team, patient));
   }
   for (const team of teams.filter((one) => STATE.teamPatient.read(state.get, one, patient) === undefined))
     STATE.teamPatient.write(state, team, patient, {
       position: append(state, 'team-patients', team, patient),
     });
   STATE.care.write(state, patient, { ...before, ...change, periods });
+  pruneGrounds(run, patient, periods);
 }
 
 /** Ends all her periods, her card and her emergency access, if she ever had any. */
 export function endAllCare(run: Run, patient: Uint8Array): void {
   if (STATE.care.read(run.state.get, patient) !== undefined)
     updateCare(run, patient, { periods: [], card: null, emergency: null, consent: null });
+  endDormancy(run, patient);
+}
+
+/** Later generations are no longer sealed to the team that enrolled her for a stay. */
+export function endDormancy({ state, rules }: Run, patient: Uint8Array): void {
+  if (rules >= RULES.singleStays) state.remove(STATE.dormantTeam.key(patient));
 }
 
 /** Ends the periods that one doctor's emergency opened or, without a doctor, emergency access as a whole. */
 export function endEmergencyCare(run: Run, patient: Uint8Array, doctor?: Uint8Array): void {
   const care = readCare(run.state.get, patient);
   if (care.emergency === null) return;
-  const periods = care.periods.filter(
-    ({ ground, openedBy }) => ground !== 'emergency' || !equalBytes(openedBy, doctor ?? openedBy),
+  const periods = endGrounds(
+    run,
+    patient,
+    ({ ground, openedBy }) => ground === 'emergency' && equalBytes(openedBy, doctor ?? openedBy),
   );
   updateCare(run, patient, { periods, emergency: doctor ? care.emergency : null });
 }
-
-/** Whether the sender is the patient or her guardian, and a reader. */
-export const isPatientAsReader = (run: Run, patient: Uint8Array): boolean =>
-  isPatientOrGuardian(run, patient, run.sender.id) && isNamedReader(run, patient, run.sender.id);
-
-/** As `isPatientAsReader`. While the patient is no reader herself, the doctors of her home team speak for her too. */
-export const isOnPatientsSide = (run: Run, patient: Uint8Array): boolean =>
-  isPatientAsReader(run, patient) ||
-  (includesId(homeTeamDoctors(run.state.get, patient), run.sender.id) &&
-    !isNamedReader(run, patient, patient));
 
 /** @throws Refused if the patient has died, or her record is a duplicate */
 export function requireOpenRecord({ state }: Run, patient: Uint8Array): void {
   const { closure } = readCare(state.get, patient);
   require(closure === null, 'record-closed', { reason: closure?.reason ?? null });
+}
+
+/** From version 5 a closed record takes no new doctor, cover, guardian, device or emergency either. @throws Refused */
+export function requireNewCare(run: Run, patient: Uint8Array): void {
+  if (run.rules >= RULES.oneModelOfCare) requireOpenRecord(run, patient);
 }
 
 /** Checks and uses up the card's consent to this transaction, and returns the card's id. @throws Refused */

@@ -13,38 +13,30 @@ import {
   isSameId,
   openEmergencyOf,
   periodsOfCarer,
+  readReceptionists,
   runningPeriods,
+  worksFor,
 } from '../carers.ts';
 import { isMemberAt } from '../membership.ts';
 import {
   CONSORTIUM,
   readCare,
-  readCustodians,
   readRestartHeight,
+  RULES,
+  STATE,
   type Bodies,
   type CarePeriod,
   type Person,
   type Team,
 } from '../schema/index.ts';
-import {
-  isOnPatientsSide,
-  isPatientAsReader,
-  requireOpenRecord,
-  updateCare,
-  useCardConsent,
-} from './care-entry.ts';
-import { completesJointAct } from './joint-act.ts';
+import type { TransactionOf } from '../transaction.ts';
+import { endDormancy, requireOpenRecord, updateCare, useCardConsent } from './care-entry.ts';
+import { revokeTeamShares } from './grant.ts';
+import { completeJointAct } from './joint-act.ts';
 import { storeLockedBoxes } from './locked-box.ts';
-import {
-  includesId,
-  isNamedReader,
-  refuse,
-  require,
-  requirePatient,
-  type Outcome,
-  type Rule,
-  type Run,
-} from './rule.ts';
+import { endGrounds, keepGround } from './period-grounds.ts';
+import { may, standingOf, teamsBehindSender } from './rights.ts';
+import { includesId, require, requirePatient, type Outcome, type Rule, type Run } from './rule.ts';
 import { hasEnoughKeyHolders, teamOf } from './team.ts';
 
 /** Why a period may be opened. */
@@ -59,9 +51,10 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
   requireOpenRecord(run, patient);
   const team = requireWorkingTeam(run, body.team, scope);
   const card = body.consent && useCardConsent(run, transaction, body.consent);
+  if (card) requireNoHold(run, card);
   const { latestMs, ...authority } = authorityOf(run, body, card !== null);
   const care = readCare(state.get, patient);
-  require(!includesId(care.barred, team.id) || isOnPatientsSide(run, patient), 'team-barred');
+  require(!includesId(care.barred, team.id) || may(run, patient, 'consent'), 'team-barred');
   if (untilMs === null) requireHandover(run, body, card !== null);
   else
     require(context.timeMs < untilMs && untilMs <= latestMs, 'expiry-wrong', {
@@ -91,9 +84,15 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
     (one) => !equalBytes(one.team, team.id) && (untilMs !== null || one.untilMs !== null),
   );
   const atHome = others.filter((one) => equalBytes(teamOf(run, one.team).home, team.home));
-  require(others.length < CARE_PERIODS_MAX && atHome.length < INSTITUTION_PERIODS_MAX, 'too-many-teams');
+  if (untilMs === null) endDormancy(run, patient);
+  // A dormant team's box takes the place of a period's in `keyring.start`.
+  const taken = others.length + Number(STATE.dormantTeam.read(state.get, patient) !== undefined);
+  require(taken < CARE_PERIODS_MAX && atHome.length < INSTITUTION_PERIODS_MAX, 'too-many-teams');
+  const shown = isLonger ? { ...present, card: card ?? present.card } : opened;
+  if (present && run.rules >= RULES.oneModelOfCare)
+    keepGround(run, patient, isLonger ? opened : present, shown);
   updateCare(run, patient, {
-    periods: [...others, isLonger ? { ...present, card: card ?? present.card } : opened],
+    periods: [...others, shown],
     barred: care.barred.filter((one) => !equalBytes(one, team.id)),
     needsOutsideApproval:
       care.needsOutsideApproval && authority.ground !== 'card' && authority.ground !== 'patient',
@@ -101,6 +100,11 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
   storeLockedBoxes(run, body);
   return outcome(run, body, card && 'card');
 };
+
+function requireNoHold({ state, context }: Run, card: Uint8Array): void {
+  const untilMs = STATE.cardHold.read(state.get, card)?.untilMs ?? 0;
+  require(untilMs <= context.timeMs, 'card-on-hold', { untilMs });
+}
 
 function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Authority {
   const { state, sender, context } = run;
@@ -111,17 +115,17 @@ function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Aut
     referrers: [],
     latestMs: consentedAtMs + CARE_LIFETIME_MS_MAX,
   });
-  const isMember = findMember(state.get, team, sender.id) !== undefined;
-  if (hasCard && isMember && body.untilMs !== null) return consented('card');
-  if (isPatientAsReader(run, patient)) {
+  const worksForTeam = worksFor(state.get, team, sender.id);
+  if (hasCard && worksForTeam && body.untilMs !== null) return consented('card');
+  const { acts, grounds, hasKeys } = standingOf(run, patient);
+  if (acts.has('choose-care')) {
     // Whoever restarted her keys may not be the patient, so a team must meet her before it writes under them.
     require(readRestartHeight(state.get, patient) === 0 ||
       findPeriod(run, body) !== undefined, 'consent-needed');
     return consented('patient');
   }
   require(sender.role === 'doctor', 'not-permitted');
-  if (includesId(readCustodians(state.get, patient), sender.id) && isNamedReader(run, patient, sender.id))
-    return consented('referral');
+  if (hasKeys && grounds.includes('doctor')) return consented('referral');
   const consentOf = ({ untilMs, consentedAtMs }: CarePeriod): number =>
     untilMs === null ? context.timeMs : consentedAtMs;
   const [source] = periodsOfCarer(state.get, patient, sender.id, context.timeMs)
@@ -134,19 +138,32 @@ function authorityOf(run: Run, body: Bodies['care.open'], hasCard: boolean): Aut
     require(referrers.length <= CARE_PERIODS_MAX, 'too-many-teams');
     return { ...consented('referral', consentOf(source)), referrers: body.untilMs === null ? [] : referrers };
   }
+  if (acts.has('refer')) {
+    // This is cover. If a team's doctor named it, the referral rests on that team.
+    return {
+      ...consented('referral'),
+      referrers: teamsBehindSender(run, patient).slice(0, CARE_PERIODS_MAX),
+    };
+  }
   const emergency = openEmergencyOf(state.get, patient, sender.id, context.timeMs);
-  require(emergency !== undefined && isMember, 'not-permitted');
+  require(emergency !== undefined && worksForTeam, 'not-permitted');
   require(body.scope === 'summary', 'scope-too-wide');
   return { ...consented('emergency'), latestMs: emergency.expiresAtMs ?? 0 };
 }
 
-/** Only the patient's side chooses a home team. Her present one hands over with her card, or to its named successor. */
+/**
+ * Only the patient's side chooses a home team. Her present one hands over with her card, or to its named successor. For a
+ * patient who was enrolled for one stay, any doctor who can refer her names the first one, with her card.
+ */
 function requireHandover(run: Run, { patient, team, scope }: Bodies['care.open'], hasCard: boolean): void {
-  const { state, sender } = run;
+  const { state } = run;
   require(scope === 'full', 'home-team-needed');
-  if (isPatientAsReader(run, patient)) return;
+  const { acts, grounds } = standingOf(run, patient);
+  if (acts.has('choose-care')) return;
+  if (acts.has('refer') && STATE.dormantTeam.read(state.get, patient) !== undefined)
+    return require(hasCard, 'consent-needed');
   const home = readCare(state.get, patient).periods.find(({ untilMs }) => untilMs === null);
-  require(home !== undefined && includesId(homeTeamDoctors(state.get, patient), sender.id), 'not-permitted');
+  require(home !== undefined && grounds.includes('home-doctor'), 'not-permitted');
   require(hasCard || isSameId(teamOf(run, home.team).successor, team), 'consent-needed');
 }
 
@@ -155,15 +172,11 @@ const extendCare: Rule<'care.extend'> = (run, transaction) => {
   const { state, context } = run;
   const { body } = transaction;
   requireOpenRecord(run, body.patient);
-  const period = findPeriod(run, body) ?? refuse('not-in-care');
+  const period = findPeriod(run, body);
+  if (period === undefined) return wakeTeam(run, transaction);
   require(period.untilMs !== null && period.ground !== 'emergency', 'not-permitted');
-  const { home } = teamOf(run, body.team);
   const { periods, needsOutsideApproval } = readCare(state.get, body.patient);
-  const isDoctor = ({ id }: Person): boolean => findMember(state.get, body.team, id)?.role === 'doctor';
-  const isApprover = (person: Person): boolean =>
-    person.role === 'administrator' && equalBytes(person.home, home) !== needsOutsideApproval;
-  if (!completesJointAct(run, transaction, needsOutsideApproval ? CONSORTIUM : home, [isDoctor, isApprover]))
-    return { patient: body.patient, audit: null };
+  if (!isApproved(run, transaction, needsOutsideApproval)) return { patient: body.patient, audit: null };
   const extended = {
     ...period,
     consentedAtMs: context.timeMs,
@@ -176,6 +189,50 @@ const extendCare: Rule<'care.extend'> = (run, transaction) => {
   return outcome(run, body);
 };
 
+/** Gives a dormant team a period, so that it can replace a lost card. Another institution must always approve. */
+function wakeTeam(run: Run, transaction: TransactionOf<'care.extend'>): Outcome {
+  const { state, context } = run;
+  const { patient, team } = transaction.body;
+  require(isSameId(STATE.dormantTeam.read(state.get, patient), team), 'not-in-care');
+  const { periods, card } = readCare(state.get, patient);
+  require(card === null, 'wrong-status', { status: 'card-active' });
+  if (!isApproved(run, transaction, true)) return { patient, audit: null };
+  const woken = enrolmentPeriod(run, team, context.timeMs + CARE_LIFETIME_MS_MAX);
+  updateCare(run, patient, {
+    periods: [...periods.filter((one) => !equalBytes(one.team, team)), woken],
+    needsOutsideApproval: true,
+  });
+  return { ...outcome(run, transaction.body), act: 'care.wake' };
+}
+
+/** Whether both a doctor of the team and an administrator, of its own institution or of another, have sent this. */
+function isApproved(run: Run, transaction: TransactionOf<'care.extend'>, isOutside: boolean): boolean {
+  const { id: team, home } = teamOf(run, transaction.body.team);
+  const isDoctor = ({ id }: Person): boolean => findMember(run.state.get, team, id)?.role === 'doctor';
+  const isApprover = (person: Person): boolean =>
+    person.role === 'administrator' && equalBytes(person.home, home) !== isOutside;
+  return (
+    completeJointAct(run, transaction, isOutside ? CONSORTIUM : home, [isDoctor, isApprover]) !== undefined
+  );
+}
+
+export const enrolmentPeriod = (
+  { sender, context: { timeMs, height } }: Run,
+  team: Uint8Array,
+  untilMs: number | null,
+): CarePeriod => ({
+  team,
+  scope: 'full',
+  ground: 'enrolment',
+  openedBy: sender.id,
+  card: null,
+  referrers: [],
+  consentedAtMs: timeMs,
+  sinceMs: timeMs,
+  height,
+  untilMs,
+});
+
 /** A team can be barred whether or not it has a period. */
 const endCare: Rule<'care.end'> = (run, { body }) => {
   const { state, sender } = run;
@@ -183,18 +240,41 @@ const endCare: Rule<'care.end'> = (run, { body }) => {
   const care = readCare(state.get, patient);
   const period = findPeriod(run, body);
   require(bar || period !== undefined, 'not-in-care');
-  const isReferrer =
-    period?.ground === 'referral' && period.untilMs !== null && equalBytes(period.openedBy, sender.id);
-  const mayEnd = !bar && (isReferrer || findMember(state.get, team, sender.id) !== undefined);
-  require(mayEnd || isOnPatientsSide(run, patient), 'not-permitted');
-  require(period?.untilMs !== null || isNamedReader(run, patient, patient), 'home-team-needed');
+  const isOwnReferral = ({ ground, untilMs, openedBy }: CarePeriod): boolean =>
+    ground === 'referral' && untilMs !== null && equalBytes(openedBy, sender.id);
+  const { acts } = standingOf(run, patient);
+  const isOwnTeam = !bar && worksFor(state.get, team, sender.id);
+  const endsAll = isOwnTeam || acts.has('end-access');
+  require(endsAll || (!bar && period !== undefined && isOwnReferral(period)), 'not-permitted');
+  if (period?.untilMs === null) {
+    require(standingOf(run, patient, patient).hasKeys, 'home-team-needed');
+    require(acts.has('choose-care') ||
+      (!bar && findMember(state.get, team, sender.id) !== undefined), 'not-permitted');
+  }
   const barred = bar && !includesId(care.barred, team) ? [...care.barred, team] : care.barred;
   require(barred.length <= BARRED_TEAMS_MAX, 'too-many-teams');
-  const periods = care.periods.filter(
-    (one) => !equalBytes(one.team, team) && !(bar && includesId(one.referrers, team)),
+  const periods = endGrounds(run, patient, (one) =>
+    equalBytes(one.team, team) ? endsAll || isOwnReferral(one) : bar && includesId(one.referrers, team),
   );
   updateCare(run, patient, { periods, barred, ...(bar && { starts: { count: 0, sinceMs: 0 } }) });
-  return outcome(run, body, bar ? 'bar' : null);
+  if (!bar) return outcome(run, body);
+  if (isSameId(STATE.dormantTeam.read(state.get, patient), team)) {
+    // Otherwise a lost card would lose the record of a patient for whom nobody else holds keys.
+    require(acts.has('choose-care'), 'home-team-needed');
+    endDormancy(run, patient);
+  }
+  const shares = revokeTeamShares(run, patient, team);
+  const { persons = [], ...ended } = outcome(run, body, 'bar');
+  return {
+    ...ended,
+    persons: [...persons, ...shares.map(({ delegate }) => delegate)],
+    audited: shares.map(({ id, delegate }) => ({
+      patient,
+      kind: 'grant.revoke',
+      subject: delegate,
+      grant: id,
+    })),
+  };
 };
 
 /** A team that can take on a patient in this scope. @throws Refused */
@@ -206,12 +286,15 @@ export function requireWorkingTeam(run: Run, id: Uint8Array, scope: Scope): Team
   return team;
 }
 
+export const peopleOf = (run: Run, team: Uint8Array): Uint8Array[] =>
+  [...teamOf(run, team).members, ...readReceptionists(run.state.get, team)].map(({ person }) => person);
+
 const findPeriod = ({ state, context }: Run, { patient, team }: PeriodName): CarePeriod | undefined =>
   runningPeriods(readCare(state.get, patient), context.timeMs).find((one) => equalBytes(one.team, team));
 
 const outcome = (run: Run, { patient, team }: PeriodName, action: 'card' | 'bar' | null = null): Outcome => ({
   patient,
-  persons: teamOf(run, team).members.map(({ person }) => person),
+  persons: [...peopleOf(run, team), ...homeTeamDoctors(run.state.get, patient, run.context.timeMs)],
   audit: { subject: team, action },
 });
 

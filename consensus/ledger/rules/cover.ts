@@ -1,12 +1,12 @@
 import { equalBytes, toHex } from '#crypto';
 import { COVER_LIFETIME_MS_MAX, COVERS_MAX } from '../bounds.ts';
 import { readCovers, RULES, STATE, type Cover } from '../schema/index.ts';
+import { requireNewCare } from './care-entry.ts';
+import { requireRight, standingOf } from './rights.ts';
 import {
   allDistinct,
   append,
   includesId,
-  isInCharge,
-  isPatientOrGuardian,
   refuse,
   require,
   requireDoctor,
@@ -43,7 +43,8 @@ const createCover: Rule<'cover.create'> = (run, { body }) => {
   const { sender, context } = run;
   const { patient, doctors, untilMs } = body;
   requirePatient(run, patient);
-  require(isInCharge(run, patient, sender.id), 'not-permitted');
+  requireRight(run, patient, 'name-cover');
+  requireNewCare(run, patient);
   require(allDistinct(doctors), 'duplicate', { field: 'doctors' });
   const latest = context.timeMs + COVER_LIFETIME_MS_MAX;
   const isSound = untilMs > context.timeMs && untilMs <= latest;
@@ -59,8 +60,19 @@ const createCover: Rule<'cover.create'> = (run, { body }) => {
   const added = doctors.map((doctor) => ({ doctor, by: sender.id, untilMs, height: context.height }));
   putCovers(run, patient, [...others, ...added]);
   listCovers(run, patient);
+  noteTeamCover(run, patient);
   return { patient, persons: [...doctors], audit: {} };
 };
+
+function noteTeamCover(run: Run, patient: Uint8Array): void {
+  const { state, sender, rules } = run;
+  if (rules < RULES.oneModelOfCare || !standingOf(run, patient).grounds.includes('home-doctor')) return;
+  const running = runningCovers(run, patient).map(({ by }) => by);
+  const others = (STATE.teamCovers.read(state.get, patient)?.namers ?? []).filter(
+    (id) => includesId(running, id) && !equalBytes(id, sender.id),
+  );
+  STATE.teamCovers.write(state, patient, { namers: [...others, sender.id] });
+}
 
 /** Ends every cover of a doctor that the sender may end: the patient's side all, others those that they named or have. */
 const endCover: Rule<'cover.end'> = (run, { body }) => {
@@ -69,9 +81,13 @@ const endCover: Rule<'cover.end'> = (run, { body }) => {
   const running = runningCovers(run, patient);
   const named = running.filter((cover) => equalBytes(cover.doctor, doctor));
   if (named.length === 0) refuse('cover-unknown', { doctor: toHex(doctor) });
-  const mayEndAll = isPatientOrGuardian(run, patient, sender.id) || equalBytes(doctor, sender.id);
+  const { acts } = standingOf(run, patient);
+  const mayEndAll =
+    equalBytes(doctor, sender.id) ||
+    acts.has('manage') ||
+    (acts.has('end-access') && run.rules >= RULES.oneModelOfCare);
   const ended = named.filter(({ by }) => mayEndAll || equalBytes(by, sender.id));
-  require(ended.length > 0, 'not-permitted');
+  if (ended.length === 0) requireRight(run, patient, 'manage');
   putCovers(
     run,
     patient,

@@ -60,6 +60,12 @@ export function depositKind({ state }: Run, { id, patient }: EmergencySharing): 
   return emergency !== undefined && equalBytes(emergency.id, id) ? 'emergency' : 'recovery';
 }
 
+/** Takes a person's deposit back, if she has one. */
+export function endDeposit(run: Run, kind: DepositKind, person: Uint8Array): void {
+  const deposit = (kind === 'emergency' ? STATE.sharing : STATE.recoverySharing).read(run.state.get, person);
+  if (deposit?.endedHeight === null) putDeposit(run, kind, { ...deposit, endedHeight: run.context.height });
+}
+
 export function putDeposit({ state }: Run, kind: DepositKind, deposit: Given<EmergencySharing>): void {
   (kind === 'emergency' ? STATE.sharing : STATE.recoverySharing).write(state, deposit.patient, deposit);
 }

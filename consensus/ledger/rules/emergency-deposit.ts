@@ -19,18 +19,11 @@ import {
   type EmergencyShareBody,
   type EmergencySharing,
 } from '../schema/index.ts';
-import { makeDeposit, putDeposit } from './deposit.ts';
-import {
-  refuse,
-  require,
-  requirePatient,
-  requirePatientOrGuardian,
-  requireReader,
-  type Rule,
-  type Run,
-} from './rule.ts';
-import { endEmergencyCare, isOnPatientsSide, requireOpenRecord, updateCare } from './care-entry.ts';
+import { endEmergencyCare, requireNewCare, requireOpenRecord, updateCare } from './care-entry.ts';
+import { endDeposit, makeDeposit, putDeposit } from './deposit.ts';
 import { storeLockedBoxes } from './locked-box.ts';
+import { may, requireRight } from './rights.ts';
+import { refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
  * A box for every institution (SCHEME 7); a new deposit takes the place of the one before. Only the patient and her
@@ -44,12 +37,13 @@ const shareForEmergency: Rule<'emergency.share'> = (run, { body }) => {
     require(!isDoctor, 'role-not-allowed', { role: 'doctor', kind: 'emergency.share' });
     require(renewsFor === undefined, 'rules-not-in-force', { since: RULES.currentSummary });
     requirePatient(run, patient);
-    requirePatientOrGuardian(run, patient);
+    requireRight(run, patient, 'manage');
     makeDeposit(run, 'emergency', deposit);
     return { patient, audit: {} };
   }
   requirePatient(run, patient);
-  requireReader(run, patient);
+  requireRight(run, patient, 'read');
+  requireNewCare(run, patient);
   const waiting = isDoctor || renewsFor !== undefined ? requireRenewal(run, body) : [];
   makeDeposit(run, 'emergency', deposit);
   endEmergencyCare(run, patient);
@@ -87,7 +81,7 @@ const unshareForEmergency: Rule<'emergency.unshare'> = (run, { body }) => {
     role,
     kind: 'emergency.unshare',
   });
-  if (role === 'patient' || !isOnPatientsSide(run, patient)) requirePatientOrGuardian(run, patient);
+  if (!may(run, patient, 'consent')) requireRight(run, patient, 'manage');
   if (readCare(run.state.get, patient).emergency !== null) endEmergencyCare(run, patient);
   else putDeposit(run, 'emergency', { ...sharingOf(run, patient), endedHeight: run.context.height });
   return { patient, audit: {} };
@@ -99,11 +93,9 @@ const allowEmergency: Rule<'emergency.allow'> = (run, { body }) => {
   const { patient } = body;
   requirePatient(run, patient);
   requireOpenRecord(run, patient);
-  require(isOnPatientsSide(run, patient), 'not-permitted');
+  require(may(run, patient, 'consent'), 'not-permitted');
   require(body.locked.some(({ reader }) => equalBytes(reader, EMERGENCY_READER)), 'readers-changed');
-  const deposit = readSharing(state.get, patient);
-  if (deposit?.endedHeight === null)
-    putDeposit(run, 'emergency', { ...deposit, endedHeight: context.height });
+  endDeposit(run, 'emergency', patient);
   updateCare(run, patient, {
     emergency: readCare(state.get, patient).emergency ?? hash,
     emergencyHeight: context.height,
@@ -113,8 +105,12 @@ const allowEmergency: Rule<'emergency.allow'> = (run, { body }) => {
 };
 
 /** What an emergency of this patient opens: her emergency access, or else her deposit. @throws Refused */
-export const accessOf = (run: Run, patient: Uint8Array): Uint8Array =>
-  readCare(run.state.get, patient).emergency ?? sharingOf(run, patient).id;
+export function accessOf(run: Run, patient: Uint8Array): Uint8Array {
+  const access = readCare(run.state.get, patient).emergency ?? sharingOf(run, patient).id;
+  // A record that was closed before version 5 may still have its deposit.
+  requireNewCare(run, patient);
+  return access;
+}
 
 /**
  * A reader's statement of how many records the summary takes into account. Lanes only grow, so a doctor in an emergency
@@ -123,7 +119,7 @@ export const accessOf = (run: Run, patient: Uint8Array): Uint8Array =>
 const confirmSummary: Rule<'emergency.confirm'> = (run, { body: { patient, ...coverage } }) => {
   const { state, context } = run;
   requirePatient(run, patient);
-  requireReader(run, patient);
+  requireRight(run, patient, 'read');
   const isOutdated =
     readCare(state.get, patient).emergency === null && isDepositOutdated(state.get, sharingOf(run, patient));
   require(equalBytes(accessOf(run, patient), coverage.sharing) && !isOutdated, 'sharing-off');

@@ -4,30 +4,27 @@ import { emergencyPhase } from '../emergency-phase.ts';
 import { epochAt, isMemberAt } from '../membership.ts';
 import {
   CONSORTIUM,
-  readCustodians,
   readEmergency,
   readEmergencyFor,
-  readGuardians,
   readPerson,
   STATE,
   type Emergency,
   type EmergencyReview,
 } from '../schema/index.ts';
-import { EMERGENCY_DEPOSIT_RULES, noteRunning, accessOf } from './emergency-deposit.ts';
+import { peopleWith } from '../standing.ts';
+import { endEmergencyCare } from './care-entry.ts';
+import { accessOf, EMERGENCY_DEPOSIT_RULES, noteRunning } from './emergency-deposit.ts';
+import { momentOf, requireRight } from './rights.ts';
 import {
   append,
-  isPatientOrCustodian,
   refuse,
   require,
   requireDoctor,
   requirePatient,
-  requirePatientOrGuardian,
   type Outcome,
   type Rule,
   type Run,
 } from './rule.ts';
-import { endEmergencyCare } from './care-entry.ts';
-import { homeTeamDoctors } from '../carers.ts';
 
 /** One at a time for a doctor and patient. It opens nothing before the doctor's institution has countersigned. */
 const requestEmergency: Rule<'emergency.request'> = (run, { body }) => {
@@ -89,11 +86,8 @@ const countersignEmergency: Rule<'emergency.countersign'> = (run, { body }) => {
 const endEmergency: Rule<'emergency.end'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
-  const isConcerned =
-    sender.role === 'administrator'
-      ? isOfEitherInstitution(run, emergency)
-      : equalBytes(emergency.doctor, sender.id) || isPatientOrCustodian(run, emergency.patient, sender.id);
-  require(isConcerned, sender.role === 'administrator' ? 'other-institution' : 'not-permitted');
+  if (sender.role === 'administrator') require(isOfEitherInstitution(run, emergency), 'other-institution');
+  else if (!equalBytes(emergency.doctor, sender.id)) requireRight(run, emergency.patient, 'share');
   const phase = emergencyPhase(emergency, context.timeMs);
   require(phase === 'open' || phase === 'waiting', 'wrong-status', { status: phase });
   putEmergency(run, {
@@ -115,7 +109,7 @@ const reviewEmergency: Rule<'emergency.review'> = (run, { body }) => {
   const { sender, context } = run;
   const emergency = emergencyOf(run, body.emergency);
   const home = sender.role === 'patient' ? null : sender.home;
-  if (home === null) requirePatientOrGuardian(run, emergency.patient);
+  if (home === null) requireRight(run, emergency.patient, 'manage');
   else requireOther(run, emergency);
   const phase = emergencyPhase(emergency, context.timeMs);
   require(phase === 'over', 'wrong-status', { status: phase });
@@ -158,21 +152,10 @@ function isOfEitherInstitution({ state, sender }: Run, { patient, doctor }: Emer
 }
 
 /** Patient, guardians and doctors in charge are told of every step, and so is the doctor. */
-function outcome(
-  { state, context }: Run,
-  patient: Uint8Array,
-  doctor: Uint8Array,
-  emergency: Uint8Array,
-): Outcome {
-  const guardians = readGuardians(state.get, patient, context.timeMs);
+function outcome(run: Run, patient: Uint8Array, doctor: Uint8Array, emergency: Uint8Array): Outcome {
   return {
     patient,
-    persons: [
-      doctor,
-      ...guardians,
-      ...readCustodians(state.get, patient),
-      ...homeTeamDoctors(state.get, patient),
-    ],
+    persons: [doctor, ...peopleWith(run.state.get, patient, 'emergency-reason', momentOf(run))],
     audit: { subject: doctor, request: emergency },
   };
 }

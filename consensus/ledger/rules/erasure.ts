@@ -1,32 +1,24 @@
 import { equalBytes, toHex } from '#crypto';
 import { ERASURE_REQUESTS_MAX, OBJECTION_WINDOW_MS, UNCLAIMED_ERASURE_WINDOW_MS } from '../bounds.ts';
+import { duplicatesErasedWith, survivorsOf } from '../duplicates.ts';
 import {
   readCare,
   readErasureRequests,
+  readPerson,
   readRecord,
   readRecoveredHeight,
   readSummaryCoverage,
   RULES,
   STATE,
   type ErasureRequest,
+  type Person,
   type RecordEntry,
 } from '../schema/index.ts';
+import { endAllCare } from './care-entry.ts';
 import { dropIdentifiers, putPerson } from './person.ts';
 import { requireNotErased } from './record.ts';
-import {
-  allDistinct,
-  includesId,
-  isReaderOf,
-  isReaderSince,
-  objectors,
-  refuse,
-  require,
-  requirePatient,
-  requirePatientOrGuardian,
-  type Rule,
-  type Run,
-} from './rule.ts';
-import { endAllCare } from './care-entry.ts';
+import { isReaderOf, isReaderSince, may, objectors, requireRight } from './rights.ts';
+import { allDistinct, includesId, refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
  * A tombstone. The entry stays, so that lanes, versions and proofs of searches stay whole; what it names is deleted
@@ -36,7 +28,7 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
   const { state, context } = run;
   const { patient, records } = body;
   requirePatient(run, patient);
-  requirePatientOrGuardian(run, patient);
+  requireRight(run, patient, 'request');
   const found = erasableRecords(run, patient, records);
   if (run.rules >= RULES.objections) {
     for (const record of found.filter((one) => !mayEraseAtOnce(run, one)))
@@ -59,27 +51,51 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
  * nodes delete all that these name, her records included, whether each was erased by itself before or not.
  */
 const erasePerson: Rule<'person.erase'> = (run, { body }) => {
-  const { state, sender, context } = run;
+  const { state, sender, hash } = run;
   const patient = requirePatient(run, body.patient);
-  requirePatientOrGuardian(run, patient.id);
+  requireMayErasePerson(run, patient.id);
   if (run.rules >= RULES.objections) {
     if (!equalBytes(sender.id, patient.id) || !isReaderSince(run, patient.id, 0))
       requireWaited(run, patient.id, ({ records }) => records === null);
     putRequests(run, patient.id, []);
   }
+  const duplicates = duplicatesErasedWith(state.get, patient.id)
+    .flatMap((id) => readPerson(state.get, id) ?? [])
+    .filter(({ status }) => status !== 'revoked');
+  for (const person of [patient, ...duplicates]) revoke(run, person);
+  const patients = duplicates.map(({ id }) => id);
+  if (patients.length > 0) STATE.endedWith.write(state, hash, { grants: [], patients });
+  return {
+    patient: patient.id,
+    persons: patients,
+    audit: {},
+    audited: patients.map((id) => ({ patient: id })),
+  };
+};
+
+function revoke(run: Run, patient: Person): void {
+  const { state, context, rules } = run;
   dropIdentifiers(state, patient);
   endAllCare(run, patient.id);
   state.remove(STATE.move.key(patient.id));
+  // Open notices would go on sending email about records that nobody can open.
+  if (rules >= RULES.oneModelOfCare) state.remove(STATE.notices.key(patient.id));
   putPerson(state, { ...patient, status: 'revoked', decidedHeight: context.height });
-  return { patient: patient.id, audit: {} };
-};
+}
+
+/** The side of a surviving record may erase a duplicate too, but only after the duplicate's own objectors had their time. */
+function requireMayErasePerson(run: Run, patient: Uint8Array): void {
+  const survivors = run.rules >= RULES.oneModelOfCare ? survivorsOf(run.state.get, patient) : [];
+  require([patient, ...survivors].some((id) => may(run, id, 'request')), 'not-permitted');
+}
 
 /** Announces an erasure. Nothing is erased until the same sender sends the erasure itself, after the window. */
 const requestErasure: Rule<'erasure.request'> = (run, { body }) => {
   const { sender, context } = run;
   const { patient, records } = body;
   requirePatient(run, patient);
-  requirePatientOrGuardian(run, patient);
+  if (records === null) requireMayErasePerson(run, patient);
+  else requireRight(run, patient, 'request');
   erasableRecords(run, patient, records ?? []);
   const open = openRequests(run, patient);
   require(open.length < ERASURE_REQUESTS_MAX, 'too-many-erasure-requests', { max: ERASURE_REQUESTS_MAX });
@@ -94,11 +110,13 @@ const requestErasure: Rule<'erasure.request'> = (run, { body }) => {
 };
 
 const cancelErasure: Rule<'erasure.cancel'> = (run, { body: { patient } }) => {
-  const persons = objectors(run, patient);
-  require(includesId(persons, run.sender.id), 'not-permitted');
+  const isRequester = openRequests(run, patient).some(({ by }) => equalBytes(by, run.sender.id));
+  const survivors =
+    isRequester && run.rules >= RULES.oneModelOfCare ? survivorsOf(run.state.get, patient) : [];
+  require([patient, ...survivors].some((id) => may(run, id, 'object')), 'not-permitted');
   require(openRequests(run, patient).length > 0, 'erasure-not-requested');
   putRequests(run, patient, []);
-  return { patient, persons, audit: {} };
+  return { patient, persons: objectors(run, patient), audit: {} };
 };
 
 /** Cancels one person's requests, when his right to make them ends. */

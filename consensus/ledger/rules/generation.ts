@@ -1,19 +1,22 @@
 /** Starts a key generation, and keeps its supplements. Readers check what the boxes hold; the ledger checks who gets one. */
 import { equalBytes } from '#crypto';
 import { GENERATION_AGE_MS, SUPPLEMENTS_MAX, TEAM_STARTS_MAX } from '../bounds.ts';
+import { isEnrolling } from '../carers.ts';
 import {
   hasNeverHadKeys,
   readCare,
   readGenerations,
   readKitSerial,
+  readLockedBoxes,
+  RULES,
   STATE,
   type Bodies,
 } from '../schema/index.ts';
-import { isCarerOnly, renewKits, requireRecipients, storeBox } from './keyring.ts';
-import { require, requirePatient, requireReader, type Rule, type Run } from './rule.ts';
-import { isEnrolling } from '../carers.ts';
 import { updateCare } from './care-entry.ts';
+import { isCarerOnly, renewKits, requireRecipients, storeBox } from './keyring.ts';
 import { noteRequester, storeLockedBoxes } from './locked-box.ts';
+import { requireRight } from './rights.ts';
+import { isInOffice, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /** Of two starts under one serial, the first counts and the second is refused. */
 const startGeneration: Rule<'keyring.start'> = (run, { body }) => {
@@ -56,14 +59,21 @@ function countTeamStart(run: Run, patient: Uint8Array, serial: number): void {
   const { starts } = readCare(run.state.get, patient);
   const { count, sinceMs } =
     timeMs < starts.sinceMs + GENERATION_AGE_MS ? starts : { count: 0, sinceMs: timeMs };
-  require(count < TEAM_STARTS_MAX, 'too-many-generations', { max: TEAM_STARTS_MAX });
+  require(count < TEAM_STARTS_MAX || shutsOutSuspended(run, patient, serial - 1), 'too-many-generations', {
+    max: TEAM_STARTS_MAX,
+  });
   updateCare(run, patient, { starts: { count: count + 1, sinceMs } });
   noteRequester(run, patient, serial);
 }
 
+/** Somebody who uses up the limit and is then suspended must not keep the newest keys. */
+const shutsOutSuspended = ({ state, rules }: Run, patient: Uint8Array, serial: number): boolean =>
+  rules >= RULES.oneModelOfCare &&
+  readLockedBoxes(state.get, patient, serial).requesters.some(({ person }) => !isInOffice({ state }, person));
+
 const addSupplement: Rule<'keyring.supplement'> = (run, { body }) => {
   requirePatient(run, body.patient);
-  requireReader(run, body.patient);
+  requireRight(run, body.patient, 'read');
   storeSupplement(run, body);
   return { patient: body.patient, audit: {} };
 };

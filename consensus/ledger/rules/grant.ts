@@ -1,5 +1,13 @@
 import { equalBytes, grantIdOf, toHex } from '#crypto';
-import { GRANT_EXTENSIONS_MAX, GRANT_LIFETIME_MS_MAX, RUNNING_GRANTS_MAX } from '../bounds.ts';
+import {
+  CARE_PERIODS_MAX,
+  GRANT_EXTENSIONS_MAX,
+  GRANT_LIFETIME_MS_MAX,
+  RUNNING_GRANTS_MAX,
+  SHARES_OF_TEAM_MAX,
+  TEAM_SHARES_MAX,
+} from '../bounds.ts';
+import { homePeriods, isSameId } from '../carers.ts';
 import { epochAt, grantThresholdLeast } from '../membership.ts';
 import { reshareThreshold } from '../resharing.ts';
 import {
@@ -21,18 +29,17 @@ import {
   type GrantCreateBody,
   type GrantRequest,
   type RunningGrant,
+  type TeamShare,
 } from '../schema/index.ts';
+import { isInCharge, peopleWith, type Standing } from '../standing.ts';
+import { momentOf, requireRight, standingOf, teamsBehindSender } from './rights.ts';
 import {
   append,
+  includesId,
   isInOffice,
-  isPatientOrCustodian,
-  isPatientOrGuardian,
-  isReader,
   refuse,
   require,
   requirePatient,
-  requirePatientOrCustodian,
-  requireReader,
   type Rule,
   type Run,
 } from './rule.ts';
@@ -45,8 +52,10 @@ function putRequest({ state }: Run, request: GrantRequest): void {
 const requestGrant: Rule<'grant.request'> = (run, { body }) => {
   const { state, sender, hash, context } = run;
   requirePatient(run, body.patient);
-  require(isPatientOrCustodian(run, body.patient, body.to), 'recipient-not-allowed');
-  require(readOpenRequest(state.get, body.patient, sender.id) === undefined, 'request-open');
+  const addressee = standingOf(run, body.patient, body.to);
+  require(isInCharge(addressee) || addressee.scope === 'full', 'recipient-not-allowed');
+  const open = readOpenRequest(state.get, body.patient, sender.id);
+  require(open === undefined || (canAnswer(addressee) && isStuck(run, open)), 'request-open');
   putRequest(run, {
     id: hash,
     ...body,
@@ -61,15 +70,27 @@ const requestGrant: Rule<'grant.request'> = (run, { body }) => {
   append(state, 'requests-of', body.patient, hash);
   append(state, 'requests-to', body.to, hash);
   append(state, 'requests-from', sender.id, hash);
-  return { patient: body.patient, persons: [body.to], audit: { request: hash } };
+  const isForHomeTeam =
+    run.rules >= RULES.oneModelOfCare && equalBytes(body.to, body.patient) && !addressee.hasKeys;
+  if (!isForHomeTeam) return { patient: body.patient, persons: [body.to], audit: { request: hash } };
+  for (const { team } of homePeriods(state.get, body.patient, context.timeMs))
+    append(state, 'requests-to', team, hash);
+  const persons = peopleWith(state.get, body.patient, 'answer', momentOf(run));
+  return { patient: body.patient, persons, audit: { request: hash } };
 };
 
-/** By whom it was sent to, the patient or her guardian. */
+const canAnswer = ({ acts, scope }: Standing): boolean => acts.has('share') && scope === 'full';
+
+/** A request whose addressee cannot answer it does not keep its sender from asking somebody who can. */
+function isStuck(run: Run, id: Uint8Array): boolean {
+  const { patient, to } = openRequestOf(run, id);
+  return run.rules >= RULES.oneModelOfCare && !canAnswer(standingOf(run, patient, to));
+}
+
 const refuseGrant: Rule<'grant.refuse'> = (run, { body }) => {
   const { sender } = run;
   const request = openRequestOf(run, body.request);
-  require(equalBytes(sender.id, request.to) ||
-    isPatientOrGuardian(run, request.patient, sender.id), 'not-permitted');
+  if (!equalBytes(sender.id, request.to)) requireRight(run, request.patient, 'answer');
   closeRequest(run, { ...request, status: 'refused', reason: body.reason });
   return {
     patient: request.patient,
@@ -87,14 +108,16 @@ function openRequestOf({ state }: Run, id: Uint8Array): GrantRequest {
 
 function closeRequest(run: Run, request: GrantRequest): void {
   putRequest(run, request);
-  run.state.remove(STATE.openRequest.key(request.patient, request.from));
+  const { state } = run;
+  if (isSameId(readOpenRequest(state.get, request.patient, request.from), request.id))
+    state.remove(STATE.openRequest.key(request.patient, request.from));
 }
 
 /** A delegation under a hidden condition (SCHEME 5). What it opens only the delegate can read. */
 const createGrant: Rule<'grant.create'> = (run, { body }) => {
   const { state } = run;
   requirePatient(run, body.patient);
-  requirePatientOrCustodian(run, body.patient);
+  requireRight(run, body.patient, 'share');
   requireDelegate(run, body);
   const id = newGrantId(run, body);
   if (body.running !== undefined) requireMayRun(run, body.patient, body.running.serial);
@@ -104,6 +127,7 @@ const createGrant: Rule<'grant.create'> = (run, { body }) => {
     require(equalBytes(request.from, body.delegate), 'delegate-not-allowed');
     closeRequest(run, { ...request, status: 'granted', grant: id });
   }
+  noteTeamShare(run, id, body);
   putGrant(run, id, body);
   append(state, 'grants-of', body.patient, id);
   append(state, 'grants-to', body.delegate, id);
@@ -115,10 +139,40 @@ const createGrant: Rule<'grant.create'> = (run, { body }) => {
   };
 };
 
+/** Records the teams on whose care a share rests, so that barring one of them ends it. @throws Refused */
+function noteTeamShare(run: Run, grant: Uint8Array, { patient, expiresAtMs }: GrantCreateBody): void {
+  if (run.rules < RULES.oneModelOfCare) return;
+  const teams = teamsBehindSender(run, patient).slice(0, CARE_PERIODS_MAX);
+  const [giver] = teams;
+  if (giver === undefined) return;
+  const shares = liveTeamShares(run, patient);
+  const given = shares.filter((one) => isSameId(one.teams[0], giver));
+  require(given.length < SHARES_OF_TEAM_MAX && shares.length < TEAM_SHARES_MAX, 'too-many-grants', {
+    max: SHARES_OF_TEAM_MAX,
+  });
+  STATE.teamShares.write(run.state, patient, { shares: [...shares, { grant, teams, expiresAtMs }] });
+}
+
+function liveTeamShares({ state, context }: Run, patient: Uint8Array): TeamShare[] {
+  const shares = STATE.teamShares.read(state.get, patient)?.shares ?? [];
+  return shares.filter(({ expiresAtMs }) => context.timeMs < expiresAtMs);
+}
+
+/** Revokes the shares that rest on a team's care, and returns them. */
+export function revokeTeamShares(run: Run, patient: Uint8Array, team: Uint8Array): Grant[] {
+  const grants = liveTeamShares(run, patient)
+    .filter(({ teams }) => includesId(teams, team))
+    .flatMap(({ grant }) => readGrant(run.state.get, grant) ?? []);
+  for (const grant of grants) revoke(run, grant);
+  if (grants.length > 0)
+    STATE.endedWith.write(run.state, run.hash, { grants: grants.map(({ id }) => id), patients: [] });
+  return grants;
+}
+
 function requireMayRun(run: Run, patient: Uint8Array, serial: number): void {
   const { state, context } = run;
   require(run.rules >= RULES.runningGrants, 'rules-not-in-force', { since: RULES.runningGrants });
-  requireReader(run, patient);
+  requireRight(run, patient, 'read');
   requireSerialBegun(run, patient, serial);
   const { length } = readRunningGrants(state.get, patient, context.timeMs);
   require(length < RUNNING_GRANTS_MAX, 'too-many-grants', { max: RUNNING_GRANTS_MAX });
@@ -138,13 +192,14 @@ const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
   const { state, context } = run;
   const { patient, delegate } = body;
   requirePatient(run, patient);
-  requireReader(run, patient);
+  requireRight(run, patient, 'read');
   const [root, running] = [readGrant(state.get, body.grant), readRunningGrant(state.get, body.grant)];
   if (root === undefined || running === undefined) refuse('grant-unknown', { grant: toHex(body.grant) });
   require(equalBytes(root.patient, patient), 'other-patient');
   require(root.revokedHeight === null, 'grant-revoked', { height: root.revokedHeight });
   require(context.timeMs < root.expiresAtMs, 'grant-expired', { expiresAtMs: root.expiresAtMs });
-  require(equalBytes(root.issuer, patient) || isReader(run, patient, root.issuer), 'not-permitted');
+  require(equalBytes(root.issuer, patient) ||
+    standingOf(run, patient, root.issuer).scope === 'full', 'not-permitted');
   require(equalBytes(root.delegate, delegate) &&
     readRecoveredHeight(state.get, delegate) < root.height, 'delegate-not-allowed');
   require(isInOffice(run, delegate), 'person-not-active');
@@ -247,13 +302,21 @@ export function hasShareForEach(
 
 /** By the issuer, even one who is no custodian any more, by the patient, or by an active custodian. Extensions end with it. */
 const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
-  const { state, sender, context } = run;
+  const { state, sender } = run;
   const grant = readGrant(state.get, readRootGrantId(state.get, body.grant));
   if (grant === undefined) refuse('grant-unknown', { grant: toHex(body.grant) });
-  const mayRevoke =
-    equalBytes(grant.issuer, sender.id) || isPatientOrCustodian(run, grant.patient, sender.id);
-  require(mayRevoke, 'not-permitted');
+  if (!equalBytes(grant.issuer, sender.id)) requireRight(run, grant.patient, 'share');
   require(grant.revokedHeight === null, 'grant-revoked', { height: grant.revokedHeight });
+  revoke(run, grant);
+  return {
+    patient: grant.patient,
+    persons: [grant.delegate, grant.issuer],
+    audit: { subject: grant.delegate, grant: grant.id },
+  };
+};
+
+function revoke(run: Run, grant: Grant): void {
+  const { state, sender, context } = run;
   const all = readGrantIds(state.get, grant.id).flatMap((id) => readGrant(state.get, id) ?? []);
   for (const one of all)
     STATE.grant.write(state, one.id, { ...one, revokedHeight: context.height, revokedBy: sender.id });
@@ -261,12 +324,10 @@ const revokeGrant: Rule<'grant.revoke'> = (run, { body }) => {
     STATE.runningGrants.write(state, grant.patient, {
       grants: otherRunningGrants(run, grant.patient, grant.id),
     });
-  return {
-    patient: grant.patient,
-    persons: [grant.delegate, grant.issuer],
-    audit: { subject: grant.delegate, grant: grant.id },
-  };
-};
+  const shares = liveTeamShares(run, grant.patient);
+  const others = shares.filter((one) => !equalBytes(one.grant, grant.id));
+  if (others.length < shares.length) STATE.teamShares.write(state, grant.patient, { shares: others });
+}
 
 export const GRANT_RULES = {
   'grant.request': requestGrant,

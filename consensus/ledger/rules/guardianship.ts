@@ -1,6 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import { GUARDIANS_MAX, GUARDIANSHIP_LIFETIME_MS_MAX, OBJECTION_WINDOW_MS } from '../bounds.ts';
+import { isSameId } from '../carers.ts';
 import {
+  readCare,
   readGuardians,
   readGuardianships,
   readGuardianshipsAt,
@@ -14,22 +16,20 @@ import {
   type Person,
   type TransactionKind,
 } from '../schema/index.ts';
+import { requireConsentIfUnclaimed, requireNewCare, requireOpenRecord } from './care-entry.ts';
 import { cancelRequestsOf } from './erasure.ts';
+import { may, objectors, requireRight } from './rights.ts';
 import {
   append,
   includesId,
   isInOffice,
-  isTrustedDoctor,
-  objectors,
   refuse,
   require,
   requirePatient,
-  requireReader,
   type Outcome,
   type Rule,
   type Run,
 } from './rule.ts';
-import { requireConsentIfUnclaimed } from './care-entry.ts';
 
 /** What a guardian may send before he is a reader: requests, objections, and erasures that have waited. */
 const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
@@ -51,7 +51,8 @@ const OPEN_TO_ANY_GUARDIAN: ReadonlySet<TransactionKind> = new Set<TransactionKi
 export function requireGuardianIsReader(run: Run, kind: TransactionKind, patient: Uint8Array): void {
   const { state, sender, context } = run;
   if (run.rules < RULES.objections || OPEN_TO_ANY_GUARDIAN.has(kind)) return;
-  if (includesId(readGuardians(state.get, patient, context.timeMs), sender.id)) requireReader(run, patient);
+  if (includesId(readGuardians(state.get, patient, context.timeMs), sender.id))
+    requireRight(run, patient, 'read');
 }
 
 /**
@@ -62,12 +63,23 @@ const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
   const { state, sender, context } = run;
   patientOfOwnInstitution(run, body.patient);
   requireGuardian(run, body);
+  requireNewCare(run, body.patient);
   const latest = context.timeMs + GUARDIANSHIP_LIFETIME_MS_MAX;
   const isSound = body.untilMs > context.timeMs && body.untilMs <= latest;
   require(isSound, 'expiry-wrong', { after: context.timeMs, latest });
   const all = readGuardianships(state.get, body.patient);
   const known = all.find(({ guardian }) => equalBytes(guardian, body.guardian));
   const isRunning = known !== undefined && known.status !== 'ended' && context.timeMs < known.untilMs;
+  if (
+    isRunning &&
+    known.status === 'active' &&
+    known.untilMs < body.untilMs &&
+    run.rules >= RULES.oneModelOfCare
+  ) {
+    const renewal = { ...body, createdBy: sender.id, confirmedBy: null, confirmedHeight: null };
+    STATE.guardianRenewal.write(state, body.patient, body.guardian, renewal);
+    return outcome(run, body);
+  }
   require(!isRunning, 'guardianship-exists');
   require(known !== undefined || all.length < GUARDIANS_MAX, 'too-many-guardians', { max: GUARDIANS_MAX });
   put(run, body, {
@@ -86,15 +98,23 @@ const createGuardianship: Rule<'guardianship.create'> = (run, { body }) => {
 
 /** The second administrator. From `RULES.objections` on this opens the window for objections; before, it was the start. */
 const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
-  const { sender, context } = run;
+  const { state, sender, context } = run;
   patientOfOwnInstitution(run, body.patient);
   const guardianship = guardianshipOf(run, body);
-  require(guardianship.status === 'proposed', 'wrong-status', { status: guardianship.status });
-  require(context.timeMs < guardianship.untilMs, 'expiry-wrong', { after: context.timeMs });
-  require(!equalBytes(guardianship.createdBy, sender.id), 'already-decided-by-sender');
-  require(isInOffice(run, guardianship.createdBy), 'person-not-active');
+  const renewal = STATE.guardianRenewal.read(state.get, body.patient, body.guardian);
+  const isRenewal = renewal?.confirmedBy === null;
+  require(isRenewal || guardianship.status === 'proposed', 'wrong-status', { status: guardianship.status });
+  const { untilMs, createdBy } = isRenewal ? renewal : guardianship;
+  require(context.timeMs < untilMs, 'expiry-wrong', { after: context.timeMs });
+  require(!equalBytes(createdBy, sender.id), 'already-decided-by-sender');
+  require(isInOffice(run, createdBy), 'person-not-active');
   requireGuardian(run, body);
-  requireConsentIfUnclaimed(run, body.patient, body.guardian);
+  if (isRenewal) {
+    const confirmed = { ...renewal, confirmedBy: sender.id, confirmedHeight: context.height };
+    STATE.guardianRenewal.write(state, body.patient, body.guardian, confirmed);
+    return outcome(run, body);
+  }
+  useGuardianConsent(run, body);
   put(run, body, {
     ...guardianship,
     status: 'active',
@@ -106,19 +126,41 @@ const confirmGuardianship: Rule<'guardianship.confirm'> = (run, { body }) => {
   return outcome(run, body);
 };
 
-/** By the patient or an assigned doctor, as a reader: the guardianship starts at once, if it has not started yet. */
+/** A consent counts for one guardianship, and only while the card that gave it is not blocked. @throws Refused */
+function useGuardianConsent(run: Run, { patient, guardian }: GuardianBody): void {
+  const { state } = run;
+  const card = STATE.guardianConsent.read(state.get, patient, guardian)?.card;
+  const isValid = card === null || (card !== undefined && isSameId(readCare(state.get, patient).card, card));
+  if (!isValid) return requireConsentIfUnclaimed(run, patient, guardian);
+  requireOpenRecord(run, patient);
+  state.remove(STATE.guardianConsent.key(patient, guardian));
+}
+
+/**
+ * The patient accepts, or her doctor vouches, and the guardianship starts at once. A renewal never takes effect without
+ * this, or administrators alone could keep a former guardian reading.
+ */
 const acceptGuardianship: Rule<'guardianship.accept'> = (run, { body }) => {
   const { state, sender, context } = run;
   const guardian = requireGuardian(run, body);
-  requireReader(run, body.patient);
-  require(equalBytes(sender.id, body.patient) || isTrustedDoctor(run, body.patient), 'not-permitted');
+  requireRight(run, body.patient, 'read');
+  require(equalBytes(sender.id, body.patient) || may(run, body.patient, 'vouch'), 'not-permitted');
   const { status, untilMs, changedHeight, fromMs, agreedBy } = guardianshipNow(run, body);
+  const renewal = STATE.guardianRenewal.read(state.get, body.patient, body.guardian);
+  const isRenewal = renewal?.confirmedHeight === body.confirmedHeight;
   const isOpen = (status === 'waiting' || status === 'active') && agreedBy === null;
-  require(isOpen && changedHeight === body.confirmedHeight, 'wrong-status', { status });
-  require(context.timeMs < untilMs, 'expiry-wrong', { after: context.timeMs });
+  require(isRenewal || (isOpen && changedHeight === body.confirmedHeight), 'wrong-status', { status });
+  require(context.timeMs < (isRenewal ? renewal.untilMs : untilMs), 'expiry-wrong', {
+    after: context.timeMs,
+  });
   require(equalBytes(guardian.keys.sign, body.guardianKey), 'keys-invalid');
   // The account could change hands between this consent and the keys that follow it.
   require(readRecovery(state.get, guardian.id)?.status !== 'open', 'recovery-open');
+  if (isRenewal) {
+    const { confirmedHeight: _, ...terms } = renewal;
+    // `changedHeight` stays, so the guardian's keys go on counting.
+    put(run, body, { ...guardianshipOf(run, body), ...terms });
+  }
   putStart(run, body, { fromMs: Math.min(fromMs, context.timeMs), agreedBy: sender.id });
   return outcome(run, body);
 };
@@ -149,9 +191,9 @@ const endGuardianship: Rule<'guardianship.end'> = (run, { body }) => {
  */
 function mayObject(run: Run, patient: Uint8Array, { status, agreedBy }: GuardianshipAt): boolean {
   const { sender } = run;
-  if (status !== 'active') return includesId(objectors(run, patient), sender.id);
+  if (status !== 'active') return may(run, patient, 'object');
   const isHerChoice = agreedBy !== null && equalBytes(agreedBy, patient);
-  if (!equalBytes(sender.id, patient)) return !isHerChoice && isTrustedDoctor(run, patient);
+  if (!equalBytes(sender.id, patient)) return !isHerChoice && may(run, patient, 'vouch');
   return agreedBy === null || (isHerChoice && sender.status === 'active');
 }
 
@@ -196,7 +238,9 @@ function putStart(
   });
 }
 
-function put({ state }: Run, body: GuardianBody, guardianship: Guardianship): void {
+/** Any change of a guardianship settles its pending renewal. */
+function put({ state, rules }: Run, body: GuardianBody, guardianship: Guardianship): void {
+  if (rules >= RULES.oneModelOfCare) state.remove(STATE.guardianRenewal.key(body.patient, body.guardian));
   const others = readGuardianships(state.get, body.patient).filter(
     ({ guardian }) => !equalBytes(guardian, body.guardian),
   );

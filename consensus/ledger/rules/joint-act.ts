@@ -12,15 +12,15 @@ export const administratorOf =
     role === 'administrator' && equalBytes(home, institution);
 
 /**
- * Whether the other party has sent this act already, and is still entitled to. If not, the act waits in the list of
+ * The other party, if she has sent this act already and is still entitled to. Otherwise the act waits in the list of
  * `listedAt`. @throws Refused unless the sender is one of the parties
  */
-export function completesJointAct(
+export function completeJointAct(
   { state, sender, context }: Run,
   transaction: { readonly kind: JointKind; readonly body: object },
   listedAt: Uint8Array,
   [one, other]: readonly [Party, Party],
-): boolean {
+): Person | undefined {
   require(one(sender) || other(sender), 'not-permitted');
   const [kind, body] = [transaction.kind, encode(transaction.body)];
   const id = hash(DOMAIN.jointAct, listedAt, utf8(kind), body);
@@ -31,10 +31,10 @@ export function completesJointAct(
     require(!equalBytes(first.id, sender.id), 'already-decided-by-sender');
     if ((one(first) && other(sender)) || (other(first) && one(sender))) {
       state.remove(STATE.jointAct.key(id));
-      return true;
+      return first;
     }
   }
   if (!isOpen) append(state, 'joint-acts-at', listedAt, id);
   STATE.jointAct.write(state, id, { id, kind, body, by: sender.id, timeMs: context.timeMs });
-  return false;
+  return undefined;
 }

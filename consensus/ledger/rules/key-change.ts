@@ -3,7 +3,6 @@ import { KEY_CHANGES_MAX, RECOVERY_WINDOW_MS } from '../bounds.ts';
 import { verifyKeyChange } from '../key-change.ts';
 import {
   readCare,
-  readCustodians,
   readFormerKeys,
   readPerson,
   readRecoveredHeight,
@@ -15,21 +14,11 @@ import {
   type Person,
   type Recovery,
 } from '../schema/index.ts';
-import { putPerson } from './person.ts';
-import {
-  includesId,
-  isInOffice,
-  isPatientOrGuardian,
-  isTrustedDoctor,
-  objectors,
-  refuse,
-  require,
-  type Outcome,
-  type Rule,
-  type Run,
-} from './rule.ts';
-import { homeTeamDoctors } from '../carers.ts';
 import { endAllCare, requireConsentIfUnclaimed, updateCare } from './care-entry.ts';
+import { administratorOf } from './joint-act.ts';
+import { putPerson } from './person.ts';
+import { may, objectors, standingOf } from './rights.ts';
+import { isInOffice, refuse, require, type Outcome, type Rule, type Run } from './rule.ts';
 
 /**
  * New keys under the old id: the id names the person from the first registration on, the keys are what the state says.
@@ -84,18 +73,12 @@ const vetoRecovery: Rule<'recovery.veto'> = (run, { body }) => {
   const { state, sender } = run;
   const person = personOf(run, body.person);
   const recovery = openRecoveryOf(run, person);
-  const mayVeto =
-    isPatientOrGuardian(run, person.id, sender.id) ||
-    includesId(
-      [...readCustodians(state.get, person.id), ...homeTeamDoctors(state.get, person.id)],
-      sender.id,
-    ) ||
-    (sender.role === 'administrator' && equalBytes(sender.home, person.home));
-  if (mayVeto && sender.status === 'active') {
+  const { acts, isActive } = standingOf(run, person.id);
+  if (acts.has('veto') || (isActive && administratorOf(person.home)(sender))) {
     close(run, recovery, 'vetoed');
     return outcome(run, person);
   }
-  require(run.rules >= RULES.objections && includesId(objectors(run, person.id), sender.id), 'not-permitted');
+  require(run.rules >= RULES.objections && acts.has('object'), 'not-permitted');
   const dispute = readRecoveryDispute(state.get, person.id);
   require(dispute === undefined, 'wrong-status', { status: dispute?.endorsedBy ? 'endorsed' : 'disputed' });
   STATE.recoveryDispute.write(state, person.id, { by: sender.id, endorsedBy: null });
@@ -108,7 +91,7 @@ const endorseRecovery: Rule<'recovery.endorse'> = (run, { body }) => {
   const person = personOf(run, body.person);
   const recovery = openRecoveryOf(run, person);
   if (sender.role === 'administrator') require(!equalBytes(sender.home, person.home), 'own-case');
-  else require(isTrustedDoctor(run, person.id), 'not-permitted');
+  else require(may(run, person.id, 'vouch'), 'not-permitted');
   require(equalBytes(recovery.keys.sign, body.key), 'keys-invalid');
   const dispute = readRecoveryDispute(state.get, person.id);
   require(dispute?.endorsedBy === null, 'wrong-status', { status: dispute ? 'endorsed' : 'open' });

@@ -1,4 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
+import { isClaimedByCard, runningPeriods } from '../carers.ts';
 import { hasBoxSince, inChargeOf, needsGift } from '../readers.ts';
 import {
   readCare,
@@ -12,25 +13,11 @@ import {
   type KeyringBody,
   type KeyringPlace,
 } from '../schema/index.ts';
-import {
-  allDistinct,
-  includesId,
-  isInOffice,
-  isNamedCustodian,
-  isNamedReader,
-  isPatientOrGuardian,
-  isReader,
-  isTrustedDoctor,
-  require,
-  requirePatient,
-  requirePatientOrCustodian,
-  requireReader,
-  type Rule,
-  type Run,
-} from './rule.ts';
-import { isClaimedByCard, isFullCarer, runningPeriods } from '../carers.ts';
-import { endAllCare } from './care-entry.ts';
+import { isInCharge } from '../standing.ts';
+import { endAllCare, endDormancy } from './care-entry.ts';
 import { noteRequester } from './locked-box.ts';
+import { requireRight, standingOf } from './rights.ts';
+import { allDistinct, includesId, isInOffice, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
  * Sealed keys (SCHEME 7) for the patient, custodians and devices. Whom they go to is checked here; what is in them
@@ -40,7 +27,7 @@ import { noteRequester } from './locked-box.ts';
 const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
   const { get } = run.state;
   const { patient, entries, kitSerial = null } = body;
-  const wasReader = isReader(run, patient, run.sender.id);
+  const wasReader = standingOf(run, patient).scope === 'full';
   const persons = requireRecipients(run, body);
   if (readGenerations(get, patient) !== undefined) {
     // From her first committed generation on, only `keyring.start` brings new keys.
@@ -60,18 +47,19 @@ const updateKeyring: Rule<'keyring.update'> = (run, { body }) => {
 export function requireRecipients(run: Run, body: KeyringBody): Uint8Array[] {
   const { state, sender, context } = run;
   requirePatient(run, body.patient);
-  requirePatientOrCustodian(run, body.patient);
+  const own = standingOf(run, body.patient);
+  require(isInCharge(own) || own.scope === 'full', 'not-permitted');
   const isGuarded = run.rules >= RULES.readers;
-  if (isGuarded && !isReader(run, body.patient, sender.id)) restart(run, body);
+  if (isGuarded && own.scope !== 'full') restart(run, body);
   const recipients = body.entries.map(({ recipient }) => recipient);
   require(allDistinct(recipients), 'duplicate', { field: 'recipient' });
-  const isCarer = isCarerOnly(run, body.patient);
+  const isCarer = own.scope === 'full' && !own.hasKeys && !own.acts.has('give-keys');
   for (const recipient of recipients) {
-    // A carer renews the keys of readers and devices, and makes nobody a reader, not even herself.
+    // Most of a team only renews the keys of readers and devices, and makes nobody a reader.
     const isNew =
       isCarer &&
       readPerson(state.get, recipient)?.role !== 'device' &&
-      !isNamedReader(run, body.patient, recipient);
+      !standingOf(run, body.patient, recipient).hasKeys;
     const isAllowed =
       !isNew &&
       mayHoldKeys(run, body.patient, recipient) &&
@@ -114,7 +102,7 @@ function restart(run: Run, { patient, entries }: KeyringBody): void {
   const isAlone =
     !hasTeam &&
     !inChargeOf(state.get, patient, context.timeMs).some(
-      (id) => isInOffice(run, id) && isReader(run, patient, id),
+      (id) => isInOffice(run, id) && standingOf(run, patient, id).scope === 'full',
     );
   const isToHerself = entries.some(({ recipient }) => equalBytes(recipient, patient));
   require(equalBytes(sender.id, patient) && isAlone && isToHerself, 'not-a-reader');
@@ -124,7 +112,7 @@ function restart(run: Run, { patient, entries }: KeyringBody): void {
 
 /**
  * Makes somebody who is in charge a reader. A recovered patient may also get her keys back from a doctor who had them
- * during an earlier assignment and is assigned again, from a doctor of her home team, or from the card that
+ * during an earlier assignment and is assigned again, from a doctor of her teams, or from the card that
  * consented to her claim.
  */
 const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
@@ -137,28 +125,36 @@ const giveKeys: Rule<'keyring.give'> = (run, { body }) => {
     hasBoxSince(state.get, patient, sender.id, 0);
   const isClaim =
     equalBytes(sender.id, patient) && equalBytes(recipient, patient) && isClaimedByCard(state.get, patient);
+  const receiver = standingOf(run, patient, recipient);
   if (!isReturningDoctor && !isClaim) {
-    requireReader(run, patient);
-    const isForHerSide = isTrustedDoctor(run, patient) && isPatientOrGuardian(run, patient, recipient);
-    require(isForHerSide || !isCarerOnly(run, patient), 'not-permitted');
+    requireRight(run, patient, 'read');
+    const { acts } = standingOf(run, patient);
+    const mayGive =
+      acts.has('give-keys') ||
+      (acts.has('restore-keys') && receiver.grounds.includes('patient')) ||
+      (acts.has('vouch') && receiver.grounds.includes('guardian'));
+    require(mayGive, 'not-permitted');
   }
   const person = readPerson(state.get, recipient);
   const isAllowed =
     person?.status === 'active' &&
     equalBytes(person.keys.sign, body.recipientKey) &&
-    isNamedCustodian(run, patient, recipient) &&
+    isInCharge(receiver) &&
     !isUnclaimed(run, recipient);
   require(isAllowed, 'recipient-not-allowed', { recipient: toHex(recipient) });
   const current = readKitSerial(state.get, patient);
   require(kitSerial <= current, 'kit-serial-wrong', { current, given: kitSerial });
   storeBox(run, patient, body, kitSerial);
+  // With keys of her own, a lost card no longer loses her record.
+  if (equalBytes(recipient, patient)) endDormancy(run, patient);
   return { patient, persons: [recipient], audit: { subject: recipient } };
 };
 
 /** Whether the sender has the keys through a team alone. */
-export const isCarerOnly = (run: Run, patient: Uint8Array): boolean =>
-  isFullCarer(run.state.get, patient, run.sender.id, run.context.timeMs) &&
-  !isNamedReader(run, patient, run.sender.id);
+export function isCarerOnly(run: Run, patient: Uint8Array): boolean {
+  const { scope, hasKeys } = standingOf(run, patient);
+  return scope === 'full' && !hasKeys;
+}
 
 const isUnclaimed = ({ state }: Run, id: Uint8Array): boolean => readCare(state.get, id).enrolment !== null;
 
@@ -183,7 +179,7 @@ export function renewKits({ state, context }: Run, { patient, kitSerial }: Keyri
 function mayHoldKeys(run: Run, patient: Uint8Array, recipient: Uint8Array): boolean {
   const holder = readPerson(run.state.get, recipient);
   if (holder?.status !== 'active') return false;
-  if (holder.role !== 'device') return isNamedCustodian(run, patient, recipient);
+  if (holder.role !== 'device') return isInCharge(standingOf(run, patient, recipient));
   const isHers = holder.owner !== null && equalBytes(holder.owner, patient);
   return isHers && holder.registeredHeight >= readRestartHeight(run.state.get, patient);
 }

@@ -1,8 +1,9 @@
 /** Boxes with two locks: adding them, and the request without which no node unlocks one. */
 import { boxLabel, equalBytes, toHex, verifyLockCapsule } from '#crypto';
 import { LOCKED_BOXES_MAX, READER_BOXES_MAX, REQUESTERS_MAX } from '../bounds.ts';
-import { coversBox, isBoxFor, lockedReaders, periodsOfCarer, unlockRights } from '../carers.ts';
+import { coversBox, isBoxFor, lockedReaders, runningPeriods, unlockRights, worksFor } from '../carers.ts';
 import {
+  readCare,
   readGeneration,
   readKitSerial,
   readLockedBoxes,
@@ -11,7 +12,8 @@ import {
   STATE,
   type Bodies,
 } from '../schema/index.ts';
-import { isReader, refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
+import { may } from './rights.ts';
+import { refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /** Verifies each capsule under a label made from the state, so that none can be moved to another patient, reader or scope. */
 export function storeLockedBoxes(
@@ -56,10 +58,15 @@ const sealBoxes: Rule<'keyring.seal'> = (run, { body }) => {
   const { state, sender, context } = run;
   const { patient, locked } = body;
   requirePatient(run, patient);
-  const own = periodsOfCarer(state.get, patient, sender.id, context.timeMs);
+  const own = runningPeriods(readCare(state.get, patient), context.timeMs).filter(({ team }) =>
+    worksFor(state.get, team, sender.id),
+  );
   const isForOwnTeam =
     own.length > 0 && locked.every(({ reader }) => own.some(({ team }) => equalBytes(team, reader)));
-  require(isForOwnTeam || isReader(run, patient, sender.id), 'not-in-care');
+  require(isForOwnTeam || may(run, patient, 'read'), 'not-in-care');
+  // A receptionist seals only what a card has opened for her.
+  require(own.length === 0 ||
+    unlockRights(state.get, patient, sender.id, context.timeMs).length > 0, 'not-in-care');
   storeLockedBoxes(run, body);
   return { patient, audit: {} };
 };

@@ -1,18 +1,17 @@
 import { equalBytes, toHex } from '#crypto';
 import { MOVE_WINDOW_MS } from '../bounds.ts';
 import { isMemberAt } from '../membership.ts';
-import { readCustodians, readInstitution, readMove, readRecovery, STATE } from '../schema/index.ts';
-import { dropIdentifiers, identify, putPerson } from './person.ts';
 import {
-  append,
-  refuse,
-  require,
-  requirePatient,
-  requirePatientOrGuardian,
-  type Outcome,
-  type Rule,
-  type Run,
-} from './rule.ts';
+  readCustodians,
+  readInstitution,
+  readMove,
+  readRecovery,
+  STATE,
+  type Person,
+} from '../schema/index.ts';
+import { dropIdentifiers, identify, putPerson } from './person.ts';
+import { requireRight } from './rights.ts';
+import { append, refuse, require, requirePatient, type Outcome, type Rule, type Run } from './rule.ts';
 
 /**
  * The patient's side asks a member to be her home; the newest wish counts, and one for her present home takes it back.
@@ -20,8 +19,8 @@ import {
  */
 const moveHome: Rule<'person.move'> = (run, { body }) => {
   const { state, context } = run;
-  const patient = requirePatient(run, body.patient);
-  requirePatientOrGuardian(run, body.patient);
+  const patient = requireActivePatient(run, body.patient);
+  requireRight(run, body.patient, 'manage');
   requireNoRecovery(run, patient.id);
   const before = readMove(state.get, patient.id);
   if (equalBytes(body.home, patient.home)) {
@@ -53,7 +52,7 @@ const receivePerson: Rule<'person.receive'> = (run, { body }) => {
   const found = readMove(state.get, body.person);
   if (found === undefined) refuse('move-unknown');
   require(equalBytes(found.home, sender.home), 'other-institution');
-  const patient = requirePatient(run, body.person);
+  const patient = requireActivePatient(run, body.person);
   requireNoRecovery(run, patient.id);
   const isLeft = !isMemberAt(state.get, context.height, patient.home);
   require(isLeft || context.timeMs >= found.receiveFromMs, 'window-open', {
@@ -73,6 +72,13 @@ const receivePerson: Rule<'person.receive'> = (run, { body }) => {
   putPerson(state, moved);
   return outcome(run, patient.id);
 };
+
+/** A suspension is how her home stops a move that was asked for with a stolen key. @throws Refused */
+function requireActivePatient(run: Run, id: Uint8Array): Person {
+  const patient = requirePatient(run, id);
+  require(patient.status === 'active', 'person-not-active', { status: patient.status });
+  return patient;
+}
 
 /** Who recovers a lost key is of her home: neither is pulled away from under the other. @throws Refused */
 function requireNoRecovery({ state }: Run, person: Uint8Array): void {

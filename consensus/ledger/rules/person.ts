@@ -1,21 +1,7 @@
 import { equalBytes, personIdOf, toHex, type PublicKeys } from '#crypto';
+import { approvalsNeeded } from '../approvals.ts';
 import { ADMINISTRATORS_MAX, SUSPENDED_ADMINISTRATORS_MAX } from '../bounds.ts';
 import { isMemberAt } from '../membership.ts';
-import {
-  allDistinct,
-  append,
-  includesId,
-  isInOffice,
-  objectors,
-  refuse,
-  require,
-  requirePatient,
-  takeOut,
-  type Outcome,
-  type Rule,
-  type Run,
-} from './rule.ts';
-import { approvalsNeeded } from '../approvals.ts';
 import type { Overlay } from '../overlay.ts';
 import {
   readAdministratorChanges,
@@ -29,6 +15,20 @@ import {
   type Person,
   type PersonStatus,
 } from '../schema/index.ts';
+import { objectors } from './rights.ts';
+import {
+  allDistinct,
+  append,
+  includesId,
+  isInOffice,
+  refuse,
+  require,
+  requirePatient,
+  takeOut,
+  type Outcome,
+  type Rule,
+  type Run,
+} from './rule.ts';
 
 export function putPerson(state: Overlay, person: Person): void {
   STATE.person.write(state, person.id, person);

@@ -15,19 +15,11 @@ import {
   type AnchorBody,
   type RecordEntry,
 } from '../schema/index.ts';
+import { isInCharge, lacksKeysFor } from '../standing.ts';
 import { openNotices } from './alert.ts';
 import { settleProvisional } from './provisional.ts';
-import {
-  includesId,
-  isPatientOrCustodian,
-  isReaderOf,
-  refuse,
-  require,
-  requirePatient,
-  requireWriter,
-  type Rule,
-  type Run,
-} from './rule.ts';
+import { isReaderOf, standingOf } from './rights.ts';
+import { includesId, refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
 /**
  * A batch of sealed records. Each takes the next place in the lane (patient, sender), so that no record of a lane can
@@ -42,7 +34,7 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   if (sender.role === 'device') {
     require(sender.owner !== null && equalBytes(sender.owner, body.patient), 'other-patient');
   } else {
-    requireWriter(run, body.patient);
+    requireWriter(run, body);
   }
   requireKits(run, body);
   noteShortTags(run, body);
@@ -58,6 +50,14 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   openNotices(run, body, ids);
   return { patient: body.patient, audit: null };
 };
+
+/** A receptionist who enrols a patient writes one record, the patient's name, and no clinical entry. @throws Refused */
+function requireWriter(run: Run, { patient, records }: AnchorBody): void {
+  const found = standingOf(run, patient);
+  require(found.acts.has('write'), lacksKeysFor(found, 'write') ? 'not-a-reader' : 'not-permitted');
+  if (found.scope === null && found.grounds.includes('reception'))
+    require(readNextSequence(run.state.get, patient, run.sender.id) + records.length === 1, 'not-permitted');
+}
 
 /** f+1 holders of the block's own consortium: what one that left has signed before holds nothing. */
 function requireReceipts({ state, context }: Run, { receipts }: AnchorBody): void {
@@ -147,9 +147,9 @@ function amend(run: Run, patient: Uint8Array, previous: Uint8Array, by: Uint8Arr
   requireNotErased(old);
   if (run.rules >= RULES.objections) {
     // A new version hides the old one, so it must come from somebody who can have read it.
-    if (!isPatientOrCustodian(run, patient, sender.id))
-      require(equalBytes(old.writer, sender.id), 'not-permitted');
-    else require(isReaderOf(run, old), 'not-a-reader');
+    const found = standingOf(run, patient);
+    if (isInCharge(found) || found.scope === 'full') require(isReaderOf(run, old), 'not-a-reader');
+    else require(equalBytes(old.writer, sender.id), 'not-permitted');
   }
   STATE.record.write(state, previous, { ...old, amendedBy: by });
 }

@@ -3,21 +3,30 @@
  * lead comes from among its members. So administrators alone never get into a team that has patients.
  */
 import { equalBytes, isSealPublicKey, teamIdOf, toHex } from '#crypto';
-import { TEAM_BOXES_MAX, TEAM_MEMBERS_MAX, TEAM_MEMBERS_MIN } from '../bounds.ts';
-import { findMember, presentMembers } from '../carers.ts';
 import {
+  DISMISSED_STANDING_MS,
+  TEAM_BOXES_MAX,
+  TEAM_LINKS_MAX,
+  TEAM_MEMBERS_MAX,
+  TEAM_MEMBERS_MIN,
+} from '../bounds.ts';
+import { findMember, findReceptionist, isPresent, presentMembers, readJob } from '../carers.ts';
+import {
+  readFormerDoctors,
   readFormerKeys,
   readNewestNetworkKey,
   readPerson,
   readRecoverySharing,
   readTeam,
   readTeamKey,
+  readTeamStaff,
+  RULES,
   STATE,
   TEAM_ROLES,
   type Team,
   type TeamMember,
 } from '../schema/index.ts';
-import { administratorOf, completesJointAct } from './joint-act.ts';
+import { administratorOf, completeJointAct } from './joint-act.ts';
 import {
   allDistinct,
   append,
@@ -46,7 +55,7 @@ const setTeam: Rule<'team.set'> = (run, transaction) => {
   const members = hasKey
     ? known.members.map((member) => ({ ...member, isLead: includesId(leads, member.person) }))
     : leads.map((lead) => newMember(run, home, lead, true));
-  if (!completesJointAct(run, transaction, home, [administratorOf(home), administratorOf(home)]))
+  if (!completeJointAct(run, transaction, home, [administratorOf(home), administratorOf(home)]))
     return { patient: null, audit: null };
   if (known === undefined) append(state, 'teams-at', home, id);
   return putTeam(run, {
@@ -82,6 +91,9 @@ const changeTeam: Rule<'team.change'> = (run, { body }) => {
   require(isSealPublicKey(present.seal), 'keys-invalid');
   const added = body.members.map(({ person, signKey, isLead }) => {
     const member = newMember(run, team.home, person, isLead);
+    require(!findReceptionist(state.get, team.id, person), 'recipient-not-allowed', {
+      recipient: toHex(person),
+    });
     require(equalBytes(readPerson(state.get, person)?.keys.sign ?? person, signKey), 'readers-changed');
     return {
       ...member,
@@ -110,9 +122,43 @@ const removeMember: Rule<'team.remove'> = (run, { body }) => {
     members: team.members.filter(({ person }) => !equalBytes(person, body.person)),
     isKeyOutdated: true,
   };
-  require(next.members.length < team.members.length, 'not-in-team');
-  require(hasEnoughKeyHolders(run, next), 'team-too-small', { least: TEAM_MEMBERS_MIN });
-  return { ...putTeam(run, next), persons: team.members.map(({ person }) => person) };
+  const member = team.members.find(({ person }) => equalBytes(person, body.person));
+  const job = readJob(state.get, team.id, body.person);
+  require(member !== undefined || job === 'receptionist', 'not-in-team');
+  require(!member || hasEnoughKeyHolders(run, next), 'team-too-small', { least: TEAM_MEMBERS_MIN });
+  if (job !== undefined) {
+    const staff = readTeamStaff(state.get, team.id).filter(({ person }) => !equalBytes(person, body.person));
+    STATE.teamStaff.write(state, team.id, { staff });
+  }
+  if (member?.role === 'doctor' && sender.role === 'administrator') noteFormerDoctor(run, team.id, member);
+  return { ...putTeam(run, next), persons: [body.person, ...team.members.map(({ person }) => person)] };
+};
+
+/** The doctor stays an objector for a while, so that removing her before a takeover gains nothing. */
+function noteFormerDoctor({ state, context, rules }: Run, team: Uint8Array, member: TeamMember): void {
+  if (rules < RULES.oneModelOfCare || !isPresent(state.get, member)) return;
+  const { person: doctor } = member;
+  const others = readFormerDoctors(state.get, team, context.timeMs).filter(
+    (one) => !equalBytes(one.doctor, doctor),
+  );
+  const doctors = [...others, { doctor, untilMs: context.timeMs + DISMISSED_STANDING_MS }];
+  STATE.formerDoctors.write(state, team, { doctors: doctors.slice(-TEAM_MEMBERS_MAX) });
+}
+
+/** Repairs the way to an earlier key. The ledger cannot check a box, so a member replaces only her own. */
+const linkKey: Rule<'team.link'> = (run, { body: { number, keyNumber, box, ...body } }) => {
+  const { state, sender } = run;
+  const team = teamOf(run, body.team);
+  require(findMember(state.get, team.id, sender.id) !== undefined, 'not-in-team');
+  // Somebody who has left may hold an outdated key, and must not gain earlier ones through it.
+  require(keyNumber === team.keyNumber && !team.isKeyOutdated, 'team-key-outdated');
+  require(number > 0 && number < keyNumber, 'malformed', { field: 'number' });
+  const others = (STATE.teamLinks.read(state.get, team.id, number)?.links ?? []).filter(
+    ({ by }) => !equalBytes(by, sender.id),
+  );
+  require(others.length < TEAM_LINKS_MAX, 'too-many-boxes');
+  STATE.teamLinks.write(state, team.id, number, { links: [...others, { by: sender.id, keyNumber, box }] });
+  return { patient: null, audit: null };
 };
 
 /** Whether the team would keep its key if one member lost hers. */
@@ -145,7 +191,7 @@ function newMember({ state, context }: Run, home: Uint8Array, id: Uint8Array, is
 export const teamOf = ({ state }: Run, id: Uint8Array): Team =>
   readTeam(state.get, id) ?? refuse('team-unknown');
 
-function putTeam({ state }: Run, team: Team): Outcome {
+export function putTeam({ state }: Run, team: Team): Outcome {
   const before = new Set(readTeam(state.get, team.id)?.members.map(({ person }) => toHex(person)));
   const persons = team.members.map(({ person }) => person);
   for (const person of persons) if (!before.has(toHex(person))) append(state, 'teams-of', person, team.id);
@@ -157,4 +203,5 @@ export const TEAM_RULES = {
   'team.set': setTeam,
   'team.change': changeTeam,
   'team.remove': removeMember,
+  'team.link': linkKey,
 };

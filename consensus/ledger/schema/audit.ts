@@ -1,5 +1,6 @@
 /** What happened to a patient's data: complete, because the count of its lines is in the state as well. */
-import { idShape, listShape, oneOf, orNull, type Given } from '../shape.ts';
+import { DUPLICATES_MAX, TEAM_SHARES_MAX } from '../bounds.ts';
+import { idShape, listShape, oneOf, orNull, textShape, type Given } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import { heightShape, idOrNull, SMALL, timeShape, type Id } from './field.ts';
 import { REPORT_ACTIONS } from './grant.ts';
@@ -22,9 +23,19 @@ export const AUDIT_STATE = {
     /** The action that a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
     action: orNull(oneOf([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
+  /** What a transaction really was, if its lines show the nearest older kind: its own kind, or `care.wake`. */
+  auditDetail: at<[transaction: Id]>('audit-detail', 1).holds(128, { act: textShape(1, 64) }),
+  /** The shares that a bar revoked, or the duplicates that were erased with a patient. Nodes delete their blocks. */
+  endedWith: at<[transaction: Id]>('ended-with', 1).holds(4 * SMALL, {
+    grants: listShape(idShape, 0, TEAM_SHARES_MAX),
+    patients: listShape(idShape, 0, DUPLICATES_MAX),
+  }),
   auditCount: LIST.audit.count,
 };
 export type AuditLine = Given<EntryOf<typeof AUDIT_STATE.audit>>;
 export const readAudit = AUDIT_STATE.audit.read;
+
+export const readEndedWith = (get: Get, transaction: Id): EntryOf<typeof AUDIT_STATE.endedWith> =>
+  AUDIT_STATE.endedWith.read(get, transaction) ?? { grants: [], patients: [] };
 
 export const readAuditCount = (get: Get, patient: Id): number => readCount(get, 'audit', patient);

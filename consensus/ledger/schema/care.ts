@@ -4,10 +4,13 @@ import {
   BARRED_TEAMS_MAX,
   CARD_USES_MAX,
   CARE_PERIODS_MAX,
+  DUPLICATES_MAX,
   IDENTIFIERS_MAX,
   KEY_REQUEST_ITEMS_MAX,
   LOCKED_BOXES_MAX,
+  OTHER_GROUNDS_MAX,
   REQUESTERS_MAX,
+  TEAM_SHARES_MAX,
 } from '../bounds.ts';
 import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
@@ -36,6 +39,17 @@ const sealingFields = { patient: idShape, kitSerial: countShape, locked: lockedB
 /** The card's signature over `cardConsentBytes`. */
 const consentShape = orNull(signatureShape);
 const closureShape = orNull(objectShape({ reason: oneOf(['death', 'duplicate']), survivor: idOrNull }));
+const enrolmentFields = {
+  /** The id of the card. */
+  patient: idShape,
+  card: objectShape(cardFields),
+  /** A key whose secret the desk discards. It stands in until she has an account key to seal notes to. */
+  seal: sealKeyShape,
+  profile: linkOrNull,
+  identifiers: listShape(idShape, 0, IDENTIFIERS_MAX),
+  team: idShape,
+  emergency: booleanShape,
+};
 
 export const CARE_KINDS = {
   'keyring.seal': kind({ by: ['patient', ...TEAM_ROLES], since, body: sealingFields, about: itsPatient }),
@@ -74,17 +88,15 @@ export const CARE_KINDS = {
   'person.enrol': kind({
     by: TEAM_ROLES,
     since,
-    body: {
-      /** The id of the card. */
-      patient: idShape,
-      card: objectShape(cardFields),
-      /** A key whose secret the desk discards. It stands in until she has an account key to seal notes to. */
-      seal: sealKeyShape,
-      profile: linkOrNull,
-      identifiers: listShape(idShape, 0, IDENTIFIERS_MAX),
-      team: idShape,
-      emergency: booleanShape,
-    },
+    body: enrolmentFields,
+    about: itsPatient,
+  }),
+  /** The team cares for her until `untilMs`, and does not become her home team. */
+  'person.enrol-stay': kind({
+    by: TEAM_ROLES,
+    since: RULES.singleStays,
+    shownAs: 'person.enrol',
+    body: { ...enrolmentFields, untilMs: timeShape },
     about: itsPatient,
   }),
   'card.set': kind({
@@ -102,6 +114,7 @@ export const CARE_KINDS = {
   /** `subject` is the signing key that a recovery installs, or the id of a guardian. */
   'card.consent': kind({
     by: ['administrator'],
+    alsoBy: { roles: TEAM_ROLES, since: RULES.cardHolds },
     since,
     body: { patient: idShape, subject: idShape, consent: consentShape },
   }),
@@ -159,6 +172,28 @@ export const CARE_STATE = {
     64,
   ),
   card: at<[id: Id]>('card', 1).holds(SMALL, cardFields),
+  /** A card that an administrator has handled admits nobody before this time. */
+  cardHold: at<[card: Id]>('card-hold', 1).holds(32, { untilMs: timeShape }),
+  /** Consent to a guardian for an unclaimed patient: by this card, or without one by another institution. */
+  guardianConsent: at<[patient: Id, guardian: Id]>('guardian-consent', 2).holds(64, { card: idOrNull }),
+  /** The team that enrolled her for one stay. Every generation is sealed to it, but only a care period gives it rights. */
+  dormantTeam: at<[patient: Id]>('dormant-team', 1).holdsId(),
+  /** Grounds of running periods that a longer or wider referral or emergency has outranked. */
+  otherGrounds: at<[patient: Id]>('other-grounds', 1).holds(16 * SMALL * OTHER_GROUNDS_MAX, {
+    periods: listShape(periodShape, 1, CARE_PERIODS_MAX * OTHER_GROUNDS_MAX),
+  }),
+  /** Shares whose issuer had access only through `teams`: the issuing team first, then those that referred to it. */
+  teamShares: at<[patient: Id]>('team-shares', 1).holds(TEAM_SHARES_MAX * (96 + 34 * CARE_PERIODS_MAX), {
+    shares: listShape(
+      objectShape({ grant: idShape, teams: listShape(idShape, 1, CARE_PERIODS_MAX), expiresAtMs: timeShape }),
+      0,
+      TEAM_SHARES_MAX,
+    ),
+  }),
+  /** Merged records that are erased with this one, see `duplicatesErasedWith`. */
+  duplicates: at<[survivor: Id]>('duplicates', 1).holds(SMALL, {
+    ids: listShape(idShape, 0, DUPLICATES_MAX),
+  }),
   /** A patient's place in the list `team-patients` of a team. */
   teamPatient: at<[team: Id, patient: Id]>('team-patient', 2).holds(16, { position: countShape }),
   /** The boxes with two locks of one generation, and who got its secret through a team. Both are only added to. */
@@ -173,6 +208,7 @@ export const CARE_STATE = {
 };
 export type PatientCare = EntryOf<typeof CARE_STATE.care>;
 export type CarePeriod = PatientCare['periods'][number];
+export type TeamShare = EntryOf<typeof CARE_STATE.teamShares>['shares'][number];
 export type LockedBoxes = EntryOf<typeof CARE_STATE.lockedBoxes>;
 export type LockedBox = LockedBoxes['boxes'][number];
 

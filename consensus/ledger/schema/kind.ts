@@ -21,6 +21,13 @@ interface Terms {
   readonly objection?: true;
   /** The version of the rules from which on it is taken, when that is not the first. */
   readonly since?: number;
+  /** Roles that a later version added to `by`. */
+  readonly alsoBy?: { readonly roles: readonly Role[]; readonly since: number };
+  /**
+   * For a kind that clients of release 0.3.0 cannot decode: the nearest kind that they know. Its audit lines and events carry
+   * that kind, and it comes last in a block, because those clients decode every transaction before their own.
+   */
+  readonly shownAs?: string;
 }
 
 /** All that is known of a kind of transaction without running it. */

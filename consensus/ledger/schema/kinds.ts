@@ -58,4 +58,11 @@ export const KINDS: { readonly [K in TransactionKind]: Kind<Bodies[K]> } = DECLA
 /** In the order of LEDGER.md. */
 export const TRANSACTION_KINDS = Object.keys(KINDS) as TransactionKind[];
 
+/** The kind that audit lines and events carry, see `shownAs`. */
+export const shownKindOf = (kind: TransactionKind): TransactionKind =>
+  (KINDS[kind].shownAs as TransactionKind | undefined) ?? kind;
+
+/** Whether transactions of this kind must follow all others in a block, see `shownAs`. */
+export const comesLast = (kind: TransactionKind): boolean => KINDS[kind].shownAs !== undefined;
+
 export const isPriority = (kind: TransactionKind): boolean => KINDS[kind].priority === true;

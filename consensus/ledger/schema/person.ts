@@ -88,7 +88,18 @@ export const PERSON_KINDS = {
       signature: signatureShape,
     },
   }),
-  'device.revoke': kind({ by: ['patient'], priority: true, body: { device: idShape } }),
+  'device.enrol-for': kind({
+    by: ['patient', 'doctor'],
+    since: RULES.oneModelOfCare,
+    shownAs: 'device.enrol',
+    body: { patient: idShape, keys: publicKeysShape, signature: signatureShape },
+  }),
+  'device.revoke': kind({
+    by: ['patient'],
+    alsoBy: { roles: ['doctor'], since: RULES.oneModelOfCare },
+    priority: true,
+    body: { device: idShape },
+  }),
 };
 export type DecisionBody = BodyOf<(typeof PERSON_KINDS)['person.refuse']>;
 

@@ -13,7 +13,7 @@ import { kind, type BodyOf } from './kind.ts';
  * `run.rules >= n` for it: a block is judged by the version of its own height, for good. LEDGER.md lists what each
  * version changed.
  */
-export const RULES_KNOWN = 4;
+export const RULES_KNOWN = 5;
 
 /** What a version brought, for the rules that ask for it. */
 export const RULES = {
@@ -53,6 +53,16 @@ export const RULES = {
   logins: 4,
   /** Notices of urgent records, limits for devices, and acknowledgements. */
   alerts: 4,
+  /** The rights that `rights.ts` marks with it, rights that end with their ground, and closing that reaches every mechanism. */
+  oneModelOfCare: 5,
+  /** A patient's suspension stops only her own signature. */
+  suspendedPatients: 5,
+  /** Receptionists, programs, the roster and repairs of a team's key chain. */
+  teamJobs: 5,
+  /** A card that an administrator has handled waits for objections, and clinical staff record a card's consent. */
+  cardHolds: 5,
+  /** A hospital enrols a patient for one stay, and remains a dormant reader. */
+  singleStays: 5,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

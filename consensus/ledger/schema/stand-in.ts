@@ -3,7 +3,7 @@ import { equalBytes } from '#crypto';
 import { COVER_DOCTORS_MAX, COVERS_MAX, GUARDIANS_MAX, TIME_MS_MAX } from '../bounds.ts';
 import { idShape, integerShape, listShape, objectShape, oneOf, type ValueOf } from '../shape.ts';
 import { at, type Get } from './entry.ts';
-import { heightShape, idOrNull, linkOrNull, timeShape, type Id } from './field.ts';
+import { heightOrNull, heightShape, idOrNull, linkOrNull, timeShape, type Id } from './field.ts';
 import { itsPatient, kind, type BodyOf } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
@@ -73,6 +73,18 @@ export const STAND_IN_STATE = {
   }),
   /** Says that the patient is in the doctor's list `covered-by`, so that weekly cover does not make the list grow. */
   covered: at<[patient: Id, doctor: Id]>('covered', 2).holds(32, { height: heightShape }),
+  /** Those who named cover as a doctor of the home team. Their cover lasts while they are one. */
+  teamCovers: at<[patient: Id]>('team-covers', 1).holds(COVERS_MAX * 40, {
+    namers: listShape(idShape, 0, COVERS_MAX),
+  }),
+  /** A later end for a running guardianship. It takes effect when the patient or her doctor accepts it. */
+  guardianRenewal: at<[patient: Id, guardian: Id]>('guardian-renewal', 2).holds(320, {
+    untilMs: timeShape,
+    reason: linkOrNull,
+    createdBy: idShape,
+    confirmedBy: idOrNull,
+    confirmedHeight: heightOrNull,
+  }),
   guardians: at<[patient: Id]>('guardians', 1).holds(GUARDIANS_MAX * 320, {
     guardianships: listShape(guardianshipShape, 0, GUARDIANS_MAX),
   }),
@@ -88,7 +100,7 @@ export const STAND_IN_STATE = {
 export type Cover = ValueOf<typeof coverShape>;
 export type Guardianship = ValueOf<typeof guardianshipShape>;
 
-/** Doctors who were named as cover; `isInPlace` says which of them still stand in. */
+/** Doctors who were named as cover; `standingCovers` says which of them still stand in. */
 export const readCovers = (get: Get, patient: Id): Cover[] =>
   STAND_IN_STATE.covers.read(get, patient)?.covers ?? [];
 

@@ -1,23 +1,33 @@
 /** Care teams, their members and their keys, and the acts that two people must send. */
 import { SEAL_PUBLIC_KEY_BYTES } from '#crypto';
-import { JOINT_ACT_BYTES_MAX, TEAM_BOXES_MAX, TEAM_MEMBERS_MAX } from '../bounds.ts';
+import {
+  JOINT_ACT_BYTES_MAX,
+  TEAM_BOXES_MAX,
+  TEAM_LINKS_MAX,
+  TEAM_MEMBERS_MAX,
+  TEAM_STAFF_MAX,
+} from '../bounds.ts';
 import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
-import { at, type EntryOf } from './entry.ts';
+import { at, type EntryOf, type Get } from './entry.ts';
 import {
   booleanShape,
   countShape,
   heightShape,
   idOrNull,
+  linkOrNull,
   scopeShape,
   SMALL,
   timeShape,
   type Id,
 } from './field.ts';
-import { kind, type Sent } from './kind.ts';
+import { itsPatient, kind, type Sent } from './kind.ts';
 import { RULES } from './rule-versions.ts';
 
 /** The roles that a team's members have. */
 export const TEAM_ROLES = ['doctor', 'staff'] as const;
+/** The jobs of people with the role `staff`. A doctor is always a clinician. */
+export const TEAM_JOBS = ['clinician', 'receptionist', 'program'] as const;
+export type TeamJob = (typeof TEAM_JOBS)[number];
 const JOINT_KINDS = ['team.set', 'care.extend', 'card.set', 'person.close'] as const;
 export type JointKind = (typeof JOINT_KINDS)[number];
 
@@ -64,6 +74,36 @@ export const TEAM_KINDS = {
     priority: true,
     body: { team: idShape, person: idShape },
   }),
+  'team.assign': kind({
+    by: TEAM_ROLES,
+    since: RULES.teamJobs,
+    shownAs: 'team.change',
+    body: {
+      team: idShape,
+      revision: countShape,
+      people: listShape(
+        objectShape({ person: idShape, signKey: idShape, job: oneOf(TEAM_JOBS), rosterBox: linkOrNull }),
+        1,
+        TEAM_MEMBERS_MAX,
+      ),
+    },
+    about: ({ sender }: Sent) => sender,
+  }),
+  /** `box` holds the secret of the earlier key `number`, sealed to the newest key `keyNumber`. */
+  'team.link': kind({
+    by: TEAM_ROLES,
+    since: RULES.teamJobs,
+    shownAs: 'team.change',
+    body: { team: idShape, number: countShape, keyNumber: countShape, box: linkShape },
+    about: ({ sender }: Sent) => sender,
+  }),
+  'roster.set': kind({
+    by: TEAM_ROLES,
+    since: RULES.teamJobs,
+    shownAs: 'team.change',
+    body: { team: idShape, patient: idShape, keyNumber: countShape, entry: linkShape },
+    about: itsPatient,
+  }),
 };
 
 export const TEAM_STATE = {
@@ -98,6 +138,39 @@ export const TEAM_STATE = {
     height: heightShape,
     boxes: listShape(objectShape({ person: idShape, box: linkShape }), 1, TEAM_BOXES_MAX),
   }),
+  /** Ways to an earlier key whose back link is false: its secret, sealed to the later key `keyNumber`. One for each sender. */
+  teamLinks: at<[team: Id, number: number]>('team-links', 2).holds(128 * TEAM_LINKS_MAX, {
+    links: listShape(objectShape({ by: idShape, keyNumber: countShape, box: linkShape }), 1, TEAM_LINKS_MAX),
+  }),
+  /** The jobs that leads have chosen. A member without one has a clinician's rights. */
+  teamStaff: at<[team: Id]>('team-staff', 1).holds(
+    160 * TEAM_STAFF_MAX,
+    {
+      staff: listShape(
+        objectShape({
+          person: idShape,
+          job: oneOf(TEAM_JOBS),
+          sinceHeight: heightShape,
+          /** A receptionist's box of the roster key, and the team key that it was derived from. */
+          keyNumber: countShape,
+          rosterBox: linkOrNull,
+        }),
+        0,
+        TEAM_STAFF_MAX,
+      ),
+    },
+    TEAMS_REMEMBERED_MAX,
+  ),
+  /** Doctors whom an administrator removed. They can still object for the team's home patients. */
+  formerDoctors: at<[team: Id]>('former-doctors', 1).holds(80 * TEAM_MEMBERS_MAX, {
+    doctors: listShape(objectShape({ doctor: idShape, untilMs: timeShape }), 0, TEAM_MEMBERS_MAX),
+  }),
+  /** A patient's name and number, encrypted under the roster key that belongs to the team key `keyNumber`. */
+  rosterEntry: at<[team: Id, patient: Id]>('roster-entry', 2).holds(128, {
+    keyNumber: countShape,
+    entry: linkShape,
+    height: heightShape,
+  }),
   /** An act that waits for its second sender, under the hash of institution, kind and body. */
   jointAct: at<[id: Id]>('joint-act', 1).holds(SMALL + JOINT_ACT_BYTES_MAX, {
     id: idShape,
@@ -111,3 +184,10 @@ export type Team = EntryOf<typeof TEAM_STATE.team>;
 export type TeamMember = Team['members'][number];
 export const readTeam = TEAM_STATE.team.read;
 export const readTeamKey = TEAM_STATE.teamKey.read;
+export type TeamStaff = EntryOf<typeof TEAM_STATE.teamStaff>['staff'][number];
+
+export const readTeamStaff = (get: Get, team: Id): TeamStaff[] =>
+  TEAM_STATE.teamStaff.read(get, team)?.staff ?? [];
+
+export const readFormerDoctors = (get: Get, team: Id, timeMs: number): { doctor: Id; untilMs: number }[] =>
+  (TEAM_STATE.formerDoctors.read(get, team)?.doctors ?? []).filter(({ untilMs }) => timeMs < untilMs);

@@ -12,6 +12,7 @@ import {
   utf8,
 } from '#crypto';
 import {
+  shownKindOf,
   TRANSACTION_KINDS,
   type Bodies,
   type DecodedTransaction,
@@ -102,7 +103,7 @@ function toPersonEvent(
   const named = body as Readonly<Record<string, unknown>>;
   const ids = SUBJECT_FIELDS.flatMap((name) => named[name]).filter((id) => id instanceof Uint8Array);
   const about = ids.length === 0 ? [sender] : distinct(ids);
-  const act = { kind, height, timeMs, transaction, sender, about };
+  const act = { kind: shownKindOf(kind), height, timeMs, transaction, sender, about };
   const concerned = distinct([sender, ...about]);
   return { act, lists: [...concerned.map(directoryListKeys.acts), ...peopleLists(act, body, memory)] };
 }

@@ -48,6 +48,17 @@ export function teamChange(chain, team, names) {
   };
 }
 
+export const jobs = (chain, team, jobOf) => ({
+  team,
+  revision: readTeam(chain.get, team)?.revision ?? 0,
+  people: Object.entries(jobOf).map(([name, job]) => ({
+    person: person(name).id,
+    signKey: person(name).publicKeys.sign,
+    job,
+    rosterBox: job === 'receptionist' ? link(name) : null,
+  })),
+});
+
 /** Admits a doctor and members of staff, and makes them a team. */
 export function addTeam(chain, name, home, names, more = {}) {
   for (const [i, member] of names.entries()) chain.admit(member, i === 0 ? 'doctor' : 'staff', home);
@@ -144,7 +155,7 @@ export function keyRequest(chain, reader, scope = 'full') {
   return { networkKey: boxes[position].networkKey, items: [{ patient: ERNA, serial, position }] };
 }
 
-const enrolment = (team) => ({
+export const enrolment = (team) => ({
   patient: ERNA,
   card: card('first card').publicKeys,
   seal: card('discarded').publicKeys.seal,
@@ -203,6 +214,10 @@ export function careBodies(chain, patient) {
     'care.extend': () => ({ patient, team }),
     'care.end': () => ({ patient, team, bar: true }),
     'person.enrol': () => ({ ...enrolment(team), patient }),
+    'person.enrol-stay': () => ({ ...enrolment(team), patient, untilMs: chain.timeMs + DAY_MS }),
+    'team.assign': () => jobs(chain, team, { alice: 'program' }),
+    'team.link': () => ({ team, number: 1, keyNumber: 2, box: link('link') }),
+    'roster.set': () => ({ team, patient, keyNumber: 1, entry: link('entry') }),
     'card.set': () => ({ patient, card: card('second card').publicKeys }),
     'card.block': () => ({ patient, card: ERNA }),
     'card.consent': () => ({ patient, subject: team, consent: null }),

@@ -115,7 +115,7 @@ test('kinds write the bytes that they wrote when they were released', () => {
 });
 
 test('the kinds that version 4 added write the same bytes as then', () => {
-  const played = newestScene();
+  const played = newestScene(4);
   const added = TRANSACTION_KINDS.filter((kind) => KINDS[kind].since === 4);
   const rows = rowsOf(played, added);
   const { chain } = played;

@@ -170,7 +170,10 @@ describe('a notice', () => {
     await maria.alerts.setNotices(patient, true);
     const { recordId } = await maria.createResource(pulse(192));
     const alertAt = (node: number) =>
-      readOpenAlert({ get, nodeId: network.nodes[node]!.id, nowMs: network.timeMs }, patient);
+      readOpenAlert(
+        { get, nodeId: network.nodes[node]!.id, nowMs: network.timeMs, height: network.height },
+        patient,
+      );
     expect([0, 1, 2].map((node) => alertAt(node)?.doctors)).toEqual([[alice.keys.id], [bob.keys.id], []]);
     const report = (node: number, doctor: PhrClient) => {
       const signer = { backend: network.backend, chainId: network.chainId, keys: network.nodes[node]! };

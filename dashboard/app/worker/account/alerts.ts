@@ -4,7 +4,6 @@ import {
   homeTeamDoctors,
   inChargeKeys,
   OBJECTION_WINDOW_MS,
-  objectorKeys,
   objectorsOf,
   readCustodians,
   readDismissed,
@@ -143,7 +142,8 @@ async function subjectsOf(context: WorkerContext): Promise<Subject[]> {
   if (flagged.length === 0) return [];
   const details = flagged.flatMap((id) => [
     ...keysOf(id),
-    ...objectorKeys(id),
+    stateKeys.care(id),
+    stateKeys.dismissed(id),
     ...inChargeKeys(id),
     stateKeys.recoveryDispute(id),
     ...[id, me, ...guardiansOf(id)].flatMap((holder) => readerKeys(id, holder)),
@@ -167,7 +167,7 @@ async function subjectsOf(context: WorkerContext): Promise<Subject[]> {
         isSelf: equalBytes(id, me),
         amTrustedDoctor:
           amActive &&
-          (has(homeTeamDoctors(get, id), me) ||
+          (has(homeTeamDoctors(get, id, nowMs), me) ||
             (has(readCustodians(get, id), me) && wasGivenKeys(get, id, me, nowMs))),
       }));
   return await followState(client, subjects, { ...options, from });

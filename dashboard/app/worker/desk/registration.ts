@@ -28,7 +28,7 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
       care: readCare(get, patient),
       periods: runningPeriods(readCare(get, patient), timeMs),
       hasKeys: wasGivenKeys(get, patient, patient, timeMs),
-      isHomeDoctor: homeTeamDoctors(get, patient).some(isMe),
+      isHomeDoctor: homeTeamDoctors(get, patient, timeMs).some(isMe),
       isObjector: objectorsOf(get, patient, timeMs).some(isMe),
     }),
     options,

@@ -33,7 +33,7 @@ export async function getSealedStatus(context: WorkerContext): Promise<SealedVie
     client.sharing.grantsOf(patient, options),
     client.head(options),
     getClaimStep(context),
-    followState(client, (get) => homeTeamDoctors(get, patient), options),
+    followState(client, (get, { timeMs }) => homeTeamDoctors(get, patient, timeMs), options),
   ]);
   const helpers = [...new Set([...named, ...homeDoctors].map(toHex))];
   const who = await lookUpPeople(client, helpers, options);

@@ -101,7 +101,7 @@ function isParty(get: Get, act: ListedAct, person: Person, timeMs: number): bool
       : findMember(get, team, person.id) !== undefined;
   }
   if (isAdministrator) return isSameId(readPerson(get, patient)?.home, person.home);
-  if (act.kind === 'card.set') return homeTeamDoctors(get, patient).some(isPerson);
+  if (act.kind === 'card.set') return homeTeamDoctors(get, patient, timeMs).some(isPerson);
   return [patient, act.body.closure?.survivor ?? patient].every(
     (id) => isFullCarer(get, id, person.id, timeMs) || inChargeOf(get, id, timeMs).some(isPerson),
   );

@@ -155,8 +155,8 @@ export function addVersion4(played: MatrixFixture): MatrixFixture {
 }
 
 /** The scene under the newest version of the rules; `scene()` is under the first. */
-export const newestScene = (): MatrixFixture =>
-  addVersion4(createMatrixFixture(addStandardActors(new Consortium(genesisOf('test', RULES_KNOWN)))));
+export const newestScene = (rules = RULES_KNOWN): MatrixFixture =>
+  addVersion4(createMatrixFixture(addStandardActors(new Consortium(genesisOf('test', rules)))));
 
 const RUNNING_NONCE = 4;
 const CUSTODIAN = { maria: 'alice', tom: 'dan' } as const;
@@ -188,6 +188,7 @@ export function bodyOf(
     'person.suspend': () => decided(patient),
     'person.reinstate': () => decided(`suspended of ${HOMES[patient]}`),
     'device.enrol': () => chain.device(sender, `new device of ${sender}`),
+    'device.enrol-for': () => ({ patient: id, ...chain.device(patient, `new device of ${sender}`) }),
     'device.revoke': () => ({ device: person(DEVICE[patient]).id }),
     'assignment.request': () => ({
       patient: id,

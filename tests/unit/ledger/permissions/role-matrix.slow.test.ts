@@ -78,6 +78,7 @@ test('who may do what under version 1: towards the own patient / towards another
     person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     person.phone          unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
+    device.enrol-for      unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     device.revoke         unknown       inactive      + / patient   patient       role          role          role          role          role          role          role          role          inactive
     assignment.request    unknown       inactive      + / no        + / no        role          exists / +    +             exists        +             role          role          role          inactive
     assignment.create     unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
@@ -90,12 +91,16 @@ test('who may do what under version 1: towards the own patient / towards another
     team.set              unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
     team.change           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     team.remove           unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
+    team.assign           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    team.link             unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    roster.set            unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     keyring.seal          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     key.request           unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     care.open             unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     care.extend           unknown       inactive      role          role          role          later         later         later         later         role          role          later         inactive
     care.end              unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     person.enrol          unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    person.enrol-stay     unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     card.set              unknown       inactive      later         later         role          later         later         later         later         role          role          later         inactive
     card.block            unknown       inactive      later         later         role          later         later         later         later         role          role          later         inactive
     card.consent          unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
@@ -177,7 +182,8 @@ test('who may do what under the newest rules: towards the own patient / towards 
     person.correct        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     person.phone          unknown       inactive      role          role          role          +             +             +             +             role          role          +             inactive
     device.enrol          unknown       inactive      +             +             role          role          role          role          role          role          role          role          inactive
-    device.revoke         unknown       inactive      + / patient   patient       role          role          role          role          role          role          role          role          inactive
+    device.enrol-for      unknown       inactive      + / no        keys / no     role          + / no        keys          no            no            role          role          role          inactive
+    device.revoke         unknown       inactive      + / patient   patient       role          + / patient   patient       patient       patient       role          role          role          inactive
     assignment.request    unknown       inactive      + / no        + / no        role          exists / +    +             exists        +             role          role          role          inactive
     assignment.create     unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     assignment.accept     unknown       inactive      + / no        keys / no     role          role          role          role          role          role          role          role          inactive
@@ -189,15 +195,19 @@ test('who may do what under the newest rules: towards the own patient / towards 
     team.set              unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     team.change           unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     team.remove           unknown       inactive      role          role          role          none          none          none          none          role          role          none          inactive
+    team.assign           unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    team.link             unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    roster.set            unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     keyring.seal          unknown       inactive      + / care      care          role          + / care      care          care          care          role          role          role          inactive
     key.request           unknown       inactive      care          care          role          care          care          care          care          role          role          role          inactive
     care.open             unknown       inactive      none          none          role          none          none          none          none          role          role          role          inactive
     care.extend           unknown       inactive      role          role          role          care          care          care          care          role          role          care          inactive
     care.end              unknown       inactive      none / no     no            role          no            no            no            no            role          role          role          inactive
     person.enrol          unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    person.enrol-stay     unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     card.set              unknown       inactive      + / no        no            role          no            no            no            no            role          role          no            inactive
     card.block            unknown       inactive      none / no     none / no     role          none / no     no / none     none / no     no / none     role          role          none / no     no
-    card.consent          unknown       inactive      role          role          role          role          role          role          role          role          role          wrong-status  inactive
+    card.consent          unknown       inactive      role          role          role          wrong-status  wrong-status  wrong-status  wrong-status  role          role          wrong-status  inactive
     person.close          unknown       inactive      role          role          role          + / no        no            no            no            role          role          + / no        inactive
     emergency.allow       unknown       inactive      box / no      no            role          no            no            no            no            role          role          role          inactive
     record.anchor         unknown       inactive      + / no        keys / no     + / patient   + / no        +             no            no            role          role          role          inactive
@@ -212,7 +222,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     access.report         unknown       inactive      + / no        + / no        role          + / no        +             no            no            role          role          role          inactive
     person.rotate-keys    unknown       inactive      +             +             role          +             +             +             +             +             +             +             inactive
     person.erase          unknown       inactive      + / no        wait / no     role          role          role          role          role          role          role          role          inactive
-    person.move           unknown       inactive      busy / no     busy / no     role          role          role          role          role          role          role          role          inactive
+    person.move           unknown       inactive      busy / no     keys / no     role          role          role          role          role          role          role          role          inactive
     person.receive        unknown       inactive      role          role          role          role          role          role          role          role          role          none          inactive
     recovery.start        unknown       inactive      role          role          role          role          role          role          role          role          role          + / home      inactive
     recovery.veto         unknown       inactive      + / no        + / no        role          + / no        no            no            no            no            no            + / no        no

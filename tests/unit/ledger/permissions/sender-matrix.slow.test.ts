@@ -66,6 +66,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'person.suspend': () => decision,
     'person.reinstate': () => decision,
     'device.enrol': () => chain.device(sender, `device of ${sender}`),
+    'device.enrol-for': () => ({ patient: nobody, ...chain.device('nobody at all', `device of ${sender}`) }),
     'device.revoke': () => ({ device: nobody }),
     'assignment.request': () => ({ patient: nobody, doctor: person(sender).id }),
     'assignment.create': () => pair,
@@ -245,6 +246,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     person.correct        rules-not-in-force
     person.phone          rules-not-in-force
     device.enrol          ok
+    device.enrol-for      rules-not-in-force
     device.revoke         device-unknown
     assignment.request    person-unknown
     assignment.create     person-unknown
@@ -257,12 +259,16 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     team.set              rules-not-in-force
     team.change           rules-not-in-force
     team.remove           rules-not-in-force
+    team.assign           rules-not-in-force
+    team.link             rules-not-in-force
+    roster.set            rules-not-in-force
     keyring.seal          rules-not-in-force
     key.request           rules-not-in-force
     care.open             rules-not-in-force
     care.extend           rules-not-in-force
     care.end              rules-not-in-force
     person.enrol          rules-not-in-force
+    person.enrol-stay     rules-not-in-force
     card.set              rules-not-in-force
     card.block            rules-not-in-force
     card.consent          rules-not-in-force
@@ -339,18 +345,23 @@ test('the answers towards nobody that differ under the newest rules', () => {
     "
     person.correct        person-unknown
     person.phone          ok
+    device.enrol-for      person-unknown
     keyring.give          person-unknown
     keyring.start         person-unknown
     keyring.supplement    person-unknown
     team.set              no-network-key
     team.change           team-unknown
     team.remove           team-unknown
+    team.assign           team-unknown
+    team.link             team-unknown
+    roster.set            team-unknown
     keyring.seal          person-unknown
     key.request           not-in-care
     care.open             person-unknown
     care.extend           not-in-care
     care.end              not-permitted
     person.enrol          team-unknown
+    person.enrol-stay     team-unknown
     card.set              person-unknown
     card.block            person-unknown
     card.consent          person-unknown

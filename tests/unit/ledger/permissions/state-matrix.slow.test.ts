@@ -105,6 +105,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     person.correct |  |  |  |  |
     person.phone |  |  |  | - | -
     device.enrol | patient guardian | guardian | guardian | - | -
+    device.enrol-for |  |  |  |  |
     device.revoke | patient |  |  | - | -
     assignment.request | patient guardian cover delegate |  |  |  |
     assignment.create | administrator |  |  |  |
@@ -117,12 +118,16 @@ test('who may do what towards a patient under version 1, in every state of hers'
     team.set |  |  |  | - | -
     team.change |  |  |  | - | -
     team.remove |  |  |  |  |
+    team.assign |  |  |  | - | -
+    team.link |  |  |  | - | -
+    roster.set |  |  |  |  |
     keyring.seal |  |  |  |  |
     key.request |  |  |  |  |
     care.open |  |  |  |  |
     care.extend |  |  |  |  |
     care.end |  |  |  |  |
     person.enrol |  |  |  |  |
+    person.enrol-stay |  |  |  |  |
     card.set |  |  |  |  |
     card.block |  |  |  |  |
     card.consent |  |  |  |  |
@@ -201,38 +206,43 @@ test('who may do what towards a patient under the newest rules, in every state o
     person.refuse |  |  |  | administrator |
     person.suspend | administrator |  |  |  |
     person.reinstate |  | administrator |  |  |
-    person.correct | administrator |  |  |  |
+    person.correct | administrator | administrator |  |  |
     person.phone | custodian cover doctor delegate administrator | custodian cover doctor delegate administrator | custodian cover doctor delegate administrator | - | -
     device.enrol | patient guardian | guardian | guardian | - | -
-    device.revoke | patient |  |  | - | -
-    assignment.request | patient guardian cover delegate |  |  |  |
-    assignment.create | administrator |  |  |  |
+    device.enrol-for | patient custodian | custodian |  |  |
+    device.revoke | patient custodian | custodian | custodian | - | -
+    assignment.request | patient guardian cover delegate | guardian cover delegate |  |  |
+    assignment.create | administrator | administrator |  |  |
     assignment.accept | patient |  |  |  |
     assignment.end | patient custodian administrator | custodian administrator | custodian administrator |  |
     keyring.update | patient custodian |  |  |  |
-    keyring.give | patient custodian |  |  |  |
+    keyring.give | patient custodian | custodian |  |  |
     keyring.start | patient custodian |  |  |  |
-    keyring.supplement | patient custodian |  |  |  |
+    keyring.supplement | patient custodian | custodian |  |  |
     team.set | administrator | administrator | administrator | - | -
     team.change |  |  |  | - | -
     team.remove |  |  |  |  |
-    keyring.seal | patient custodian |  |  |  |
+    team.assign |  |  |  | - | -
+    team.link |  |  |  | - | -
+    roster.set |  |  |  |  |
+    keyring.seal | patient custodian | custodian |  |  |
     key.request |  |  |  |  |
     care.open |  |  |  |  |
     care.extend |  |  |  |  |
     care.end |  |  |  |  |
     person.enrol |  |  |  |  |
+    person.enrol-stay |  |  |  |  |
     card.set | patient |  |  |  |
     card.block |  |  |  |  |
     card.consent |  |  |  |  |
-    person.close | custodian administrator |  |  |  |
+    person.close | custodian administrator | custodian administrator |  |  |
     emergency.allow |  |  |  |  |
-    record.anchor | patient device custodian cover |  |  |  |
+    record.anchor | patient device custodian cover | device custodian cover |  |  |
     record.erase | patient |  |  |  |
-    grant.request | custodian cover doctor delegate researcher |  |  |  |
+    grant.request | custodian cover doctor delegate researcher | custodian cover doctor delegate researcher |  |  |
     grant.refuse | patient custodian | custodian | custodian | - | -
-    grant.create | patient custodian cover |  |  |  |
-    grant.extend | patient custodian |  |  |  |
+    grant.create | patient custodian cover | custodian cover |  |  |
+    grant.extend | patient custodian | custodian |  |  |
     grant.revoke | patient custodian cover | custodian cover | custodian cover | - | -
     access.request | delegate | delegate |  | - | -
     access.search | delegate | delegate |  | - | -
@@ -246,13 +256,13 @@ test('who may do what towards a patient under the newest rules, in every state o
     recovery.endorse |  |  |  |  |
     recovery.finish |  |  |  |  |
     recovery.prove |  |  |  | - | -
-    cover.create | patient custodian |  |  |  |
+    cover.create | patient custodian | custodian |  |  |
     cover.end | patient custodian cover | custodian cover | custodian cover |  |
-    guardianship.create | administrator |  |  |  |
-    guardianship.confirm | administrator |  |  |  |
-    guardianship.accept | patient custodian |  |  |  |
+    guardianship.create | administrator | administrator |  |  |
+    guardianship.confirm | administrator | administrator |  |  |
+    guardianship.accept | patient custodian | custodian |  |  |
     guardianship.end | patient guardian custodian administrator | patient guardian custodian administrator | guardian custodian administrator |  |
-    erasure.request | patient guardian |  |  |  |
+    erasure.request | patient guardian | guardian |  |  |
     erasure.cancel | patient guardian custodian | patient guardian custodian |  |  |
     identity.publish |  |  |  | - | -
     dashboard.declare | administrator | administrator | administrator | - | -
@@ -260,13 +270,13 @@ test('who may do what towards a patient under the newest rules, in every state o
     emergency.unshare | patient |  |  |  |
     recovery.share | patient |  |  |  |
     recovery.unshare |  |  |  | - | -
-    emergency.confirm | patient custodian |  |  |  |
-    emergency.request | cover doctor delegate |  |  |  |
-    emergency.countersign | administrator |  |  | - | -
+    emergency.confirm | patient custodian | custodian |  |  |
+    emergency.request | cover doctor delegate | cover doctor delegate |  |  |
+    emergency.countersign | administrator | administrator |  | - | -
     emergency.end | patient custodian cover administrator | custodian cover administrator | custodian cover administrator | - | -
     emergency.review | patient auditor administrator | auditor administrator | auditor administrator | - | -
     alert.consent | patient |  |  |  |
-    alert.limits | patient custodian |  |  |  |
+    alert.limits | patient custodian | custodian |  |  |
     alert.mailed |  |  |  |  |
     alert.acknowledge | custodian cover delegate | custodian cover delegate | custodian cover delegate |  |
     login.link | custodian cover doctor delegate researcher auditor | custodian cover doctor delegate researcher auditor | custodian cover doctor delegate researcher auditor | - | -

@@ -1,0 +1,114 @@
+/**
+ * The table of rights: which ground permits which act on a patient's record. `standing.ts` applies it to the state, and
+ * docs/CONCEPTS.md prints it.
+ *
+ * Blocks of earlier rule versions are judged by this table too. A new right therefore needs `since`, and an existing
+ * right must never change.
+ */
+import { RULES } from './schema/index.ts';
+
+/** Why a person has anything to do with a patient. */
+export const GROUNDS = [
+  'patient',
+  'guardian',
+  /** A doctor in charge. */
+  'doctor',
+  'cover',
+  /** A doctor of the home team or, while she has none, of a team at the hospital that enrolled her for a stay. */
+  'home-doctor',
+  /** A doctor of any other team with the full scope. */
+  'team-doctor',
+  /** Any other clinician of a team with the full scope, and staff whose job no lead has chosen. */
+  'nurse',
+  'program',
+  /** A member of a team that has only the summary scope. */
+  'summary-team',
+  /** The doctor of an open emergency under the network key. */
+  'emergency',
+  'reception',
+  /** The person who enrolled the patient within the last hour. */
+  'enrolment',
+  /** A doctor whom administrators removed recently. */
+  'former-doctor',
+] as const;
+export type Ground = (typeof GROUNDS)[number];
+
+/** The conditions under which a ground permits an act. */
+export interface Right {
+  /** The person must have been given the patient's keys. This is checked from `RULES.readers` on. */
+  readonly needsKeys?: true;
+  /** Only while the patient has no keys of her own. From `RULES.suspendedPatients` on, `absent` includes a suspension. */
+  readonly whilePatient?: 'without-keys' | 'absent';
+  /** The version of the rules that introduced it. */
+  readonly since?: number;
+}
+type Rights = Readonly<Partial<Record<Ground, Right>>>;
+
+const YES: Right = {};
+const KEYS: Right = { needsKeys: true };
+const STANDS_IN: Right = { whilePatient: 'without-keys' };
+const since = RULES.oneModelOfCare;
+
+const KEY_HOLDERS = { patient: KEYS, guardian: KEYS, doctor: KEYS, cover: KEYS } satisfies Rights;
+/** As far as the ledger is concerned. In practice nobody writes or shares without keys. */
+const IN_CHARGE = { patient: YES, guardian: KEYS, doctor: YES, cover: YES } satisfies Rights;
+const TEAM_DOCTORS = { 'home-doctor': YES, 'team-doctor': YES } satisfies Rights;
+const FULL_TEAM = { ...TEAM_DOCTORS, nurse: YES, program: YES } satisfies Rights;
+const HER_CIRCLE = { patient: YES, guardian: YES, doctor: YES, 'home-doctor': YES } satisfies Rights;
+
+export const RIGHTS = {
+  /** Read the whole record, correct anybody's entry and renew the keys. */
+  read: { ...KEY_HOLDERS, ...FULL_TEAM },
+  write: { ...IN_CHARGE, ...FULL_TEAM, 'summary-team': YES, emergency: YES, enrolment: YES },
+  /** Close an alert. A doctor with a running share can too, see `respondersOf`. */
+  acknowledge: { doctor: YES, cover: YES, ...TEAM_DOCTORS, nurse: YES },
+  /** Give and stop shares, be asked for one, and end an emergency. */
+  share: { ...IN_CHARGE, ...TEAM_DOCTORS },
+  /** Decline a request that was sent to somebody else. */
+  answer: { patient: YES, guardian: KEYS, 'home-doctor': { ...STANDS_IN, since } },
+  refer: { doctor: KEYS, cover: { ...KEYS, since }, ...TEAM_DOCTORS },
+  'name-cover': { patient: YES, guardian: KEYS, doctor: YES, 'home-doctor': { since } },
+  /** Enrol and revoke a wearable. */
+  devices: {
+    patient: YES,
+    guardian: { ...KEYS, since },
+    doctor: { ...KEYS, since },
+    cover: { ...KEYS, since },
+    'home-doctor': { since },
+    'team-doctor': { since },
+  },
+  /** Exchange messages in the patient's record. */
+  message: { ...KEY_HOLDERS, 'home-doctor': YES },
+  /** Be told of an emergency, and read its reason. */
+  'emergency-reason': { ...HER_CIRCLE, cover: YES },
+  /** Give the keys to anybody who is in charge. */
+  'give-keys': { ...KEY_HOLDERS, 'home-doctor': { since } },
+  /** Give the keys back to the patient herself. */
+  'restore-keys': { ...KEY_HOLDERS, 'home-doctor': YES, 'team-doctor': { since } },
+  /** Vouch for a guardian or a disputed recovery. */
+  vouch: { doctor: KEYS, 'home-doctor': YES },
+  /** Accept and dismiss doctors, move to another institution and review an emergency. */
+  manage: { patient: YES, guardian: KEYS },
+  /** Admit a team without the card, choose the home team and replace the card alone. */
+  'choose-care': { patient: KEYS, guardian: KEYS },
+  /** Decide on emergency access and alert emails, lift a bar, and replace the card with an administrator. */
+  consent: { patient: KEYS, guardian: KEYS, 'home-doctor': STANDS_IN },
+  /** Discharge or bar any team, and end any cover. */
+  'end-access': {
+    patient: KEYS,
+    guardian: KEYS,
+    doctor: { ...KEYS, whilePatient: 'absent', since },
+    'home-doctor': { whilePatient: 'absent' },
+  },
+  /** Ask for a doctor or an erasure. */
+  request: { patient: YES, guardian: YES },
+  /** Stop a recovery outright. */
+  veto: HER_CIRCLE,
+  /** Object to a recovery, guardianship or erasure, and block the card. A suspended person keeps this right alone. */
+  object: { ...HER_CIRCLE, 'former-doctor': YES },
+} satisfies Record<string, Rights>;
+
+export type Act = keyof typeof RIGHTS;
+export const ACTS = Object.keys(RIGHTS) as Act[];
+
+export const rightOf = (ground: Ground, act: Act): Right | undefined => (RIGHTS[act] as Rights)[ground];

@@ -1,0 +1,64 @@
+/** Applies the table of rights to the sender of a transaction. */
+import { equalBytes, toHex } from '#crypto';
+import { periodsOfCarer } from '../carers.ts';
+import { standingCovers } from '../readers.ts';
+import type { Act } from '../rights.ts';
+import { readPerson, readRecoveredHeight, readRestartHeight, type RecordEntry } from '../schema/index.ts';
+import { lacksKeysFor, objectorsOf, standing, type Moment, type Standing } from '../standing.ts';
+import { require, type Run } from './rule.ts';
+
+/** The moment whose answers hold for the block that is being executed. */
+export const momentOf = ({ context }: Run): Moment => ({
+  timeMs: context.timeMs,
+  height: context.height - 1,
+});
+
+export const standingOf = (run: Run, patient: Uint8Array, person = run.sender.id): Standing =>
+  standing(run.state.get, patient, person, momentOf(run));
+
+export const may = (run: Run, patient: Uint8Array, act: Act): boolean =>
+  standingOf(run, patient).acts.has(act);
+
+/** @throws Refused `not-a-reader` if the sender only lacks the keys, otherwise `not-permitted` */
+export function requireRight(run: Run, patient: Uint8Array, act: Act): void {
+  const found = standingOf(run, patient);
+  if (!found.acts.has(act)) require(false, lacksKeysFor(found, act) ? 'not-a-reader' : 'not-permitted');
+}
+
+/**
+ * Whether the sender is a reader of what was written in the block `height`. A recovered account that started anew is a
+ * reader on its own word, so neither it nor those to whom it gave keys have a say over what came before.
+ */
+export function isReaderSince(run: Run, patient: Uint8Array, height: number): boolean {
+  const { get } = run.state;
+  const isUnbroken = readRecoveredHeight(get, patient) === 0 || readRestartHeight(get, patient) <= height;
+  return isUnbroken && may(run, patient, 'read');
+}
+
+/** Whether the sender is a reader of a record. A device writes under keys that may be as old as its enrolment. */
+export function isReaderOf(run: Run, { patient, writer, height }: RecordEntry): boolean {
+  const author = readPerson(run.state.get, writer);
+  return isReaderSince(run, patient, author?.role === 'device' ? author.registeredHeight : height);
+}
+
+/** The people to tell of something to which they can object. */
+export const objectors = ({ state, context }: Run, person: Uint8Array): Uint8Array[] =>
+  objectorsOf(state.get, person, context.timeMs);
+
+/** The teams on whose care the sender's access rests, with those that referred to them. Empty if it rests on no team. */
+export function teamsBehindSender(run: Run, patient: Uint8Array): Uint8Array[] {
+  const { state, sender, context } = run;
+  const isPersonal = (id: Uint8Array): boolean =>
+    standingOf(run, patient, id).grounds.some((one) => ['patient', 'guardian', 'doctor'].includes(one));
+  const namers = standingCovers(state.get, patient, context.timeMs)
+    .filter(({ doctor }) => equalBytes(doctor, sender.id))
+    .map(({ by }) => by);
+  const sources = [sender.id, ...namers];
+  if (standingOf(run, patient).hasKeys && sources.some(isPersonal)) return [];
+  const periods = sources
+    .flatMap((id) => periodsOfCarer(state.get, patient, id, context.timeMs))
+    .filter(({ scope }) => scope === 'full');
+  const home = periods.find(({ untilMs }) => untilMs === null);
+  const teams = home ? [home.team] : periods.flatMap(({ team, referrers }) => [team, ...referrers]);
+  return [...new Map(teams.map((id) => [toHex(id), id])).values()];
+}

@@ -1,0 +1,133 @@
+/**
+ * A person's standing towards a patient: the one answer to "who may" for the ledger's rules, the SDK and the pages.
+ * The keys that it reads depend on the values that it finds, so clients call it through `followState`.
+ */
+import { equalBytes, toHex, type Scope } from '#crypto';
+import { positionsOf, type PositionQuery } from './grounds.ts';
+import { wasGivenKeys } from './readers.ts';
+import { ACTS, rightOf, type Act, type Ground, type Right } from './rights.ts';
+import { readInstitution, readPerson, RULES, rulesAt, type Get } from './schema/index.ts';
+
+/** The newest committed block. An answer holds for the block after it. */
+export interface Moment {
+  readonly timeMs: number;
+  readonly height: number;
+}
+
+export interface Standing {
+  /** Empty for a stranger, and for a delegate, whose rights come from the share alone. */
+  readonly grounds: readonly Ground[];
+  /** What these grounds let the person read while she is active. */
+  readonly scope: Scope | null;
+  /** The person is in charge and has the patient's keys in a box of her own, rather than through a team. */
+  readonly hasKeys: boolean;
+  /** False if the person is suspended or works for an institution that has left. */
+  readonly isActive: boolean;
+  /** What the person may do now. */
+  readonly acts: ReadonlySet<Act>;
+}
+
+/** The grounds of people who get a key box of their own. */
+const IN_CHARGE: ReadonlySet<Ground> = new Set<Ground>(['patient', 'guardian', 'doctor', 'cover']);
+const SUMMARY_READERS: ReadonlySet<Ground> = new Set<Ground>(['summary-team', 'emergency']);
+
+/**
+ * @example
+ * const { acts } = await followState(client, (get, block) => standing(get, patient, client.keys.id, block));
+ * if (acts.has('refer')) showReferralButton();
+ */
+export function standing(get: Get, patient: Uint8Array, person: Uint8Array, moment: Moment): Standing {
+  const judge = new Judge(get, patient, moment);
+  const grounds = [...new Set(judge.positions({ person }).map(({ ground }) => ground))];
+  const hasKeys = isInCharge({ grounds }) && wasGivenKeys(get, patient, person, moment.timeMs);
+  const isFull = hasKeys || grounds.some((one) => !IN_CHARGE.has(one) && rightOf(one, 'read') !== undefined);
+  const summary = grounds.some((ground) => SUMMARY_READERS.has(ground)) ? 'summary' : null;
+  const status = judge.statusOf(person);
+  const permitted = ACTS.filter(
+    (act) => isHeard(status, act) && grounds.some((one) => judge.meets(rightOf(one, act), () => hasKeys)),
+  );
+  return {
+    grounds,
+    scope: isFull ? 'full' : summary,
+    hasKeys,
+    isActive: status === 'active',
+    acts: new Set(permitted),
+  };
+}
+
+/** Everybody who may do an act now, each once. */
+export function peopleWith(get: Get, patient: Uint8Array, act: Act, moment: Moment): Uint8Array[] {
+  const judge = new Judge(get, patient, moment);
+  const entitled = judge
+    .positions({ isWanted: (ground) => rightOf(ground, act) !== undefined })
+    .filter(({ person, ground }) => {
+      const hasKeys = (): boolean => wasGivenKeys(get, patient, person, moment.timeMs);
+      return judge.meets(rightOf(ground, act), hasKeys) && isHeard(judge.statusOf(person), act);
+    });
+  return [...new Map(entitled.map(({ person }) => [toHex(person), person])).values()];
+}
+
+/** Everybody who is told of a recovery, guardianship or erasure that concerns a person, and can object to it. */
+export const objectorsOf = (get: Get, person: Uint8Array, timeMs: number): Uint8Array[] =>
+  positionsOf(get, person, { timeMs, isWanted: (ground) => rightOf(ground, 'object') !== undefined }).map(
+    (position) => position.person,
+  );
+
+/** Whether the person is the patient, a guardian, a doctor in charge or cover, with or without keys. */
+export const isInCharge = ({ grounds }: Pick<Standing, 'grounds'>): boolean =>
+  grounds.some((ground) => IN_CHARGE.has(ground));
+
+/** Whether one of the person's grounds would permit the act if she had been given the keys. */
+export const lacksKeysFor = ({ grounds, hasKeys }: Standing, act: Act): boolean =>
+  !hasKeys && grounds.some((ground) => rightOf(ground, act)?.needsKeys === true);
+
+type Status = 'active' | 'suspended' | 'gone';
+
+const isHeard = (status: Status, act: Act): boolean =>
+  status === 'active' || (status === 'suspended' && act === 'object');
+
+/** The facts about one patient at one moment on which rights depend. */
+class Judge {
+  readonly #get: Get;
+  readonly #patient: Uint8Array;
+  readonly #moment: Moment;
+  readonly #rules: number;
+  #patientHasKeys: boolean | undefined;
+
+  constructor(get: Get, patient: Uint8Array, moment: Moment) {
+    this.#get = get;
+    this.#patient = patient;
+    this.#moment = moment;
+    this.#rules = rulesAt(get, moment.height + 1);
+  }
+
+  positions(query: Pick<PositionQuery, 'person' | 'isWanted'>): ReturnType<typeof positionsOf> {
+    const backsCover = (id: Uint8Array): boolean =>
+      readPerson(this.#get, id)?.status === 'active' ||
+      (equalBytes(id, this.#patient) && this.#isPatientSuspended());
+    return positionsOf(this.#get, this.#patient, { ...query, timeMs: this.#moment.timeMs, backsCover });
+  }
+
+  meets(right: Right | undefined, hasKeys: () => boolean): boolean {
+    if (right === undefined || this.#rules < (right.since ?? 1)) return false;
+    if (right.needsKeys && this.#rules >= RULES.readers && !hasKeys()) return false;
+    if (right.whilePatient === undefined) return true;
+    this.#patientHasKeys ??= wasGivenKeys(this.#get, this.#patient, this.#patient, this.#moment.timeMs);
+    return !this.#patientHasKeys || (right.whilePatient === 'absent' && this.#isPatientSuspended());
+  }
+
+  /** Staff act for their institution. Patients and guardians go on when theirs leaves. */
+  statusOf(id: Uint8Array): Status {
+    const person = readPerson(this.#get, id);
+    if (person?.status !== 'active' && person?.status !== 'suspended') return 'gone';
+    const leftHeight =
+      person.role === 'patient' ? null : readInstitution(this.#get, person.home)?.untilHeight;
+    return (leftHeight ?? Infinity) <= this.#moment.height ? 'gone' : person.status;
+  }
+
+  #isPatientSuspended(): boolean {
+    return (
+      this.#rules >= RULES.suspendedPatients && readPerson(this.#get, this.#patient)?.status === 'suspended'
+    );
+  }
+}
