@@ -14,10 +14,11 @@ import {
   type PatientMessage,
 } from '#client/clinical/hl7';
 import { FhirError, toFhirError } from '#client/fhir';
-import { ClientError, SerialQueue } from '#client/sdk';
+import { ClientError, readEndedRecords, SerialQueue } from '#client/sdk';
 import { acknowledgement } from './acknowledgement.ts';
 import { Filing, type Decision, type FhirBackend } from './filing.ts';
 import { Hold, type HoldReason } from './hold.ts';
+import { identitiesOf } from './identities.ts';
 import type { Inbox, InboxEntry } from './inbox.ts';
 
 const IDLE_MS = 250;
@@ -123,6 +124,7 @@ export class Hl7Feed {
         Math.max(...group.map(({ entry }) => entry.urgent));
       for (const [patient, group] of [...byPatient].toSorted(([, a], [, b]) => urgency(b) - urgency(a)))
         await this.#fileGroup(filing, patient, group);
+      await this.#discardErased(due);
       return true;
     });
   }
@@ -187,7 +189,39 @@ export class Hl7Feed {
       }
     }
     this.#hold(held);
+    const matches = [...byPatient].flatMap(([patient, group]) =>
+      group.flatMap(({ message }) => identitiesOf(message).map((identity) => [identity, patient] as const)),
+    );
+    this.#init.inbox.remember(new Map(matches));
     return byPatient;
+  }
+
+  /**
+   * Discards the held messages whose patient has erased her account since they were first held. A message that comes after
+   * the erasure stays, because she may have registered again.
+   */
+  async #discardErased(entries: readonly InboxEntry[]): Promise<void> {
+    const { inbox, repository, onEvent } = this.#init;
+    const held = entries.flatMap(({ id }) => {
+      const entry = inbox.findHeld(id);
+      if (entry === undefined || entry.reason === 'network') return [];
+      const known = inbox.subjectOf(id);
+      const message = known === undefined ? this.read(entry) : undefined;
+      const patient = known ?? (message && inbox.patientWith(identitiesOf(message)));
+      return patient === undefined ? [] : [{ id, patient, isKnown: known !== undefined }];
+    });
+    if (held.length === 0) return;
+    const patients = [...new Set(held.map(({ patient }) => patient))];
+    const { signal } = this.#stopped;
+    const ended = await readEndedRecords(repository.account.clientFor(''), patients, { signal });
+    const erased = patients.filter((patient) => ended.get(patient) === 'erased');
+    for (const { id, patient, isKnown } of held) {
+      if (!isKnown && !erased.includes(patient)) inbox.setSubject(id, patient);
+      if (!isKnown || !erased.includes(patient)) continue;
+      inbox.discard(id);
+      onEvent({ event: 'hl7-discarded', id, reason: 'patient-erased' });
+    }
+    for (const patient of erased) inbox.forgetPatient(patient);
   }
 
   async #fileGroup(filing: Filing, patient: string, group: Pending[]): Promise<void> {

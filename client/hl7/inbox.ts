@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { draftKeys, draftSlot, toHex, type DraftKeys, type PersonKeys } from '#crypto';
+import { CryptoError, draftKeys, draftSlot, fromHex, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import { Hl7Error } from '#client/clinical/hl7';
 import { sealFile, unsealFile } from '#client/fhir';
 import { SqliteFile } from '../sqlite-file.ts';
@@ -12,6 +12,7 @@ const LIMITS = { messagesMax: 50_000, bytesMax: 512 * 1024 * 1024 };
 /** Recent messages that are recognised without opening a record. An older repeat is filed again and changes nothing. */
 const SEEN_MAX = 1_000_000;
 const SECRET_NAME = 'hl7 inbox';
+const PATIENT_NAME = 'patient';
 
 const SCHEMA = `
   PRAGMA secure_delete = ON;
@@ -30,6 +31,8 @@ const SCHEMA = `
     reason TEXT
   ) STRICT;
   CREATE TABLE IF NOT EXISTS bodies (id INTEGER PRIMARY KEY REFERENCES waiting ON DELETE CASCADE, box BLOB NOT NULL) STRICT;
+  CREATE TABLE IF NOT EXISTS identities (identity TEXT PRIMARY KEY, slot TEXT NOT NULL, patient BLOB NOT NULL) STRICT;
+  CREATE TABLE IF NOT EXISTS subjects (id INTEGER PRIMARY KEY REFERENCES waiting ON DELETE CASCADE, patient BLOB NOT NULL) STRICT;
   CREATE INDEX IF NOT EXISTS seen_by_control ON seen (control);
   CREATE INDEX IF NOT EXISTS waiting_by_due ON waiting (dueMs, id);
 `;
@@ -94,17 +97,16 @@ export class Inbox {
 
   /** Stores all parts of one message, or none. @throws Hl7Error if the inbox is full */
   add(arrivals: readonly Arrival[]): 'new' | 'repeated' | 'control-id-reused' {
-    const blind = (text: string): string => toHex(draftSlot(this.#keys, text)).slice(0, 32);
     const isSeen = (column: 'digest' | 'control', text: string): boolean =>
-      this.#database.all(`SELECT 1 FROM seen WHERE ${column} = ? LIMIT 1`, blind(text)).length > 0;
+      this.#database.all(`SELECT 1 FROM seen WHERE ${column} = ? LIMIT 1`, this.#blind(text)).length > 0;
     if (arrivals.every(({ digest }) => isSeen('digest', digest))) return 'repeated';
     const isReused = arrivals.some(({ control }) => isSeen('control', control));
     this.#database.transaction(() => {
       for (const { digest, control, original, isUrgent } of arrivals) {
         const [row] = this.#database.all<{ id: number }>(
           'INSERT OR IGNORE INTO seen VALUES (NULL, ?, ?) RETURNING id',
-          blind(digest),
-          blind(control),
+          this.#blind(digest),
+          this.#blind(control),
         );
         if (row === undefined) continue;
         this.#database.run(
@@ -203,5 +205,59 @@ export class Inbox {
       this.finish([id]);
       this.#database.run('DELETE FROM seen WHERE id = ?', id);
     });
+  }
+
+  /** Remembers the patients, by hex id, whom identities have matched. See `identitiesOf`. */
+  remember(matches: ReadonlyMap<string, string>): void {
+    const changed = [...matches].filter(([identity, patient]) => this.patientWith([identity]) !== patient);
+    if (changed.length === 0) return;
+    this.#database.transaction(() => {
+      for (const [identity, patient] of changed)
+        this.#database.run(
+          'INSERT OR REPLACE INTO identities VALUES (?, ?, ?)',
+          this.#blind(identity),
+          this.#blind(patient),
+          this.#sealPatient(patient),
+        );
+    });
+  }
+
+  /** The patient whom one of these identities has matched before. */
+  patientWith(identities: readonly string[]): string | undefined {
+    const sql = 'SELECT patient FROM identities WHERE identity IN (SELECT value FROM json_each(?))';
+    return this.#readPatient(sql, JSON.stringify(identities.map((one) => this.#blind(one))));
+  }
+
+  /** The patient whom a waiting message is known to be about. */
+  subjectOf(id: number): string | undefined {
+    return this.#readPatient('SELECT patient FROM subjects WHERE id = ?', id);
+  }
+
+  setSubject(id: number, patient: string): void {
+    this.#database.run('INSERT OR REPLACE INTO subjects VALUES (?, ?)', id, this.#sealPatient(patient));
+  }
+
+  forgetPatient(patient: string): void {
+    this.#hasFinished = true;
+    this.#database.run('DELETE FROM identities WHERE slot = ?', this.#blind(patient));
+  }
+
+  #blind(text: string): string {
+    return toHex(draftSlot(this.#keys, text)).slice(0, 32);
+  }
+
+  #sealPatient(patient: string): Uint8Array {
+    return sealFile(this.#keys, PATIENT_NAME, fromHex(patient));
+  }
+
+  /** Undefined for a damaged row too, which must not stop the feed. */
+  #readPatient(sql: string, value: string | number): string | undefined {
+    const [row] = this.#database.all<{ patient: Uint8Array }>(sql, value);
+    try {
+      return row && toHex(unsealFile([this.#keys], PATIENT_NAME, row.patient));
+    } catch (error) {
+      if (error instanceof CryptoError) return undefined;
+      throw error;
+    }
   }
 }

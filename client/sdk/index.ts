@@ -131,7 +131,12 @@ export {
   type ReplacedKeys,
   type ReplacementObstacle,
 } from './key-rotation/key-replacement.ts';
-export { readAccountHead, readRunningCare, transactionSubjects } from './ledger/follow-ledger.ts';
+export {
+  readAccountHead,
+  readEndedRecords,
+  readRunningCare,
+  transactionSubjects,
+} from './ledger/follow-ledger.ts';
 export { followState } from './ledger/follow-state.ts';
 export type { KeyringCache } from './keyring/open-keyring.ts';
 export { ChainReplay } from './ledger/chain-replay.ts';

@@ -49,6 +49,12 @@ export class ChartPool {
     if (this.#withKeys.size > (this.#init.patientsMax ?? Number.POSITIVE_INFINITY)) this.drop(oldest);
   }
 
+  /** Forgets the records of everybody else. */
+  keepOnly(patients: readonly string[]): void {
+    const kept = new Set(patients);
+    for (const patient of this.#charts.keys()) if (!kept.has(patient)) this.#charts.delete(patient);
+  }
+
   /** Forgets a patient's records and keys. */
   drop(patient: string): void {
     this.#charts.delete(patient);

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
+import { mapConcurrently, readEndedRecords, type CallOptions, type PhrClient } from '#client/sdk';
 import type { FhirCaller } from '../request-response.ts';
 import { ClientAccount } from './account.ts';
 import type { ChartScope, ChartView, ChartViews } from './chart-cache.ts';
@@ -45,13 +45,19 @@ export class PersonAccount extends ClientAccount {
   }
 
   async #patientsNow(options: CallOptions): Promise<string[]> {
-    const { care, keys, people } = this.clientFor();
+    const client = this.clientFor();
+    const { care, keys, people } = client;
     const myself = await people.find(keys.id, options);
     if (myself?.role === 'patient') return [toHex(keys.id)];
     const assigned = await care.patients(keys.id, options);
-    return assigned.flatMap(({ patient, status, hasKeys }) =>
+    const active = assigned.flatMap(({ patient, status, hasKeys }) =>
       status === 'active' && hasKeys ? [toHex(patient)] : [],
     );
+    // An assignment outlives an erased account. A closed duplicate may have the same number as the record that stays.
+    const ended = await readEndedRecords(client, active, options);
+    const served = active.filter((patient) => !ended.has(patient));
+    this.charts.keepOnly(served);
+    return served;
   }
 
   async views(patients: readonly string[], scope: ChartScope, options: CallOptions): Promise<ChartViews> {

@@ -1,5 +1,5 @@
 /** Proven reads for a program that follows the ledger to keep a view of many patients. */
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import {
   readCare,
   readPerson,
@@ -11,6 +11,7 @@ import {
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeCertifiedTransaction } from './certified-blocks.ts';
+import { followState } from './follow-state.ts';
 
 /** The ledger's newest block, and whether the client's account is active in it. */
 export async function readAccountHead(
@@ -38,6 +39,27 @@ export async function* transactionSubjects(
 function idIn(body: object, field: string): string {
   const id: unknown = Reflect.get(body, field);
   return id instanceof Uint8Array ? toHex(id) : '';
+}
+
+/** Those of these patients, by hex id, whose account is erased or whose record is closed as a duplicate. */
+export async function readEndedRecords(
+  client: PhrClient,
+  patients: readonly string[],
+  options: CallOptions,
+): Promise<Map<string, 'erased' | 'duplicate'>> {
+  return await followState(
+    client,
+    (get) => {
+      const ended = new Map<string, 'erased' | 'duplicate'>();
+      for (const patient of patients) {
+        const id = fromHex(patient);
+        if (readCare(get, id).closure?.reason === 'duplicate') ended.set(patient, 'duplicate');
+        if (readPerson(get, id)?.status === 'revoked') ended.set(patient, 'erased');
+      }
+      return ended;
+    },
+    options,
+  );
 }
 
 /** Like `carePeriods.of` for many patients at once, by hex id. */

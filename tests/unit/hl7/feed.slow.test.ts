@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { fromHex } from '#crypto';
+import { derivePersonKeys, fromHex, rootFromRecoveryCode } from '#crypto';
 import { at, numberOf } from '#client/clinical';
 import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
 import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type Hl7FeedInit } from '#client/hl7';
@@ -258,4 +258,33 @@ it('holds an urgent result at once when an outage stops the messages before it',
   vi.spyOn(init.repository.account, 'patients').mockRejectedValue(new ClientError('unreachable'));
   await deliver(potassium(9, 'F', '4'), potassium(10, 'F', '7', { 7: hl7Time(Date.now()) }));
   expect(init.inbox.heldUrgent()).toEqual([2]);
+});
+
+it('discards the held messages of a patient who erases her account, and nobody else’s', async () => {
+  const { network, letters } = ward;
+  await ward.create(person('Fay'));
+  const fay = network.client(
+    derivePersonKeys(network.backend, rootFromRecoveryCode(letters.at(-1)!.recoveryCode)),
+  );
+  await stop();
+  await start();
+  expect(await deliver(potassium(10, 'F', '5', { 3: 'F1' }, pid('Fay')))).toEqual([]);
+
+  // Her care ends, so the server no longer knows her number when the late results come.
+  await fay.care.endAssignment(fay.keys.id, ward.alice.keys.id);
+  await stop();
+  await start();
+  const late = potassium(11, 'F', '6', { 3: 'F2' }, pid('Fay'));
+  const ofSomebodyElse = potassium(12, 'F', '4', { 3: 'F3' }, pid('Fay', { 7: '19510101' }));
+  expect(await deliver(late, ofSomebodyElse)).toEqual(['unknown-patient', 'unknown-patient']);
+
+  await fay.erasure.erasePerson(fay.keys.id);
+  const afterwards = potassium(13, 'F', '3', { 3: 'F4' }, pid('Fay'));
+  await deliver(afterwards);
+  await deliver();
+  const held = init.inbox.held(0, 10).map((entry) => feed.read(entry)?.controlId);
+  expect(held).toEqual(['R13', 'R12']);
+  expect(events).toContainEqual(
+    expect.objectContaining({ event: 'hl7-discarded', reason: 'patient-erased' }),
+  );
 });
