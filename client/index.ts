@@ -120,6 +120,7 @@ export type { GrantInit } from './sdk/sharing/sharing.ts';
 
 // Emergencies
 export type { EmergencyNotice } from './sdk/emergency/notices.ts';
+export type { ErasedPerson, ErasePersonOptions, MergedDuplicate } from './sdk/records/erase-person.ts';
 export type { EmergencyOpening } from './sdk/emergency/compartment.ts';
 export type { SummaryStatus } from './sdk/emergency/summary-status.ts';
 

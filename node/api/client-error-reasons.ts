@@ -26,6 +26,9 @@ export const CLIENT_ERROR_REASONS = {
   'nothing-to-undo': ['not-found', 'import to undo'],
   'summary-remains': ['contended', 'an emergency summary that quotes the import cannot be erased yet'],
 
+  // Erasing an account
+  'duplicates-waiting': ['no-access', 'merged duplicates must wait for objections before they are erased'],
+
   // Searching and writing
   'no-keyword': ['input-invalid', 'no keyword'],
   'range-form': ['input-invalid'],

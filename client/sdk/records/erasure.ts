@@ -9,6 +9,14 @@ import type { Connection } from '../connection.ts';
 import type { EmergencySummaryUpdater } from '../emergency/summary-updater.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import {
+  erasePerson,
+  findDuplicates,
+  requestErasures,
+  type ErasedPerson,
+  type ErasePersonOptions,
+  type MergedDuplicate,
+} from './erase-person.ts';
 import { isId } from './resources.ts';
 
 /**
@@ -32,8 +40,8 @@ export class Erasure {
   }
 
   /**
-   * Announces the erasure of up to 64 records, or of the patient's account. This erases nothing: call `erase` or
-   * `erasePerson` after seven days and within thirty more, unless somebody has cancelled it.
+   * Announces the erasure of up to 64 records, or of the patient's account with its merged duplicates. This erases nothing:
+   * call `erase` or `erasePerson` after seven days and within thirty more, unless somebody has cancelled it.
    */
   async request(
     patient: Uint8Array,
@@ -41,7 +49,10 @@ export class Erasure {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const body = { patient, records: what === 'person' ? null : what };
-    return await this.#connection.submission.submit('erasure.request', body, options);
+    const submitted = await this.#connection.submission.submit('erasure.request', body, options);
+    if (what === 'person')
+      await requestErasures(this.#connection, await this.duplicates(patient, options), options);
+    return submitted;
   }
 
   /**
@@ -139,13 +150,21 @@ export class Erasure {
   }
 
   /**
-   * Erases an account permanently, as the patient or a guardian. Every node deletes her records, profile, keyrings,
-   * grants and messages. The ledger keeps pseudonyms, links and hashes.
+   * Lists the duplicate records that were merged into a patient's record and are not erased, with what their erasure needs.
+   * It reads every administrator's decisions, so it is slow on a large network.
    */
-  async erasePerson(patient: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    const { keys, submission } = this.#connection;
-    return equalBytes(patient, keys.id)
-      ? await submission.submitLast('person.erase', { patient }, options)
-      : await submission.submit('person.erase', { patient }, options);
+  async duplicates(patient: Uint8Array, options: CallOptions = {}): Promise<MergedDuplicate[]> {
+    return await findDuplicates(this.#connection, patient, options);
+  }
+
+  /**
+   * Erases an account permanently with its merged duplicates, as the patient or a guardian. Every node deletes her records,
+   * profile, keyrings, grants and messages. The ledger keeps pseudonyms, links and hashes. Before rules version 5, the
+   * duplicates stay and are listed in `remaining`.
+   * @throws ClientError with the reason `duplicates-waiting` if a duplicate must first wait for objections. The call has then
+   * requested that erasure and erased nothing. Repeat it from `facts.fromMs` on, or pass `leaveDuplicates`.
+   */
+  async erasePerson(patient: Uint8Array, options: ErasePersonOptions = {}): Promise<ErasedPerson> {
+    return await erasePerson(this.#connection, patient, options);
   }
 }

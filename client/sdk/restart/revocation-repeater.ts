@@ -95,7 +95,10 @@ async function send(
 ): Promise<boolean> {
   try {
     if (kind === 'person.erase')
-      await client.erasure.erasePerson((body as { patient: Uint8Array }).patient, options);
+      await client.erasure.erasePerson((body as { patient: Uint8Array }).patient, {
+        ...options,
+        leaveDuplicates: true,
+      });
     else await client.submit(kind, body as never, options);
     return true;
   } catch (error) {

@@ -154,6 +154,35 @@ function Erasure({ alert, isOwn, nameOf, onAsk }: Props<'erasure'>) {
           : t('alerts.erasure.records', { by, number: records.length })}
       </p>
       <Deadline label={t('alerts.from')} atMs={alert.fromMs} />
+      {records === null && alert.mayComplete ? <Duplicates {...{ person, name, onAsk }} /> : null}
     </Choice>
+  );
+}
+
+/** What erasing an account does to the duplicate records that were merged into it. */
+function Duplicates({ person, name, onAsk }: { person: string; name: string; onAsk: Props['onAsk'] }) {
+  const state = useCall('account.duplicates', { person });
+  return (
+    <CallResult state={state}>
+      {(duplicates) => {
+        const number = duplicates.length;
+        const held = duplicates.filter(({ erasure }) => erasure === 'unrequested' || erasure === 'waiting');
+        if (number === 0) return null;
+        if (duplicates.some(({ erasure }) => erasure === 'impossible'))
+          return <p>{t('alerts.duplicates.stay', { number })}</p>;
+        if (held.length === 0) return <p>{t('alerts.duplicates.erased', { number })}</p>;
+        return (
+          <>
+            <Deadline
+              label={t('alerts.duplicates.wait')}
+              atMs={Math.max(...held.map(({ fromMs }) => fromMs))}
+            />
+            <p>
+              <DecisionButton decision={{ act: 'erase-without-duplicates', person }} {...{ name, onAsk }} />
+            </p>
+          </>
+        );
+      }}
+    </CallResult>
   );
 }

@@ -10,7 +10,7 @@ import { alertsOf, pendingAlertKinds, type Alert } from './alerts.ts';
 export type Decision = { person: string } & (
   | { act: 'stop-recovery' | 'hold-recovery' | 'cancel-erasure' }
   /** Of the whole account. */
-  | { act: 'request-erasure' }
+  | { act: 'request-erasure' | 'erase-without-duplicates' }
   | { act: 'endorse-recovery'; key: string }
   | { act: 'accept-guardian' | 'vouch-guardian' | 'end-guardian'; guardian: string }
   | { act: 'complete-erasure'; records: string[] | null }
@@ -21,6 +21,12 @@ export const alertCalls = {
   'account.alerts': async (context: WorkerContext) => {
     const alerts = await alertsOf(context);
     return { alerts, names: await namesIn(context, alerts) };
+  },
+  'account.duplicates': async (context: WorkerContext, { person }: { person: string }) => {
+    const found = await context
+      .signedIn()
+      .client.erasure.duplicates(parseHexId(person), callOptions(context));
+    return found.map(({ erasure, fromMs }) => ({ erasure, fromMs }));
   },
   'account.decide': transaction(decide),
 };
@@ -72,6 +78,8 @@ async function decide({ client, options }: Caller, decision: Decision): Promise<
       return await client.erasure.request(person, 'person', options);
     case 'cancel-erasure':
       return await client.erasure.cancel(person, options);
+    case 'erase-without-duplicates':
+      return await client.erasure.erasePerson(person, { ...options, leaveDuplicates: true });
     case 'complete-erasure':
       return decision.records === null
         ? await client.erasure.erasePerson(person, options)

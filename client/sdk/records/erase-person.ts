@@ -1,0 +1,188 @@
+/** Erases a patient's account together with the duplicate records that were merged into it. */
+import { equalBytes, personIdOf, toHex } from '#crypto';
+import {
+  duplicatesErasedWith,
+  readCare,
+  readErasureRequests,
+  readPerson,
+  readRecoveredHeight,
+  readRestartHeight,
+  RULES,
+  rulesAt,
+  wasGivenKeys,
+  type Get,
+} from '#consensus/ledger';
+import { errorFor } from '#node/api';
+import { erasureWindowMs } from '../chart/erase/rights.ts';
+import { uniqueIds } from '../collections.ts';
+import type { Connection } from '../connection.ts';
+import { readRoster } from '../consortium/roster.ts';
+import { Directory } from '../directory/directory.ts';
+import { followState } from '../ledger/follow-state.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
+
+/** A record that was merged into a patient's record and has not been erased. */
+export interface MergedDuplicate {
+  readonly patient: Uint8Array;
+  /**
+   * - `with-survivor`: the ledger erases it together with the record that it was merged into.
+   * - `unrequested`: it needs a request of its own, and the usual wait for objections.
+   * - `waiting`, `due`: the caller has requested its erasure, which can be completed from `fromMs` on.
+   * - `impossible`: the network has not adopted rules version 5, so only its own patient or guardian can erase it.
+   */
+  readonly erasure: 'with-survivor' | 'unrequested' | 'waiting' | 'due' | 'impossible';
+  /** When the wait ends, or would end for a request made now. */
+  readonly fromMs: number;
+}
+
+/** The options of `erasure.erasePerson`. */
+export interface ErasePersonOptions extends CallOptions {
+  /** Erases the account even though some duplicates cannot be erased yet. The caller cannot erase those afterwards. */
+  readonly leaveDuplicates?: boolean;
+}
+
+/** The result of `erasure.erasePerson`. */
+export interface ErasedPerson extends Submitted {
+  /** The merged duplicates that were not erased. Nothing of the patient is left only if this is empty. */
+  readonly remaining: readonly Uint8Array[];
+}
+
+/** See `Erasure.erasePerson`. */
+export async function erasePerson(
+  connection: Connection,
+  patient: Uint8Array,
+  { leaveDuplicates = false, ...options }: ErasePersonOptions,
+): Promise<ErasedPerson> {
+  const { keys, state, submission } = connection;
+  const closed = await findClosedRecords(connection, options);
+  const read = () => readDuplicates(connection, patient, closed, options);
+  const duplicates = await read();
+  // If the ledger is about to refuse the patient's own erasure, her duplicates must stay too.
+  if (await followState(state, (get, block) => mayErase(get, patient, keys.id, block), options)) {
+    const held = duplicates.filter(({ erasure }) => erasure === 'unrequested' || erasure === 'waiting');
+    if (held.length > 0 && !leaveDuplicates) {
+      await requestErasures(connection, held, options);
+      const fromMs = Math.max(...(await read()).map((one) => (one.erasure === 'waiting' ? one.fromMs : 0)));
+      throw errorFor('duplicates-waiting', { duplicates: held.length, fromMs });
+    }
+    // Duplicates go first, because the right to erase them ends with the surviving account.
+    for (const one of duplicates.filter(({ erasure }) => erasure === 'due').toReversed())
+      await submission.submit('person.erase', { patient: one.patient }, options);
+  }
+  const remaining = await followState(
+    state,
+    (get) => {
+      const erased = idSet(duplicatesErasedWith(get, patient));
+      return duplicates.flatMap(({ patient: id }) =>
+        erased.has(toHex(id)) || isErased(get, id) ? [] : [id],
+      );
+    },
+    options,
+  );
+  const submitted = equalBytes(patient, keys.id)
+    ? await submission.submitLast('person.erase', { patient }, options)
+    : await submission.submit('person.erase', { patient }, options);
+  return { ...submitted, remaining };
+}
+
+/** See `Erasure.duplicates`. */
+export async function findDuplicates(
+  connection: Connection,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<MergedDuplicate[]> {
+  return await readDuplicates(connection, patient, await findClosedRecords(connection, options), options);
+}
+
+/** Requests the erasure of those duplicates that still need a request. */
+export async function requestErasures(
+  { submission }: Connection,
+  duplicates: readonly MergedDuplicate[],
+  options: CallOptions,
+): Promise<void> {
+  for (const { patient } of duplicates.filter(({ erasure }) => erasure === 'unrequested'))
+    await submission.submit('erasure.request', { patient, records: null }, options);
+}
+
+/**
+ * Every record that anybody has proposed to close. The state leads only from a duplicate to its survivor, but each closure
+ * needs an administrator, and the directory lists what administrators did.
+ */
+async function findClosedRecords(connection: Connection, options: CallOptions): Promise<Uint8Array[]> {
+  const rules = await followState(connection.state, (get, { height }) => rulesAt(get, height + 1), options);
+  if (rules < RULES.careTeams) return [];
+  const directory = new Directory(connection);
+  const roster = await readRoster(connection, options);
+  const homes = roster.map(({ id }) => id);
+  const { entries: registered } = await directory.people(homes, ['administrator'], options);
+  const administrators = uniqueIds([
+    ...roster.flatMap((one) => one.administrators.map((keys) => personIdOf(keys))),
+    ...registered.map(({ person }) => person.id),
+  ]);
+  const closed = await mapConcurrently(administrators, async (id) =>
+    (await directory.acts(id, options)).entries.flatMap(({ kind, about }) =>
+      kind === 'person.close' ? about : [],
+    ),
+  );
+  return uniqueIds(closed.flat());
+}
+
+/** Nearest first: a duplicate comes before its own duplicates. */
+async function readDuplicates(
+  { keys, state }: Connection,
+  patient: Uint8Array,
+  closed: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<MergedDuplicate[]> {
+  return await followState(
+    state,
+    (get, { timeMs, height }) => {
+      const bySurvivor = Map.groupBy(closed, (id) =>
+        toHex(readCare(get, id).closure?.survivor ?? new Uint8Array()),
+      );
+      const merged = [patient];
+      for (const survivor of merged)
+        merged.push(...(bySurvivor.get(toHex(survivor)) ?? []).filter((id) => !equalBytes(id, patient)));
+      const isPossible = rulesAt(get, height + 1) >= RULES.oneModelOfCare;
+      const covered = idSet(duplicatesErasedWith(get, patient));
+      return merged.slice(1).flatMap((id): MergedDuplicate[] => {
+        if (isErased(get, id)) return [];
+        if (covered.has(toHex(id))) return [{ patient: id, erasure: 'with-survivor', fromMs: timeMs }];
+        for (const one of duplicatesErasedWith(get, id)) covered.add(toHex(one));
+        const requestedMs = requestTime(get, id, keys.id, timeMs);
+        const fromMs = (requestedMs ?? timeMs) + erasureWindowMs(get, id);
+        const progress = requestedMs === undefined ? 'unrequested' : fromMs <= timeMs ? 'due' : 'waiting';
+        return [{ patient: id, erasure: isPossible ? progress : 'impossible', fromMs }];
+      });
+    },
+    options,
+  );
+}
+
+/** Predicts whether the ledger's rule lets the caller erase the account now. */
+function mayErase(
+  get: Get,
+  patient: Uint8Array,
+  caller: Uint8Array,
+  { timeMs }: { timeMs: number },
+): boolean {
+  const hasAllKeys =
+    equalBytes(patient, caller) &&
+    wasGivenKeys(get, patient, caller, timeMs) &&
+    (readRecoveredHeight(get, patient) === 0 || readRestartHeight(get, patient) === 0);
+  const requestedMs = requestTime(get, patient, caller, timeMs);
+  return hasAllKeys || (requestedMs !== undefined && requestedMs + erasureWindowMs(get, patient) <= timeMs);
+}
+
+/** When the caller asked to erase the account. A request from before the caller's recovery does not count. */
+const requestTime = (get: Get, patient: Uint8Array, caller: Uint8Array, timeMs: number): number | undefined =>
+  readErasureRequests(get, patient, timeMs).find(
+    ({ by, records, height }) =>
+      records === null && equalBytes(by, caller) && height > readRecoveredHeight(get, caller),
+  )?.timeMs;
+
+const isErased = (get: Get, patient: Uint8Array): boolean => readPerson(get, patient)?.status === 'revoked';
+
+const idSet = (ids: readonly Uint8Array[]): Set<string> => new Set(ids.map((id) => toHex(id)));
