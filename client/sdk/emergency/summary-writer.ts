@@ -1,4 +1,5 @@
 import { toHex } from '#crypto';
+import { readRestartHeight, stateKeys } from '#consensus/ledger';
 import { CATEGORIES, KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from '#client/clinical';
 import { findDocumentOriginals } from '../records/document-originals.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -19,7 +20,10 @@ import {
 /** A hospital stay leaves thousands of these, and a summary shows none. */
 const SINGLE_DOSES = ['type:medicationadministration'];
 
-type SourceQuery = Pick<SearchInit, 'anyOf'> & { categories: readonly string[]; keywords?: string };
+type SourceQuery = Pick<SearchInit, 'anyOf' | 'completeFromHeight'> & {
+  categories: readonly string[];
+  keywords?: string;
+};
 
 /** Reads a patient's key information and writes her emergency summary anew when that has changed. */
 export class SummaryWriter {
@@ -72,7 +76,10 @@ export class SummaryWriter {
   }
 
   async #read(patient: Uint8Array, options: CallOptions): Promise<SummaryInit> {
-    const find = (wanted: SourceQuery) => this.#find(patient, wanted, options);
+    // A patient who started a new record has given up the earlier one, so the summary covers the new record.
+    const { get } = await this.#parts.connection.state.read([stateKeys.keyringRestart(patient)], options);
+    const completeFromHeight = readRestartHeight(get, patient);
+    const find = (wanted: SourceQuery) => this.#find(patient, { ...wanted, completeFromHeight }, options);
     const summaries = await find({ categories: [EMERGENCY_COMPARTMENT.category], keywords: SUMMARY_KEYWORD });
     const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf: KEY_INFORMATION_KEYWORDS });
     const byCategory = await find({ categories: SUMMARY_SOURCE_CATEGORIES });

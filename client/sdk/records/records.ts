@@ -179,7 +179,10 @@ export class Records {
   async search(
     init: Omit<RecordSelection, 'months'> & {
       months?: readonly string[];
-    } & Pick<SearchInit, 'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook'>,
+    } & Pick<
+        SearchInit,
+        'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook' | 'completeFromHeight'
+      >,
     options: CallOptions = {},
   ): Promise<SearchResult> {
     const { categories, months, ...wanted } = init;

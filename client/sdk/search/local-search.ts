@@ -98,13 +98,14 @@ function toLocalResult(
 
 /** What the log shows of records that the searcher's keys do not reach. */
 function detectGap({ connection, task, written }: SearchContext, log: PatientLog): SearchGap | undefined {
-  const { held, isOutOfReach } = task;
+  const { held, isOutOfReach, completeFromHeight = 0 } = task;
   const lanes = [...log.lanes.values()];
   if (isOutOfReach && lanes.some(({ records }) => records.some(isOutOfReach))) return 'share-outdated';
   if (held === undefined) return undefined;
   const serials = new Set(held.map(({ serial }) => serial));
   const isLost = (record: LogRecord | undefined): boolean =>
     record !== undefined &&
+    record.height >= completeFromHeight &&
     (record.isSurelyListed || !serials.has(record.kitSerial)) &&
     !connection.erased.has(toHex(record.id));
   const hasLost = (lane: LaneLog): boolean =>

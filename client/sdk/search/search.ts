@@ -64,6 +64,8 @@ export interface SearchInit {
   readonly seeds?: readonly SearchSeed[];
   /** All that the asker has, beside those to be searched: a record that none of them lists makes the search incomplete. */
   readonly held?: readonly SearchSeed[];
+  /** Records from before this block may be out of reach without making the search incomplete. */
+  readonly completeFromHeight?: number;
   /** For a delegate: whether a record of the log may lie in a compartment that the grant should have and lacks. */
   readonly isOutOfReach?: (record: Pick<LogRecord, 'height' | 'kitSerial'>) => boolean;
   /** Keywords that must all match; a text is cut as `searchTermsOf` does. `*` lists, `8867-4>=100` is a range. */
@@ -88,7 +90,15 @@ export interface SearchInit {
 /** What to look for, checked. */
 export interface SearchTask extends Pick<
   SearchInit,
-  'patient' | 'compartments' | 'seeds' | 'held' | 'isOutOfReach' | 'isByPeople' | 'isFirstLook' | 'matching'
+  | 'patient'
+  | 'compartments'
+  | 'seeds'
+  | 'held'
+  | 'completeFromHeight'
+  | 'isOutOfReach'
+  | 'isByPeople'
+  | 'isFirstLook'
+  | 'matching'
 > {
   readonly sinceMs?: number;
   /** Each is met by any of its keywords. */
