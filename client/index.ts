@@ -59,6 +59,7 @@ export type PersonKeys = crypto.PersonKeys;
 export type { CredentialInfo } from './sdk/account/account.ts';
 export { unlockAccount, type AccountNode, type Unlock } from './sdk/account/unlock.ts';
 export { emptyVault, openVault, sealVault, type SealedVault, type Vault } from './sdk/account/vault.ts';
+export type { KeyChangeTask } from './sdk/key-rotation/key-change-tasks.ts';
 export { reviewAccess, type AccessReview } from './sdk/key-rotation/access-review.ts';
 export { withFormerKeys } from './sdk/key-rotation/former-roots.ts';
 export {

@@ -6,6 +6,7 @@ import {
   reviewAccess,
   type AccessReview,
   type ClientErrorReason,
+  type KeyChangeTask,
   type PhrClient,
   type ReplacedKeys,
 } from '#client/sdk';
@@ -29,6 +30,18 @@ const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
   'not-active': 'only an active account can replace its keys',
   'record-sealed': 'this account was recovered: get the keys to its record back first',
   'too-many-changes': 'this account has replaced its keys as often as the ledger allows',
+};
+
+/** What is left to do. The id of the patient or team follows. */
+const TASKS: Readonly<Record<KeyChangeTask['kind'], string>> = {
+  'own-record': 'Your record is locked with keys that you lost.',
+  record: 'You must be given the keys again for patient',
+  team: 'A lead must add you again to team',
+  'team-key': 'A lead must renew the key of team',
+  share: 'A share must be given again for patient',
+  profile: 'An administrator must save your details again before you can read them.',
+  applications: 'Another administrator must decide the applications that you cannot read.',
+  'recovery-deposit': 'Your recovery deposit holds old keys: make a new one.',
 };
 
 export const replaceKeysCommand: Command = {
@@ -118,13 +131,18 @@ async function writeKeystore(file: string, recoveryCode: string, passphrase: str
 }
 
 const resultOf = (
-  { client, height, isDepositWithdrawn, pending }: ReplacedKeys,
+  { client, height, isDepositWithdrawn, pending, remaining }: ReplacedKeys,
   review: AccessReview | null,
 ) => ({
   person: toHex(client.keys.id),
   height,
   isDepositWithdrawn,
   pending: pending.map(toHex),
+  remaining: remaining.map((task) => ({
+    kind: task.kind,
+    about: 'patient' in task ? toHex(task.patient) : 'team' in task ? toHex(task.team) : null,
+    helpers: task.helpers.map(toHex),
+  })),
   access: review && {
     ...review,
     doctors: review.doctors.map(toHex),
@@ -136,10 +154,20 @@ const resultOf = (
   },
 });
 
-function textOf({ height, isDepositWithdrawn, pending, access }: ReturnType<typeof resultOf>): string {
+function textOf({
+  height,
+  isDepositWithdrawn,
+  pending,
+  remaining,
+  access,
+}: ReturnType<typeof resultOf>): string {
   const lines = [`Your keys were replaced in block ${height}. The new recovery code is in --code-out.`];
   if (isDepositWithdrawn) lines.push('The recovery deposit held your old keys and was withdrawn.');
   for (const id of pending) lines.push(`Not yet sealed to the new keys, but still readable: patient ${id}`);
+  for (const { kind, about, helpers } of remaining) {
+    lines.push(about === null ? TASKS[kind] : `${TASKS[kind]} ${about}`);
+    for (const id of helpers) lines.push(`  ask ${id}`);
+  }
   if (access !== null) {
     const rows = (label: string, values: readonly (string | null)[]): string[] =>
       (values.length === 0 ? [null] : values).map((value) => `  ${label.padEnd(18)}${value ?? 'none'}`);

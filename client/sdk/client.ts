@@ -176,7 +176,7 @@ export interface PhrClient {
   readonly recoveries: Methods<Recoveries>;
   /** Changes that were undone when the network was restored after a disaster. */
   readonly restarts: Methods<Restarts>;
-  /** Replacing a person's keys. */
+  /** Replacing a person's keys, and finishing any change of them. */
   readonly rotation: Methods<Rotation>;
   /** Requesting, granting and revoking access, and reading what was shared. */
   readonly sharing: Methods<Sharing>;
@@ -218,6 +218,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
   const sharing = new Sharing(connection, keyrings, records);
   const files = new Files({ connection, keyrings, records, sharing });
   const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
+  const keyChange = { connection, keyrings, access: accountAccess(init, connection), client: () => client };
   const client: PhrClient = {
     backend: connection.backend,
     genesis: connection.genesis,
@@ -262,7 +263,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
     audit: bindMethods(new Audit(connection, keyrings)),
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
-    cards: bindMethods(new Cards(connection, keyrings, records, files)),
+    cards: bindMethods(new Cards(connection, keyrings, records, files, () => client)),
     carePeriods: bindMethods(new CarePeriods(connection, keyrings, upkeep)),
     teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
     chain: bindMethods(new Chain(connection)),
@@ -276,9 +277,9 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     outbox: bindMethods(new Outbox(connection, limits, () => client)),
     people: bindMethods(new People(connection)),
     records: bindMethods(records),
-    recoveries: bindMethods(new Recoveries(connection, keyrings)),
+    recoveries: bindMethods(new Recoveries(keyChange)),
     restarts: new Restarts(connection),
-    rotation: bindMethods(new Rotation(connection, accountAccess(init, connection))),
+    rotation: bindMethods(new Rotation(keyChange)),
     sharing: bindMethods(sharing),
   };
   return { client, connection };

@@ -90,7 +90,7 @@ export class Connection {
   repeater: RevocationRepeater | undefined;
   readonly #journal: WriteJournal | undefined;
   readonly #vault: Vault;
-  readonly #keys: PersonKeys | undefined;
+  #keys: PersonKeys | undefined;
 
   /** @param previous a connection of the same client, from which this one takes what a restart cannot outdate */
   constructor(init: ConnectionInit, previous?: Connection) {
@@ -110,7 +110,7 @@ export class Connection {
     this.offlineStore = init.offlineStore;
     this.reportStore = init.reportStore ?? init.offlineStore;
     this.writeName = init.writeName ?? false;
-    this.#keys = init.keys;
+    this.#keys = previous === undefined ? init.keys : previous.#keys;
     this.api = previous?.api ?? new NodeHttpClient(init.baseUrl, init.fetch);
     this.session = new Session(this);
     this.api.onUnauthorized = (options) => this.session.renew(options);
@@ -144,6 +144,11 @@ export class Connection {
   get journal(): WriteJournal {
     if (!this.#journal) throw new ClientError('no-keys');
     return this.#journal;
+  }
+
+  /** Takes the same keys with former ones linked to them, which open older boxes from now on. */
+  adoptFormerKeys(linked: PersonKeys): void {
+    this.#keys = linked;
   }
 
   get hasKeys(): boolean {

@@ -3,6 +3,7 @@ import { equalBytes, linkOfDigest, toHex, type CID } from '#crypto';
 import {
   attachmentsOf,
   CONSORTIUM,
+  decodeGenesis,
   LINKABLE_ROLES,
   readCount,
   readItem,
@@ -14,9 +15,17 @@ import {
   RULES,
   rulesAt,
   type DecodedTransaction,
+  type Genesis,
   type Refusal,
 } from '#consensus/ledger';
-import { LOG_BYTES_MAX, rosterKeys, rosterUpdateKeys, type LaneRange, type NodeStatus } from '#node/api';
+import {
+  changedAdministratorKeys,
+  LOG_BYTES_MAX,
+  rosterKeys,
+  rosterUpdateKeys,
+  type LaneRange,
+  type NodeStatus,
+} from '#node/api';
 import type { Network } from '../network/network.ts';
 import { TagIndex } from '../indexes/tag-index.ts';
 import type { Backfill } from '../sync/backfill.ts';
@@ -90,6 +99,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
 export function createNodeServices(init: NodeServicesInit): NodeServices {
   const { application, network, store } = init;
   const get = (key: Uint8Array): Uint8Array | undefined => readsOf(application.state)(key);
+  let genesis: Genesis | undefined;
   const presence = new ViewerPresence(init);
   application.onCommit(({ events }) => presence.committed(events));
   const recovered = new RecoveredAccounts(store, get);
@@ -121,7 +131,12 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     isWatched: (device, { signal }) => presence.isViewed(readPerson(get, device)?.owner ?? device, signal),
     institutions: () => {
       const { institutions, admissions } = listInstitutionIds(get);
-      const keys = [...rosterKeys(institutions, admissions), ...rosterUpdateKeys(institutions)];
+      genesis ??= decodeGenesis(init.genesis);
+      const keys = [
+        ...rosterKeys(institutions, admissions),
+        ...rosterUpdateKeys(institutions),
+        ...changedAdministratorKeys(genesis, get, institutions, admissions),
+      ];
       return { ...readProven(application, keys), institutions, admissions };
     },
     log: (patient, lanes) => readLaneAnchors(init.recordLog, patient, lanes),

@@ -98,7 +98,7 @@ export class Account {
     await this.#add({ kind: 'recovery-code', code: this.recoveryCode() }, '', options);
   }
 
-  /** Stores the roots that these keys replaced, for `withFormerKeys`. A step of `rotation.replaceKeys`. */
+  /** Stores the roots that these keys replaced, for `withFormerKeys`. A step of `rotation.replaceKeys` and `recoveries.regainWith`. */
   async keepFormerRoots(options: CallOptions = {}): Promise<void> {
     const { root, former = [] } = this.#connection.keys;
     const contents = concatBytes(...former.map((keys) => keys.root));

@@ -1,14 +1,12 @@
 import { derivePersonKeys, equalBytes, type PersonKeys, type PublicKeys } from '#crypto';
 import {
-  hasBoxSince,
   hasNeverHadKeys,
   KEYRING_PLACES,
   needsGift,
-  readCustodians,
-  readerKeys,
   readFormerKeys,
   readKeyring,
   readKeyringEntries,
+  readPerson,
   readRestartHeight,
   recoveredKeys,
   RULES,
@@ -22,27 +20,38 @@ import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { readKeyringRecipients } from '../keyring/recipients.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { createRecoveryDeposit, hasUsableDeposit, recoverRoot } from './recovery-deposit.ts';
 import type { FalseRelease } from '../threshold/collect-releases.ts';
 import { keysUnderId } from '../key-rotation/former-keys.ts';
+import { adoptFormerKeys, linkFormerKeys } from '../key-rotation/former-roots.ts';
+import { resumeOrLeaveToSignIn, type Resealing } from '../key-rotation/key-change.ts';
+import { hasPresentBox, readKeyHolders } from '../key-rotation/key-holders.ts';
+import { freeCredentialSlots } from '../key-rotation/key-replacement.ts';
+import type { KeyChangeParts } from '../key-rotation/rotation.ts';
 import type { Submitted } from '../ledger/submission.ts';
 
-/** What was sealed to new keys, and the block in which that was agreed: null when there was nothing. */
+/** The categories of her own record that were sealed to the new keys, and the block: null when there was nothing. */
 export interface Resealed {
   readonly categories: readonly string[];
   readonly height: number | null;
 }
 
+/** The result of `recoveries.regain` and `recoveries.regainWith`. */
+export interface Regained extends Resealed, Pick<Resealing, 'pending' | 'remaining'> {}
+
 /** New keys for who lost the old ones: two administrators of the home, and seven days in which it can be stopped. */
 export class Recoveries {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
+  readonly #access: KeyChangeParts['access'];
+  readonly #client: KeyChangeParts['client'];
 
-  constructor(connection: Connection, keyrings: Keyrings) {
+  constructor({ connection, keyrings, access, client }: KeyChangeParts) {
     this.#connection = connection;
     this.#keyrings = keyrings;
+    this.#access = access;
+    this.#client = client;
   }
 
   /**
@@ -69,54 +78,89 @@ export class Recoveries {
   }
 
   /**
-   * Restores access from the deposit after a completed recovery. It seals the patient's keyring to the new keys and
-   * starts a new generation, since somebody else may have the old device. It also returns the former keys, for grants
-   * made to them. A patient's deposit is replaced by one of her new keys, under the same passphrase.
+   * Restores access from the deposit after a completed recovery, in any role, as `regainWith` does from a code. The deposit is
+   * replaced by one of the new keys, under the same passphrase. It also returns the former keys.
    * @throws ClientError as `recoverRoot` and `regainWith` do
    */
   async regain(
     passphrase: string | null,
     { startAnew = false, ...options }: CallOptions & { readonly startAnew?: boolean } = {},
-  ): Promise<Resealed & { readonly former: PersonKeys; readonly liars: readonly FalseRelease[] }> {
-    const { keys, state } = this.#connection;
+  ): Promise<Regained & { readonly former: PersonKeys; readonly liars: readonly FalseRelease[] }> {
     const { keys: former, liars } = await recoverRoot(this.#connection, passphrase, options);
-    await this.#prove(former, options);
-    if ((await state.entry(STATE.person, keys.id, options))?.role !== 'patient')
-      return { former, categories: [], height: null, liars };
-    const { isWhole, ...resealed } = await this.#sealAnew(former, startAnew, options);
-    const threshold = isWhole ? await this.#formerDepositThreshold(options) : undefined;
-    if (threshold !== undefined) {
-      await this.deposit({ passphrase, threshold }, options).catch(async (error: unknown) => {
-        // The members have changed, and the old deposit has not been re-shared yet.
-        if (!isLedgerRefusal(error, 'threshold-wrong')) throw error;
-        await this.deposit({ passphrase }, options);
-      });
-    }
-    return { former, ...resealed, liars };
+    // A call that is repeated after an interruption may find the deposit already replaced.
+    const isRepeated = equalBytes(former.root, this.#connection.keys.root);
+    const resealed = isRepeated ? NOTHING_RESEALED : await this.#restore(former.root, startAnew, options);
+    await this.#renewDeposit(passphrase, options);
+    return { former, liars, ...resealed, ...(await this.#finish(options)) };
   }
 
   /**
-   * Like `regain`, for a patient who has her former root key, for example from an old recovery code. It withdraws a deposit
-   * of former keys.
+   * Restores access after a completed recovery, for a person in any role who has her former root key, for example from an old
+   * recovery code. Her node keeps that key wrapped under the new one, so older notes and boxes open on every device. It ends
+   * with `rotation.resume`, which starts a new generation of her record and of her patients' records.
    *
-   * A key that is older than the one that the recovery replaced is refused. With `startAnew: true` it starts a new record
-   * instead, as `startAnew` does, and keeps only the records that this key opens. That cannot be undone.
+   * A patient's key that is older than the one that the recovery replaced is refused. With `startAnew: true` it starts a new
+   * record instead, as `startAnew` does, and keeps only the records that this key opens. That cannot be undone.
    * @throws ClientError `record-invalid` if the account never had this key (`former-keys`), or it is too old (`keys-outdated`)
    */
   async regainWith(
     root: Uint8Array,
     { startAnew = false, ...options }: CallOptions & { readonly startAnew?: boolean } = {},
-  ): Promise<Resealed> {
+  ): Promise<Regained> {
+    const resealed = await this.#restore(root, startAnew, options);
+    return { ...resealed, ...(await this.#finish(options)) };
+  }
+
+  async #finish(options: CallOptions): Promise<Pick<Resealing, 'pending' | 'remaining'>> {
+    const { pending = [], remaining = [] } = (await this.#client().rotation.resume(options)) ?? {};
+    return { pending, remaining };
+  }
+
+  /** Links a former root to the present keys, and seals a patient's own record again. */
+  async #restore(root: Uint8Array, startAnew: boolean, options: CallOptions): Promise<Resealed> {
     const { backend, keys, state } = this.#connection;
-    const former = keysUnderId(derivePersonKeys(backend, root), keys.id);
-    const { get } = await state.read([stateKeys.keyHistory(keys.id)], options);
-    const isKnown = readFormerKeys(get, keys.id).some(({ sign }) => equalBytes(sign, former.publicKeys.sign));
-    if (!isKnown) throw errorFor('former-keys');
+    // A copy, because the caller may wipe its root.
+    const former = keysUnderId(derivePersonKeys(backend, root.slice()), keys.id);
+    const { get } = await state.read([stateKeys.person(keys.id), stateKeys.keyHistory(keys.id)], options);
+    const history = readFormerKeys(get, keys.id).map(({ sign }) => sign);
+    if (!history.some((sign) => equalBytes(sign, former.publicKeys.sign))) throw errorFor('former-keys');
+    const held = [
+      former,
+      ...((await this.#access.withFormerKeys(former, options)).former ?? []),
+      ...((await this.#access.withFormerKeys(keys, options)).former ?? []),
+    ];
+    const newestFirst = history
+      .toReversed()
+      .flatMap((sign) => held.find((one) => equalBytes(one.publicKeys.sign, sign)) ?? []);
+    const linked = linkFormerKeys(keys, newestFirst);
     await this.#prove(former, options);
-    const { isWhole, ...resealed } = await this.#sealAnew(former, startAnew, options);
-    if (isWhole && (await this.#formerDepositThreshold(options)) !== undefined)
-      await this.withdrawDeposit(options);
-    return resealed;
+    if (readPerson(get, keys.id)?.role === 'patient')
+      return await this.#sealAnew(former, linked, startAnew, options);
+    await this.#keep(linked, options);
+    return NOTHING_RESEALED;
+  }
+
+  /** Stores the former roots at the node. From then on, any sign-in can finish the procedure. */
+  async #keep(linked: PersonKeys, options: CallOptions): Promise<void> {
+    const client = this.#access.clientOf(linked);
+    await freeCredentialSlots(client, options);
+    await client.account.keepFormerRoots(options);
+    adoptFormerKeys(this.#connection, this.#keyrings, linked);
+  }
+
+  async #renewDeposit(passphrase: string | null, options: CallOptions): Promise<void> {
+    const threshold = await this.#formerDepositThreshold(options);
+    if (threshold === undefined) return;
+    await this.deposit({ passphrase, threshold }, options)
+      .catch(async (error: unknown) => {
+        // The members have changed, and the old deposit has not been re-shared yet.
+        if (!isLedgerRefusal(error, 'threshold-wrong')) throw error;
+        await this.deposit({ passphrase }, options);
+      })
+      .catch((error: unknown) => {
+        // The ledger takes no deposit from somebody who has joined a team. The old one is then withdrawn.
+        if (!isLedgerRefusal(error, 'has-recovery-deposit')) throw error;
+      });
   }
 
   /** The threshold of the caller's deposit, if it holds a former root. */
@@ -143,15 +187,13 @@ export class Recoveries {
     await submission.submit('recovery.prove', { signature }, options);
   }
 
-  /**
-   * Seals what the former keys open, and a new generation, to the patient's readers. `isWhole` is false if a box was
-   * unavailable, so that the former keys may be needed again.
-   */
+  /** Seals what the former keys open, and a new generation, to the patient's readers. Keys that it refuses are not kept. */
   async #sealAnew(
     former: PersonKeys,
+    linked: PersonKeys,
     startAnew: boolean,
     options: CallOptions,
-  ): Promise<Resealed & { isWhole: boolean }> {
+  ): Promise<Resealed> {
     const { keys, state } = this.#connection;
     const { id } = keys;
     const { isRestart, isAbandoned, ownSerial } = await followState(
@@ -174,8 +216,7 @@ export class Recoveries {
     if (isRestart && !startAnew) throw outdated;
     if (startAnew) await this.#requireNoHelpers(options);
 
-    const seal = { ...former.seal, former: [keys.seal, ...(keys.seal.former ?? [])] };
-    const { seeds } = await this.#keyrings.load(id, options, seal);
+    const { seeds } = await this.#keyrings.load(id, options, linked.seal);
     const { serial, outage } = this.#keyrings.status(id);
     // Sealing replaces her own box, which may be the only way to the generations that these keys did not open.
     if (serial < ownSerial && (outage || !startAnew)) {
@@ -183,12 +224,15 @@ export class Recoveries {
       throw outage ?? outdated;
     }
     const categories = [...new Set(seeds.map(({ category }) => category))];
-    const isWhole = outage === undefined;
-    if (categories.length === 0) return { categories, height: null, isWhole };
-    const { height } = await (isRestart
-      ? this.#keyrings.publish(id, { renewed: true, isRestart }, options)
-      : this.#keyrings.startGeneration(id, [], options));
-    return { categories, height, isWhole };
+    if (isRestart && categories.length > 0) {
+      const { height } = await this.#keyrings.publish(id, { renewed: true, isRestart }, options);
+      await this.#keep(linked, options);
+      return { categories, height };
+    }
+    await this.#keep(linked, options);
+    if (categories.length === 0) return NOTHING_RESEALED;
+    await this.#keyrings.load(id, options);
+    return { categories, height: (await this.#keyrings.startGeneration(id, [], options)).height };
   }
 
   /**
@@ -206,34 +250,19 @@ export class Recoveries {
       ]),
       options,
     );
-    return pairs.map(({ patient, holder }) => {
-      const entries = readKeyringEntries(get, patient, holder);
-      const changedHeight = readFormerKeys(get, holder).at(-1)?.untilHeight;
-      return (
-        entries.length > 0 &&
-        changedHeight !== undefined &&
-        entries.every(({ height }) => height < changedHeight)
-      );
-    });
+    return pairs.map(
+      ({ patient, holder }) =>
+        readKeyringEntries(get, patient, holder).length > 0 && !hasPresentBox(get, patient, holder),
+    );
   }
 
-  /** Lists the doctors, guardians and cover who hold a patient's keys and can give them back to her. */
+  /** Lists the guardians and doctors, including those of her teams, who can give a recovered patient her keys back. */
   async helpers(patient: Uint8Array, options: CallOptions = {}): Promise<Uint8Array[]> {
-    const all = await readKeyringRecipients(this.#connection, patient, options);
-    const others = all.filter(({ person: { id, role } }) => role !== 'device' && !equalBytes(id, patient));
-    const { get } = await this.#connection.state.read(
-      [stateKeys.custodians(patient), ...others.flatMap(({ person }) => readerKeys(patient, person.id))],
+    return await followState(
+      this.#connection.state,
+      (get, block) => readKeyHolders(get, patient, patient, block),
       options,
     );
-    // An assigned doctor who is no reader any more can still hand back the keys that he had.
-    const canHandBack = (id: Uint8Array): boolean =>
-      readCustodians(get, patient).some((one) => equalBytes(one, id)) && hasBoxSince(get, patient, id, 0);
-    const readers = others.flatMap(({ person: { id }, hasKeys }) => (hasKeys || canHandBack(id) ? [id] : []));
-    const outdated = await this.outdated(
-      readers.map((holder) => ({ patient, holder })),
-      options,
-    );
-    return readers.filter((_, i) => outdated[i] === false);
   }
 
   /**
@@ -244,7 +273,9 @@ export class Recoveries {
    */
   async startAnew(options: CallOptions = {}): Promise<Submitted> {
     await this.#requireNoHelpers(options);
-    return await this.#keyrings.restart(this.#connection.keys.id, options);
+    const submitted = await this.#keyrings.restart(this.#connection.keys.id, options);
+    await resumeOrLeaveToSignIn(this.#client(), options);
+    return submitted;
   }
 
   async #requireNoHelpers(options: CallOptions): Promise<void> {
@@ -280,9 +311,29 @@ export class Recoveries {
     return await this.#connection.submission.submit('recovery.endorse', { person, key: keys.sign }, options);
   }
 
-  /** Completes a recovery, as a second administrator, once block time has reached `finishFromMs`. */
+  /**
+   * Completes a recovery or a claim, as a second administrator, once block time has reached `finishFromMs`. Under rules version 4
+   * or later it also seals a patient's profile to her new keys, so that she can read her own details.
+   */
   async finish(person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    return await this.#connection.submission.submit('recovery.finish', { person }, options);
+    const submitted = await this.#connection.submission.submit('recovery.finish', { person }, options);
+    // The recovery has succeeded either way, and `rotation.remaining` tells her if this did not.
+    await this.#resealProfile(person, options).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+    });
+    return submitted;
+  }
+
+  async #resealProfile(id: Uint8Array, options: CallOptions): Promise<void> {
+    const { people, profiles } = this.#client();
+    const { get, height } = await this.#connection.state.read(
+      [stateKeys.person(id), stateKeys.rules()],
+      options,
+    );
+    const person = readPerson(get, id);
+    if (person?.role !== 'patient' || rulesAt(get, height + 1) < RULES.readers) return;
+    const profile = await profiles.of(person, options);
+    if (profile !== undefined) await people.correct(id, profile, options);
   }
 
   /** Returns a person's latest recovery, or undefined if the ledger proves that there is none. */
@@ -290,6 +341,8 @@ export class Recoveries {
     return await this.#connection.state.entry(STATE.recovery, person, options);
   }
 }
+
+const NOTHING_RESEALED: Resealed = { categories: [], height: null };
 
 const keyringEntryKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] =>
   KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place));

@@ -2,7 +2,9 @@ import { equalBytes, toHex } from '#crypto';
 import {
   KEYRING_PLACES,
   readAssignment,
-  readKeyring,
+  readKeyringEntries,
+  readRecoveredHeight,
+  recoveredKeys,
   STATE,
   stateKeys,
   type Assignment,
@@ -131,15 +133,18 @@ export class Care {
     const ids = await this.patientIds(doctor, options);
     const pairs = ids.map((patient) => ({ patient, doctor }));
     const assignments = await this.#connection.state.entries(ASSIGNMENT, pairs, options);
-    const keyrings = await this.#connection.state.read(
-      ids.flatMap((id) => KEYRING_PLACES.map((place) => stateKeys.keyring(id, doctor, place))),
+    const { get } = await this.#connection.state.read(
+      [
+        ...recoveredKeys(doctor),
+        ...ids.flatMap((id) => KEYRING_PLACES.map((place) => stateKeys.keyring(id, doctor, place))),
+      ],
       options,
     );
+    // Boxes from before a recovery count again only when the doctor has got her former keys back.
+    const recoveredHeight = readRecoveredHeight(get, doctor);
     return assignments.map((one) => ({
       ...one,
-      hasKeys: KEYRING_PLACES.some(
-        (place) => readKeyring(keyrings.get, one.patient, doctor, place) !== undefined,
-      ),
+      hasKeys: readKeyringEntries(get, one.patient, doctor).some(({ height }) => height > recoveredHeight),
     }));
   }
 

@@ -5,17 +5,25 @@ import {
   nodesOf,
   provenReader,
   readAdministratorChanges,
-  readApplicant,
   readCount,
   readFormerNodeKeys,
   readInstitution,
   readItem,
-  readProposal,
+  readPerson,
+  stateKeys,
   verifyProof,
   type Genesis,
   type Get,
+  type Person,
 } from '#consensus/ledger';
-import { ClientError, institutionsSchema, rosterKeys, rosterUpdateKeys, toProofError } from '#node/api';
+import {
+  ClientError,
+  foundingAdministrators,
+  institutionsSchema,
+  rosterKeys,
+  rosterUpdateKeys,
+  toProofError,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { decodeStateEvidence } from '../ledger/proven-state.ts';
@@ -42,10 +50,34 @@ export interface RosterEntry {
  * Every institution that ever belonged, in order of share index, without a session: whoever applies has to know at whom.
  * @throws ClientError `proof-invalid` when the node leaves one out or says of one what the state does not
  */
-export async function readRoster(
-  { api, genesis, state }: Connection,
+export async function readRoster(connection: Connection, options: CallOptions): Promise<RosterEntry[]> {
+  return (await fetchRoster(connection, options)).entries;
+}
+
+/**
+ * The active administrators of a member with their present keys, to whom profiles are sealed. It needs no session.
+ * Undefined for an institution that is not a member.
+ */
+export async function readProfileReaders(
+  connection: Connection,
+  institution: Uint8Array,
   options: CallOptions,
-): Promise<RosterEntry[]> {
+): Promise<Pick<Person, 'id' | 'keys'>[] | undefined> {
+  const { entries, changedKeysOf } = await fetchRoster(connection, options);
+  const member = entries.find(({ id, isMember }) => isMember && equalBytes(id, institution));
+  return member?.activeAdministrators.map((first) => {
+    const id = personIdOf(first);
+    return { id, keys: changedKeysOf(id) ?? first };
+  });
+}
+
+interface ProvenRoster {
+  readonly entries: RosterEntry[];
+  /** Undefined if the proof omits this administrator: her keys never changed, or the node is of an earlier release. */
+  readonly changedKeysOf: (administrator: Uint8Array) => PublicKeys | undefined;
+}
+
+async function fetchRoster({ api, genesis, state }: Connection, options: CallOptions): Promise<ProvenRoster> {
   const askedAtHeight = state.newestHeight;
   let answer;
   try {
@@ -53,7 +85,8 @@ export async function readRoster(
   } catch (error) {
     // Before block 1 there is nothing to prove, and the members are those of the genesis.
     const code = error instanceof ClientError ? error.api?.code : undefined;
-    if (code === 'unavailable' && state.newestHeight === 0) return genesisRoster(genesis);
+    if (code === 'unavailable' && state.newestHeight === 0)
+      return { entries: genesisRoster(genesis), changedKeysOf: () => undefined };
     throw error;
   }
   const institutions = answer.institutions.map((id) => fromHex(id));
@@ -78,13 +111,15 @@ export async function readRoster(
   if (readCount(get, 'institutions', CONSORTIUM) !== institutions.length)
     throw new ClientError('proof-invalid', { what: 'institutions' });
   const { members } = epochAt(get, height + 1);
-  return institutions.map((_, i) => {
+  const entries = institutions.map((_, i) => {
     const id = readItem(get, 'institutions', CONSORTIUM, i);
     const found = id === undefined ? undefined : readInstitution(get, id);
     if (found === undefined) throw new ClientError('proof-invalid', { what: 'institutions' });
     const isMember = members.some((member) => equalBytes(member.id, found.id));
     const { added, suspended } = readAdministratorChanges(updates, found.id);
-    const administrators = [...administratorsOf(genesis, get, found.id, admissions), ...added];
+    const founders = foundingAdministrators(genesis, get, found.id, admissions);
+    if (founders === undefined) throw new ClientError('proof-invalid', { what: 'administrators' });
+    const administrators = [...founders, ...added];
     const activeAdministrators = administrators.filter(
       (one) => !suspended.some((other) => equalBytes(other, personIdOf(one))),
     );
@@ -93,25 +128,15 @@ export async function readRoster(
     const { id: own, name, index, validatorKey } = found;
     return { id: own, name, index, validatorKey, isMember, administrators, activeAdministrators, keyEpoch };
   });
-}
-
-function administratorsOf(
-  genesis: Genesis,
-  get: Get,
-  institution: Uint8Array,
-  admissions: readonly Uint8Array[],
-): readonly PublicKeys[] {
-  const first = genesis.institutions.find(({ id }) => equalBytes(id, institution));
-  if (first !== undefined) return first.administrators;
-  for (const id of admissions) {
-    const proposal = readProposal(get, id);
-    const isIts =
-      proposal?.kind === 'admit' &&
-      proposal.status === 'decided' &&
-      equalBytes(proposal.institution, institution);
-    if (isIts) return readApplicant(get, id)?.administrators ?? [];
-  }
-  throw new ClientError('proof-invalid', { what: 'administrators' });
+  const changedKeysOf = (id: Uint8Array): PublicKeys | undefined => {
+    try {
+      return readPerson(proven([stateKeys.person(id)]), id)?.keys;
+    } catch (error) {
+      if (error instanceof ClientError) return undefined;
+      throw error;
+    }
+  };
+  return { entries, changedKeysOf };
 }
 
 /** The institutions of the genesis, as they are before anybody joined or left. */

@@ -1,4 +1,5 @@
 import type { PhrClient } from '../client.ts';
+import { usableGrants } from '../sharing/given-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /**
@@ -46,9 +47,7 @@ export async function reviewAccess(client: PhrClient, options: CallOptions = {})
     guardians: guardianships
       .filter(({ status, untilMs }) => status !== 'ended' && time < untilMs)
       .map(({ guardian }) => guardian),
-    shares: grants
-      .filter(({ revokedHeight, expiresAtMs }) => revokedHeight === null && time < expiresAtMs)
-      .map(({ delegate }) => delegate),
+    shares: (await usableGrants(client, grants, options, time)).map(({ delegate }) => delegate),
     devices: devices.filter(({ status }) => status === 'active').map((device) => device.id),
     teams: care.periods.map(({ team }) => team),
     hasCard: care.card !== null,

@@ -1,5 +1,5 @@
 /**
- * The roots that a person has replaced, wrapped under the present one and kept by her node like a credential. With them
+ * The roots that a person has replaced, or got back after a recovery, wrapped under the present one and kept by her node like a credential. With them
  * the new keys open every box that was sealed to the old ones; the old ones open nothing of the new.
  */
 import {
@@ -19,6 +19,8 @@ import { unlockedSchema } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
 import { NodeHttpClient } from '../transport/http-client.ts';
 import type { AccountNode } from '../account/unlock.ts';
+import type { Connection } from '../connection.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
 import { keysUnderId } from './former-keys.ts';
 
 /** As many roots as one account box holds. */
@@ -31,6 +33,13 @@ const FORMER_ROOTS_MAX = 16;
 export function linkFormerKeys(keys: PersonKeys, former: readonly PersonKeys[]): PersonKeys {
   const kept = former.filter((_, i) => i < FORMER_ROOTS_MAX - 1 || i === former.length - 1);
   return { ...keys, seal: { ...keys.seal, former: kept.map(({ seal }) => seal) }, former: kept };
+}
+
+/** Makes a running client use `linked`, and drops the keyrings that it loaded without the former keys. */
+export function adoptFormerKeys(connection: Connection, keyrings: Keyrings, linked: PersonKeys): void {
+  if (linked === connection.keys) return;
+  connection.adoptFormerKeys(linked);
+  for (const patient of connection.vault.keyrings.map((keyring) => keyring.patient)) keyrings.forget(patient);
 }
 
 /**
@@ -56,7 +65,7 @@ export async function withFormerKeys(
     wipe(roots);
     return linkFormerKeys(keys, former);
   } catch (error) {
-    // The keys came from a recovery by administrators, or were replaced at another node.
+    // The former keys were lost in a recovery, or were replaced at another node.
     if (error instanceof CryptoError) return keys;
     throw error;
   } finally {

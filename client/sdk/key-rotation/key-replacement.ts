@@ -30,7 +30,7 @@ import type { CredentialInfo } from '../account/account.ts';
 import type { Unlock } from '../account/unlock.ts';
 import { keysUnderId } from './former-keys.ts';
 import { linkFormerKeys } from './former-roots.ts';
-import { resealAfterKeyChange, type Resealing } from './resealing.ts';
+import { removeOldCredentials, type Resealing } from './key-change.ts';
 
 /** A node keeps 16 credentials for a person, and a replacement adds three before it removes any. */
 const OLD_CREDENTIALS_MAX = 13;
@@ -118,25 +118,23 @@ export async function runKeyReplacement(
     await requireNewPassphrase(access, client, next, credential, options);
     await client.account.addPassphrase(credential, options);
   }
-  return { ...(await resealAfterKeyChange(client, options)), client };
+  const resealing = await client.rotation.resume(options);
+  if (resealing === undefined)
+    throw new ClientError('proof-invalid', { what: 'the change is not in the state' });
+  return { ...resealing, client };
 }
 
-/** See `Rotation.resume`. */
+/** Performs the ledger step of a replacement that was interrupted after it had stored this client's credentials. */
 export async function resumeReplacement(
   access: AccountAccess,
-  keys: PersonKeys,
+  client: PhrClient,
   options: CallOptions,
-): Promise<Resealing | undefined> {
-  const client = access.clientOf(await access.withFormerKeys(keys, options));
+): Promise<void> {
   const [previous] = client.keys.former ?? [];
-  if (previous === undefined) return undefined;
-  if (!(await holdsAccount(client, options))) {
-    const old = access.clientOf(previous);
-    await old.signIn(options);
-    await old.rotation.rotate(client.keys, options);
-  }
-  await removeOldCredentials(client, options);
-  return await resealAfterKeyChange(client, options);
+  if (previous === undefined || (await holdsAccount(client, options))) return;
+  const old = access.clientOf(previous);
+  await old.signIn(options);
+  await old.rotation.rotate(client.keys, options);
 }
 
 /** The keys of the new code, with those that they replace. */
@@ -195,7 +193,7 @@ async function requireNewPassphrase(
 }
 
 /** A full list of credentials must not block a replacement. Passphrases go last: the person may need hers to try again. */
-async function freeCredentialSlots({ account }: PhrClient, options: CallOptions): Promise<void> {
+export async function freeCredentialSlots({ account }: PhrClient, options: CallOptions): Promise<void> {
   const order: readonly CredentialInfo['kind'][] = ['passphrase', 'recovery-code', 'passkey'];
   const old = (await account.wraps(options))
     .filter(({ isStale }) => isStale)
@@ -207,11 +205,4 @@ async function freeCredentialSlots({ account }: PhrClient, options: CallOptions)
 async function storeWrappedRoots({ account }: PhrClient, options: CallOptions): Promise<void> {
   await account.keepFormerRoots(options);
   await account.addRecoveryCode(options);
-}
-
-/** Returns the credentials that remain. */
-async function removeOldCredentials({ account }: PhrClient, options: CallOptions): Promise<CredentialInfo[]> {
-  const wraps = await account.wraps(options);
-  for (const { lookup, isStale } of wraps) if (isStale) await account.removeWrap(lookup, options);
-  return wraps.filter(({ isStale }) => !isStale);
 }

@@ -13,27 +13,43 @@ import {
   type ReplaceKeysInit,
   type ReplacementObstacle,
 } from './key-replacement.ts';
-import type { Resealing } from './resealing.ts';
+import { adoptFormerKeys } from './former-roots.ts';
+import { finishKeyChange, type Resealing } from './key-change.ts';
+import { findKeyChange } from './key-change-state.ts';
+import { listKeyChangeTasks, type KeyChangeTask } from './key-change-tasks.ts';
+import type { PhrClient } from '../client.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 
 /** How often the change is signed again when another client of the account used its nonce. */
 const ATTEMPTS_MAX = 5;
 
-/** New keys for a person who still has the old ones. */
+/** The parts of a client that a change of keys concerns. */
+export interface KeyChangeParts {
+  readonly connection: Connection;
+  readonly keyrings: Keyrings;
+  readonly access: AccountAccess;
+  readonly client: () => PhrClient;
+}
+
+/** New keys for a person who still has the old ones, and the procedure that follows every change of keys. */
 export class Rotation {
   readonly #connection: Connection;
   readonly #access: AccountAccess;
+  readonly #keyrings: Keyrings;
+  readonly #client: () => PhrClient;
 
-  constructor(connection: Connection, access: AccountAccess) {
+  constructor({ connection, keyrings, access, client }: KeyChangeParts) {
     this.#connection = connection;
+    this.#keyrings = keyrings;
     this.#access = access;
+    this.#client = client;
   }
 
   /**
    * Replaces this person's keys with those of a new recovery code. The old code, passphrases, passkeys and sessions stop
-   * working. Her own keyring and those of her patients get a new generation, her emergency deposit is renewed, and her
-   * recovery deposit is withdrawn. What was sealed to her stays readable, but shares that she received must be given again.
+   * working. It ends with `resume`. What was sealed to her stays readable, but shares that she received must be given again.
    *
    * After an interruption, call it again with the same code, on a client of the old keys or the new ones.
    * @throws ClientError `input-invalid` before anything changes; `reason` is `recovery-code-used`, `passphrase-used`
@@ -44,11 +60,23 @@ export class Rotation {
   }
 
   /**
-   * Finishes the interrupted replacement that created this client's keys. Returns undefined if these keys did not replace
-   * earlier ones.
+   * Finishes the latest change of this person's keys, whether it was a replacement, a recovery or a claim. Whatever she can
+   * still open is sealed to the new keys: her record, those of her wards and patients, and the keys of the teams that she leads.
+   * Old credentials and an old recovery deposit are removed. The calls that change or restore keys end with this one. Call it
+   * after a sign-in too, in case they were interrupted: it sends nothing when nothing is due.
+   * @returns undefined if her keys never changed
    */
   async resume(options: CallOptions = {}): Promise<Resealing | undefined> {
-    return await resumeReplacement(this.#access, this.#connection.keys, options);
+    const linked = await this.#access.withFormerKeys(this.#connection.keys, options);
+    adoptFormerKeys(this.#connection, this.#keyrings, linked);
+    await resumeReplacement(this.#access, this.#client(), options);
+    return await finishKeyChange(this.#client(), this.#keyrings, options);
+  }
+
+  /** Lists what is left to do after the latest change of this person's keys, and who can do it. It changes nothing. */
+  async remaining(options: CallOptions = {}): Promise<KeyChangeTask[]> {
+    const change = await findKeyChange(this.#client(), options);
+    return change === undefined ? [] : await listKeyChangeTasks(this.#client(), change, options);
   }
 
   /** Returns the reason why `replaceKeys` would be refused now, or undefined if the ledger proves that there is none. */

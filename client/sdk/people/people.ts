@@ -1,4 +1,4 @@
-import { equalBytes, linkOf, type CID, type PublicKeys } from '#crypto';
+import { equalBytes, linkOf, type CID } from '#crypto';
 import {
   approvalsNeeded,
   readMove,
@@ -21,7 +21,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { completeProfile, profileBlock, type Profile, type ProfileInit } from './profile.ts';
 import { Directory, type ListedPerson } from '../directory/directory.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { readRoster } from '../consortium/roster.ts';
+import { readProfileReaders } from '../consortium/roster.ts';
 import { storeSealedNote } from '../sharing/sealed-note.ts';
 import { uniqueIds } from '../collections.ts';
 
@@ -73,11 +73,10 @@ export class People {
   }
 
   /** Those to whom a profile is sealed. @throws ClientError `input-invalid` for no member */
-  async #administratorsOf(home: Uint8Array, options: CallOptions): Promise<readonly PublicKeys[]> {
-    const roster = await readRoster(this.#connection, options);
-    const found = roster.find(({ id, isMember }) => isMember && equalBytes(id, home));
-    if (found === undefined) throw new ClientError('input-invalid', { what: 'home' });
-    return found.activeAdministrators;
+  async #administratorsOf(home: Uint8Array, options: CallOptions): Promise<Pick<Person, 'id' | 'keys'>[]> {
+    const administrators = await readProfileReaders(this.#connection, home, options);
+    if (administrators === undefined) throw new ClientError('input-invalid', { what: 'home' });
+    return administrators;
   }
 
   /**

@@ -1,17 +1,5 @@
 import * as z from 'zod/mini';
-import {
-  decode,
-  DOMAIN,
-  encode,
-  equalBytes,
-  expectBytes,
-  expectList,
-  expectMap,
-  hash,
-  personIdOf,
-  toHex,
-  type PublicKeys,
-} from '#crypto';
+import { decode, DOMAIN, encode, equalBytes, expectBytes, expectList, expectMap, hash, toHex } from '#crypto';
 
 import type { Person, PersonRole } from '#consensus/ledger';
 import { ClientError, PROFILE_BYTES_MAX } from '#node/api';
@@ -183,7 +171,7 @@ export function profileBlock(
   init: {
     readonly role: PersonRole;
     /** Of the home institution. */
-    readonly administrators: readonly PublicKeys[];
+    readonly administrators: readonly Pick<Person, 'id' | 'keys'>[];
     readonly profile: Profile;
     /** The patient whose profile an administrator corrects, or a desk enters. */
     readonly about?: Pick<Person, 'id' | 'keys'>;
@@ -195,8 +183,7 @@ export function profileBlock(
   const shown = { ...parsed.data, birthDate: '', sex: '', contact: '', message: '' } satisfies Profile;
   const author = { id: keys.id, keys: keys.publicKeys };
   const { about = author } = init;
-  const office = init.administrators.map((one) => ({ id: personIdOf(one), keys: one }));
-  const boxes = uniqueBy([about, author, ...office], ({ id }) => toHex(id))
+  const boxes = uniqueBy([about, author, ...init.administrators], ({ id }) => toHex(id))
     .slice(0, PROFILE_RECIPIENTS_MAX)
     .map(({ id: to, keys: recipient }) => {
       const plaintext = encode({ profile: parsed.data, salt: backend.random(16) });

@@ -1,8 +1,10 @@
 /** The shares of a patient's record, as she and the others who hold her keys see them. */
 import { equalBytes, toHex, type GrantCondition } from '#crypto';
-import { readRunningGrant, stateKeys, type Grant } from '#consensus/ledger';
+import { isForFormerKeys, readRunningGrant, stateKeys, type Grant } from '#consensus/ledger';
 import { CONSENT_CATEGORY, monthAt, PERIOD_ALL, readConsent, type RecordedConsent } from '#client/clinical';
 import { ClientError } from '#node/api';
+import { uniqueIds } from '../collections.ts';
+import type { StateReader } from '../ledger/follow-state.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Records } from '../records/records.ts';
@@ -12,8 +14,11 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import { openPatientCopy, type PatientCopy } from './patient-copy.ts';
 import { expandScope, scopeOf } from './scope.ts';
 
-/** Whether a share is in force, has expired or was revoked. */
-export type ShareState = 'running' | 'over' | 'revoked';
+/**
+ * Whether a share is in force, has expired or was revoked. `keys-changed`: it would be in force, but it was made for keys that its
+ * delegate has since replaced or lost, so it opens nothing and must be given again.
+ */
+export type ShareState = 'running' | 'over' | 'revoked' | 'keys-changed';
 
 /** What a share covers and why, as its issuer recorded it. */
 export interface ShareTerms {
@@ -46,8 +51,39 @@ interface KnownTerms extends PatientCopy {
   readonly isExact: boolean;
 }
 
-export const shareState = ({ revokedHeight, expiresAtMs }: Grant, nowMs = Date.now()): ShareState =>
-  revokedHeight !== null ? 'revoked' : expiresAtMs <= nowMs ? 'over' : 'running';
+/** Reads what decides the state of these grants, and returns a function that gives it for each. */
+export async function readShareStates(
+  state: StateReader,
+  grants: readonly Grant[],
+  options: CallOptions,
+  nowMs = Date.now(),
+): Promise<(grant: Grant) => ShareState> {
+  const inForce = grants.filter(
+    ({ revokedHeight, expiresAtMs }) => revokedHeight === null && nowMs < expiresAtMs,
+  );
+  const keys = uniqueIds(inForce.map(({ delegate }) => delegate)).map(stateKeys.keyHistory);
+  const proven = keys.length === 0 ? undefined : await state.read(keys, options);
+  return (grant) => {
+    if (grant.revokedHeight !== null) return 'revoked';
+    if (grant.expiresAtMs <= nowMs) return 'over';
+    return proven && isForFormerKeys(proven.get, grant) ? 'keys-changed' : 'running';
+  };
+}
+
+/** The grants that their delegates can open now. */
+export async function usableGrants(
+  state: StateReader,
+  grants: readonly Grant[],
+  options: CallOptions,
+  nowMs = Date.now(),
+): Promise<Grant[]> {
+  const stateOf = await readShareStates(state, grants, options, nowMs);
+  return grants.filter((grant) => stateOf(grant) === 'running');
+}
+
+/** The part that gives a share its state: one that was not revoked, if there is any. */
+export const leadingPart = (head: Grant, parts: readonly Grant[]): Grant =>
+  parts.find(({ revokedHeight }) => revokedHeight === null) ?? head;
 
 /** The parts of one share have the same parties and the same end. */
 export const mayBeOneShare = (a: Grant, b: Grant): boolean =>
@@ -75,7 +111,8 @@ export class GivenShares {
     options: CallOptions,
   ): Promise<GivenShare[]> {
     await this.#load(patient, grants, options).catch(ignoreUnreadable);
-    const nowMs = this.#connection.clock.now();
+    const { state: proven, clock } = this.#connection;
+    const stateOf = await readShareStates(proven, grants, options, clock.now());
     const byId = new Map(grants.map((grant) => [toHex(grant.id), grant]));
     const headOf = (grant: Grant): Grant => {
       const head = byId.get(this.#terms.get(toHex(grant.id))?.partOf ?? '');
@@ -83,7 +120,7 @@ export class GivenShares {
     };
     return [...Map.groupBy(grants, headOf)].toReversed().map(([head, parts]) => {
       const { id, issuer, delegate, timeMs, expiresAtMs, request } = head;
-      const state = shareState(parts.find(({ revokedHeight }) => revokedHeight === null) ?? head, nowMs);
+      const state = stateOf(leadingPart(head, parts));
       const terms = this.#termsOf(parts);
       const includesNew =
         running.some((one) => equalBytes(one, id)) && (!terms || reaches(terms.scope, expiresAtMs));

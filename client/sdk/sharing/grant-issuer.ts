@@ -16,15 +16,14 @@ import {
   grantThresholdLeast,
   inChargeKeys,
   inChargeOf,
+  isForFormerKeys,
   isFullCarer,
   nextExtensionOf,
   readerKeys,
   readGrant,
   readPerson,
-  readRecoveredHeight,
   readRunningGrant,
   readRunningGrants,
-  recoveredKeys,
   reshareThreshold,
   RULES,
   rulesAt,
@@ -312,7 +311,7 @@ export class GrantIssuer {
     const { get, header } = await state.read(
       [
         stateKeys.person(grant.delegate),
-        ...recoveredKeys(grant.delegate),
+        stateKeys.keyHistory(grant.delegate),
         ...inChargeKeys(patient),
         ...readerKeys(patient, issuer),
       ],
@@ -326,7 +325,7 @@ export class GrantIssuer {
         wasGivenKeys(get, patient, issuer, nowMs)) ||
       (await followState(state, (more) => isFullCarer(more, patient, issuer, nowMs), options));
     if (grant.height < trustedSince(get, patient)) return undefined;
-    const isServed = delegate?.status === 'active' && readRecoveredHeight(get, delegate.id) < grant.height;
+    const isServed = delegate?.status === 'active' && !isForFormerKeys(get, grant);
     return isBacked && isServed && nowMs < grant.expiresAtMs ? { grant, running, delegate } : undefined;
   }
 

@@ -4,13 +4,14 @@ import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { parseCoveringLetter, type CoveringLetter } from './covering-letter.ts';
-import { mayBeOneShare } from './given-shares.ts';
+import { leadingPart, mayBeOneShare, readShareStates, type ShareState } from './given-shares.ts';
 
 /** A share as its delegate has it: one grant, or several where it was too large for one. */
 export interface ReceivedShare {
   /** The first grant, which names the share. */
   readonly grant: Grant;
   readonly parts: readonly Grant[];
+  readonly state: ShareState;
   /** With the compartments and keywords of all parts. Undefined when the terms do not open. */
   readonly terms: GrantTerms | undefined;
   readonly letter: CoveringLetter;
@@ -38,9 +39,9 @@ export async function receivedShare(
   if (head === undefined) throw new ClientError('not-found', { what: 'grant' });
   const alike = all.filter((one) => mayBeOneShare(one, head));
   const shares = await together(client, alike, options);
-  return (
-    shares.find((one) => one.grant === head) ?? { ...(await openedOf(client, head, options)), parts: [head] }
-  );
+  const share = shares.find((one) => one.grant === head) ?? (await together(client, [head], options))[0];
+  if (share === undefined) throw new ClientError('not-found', { what: 'grant' });
+  return share;
 }
 
 async function together(
@@ -49,6 +50,7 @@ async function together(
   options: CallOptions,
 ): Promise<ReceivedShare[]> {
   const opened = await Promise.all(grants.map((grant) => openedOf(client, grant, options)));
+  const stateOf = await readShareStates(client, grants, options);
   const byId = new Map(grants.map((grant) => [toHex(grant.id), grant]));
   const headOf = ({ grant, letter }: Opened): string => {
     const head = byId.get(letter.partOf);
@@ -59,10 +61,12 @@ async function together(
     if (head === undefined) return [];
     const compartments = group.flatMap(({ terms }) => terms?.compartments ?? []);
     const keywords = group.flatMap(({ terms }) => terms?.keywords ?? []);
+    const parts = group.map(({ grant }) => grant);
     return [
       {
         ...head,
-        parts: group.map(({ grant }) => grant),
+        parts,
+        state: stateOf(leadingPart(head.grant, parts)),
         terms: head.terms === undefined ? undefined : { ...head.terms, compartments, keywords },
       },
     ];

@@ -2,6 +2,8 @@ import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes, recordIdOf } 
 import { isEnrolling, isFullCarer, isSameId, readWriters, STATE, type Bodies } from '#consensus/ledger';
 import { resourceRecord } from '../records/resource-record.ts';
 import { ClientError, errorFor } from '#node/api';
+import type { PhrClient } from '../client.ts';
+import { resumeOrLeaveToSignIn } from '../key-rotation/key-change.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
@@ -14,7 +16,7 @@ import { followState } from '../ledger/follow-state.ts';
 import { copyDuplicate, type CopiedRecords } from './copy-duplicate.ts';
 import { setDuplicateFlag } from './duplicate-flag.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
-import { readRoster } from '../consortium/roster.ts';
+import { readProfileReaders } from '../consortium/roster.ts';
 
 export interface EnrolInit {
   readonly profile: ProfileInit;
@@ -34,8 +36,16 @@ export class Cards {
   readonly #keyrings: Keyrings;
   readonly #records: Records;
   readonly #files: Files;
+  readonly #client: () => PhrClient;
 
-  constructor(connection: Connection, keyrings: Keyrings, records: Records, files: Files) {
+  constructor(
+    connection: Connection,
+    keyrings: Keyrings,
+    records: Records,
+    files: Files,
+    client: () => PhrClient,
+  ) {
+    this.#client = client;
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#records = records;
@@ -60,8 +70,7 @@ export class Cards {
     if ((await state.entry(STATE.person, patient, options)) === undefined) {
       const { publicKeys: standIn } = derivePersonKeys(backend, backend.random(32));
       const home = (await state.entry(STATE.team, team, options))?.home;
-      const { activeAdministrators: administrators } =
-        (await readRoster(this.#connection, options)).find(({ id }) => isSameId(home, id)) ?? {};
+      const administrators = home && (await readProfileReaders(this.#connection, home, options));
       if (administrators === undefined) throw new ClientError('not-found', { what: 'team' });
       const block = profileBlock(this.#connection, {
         role: 'patient',
@@ -178,7 +187,11 @@ export class Cards {
   async claimKeys(text: string, options: CallOptions = {}): Promise<Submitted> {
     const card = await scanCard(this.#connection, text, options);
     if (!equalBytes(card.patient, this.#connection.keys.id)) throw errorFor('card-of-another-patient');
-    return await this.#keyrings.unlocker.withCard(card.keys, () => this.#keyrings.keepUnlocked(options));
+    const submitted = await this.#keyrings.unlocker.withCard(card.keys, () =>
+      this.#keyrings.keepUnlocked(options),
+    );
+    await resumeOrLeaveToSignIn(this.#client(), options);
+    return submitted;
   }
 
   /**

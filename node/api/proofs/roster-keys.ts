@@ -1,4 +1,16 @@
-import { CONSORTIUM, listCountKey, listItemKey, stateKeys } from '#consensus/ledger';
+import { equalBytes, personIdOf, type PublicKeys } from '#crypto';
+import {
+  CONSORTIUM,
+  listCountKey,
+  listItemKey,
+  readAdministratorChanges,
+  readApplicant,
+  readFormerKeys,
+  readProposal,
+  stateKeys,
+  type Genesis,
+  type Get,
+} from '#consensus/ledger';
 
 /** What proves the roster: the list and its length, every institution, and the proposals that admitted some. */
 export function rosterKeys(
@@ -19,3 +31,40 @@ export const rosterUpdateKeys = (institutions: readonly Uint8Array[]): Uint8Arra
   stateKeys.formerNodeKeys(),
   ...institutions.map(stateKeys.administrators),
 ];
+
+/** The entries of the administrators whose keys have changed, so that an applicant can seal her profile to the present ones. */
+export function changedAdministratorKeys(
+  genesis: Genesis,
+  get: Get,
+  institutions: readonly Uint8Array[],
+  admissions: readonly Uint8Array[],
+): Uint8Array[] {
+  return institutions
+    .flatMap((id) => [
+      ...(foundingAdministrators(genesis, get, id, admissions) ?? []),
+      ...readAdministratorChanges(get, id).added,
+    ])
+    .map(personIdOf)
+    .filter((id) => readFormerKeys(get, id).length > 0)
+    .map(stateKeys.person);
+}
+
+/** The first keys of the administrators with whom an institution joined. Undefined if none of `admissions` admitted it. */
+export function foundingAdministrators(
+  genesis: Genesis,
+  get: Get,
+  institution: Uint8Array,
+  admissions: readonly Uint8Array[],
+): readonly PublicKeys[] | undefined {
+  const first = genesis.institutions.find(({ id }) => equalBytes(id, institution));
+  if (first !== undefined) return first.administrators;
+  const admission = admissions.find((id) => {
+    const proposal = readProposal(get, id);
+    return (
+      proposal?.kind === 'admit' &&
+      proposal.status === 'decided' &&
+      equalBytes(proposal.institution, institution)
+    );
+  });
+  return admission && (readApplicant(get, admission)?.administrators ?? []);
+}

@@ -1,7 +1,7 @@
 /** The people and teams of a simulated lifetime. `pat` is the patient whose life it is. */
 
 export interface Part {
-  readonly role: 'patient' | 'doctor' | 'staff' | 'researcher' | 'administrator';
+  readonly role: 'patient' | 'doctor' | 'staff' | 'researcher' | 'auditor' | 'administrator';
   /** The institution at which the person registers. */
   readonly home: number;
 }
@@ -28,6 +28,7 @@ export const CAST: Readonly<Record<string, Part>> = {
   bob: { role: 'doctor', home: 2 },
   erik: { role: 'doctor', home: 2 },
   rosa: { role: 'researcher', home: 2 },
+  audrey: { role: 'auditor', home: 2 },
 };
 
 /** Each team as it is founded. */

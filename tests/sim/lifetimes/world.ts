@@ -146,7 +146,9 @@ export class World {
     const person = this.person(name);
     const fetch = this.wire.fetchOf(person.home, person.id);
     const node = { baseUrl: 'http://node.test', backend: this.network.backend, fetch };
-    person.signedInKeys ??= await withFormerKeys(node, person.keys!);
+    // A recovered person may get her former keys back at any time.
+    if (person.signedInKeys?.former === undefined)
+      person.signedInKeys = await withFormerKeys(node, person.keys!);
     return this.clientOf(person.signedInKeys, person.home);
   }
 
@@ -154,6 +156,7 @@ export class World {
   async signIn(name: string): Promise<void> {
     const client = await this.as(name);
     const { id } = client.keys;
+    await unlessRefused(client.rotation.resume());
     for (const team of this.rules >= 4 ? await client.teams.mine() : [])
       await unlessRefused(client.teams.renewKey(team.id));
     const assigned = (await client.care.patients(id)).filter(({ status }) => status === 'active');

@@ -9,6 +9,7 @@ import { AlertEmailsPanel } from '../alerts/alert-emails.tsx';
 import { EmailNotificationsPanel } from './email-notifications.tsx';
 import { BrowserNotifications } from './browser-notifications.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { KeyChangeTasks } from './key-change-tasks.tsx';
 import { WorkPhonePanel } from './work-phone.tsx';
 
 const SECTIONS = [
@@ -31,6 +32,7 @@ export function Page() {
   return (
     <PageLayout title={t('account.title')} lead={t('account.lead')} isWide>
       <LinkedNotice />
+      {person.state === 'active' ? <KeyChangeTasks hasForms /> : null}
       <div class="grid is-halves">
         <div class="stack">
           <Panel title={t('administrator.person.details')} icon="account">

@@ -26,7 +26,6 @@ export function Page() {
                   <li>{t('keys.effects.credentials')}</li>
                   <li>{t('keys.effects.kept')}</li>
                   <li>{t('keys.effects.lost')}</li>
-                  {role === 'administrator' ? <li>{t('keys.effects.applications')}</li> : null}
                 </ul>
                 {shares === 0 ? null : (
                   <Notice tone="wait" title={t('keys.shares', { count: shares })}>

@@ -19,6 +19,7 @@ import { redirectAfterSignIn } from '../public/after-sign-in.ts';
 import { newAccountProblems, PassphraseFields, type NewAccountValues } from '../public/passphrase-fields.tsx';
 import { AccessReviewPanel } from './access-review.tsx';
 import { RecoverySheet } from './recovery-sheet.tsx';
+import { KeyChangeTasks } from './key-change-tasks.tsx';
 import { takePendingReplacement, type PendingReplacement } from './pending-replacement.ts';
 
 /** The page can take the account over and has no lock, so it forgets the codes when it is left alone. */
@@ -137,6 +138,7 @@ function Done({ result, isDepositWithdrawn, pending }: Replaced) {
         <p>{t('keys.done.text')}</p>
         {isDepositWithdrawn ? <p>{t('keys.done.deposit')}</p> : null}
         {pending === 0 ? null : <Notice tone="wait" text={t('keys.done.pending', { total: pending })} />}
+        {result.kind === 'in' ? <KeyChangeTasks /> : null}
         {result.kind === 'in' && result.person.role === 'patient' ? <AccessReviewPanel /> : null}
         <div class="actions">
           <Button onClick={() => redirectAfterSignIn(result)}>{t('design.continue')}</Button>

@@ -35,7 +35,7 @@ export function Registration({
         <div class="stack" key={view.patient}>
           <CommitNotice height={height} />
           <Card view={view} name={name} onDone={onDone} />
-          {view.speaksForHer ? <Account view={view} name={name} onDone={onDone} /> : null}
+          {view.speaksForHer || view.canGiveKeys ? <Account view={view} name={name} onDone={onDone} /> : null}
           {canClose ? <CloseRecord view={view} name={name} onDone={onDone} /> : null}
         </div>
       )}

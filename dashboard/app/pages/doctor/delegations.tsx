@@ -17,6 +17,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
+import { ShareAgainNotice } from '../sharing/share-again-notice.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
 
@@ -44,6 +45,7 @@ export function Page() {
             <EmptyState {...titleAndText('doctor.delegations.none')} />
           ) : (
             <>
+              <ShareAgainNotice shares={all} />
               <List
                 title={t('doctor.delegations.running')}
                 delegations={running}
@@ -105,7 +107,7 @@ function DelegationItem(props: {
         </span>
         <span>{one.purpose === '' ? t('design.unknown') : purposeName(one.purpose)}</span>
         {one.includesNew ? <span>{t('doctor.delegations.includes-new')}</span> : null}
-        {one.state === 'revoked' ? null : (
+        {one.state === 'revoked' || one.state === 'keys-changed' ? null : (
           <span>
             {t('doctor.granted.until')} <Time atMs={one.expiresAtMs} />
           </span>
@@ -138,5 +140,6 @@ function DelegationItem(props: {
 
 export function DelegationStatusTag({ state }: { state: Delegation['state'] }) {
   if (state === 'running') return <Tag tone="good">{t('doctor.delegations.state.running')}</Tag>;
-  return <Tag>{state === 'over' ? t('sharing.state.over') : t('sharing.state.revoked')}</Tag>;
+  if (state === 'keys-changed') return <Tag tone="wait">{t('sharing.state.keys-changed')}</Tag>;
+  return <Tag>{t(`sharing.state.${state}`)}</Tag>;
 }

@@ -18,6 +18,7 @@ import type { PatientRow } from '../../worker/doctor/patients.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { matchesName } from '../../i18n/name-match.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
+import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
@@ -46,6 +47,7 @@ export function Page() {
             <EmptyState {...titleAndText('doctor.patients.none')} />
           ) : (
             <>
+              {list.some(({ state }) => state === 'waiting') ? <KeyChangeTasks /> : null}
               {list
                 .filter(({ isSealedOut }) => isSealedOut)
                 .map((row) => (

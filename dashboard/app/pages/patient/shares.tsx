@@ -22,6 +22,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { recordedPeriodLines } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { studyRow } from '../sharing/request-details.tsx';
+import { ShareAgainNotice } from '../sharing/share-again-notice.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
@@ -57,6 +58,7 @@ export function Page({ parameters }: PageProps) {
           const [running, past] = splitActiveAndPast(grants, changed);
           return (
             <>
+              <ShareAgainNotice shares={grants} />
               <Group
                 title={t('patient.sharing.running')}
                 grants={running}
@@ -130,13 +132,14 @@ function GrantPanel({
     <Panel title={name} actions={tag}>
       <p class="line-facts">
         <span>{t('patient.sharing.since', { date: dateText(grant.createdMs) })}</span>
-        {grant.state === 'revoked' ? null : (
+        {grant.state === 'revoked' || grant.state === 'keys-changed' ? null : (
           <span>{t('patient.sharing.until', { date: dateText(grant.expiresAtMs) })}</span>
         )}
         {grant.isOwn ? null : (
           <span>{t('patient.sharing.by', { name: personNameText(grant.issuerName, grant.issuer) })}</span>
         )}
         {grant.state === 'over' ? <Tag>{t('sharing.state.over')}</Tag> : null}
+        {grant.state === 'keys-changed' ? <Tag tone="wait">{t('sharing.state.keys-changed')}</Tag> : null}
         {grant.state === 'revoked' ? <Tag tone="halt">{t('sharing.state.revoked')}</Tag> : null}
       </p>
       <SummaryList

@@ -1,27 +1,14 @@
 import '../record/record.css';
 import { useState } from 'preact/hooks';
-import {
-  Button,
-  CommitStatus,
-  Form,
-  Link,
-  Literal,
-  Notice,
-  PageLayout,
-  Panel,
-  SubmitRow,
-  TextField,
-} from '../../design/index.ts';
-import { useAction } from '../../state/use-action.ts';
+import { Button, CommitStatus, Link, Literal, Notice, PageLayout, Panel } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { InputOf } from '../../worker/calls.ts';
 import type { SealedView } from '../../worker/patient/unseal.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
-import { ActionStatus } from '../common/action-status.tsx';
+import { DepositForm, OldCodeForm } from '../account/former-keys-forms.tsx';
 import { CardForm } from '../desk/card-form.tsx';
 import { ClaimNotice } from '../desk/claim-notice.tsx';
 
@@ -65,8 +52,7 @@ export function Page() {
 
 function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () => void }) {
   const { view, onDone, onRefresh } = props;
-  const { recoveredMs, shares } = view;
-  const canStartAnew = view.helpers.length === 0;
+  const { recoveredMs, shares, canStartAnew } = view;
   if (view.claim !== null)
     return (
       <>
@@ -92,9 +78,9 @@ function UnsealOptions(props: { view: SealedView; onDone: Done; onRefresh: () =>
         <p>{t('sealed.safe')}</p>
         {shares === 0 ? null : <p>{t('sealed.shares', { count: shares })}</p>}
       </Notice>
-      {view.hasDeposit ? <Deposit canStartAnew={canStartAnew} onDone={onDone} /> : null}
+      {view.hasDeposit ? <DepositForm canStartAnew={canStartAnew} onDone={onDone} /> : null}
       <Helpers view={view} onRefresh={onRefresh} />
-      <OldCode canStartAnew={canStartAnew} onDone={onDone} />
+      <OldCodeForm canStartAnew={canStartAnew} onDone={onDone} />
       {canStartAnew ? <StartNewRecord onDone={onDone} /> : null}
     </>
   );
@@ -105,6 +91,7 @@ function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void 
     return (
       <Panel title={t('sealed.helpers')}>
         <p>{t('sealed.helpers.none')}</p>
+        {view.canStartAnew || view.claim !== null ? null : <p>{t('sealed.helpers.in-care')}</p>}
       </Panel>
     );
   }
@@ -125,96 +112,6 @@ function Helpers({ view, onRefresh }: { view: SealedView; onRefresh: () => void 
         <Button onClick={onRefresh}>{t('sealed.look')}</Button>
       </div>
     </Panel>
-  );
-}
-
-function OldCode({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
-  const [code, setCode] = useState('');
-  const unseal = useAction('patient.unseal-code');
-  const submit = async (): Promise<void> => {
-    const done = await unseal.run({ code });
-    if (done !== undefined) onDone(done.height);
-  };
-  return (
-    <Panel title={t('sealed.code')}>
-      <Form onSubmit={submit}>
-        <TextField
-          name="former-code"
-          label={t('sealed.code.label')}
-          hint={t('sealed.code.hint')}
-          value={code}
-          onInput={setCode}
-          lengthMax={100}
-        />
-        <ActionStatus of={unseal} working={t('sealed.working')} />
-        <SubmitRow label={t('sealed.code.action')} kind="secondary" isBusy={unseal.isRunning} />
-      </Form>
-      {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
-        <KeepOlderRecords call="patient.unseal-code" input={{ code, startAnew: true }} onDone={onDone} />
-      ) : null}
-    </Panel>
-  );
-}
-
-function Deposit({ canStartAnew, onDone }: { canStartAnew: boolean; onDone: Done }) {
-  const [passphrase, setPassphrase] = useState('');
-  const unseal = useAction('patient.unseal-deposit');
-  const submit = async (): Promise<void> => {
-    const done = await unseal.run({ passphrase });
-    if (done !== undefined) onDone(done.height);
-  };
-  return (
-    <Panel title={t('sealed.deposit')}>
-      <p>{t('sealed.deposit.text')}</p>
-      <Form onSubmit={submit}>
-        <TextField
-          name="deposit-passphrase"
-          label={t('sealed.deposit.label')}
-          hint={t('sealed.deposit.hint')}
-          type="password"
-          value={passphrase}
-          onInput={setPassphrase}
-          lengthMax={256}
-        />
-        <ActionStatus of={unseal} working={t('sealed.working')} />
-        <SubmitRow label={t('sealed.deposit.action')} isBusy={unseal.isRunning} />
-      </Form>
-      {canStartAnew && unseal.error?.reason === 'keys-outdated' ? (
-        <KeepOlderRecords
-          call="patient.unseal-deposit"
-          input={{ passphrase, startAnew: true }}
-          onDone={onDone}
-        />
-      ) : null}
-    </Panel>
-  );
-}
-
-type UnsealCall = 'patient.unseal-code' | 'patient.unseal-deposit';
-
-/** Starts a new record with what an outdated code or deposit opens, after a warning. */
-function KeepOlderRecords(props: { call: UnsealCall; input: InputOf<UnsealCall>; onDone: Done }) {
-  const [isAsked, setAsked] = useState(false);
-  return (
-    <>
-      <div class="actions">
-        <Button kind="danger" onClick={() => setAsked(true)}>
-          {t('sealed.partial.action')}
-        </Button>
-      </div>
-      {isAsked ? (
-        <ConfirmDialog
-          title={t('sealed.partial.title')}
-          call={props.call}
-          input={props.input}
-          action={t('sealed.anew.action')}
-          onClose={() => setAsked(false)}
-          onDone={({ height }) => props.onDone(height)}
-        >
-          <p>{t('sealed.partial.final')}</p>
-        </ConfirmDialog>
-      ) : null}
-    </>
   );
 }
 

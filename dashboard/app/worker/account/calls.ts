@@ -10,6 +10,7 @@ import {
   replacementStatus,
   unlockWithRecoveryCode,
 } from './key-replacement.ts';
+import { getKeyChangeTasks, restoreWithCode, restoreWithDeposit } from './key-change.ts';
 import { cachedNodeStatus, nodePasskeySalt } from './node-status.ts';
 import { getApplicationStatus, submitRegistration } from './registration.ts';
 import { getServingNode } from './serving-node.ts';
@@ -150,6 +151,9 @@ export const accountCalls = {
   'account.begin-replacement': beginReplacement,
   'account.replace-keys': replaceKeysAndSignIn,
   'account.access': getAccessReview,
+  'account.key-tasks': getKeyChangeTasks,
+  'account.restore-with-code': restoreWithCode,
+  'account.restore-with-deposit': restoreWithDeposit,
 
   'account.request-recovery': requestRecovery,
 

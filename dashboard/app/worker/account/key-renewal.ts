@@ -5,7 +5,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 const AFTER_MS = 10_000;
 
 /**
- * Some time after the sign-in: makes a passphrase anew that opens the account alone, finishes a replacement of keys, and looks after the keys of everybody
+ * Some time after the sign-in: makes a passphrase anew that opens the account alone, finishes a change of keys, and looks after the keys of everybody
  * whom the person has keys of. A patient's devices write on with their old keys until somebody in charge of her does so.
  */
 export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): void {
@@ -14,7 +14,7 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
   const renew = async (): Promise<void> => {
     if (!isHere() || person.state === 'suspended') return;
     await client.account.strengthenPassphrase();
-    if (client.keys.former !== undefined) await client.rotation.resume().catch(() => undefined);
+    await client.rotation.resume().catch(() => undefined);
     const isHolder = person.role === 'patient' || person.role === 'doctor';
     if (isHolder && person.state === 'active') await renewKeys(client, isHere);
     if (person.role === 'patient' && person.state === 'active' && isHere()) await copyCorrection(client);
@@ -25,7 +25,11 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
 /** Brings details that an administrator corrected into the record. */
 async function copyCorrection(client: PhrClient): Promise<void> {
   const { entries } = await client.people.acts(client.keys.id);
-  if (entries.some(({ kind }) => kind === 'person.correct')) await updateOwner(client);
+  // The one that follows a recovery only seals the same details to her new keys, and must not undo a newer name in the record.
+  const isCorrected = entries.some(
+    ({ kind }, i) => kind === 'person.correct' && entries[i + 1]?.kind !== 'recovery.finish',
+  );
+  if (isCorrected) await updateOwner(client);
 }
 
 async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void> {

@@ -3,7 +3,7 @@ import {
   keysUnderId,
   newRecoveryCode,
   reviewAccess,
-  shareState,
+  usableGrants,
   type PhrClient,
   type ReplacementObstacle,
 } from '#client/sdk';
@@ -108,7 +108,7 @@ export async function replacementStatus({
     client.sharing.received({ signal }),
     client.head({ signal }),
   ]);
-  const running = grants.filter((grant) => shareState(grant, time) === 'running');
+  const running = await usableGrants(client, grants, { signal }, time);
   return { obstacle: null, shares: running.length };
 }
 

@@ -5,9 +5,9 @@ import {
   readRecoveryDispute,
   stateKeys,
 } from '#consensus/ledger';
-import { ClientError, readableProfile, type Submitted } from '#client/sdk';
+import { ClientError } from '#client/sdk';
 import * as z from 'zod/mini';
-import { callerOf, transaction, type Caller, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { lookUpPeople, lookUpPerson, parseHexId, type DirectoryPerson } from '../directory.ts';
 import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { needsConsent } from '../desk/claim.ts';
@@ -139,16 +139,7 @@ export type RecoveryStepInput = { act: 'start'; text: string } | { act: 'finish'
 export const actOnRecovery = transaction(({ client, options }, input: RecoveryStepInput) => {
   if (input.act === 'start') return client.recoveries.start(readFile(input.text), options);
   const person = parseHexId(input.person);
-  return input.act === 'veto' ? client.recoveries.veto(person, options) : finish({ client, options }, person);
+  return input.act === 'veto'
+    ? client.recoveries.veto(person, options)
+    : client.recoveries.finish(person, options);
 });
-
-/** After a claim, this also seals the patient's details to her first keys, so that her pages know her name. */
-async function finish({ client, options }: Caller, id: Uint8Array): Promise<Submitted> {
-  const { enrolment } = await client.carePeriods.of(id, options);
-  const claimant = enrolment && (await client.people.find(id, options));
-  const profile = claimant && (await readableProfile(client, claimant, options));
-  const finished = await client.recoveries.finish(id, options);
-  // The claim has succeeded either way, and saving under "Edit details" does the same later.
-  if (profile) await client.people.correct(id, profile, options).catch(() => undefined);
-  return finished;
-}

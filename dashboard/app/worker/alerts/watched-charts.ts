@@ -1,7 +1,7 @@
 /** The patients on a clinician's worklist: her own, her teams', those she covers for, and those of her running shares. */
 import { toHex } from '#crypto';
 import { readRunningGrants, stateKeys } from '#consensus/ledger';
-import { receivedShares, shareState } from '#client/sdk';
+import { receivedShares } from '#client/sdk';
 import { doctorAssignments } from '../record/chart-access.ts';
 import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
@@ -45,9 +45,7 @@ export async function watchedCharts(
 
 async function sharedCharts({ signedIn, signal }: WorkerContext): Promise<Candidate[]> {
   const { client } = signedIn();
-  const shares = (await receivedShares(client, { signal })).filter(
-    ({ grant }) => shareState(grant) === 'running',
-  );
+  const shares = (await receivedShares(client, { signal })).filter(({ state }) => state === 'running');
   if (shares.length === 0) return [];
   const patients = shares.map(({ grant }) => grant.patient);
   const { get } = await client.read(patients.map(stateKeys.runningGrants), { signal });

@@ -6,6 +6,7 @@ import {
   readCare,
   readPerson,
   runningPeriods,
+  standing,
   wasGivenKeys,
 } from '#consensus/ledger';
 import { objectsOf } from '#client/clinical';
@@ -21,9 +22,10 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
   const patient = parseHexId(input.patient);
   const me = await ownPerson(client, options);
   const isMe = (id: Uint8Array): boolean => equalBytes(id, me.id);
-  const { person, care, periods, hasKeys, isHomeDoctor, isObjector } = await followState(
+  const { person, care, periods, hasKeys, isHomeDoctor, isObjector, mayRestore } = await followState(
     client,
-    (get, { timeMs }) => ({
+    (get, { timeMs, height }) => ({
+      mayRestore: standing(get, patient, me.id, { timeMs, height }).acts.has('restore-keys'),
       person: readPerson(get, patient),
       care: readCare(get, patient),
       periods: runningPeriods(readCare(get, patient), timeMs),
@@ -62,6 +64,8 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
     isClosurePending: pending.some(({ kind }) => kind === 'person.close'),
     canBlock: isOurs || isObjector,
     canIssue: isRepresented && isOurs && me.role === 'administrator',
+    /** Her recovered or claimed account waits for the keys, and the reader can give them. */
+    canGiveKeys: !hasKeys && care.enrolment === null && mayRestore,
     /** A doctor of her home team speaks for her while she has no keys. */
     speaksForHer: isRepresented && isHomeDoctor,
   };

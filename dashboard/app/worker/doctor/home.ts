@@ -1,5 +1,5 @@
 import { equalBytes } from '#crypto';
-import { shareState } from '#client/sdk';
+import { usableGrants } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
@@ -47,7 +47,7 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'wor
   ]);
   return {
     requests,
-    shared: received.filter((grant) => shareState(grant) === 'running').length,
+    shared: (await usableGrants(client, received, { signal: context.signal })).length,
     emergencies: emergencies.concerns.filter(
       ({ emergency: { doctor, phase } }) =>
         equalBytes(doctor, client.keys.id) && (phase === 'open' || phase === 'waiting'),

@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import type { Grant } from '#consensus/ledger';
-import { shareState, type PhrClient } from '#client/sdk';
+import { usableGrants, type PhrClient } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 
@@ -16,10 +16,10 @@ export async function newShares({ signedIn, signal }: WorkerContext): Promise<nu
   const { client } = signedIn();
   const [received, marks] = await Promise.all([client.sharing.received({ signal }), loadReadMarks(client)]);
   const nowMs = Date.now();
-  const unseen = received
-    .filter((grant) => shareState(grant) === 'running')
-    .filter((one) => one.timeMs > nowMs - NEW_MS && one.height > (marks.get(markOf(one))?.height ?? 0));
-  return new Set(unseen.map(markOf)).size;
+  const unseen = received.filter(
+    (one) => one.timeMs > nowMs - NEW_MS && one.height > (marks.get(markOf(one))?.height ?? 0),
+  );
+  return new Set((await usableGrants(client, unseen, { signal })).map(markOf)).size;
 }
 
 /** @param parts the grants of the share that is on the screen */

@@ -4,7 +4,6 @@ import {
   receivedShare,
   receivedShares,
   scopeOf,
-  shareState,
   type PhrClient,
   type ReceivedShare,
   type SharedOpening,
@@ -70,7 +69,7 @@ export async function getSharedGrant(context: WorkerContext, input: { grant: str
 
 async function shareRow(
   context: WorkerContext,
-  { grant, parts, terms, letter }: ReceivedShare,
+  { grant, state, terms, letter }: ReceivedShare,
 ): Promise<SharedGrant> {
   const { client, options } = callerOf(context);
   const patient = toHex(grant.patient);
@@ -95,7 +94,7 @@ async function shareRow(
     home: issuer.home,
     createdMs: grant.timeMs,
     expiresAtMs: grant.expiresAtMs,
-    state: shareState(parts.find((part) => shareState(part) === 'running') ?? grant),
+    state,
     threshold: grant.threshold,
     categories: [...new Set(compartments.map(({ category }) => category))],
     periods: scopeOf(compartments),

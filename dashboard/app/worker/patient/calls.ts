@@ -56,8 +56,6 @@ export const patientCalls = {
   'patient.stay': institution.cancelMove,
   /** Whether her record is sealed to keys that the account had before, and who can help. */
   'patient.sealed': unseal.getSealedStatus,
-  'patient.unseal-code': unseal.unsealWithCode,
-  'patient.unseal-deposit': unseal.unsealWithDeposit,
   'patient.start-anew': unseal.startNewRecord,
   'patient.emergency-summary': emergency.getEmergencySummary,
   'patient.emergency': emergency.getEmergencySettings,

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { incompleteLists, receivedShares, shareState, type ReceivedShare } from '#client/sdk';
+import { incompleteLists, receivedShares, type ReceivedShare } from '#client/sdk';
 import { purposeOf } from '#client/clinical';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 
@@ -49,12 +49,17 @@ export async function listStudies(context: WorkerContext): Promise<StudyView[]> 
 
 const rank = ({ state }: StudyShareRow): number => (state === 'live' ? 0 : 1);
 
-const STATES = { running: 'live', over: 'expired', revoked: 'revoked' } as const;
+const STATES = {
+  running: 'live',
+  over: 'expired',
+  revoked: 'revoked',
+  'keys-changed': 'unreadable',
+} as const;
 
 function studyShareRow(share: ReceivedShare): Omit<StudyView, 'shared'> & { row: StudyShareRow } {
-  const { grant, parts, terms } = share;
+  const { grant, terms } = share;
   const names = terms?.compartments.map(({ compartment: { name } }) => name) ?? [];
-  const state = STATES[shareState(parts.find(({ revokedHeight }) => revokedHeight === null) ?? grant)];
+  const state = STATES[share.state];
   const row: StudyShareRow = {
     grant: toHex(grant.id),
     patient: toHex(grant.patient),

@@ -176,7 +176,8 @@ describe('replacing keys', () => {
   });
 
   it('seals each patient’s keyring to a doctor’s new keys, and keeps open those that it cannot seal yet', async () => {
-    const clinic = await open();
+    // Version 4 refuses new keys for a suspended patient.
+    const clinic = await open(4);
     const { network, node, maria, alice, administrators, recoveryCode } = clinic;
     const nina = await registerAndApprove(network, 'nina', 'patient');
     await administrators[0]!.care.assign(nina.keys.id, alice.keys.id);
@@ -227,7 +228,7 @@ describe('replacing keys', () => {
       const bare = network.client(
         keysUnderId(derivePersonKeys(network.backend, client.keys.root), client.keys.id),
       );
-      expect(await failureCode(bare.profiles.of(person))).toBe('record-invalid');
+      expect(await bare.profiles.of(person)).toBeUndefined();
     }
   });
 

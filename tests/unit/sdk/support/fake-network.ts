@@ -60,6 +60,7 @@ import {
 import { STATE_KEYS_MAX } from '#node/api';
 import { readValidatorSetChanges } from '../../../../node/ledger/validator-set-changes.ts';
 import { TagIndex } from '../../../../node/indexes/tag-index.ts';
+import { FakeCredentials } from './fake-credentials.ts';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
 import { FakeProxies } from './fake-proxies.ts';
@@ -349,6 +350,7 @@ export class FakeNetwork {
     return token;
   }
 
+  readonly #credentials = new FakeCredentials();
   readonly #get = (key: Uint8Array): Uint8Array | undefined => this.state.get(key);
 
   /** The next call of a client has to sign in again. */
@@ -380,7 +382,9 @@ export class FakeNetwork {
       return jsonResponse({ changes: this.tampering.changes?.() ?? this.changesFrom() });
     if (path === '/institutions') return institutionsAnswer(this);
     if (path === '/genesis') return jsonResponse({ genesis: toBase64Url(this.genesisBytes) });
+    if (path === '/unlock') return this.#credentials.unlock(node.id, json);
     if (!person) return refusalResponse(401, 'unauthorized');
+    if (path.startsWith('/wraps')) return this.#credentials.serve(node.id, person, path, json, this.timeMs);
     if (path === '/state') return this.#state(json.keys ?? []);
     if (path === '/directory') return await this.directory.answer(node, json);
     if (path === '/log') return logAnswer(this, json);

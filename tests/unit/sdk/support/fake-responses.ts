@@ -18,7 +18,7 @@ import {
   type SetChange,
   type StoredRecord,
 } from '#consensus/ledger';
-import { rosterUpdateKeys } from '#node/api';
+import { changedAdministratorKeys, rosterUpdateKeys } from '#node/api';
 import type { FakeNetwork } from './fake-network.ts';
 import { rosterKeys } from '#node/api';
 import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
@@ -58,15 +58,20 @@ export function receiptsAnswer(
 
 /** Who belongs, with the proof of it. */
 export function institutionsAnswer({
+  genesis,
   heads,
   state,
   tampering,
-}: Pick<FakeNetwork, 'heads' | 'state' | 'tampering'>): Response {
+}: Pick<FakeNetwork, 'genesis' | 'heads' | 'state' | 'tampering'>): Response {
   const head = heads.at(-1);
   if (!head) return refusalResponse(503, 'unavailable');
   const found = listInstitutionIds((key) => state.get(key));
   const { institutions, admissions } = tampering.institutions?.(found) ?? found;
-  const proof = state.prove([...rosterKeys(institutions, admissions), ...rosterUpdateKeys(institutions)]);
+  const proof = state.prove([
+    ...rosterKeys(institutions, admissions),
+    ...rosterUpdateKeys(institutions),
+    ...changedAdministratorKeys(genesis, (key) => state.get(key), institutions, admissions),
+  ]);
   const hints = { institutions: institutions.map(toHex), admissions: admissions.map(toHex) };
   return jsonResponse({ ...headAnswer(head), proof: toBase64Url(proof), ...hints });
 }
@@ -150,6 +155,8 @@ export interface Tampering {
 
 /** What a JSON body of any route may hold. */
 export interface AnyRequestBody {
+  lookup?: string;
+  box?: string;
   keys?: string[];
   transaction?: string;
   transactions?: string[];

@@ -1,0 +1,48 @@
+/** Who can give a patient's keys to somebody whose own keys have changed. */
+import { equalBytes } from '#crypto';
+import {
+  hasBoxSince,
+  isFullCarer,
+  peopleWith,
+  readCustodians,
+  readFormerKeys,
+  readKeyringEntries,
+  readPerson,
+  wasGivenKeys,
+  type Get,
+} from '#consensus/ledger';
+import { uniqueIds } from '../collections.ts';
+
+/** The people who have the patient's keys and may call `care.giveKeys` for `recipient`. Use it with `followState`. */
+export function readKeyHolders(
+  get: Get,
+  patient: Uint8Array,
+  recipient: Uint8Array,
+  block: { readonly timeMs: number; readonly height: number },
+): Uint8Array[] {
+  const isPatient = equalBytes(recipient, patient);
+  const entitled = peopleWith(get, patient, isPatient ? 'restore-keys' : 'give-keys', block);
+  // An assigned doctor who is no reader any more can still hand back the keys that he had.
+  const returning = isPatient
+    ? readCustodians(get, patient).filter(
+        (id) => readPerson(get, id)?.status === 'active' && hasBoxSince(get, patient, id, 0),
+      )
+    : [];
+  // Before version 4 the table of rights does not ask for keys.
+  const canOpen = (id: Uint8Array): boolean =>
+    hasPresentBox(get, patient, id) &&
+    (wasGivenKeys(get, patient, id, block.timeMs) || includes(returning, id));
+  const isByTeam = (id: Uint8Array): boolean => isFullCarer(get, patient, id, block.timeMs);
+  return uniqueIds([...entitled, ...returning]).filter(
+    (id) => !equalBytes(id, recipient) && (canOpen(id) || isByTeam(id)),
+  );
+}
+
+/** Whether a box of the patient's keys is sealed to the holder's present keys. */
+export function hasPresentBox(get: Get, patient: Uint8Array, holder: Uint8Array): boolean {
+  const changedHeight = readFormerKeys(get, holder).at(-1)?.untilHeight ?? 0;
+  return readKeyringEntries(get, patient, holder).some(({ height }) => height >= changedHeight);
+}
+
+const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
+  ids.some((one) => equalBytes(one, id));
