@@ -100,11 +100,12 @@ export function teamStart(
   sender,
   serial = readKitSerial(chain.get, ERNA) + 1,
   readers = lockedReaders(chain.get, ERNA, chain.timeMs),
+  patient = ERNA,
 ) {
   const commitments = { full: id32(`full ${serial}`), summary: id32(`summary ${serial}`) };
-  const generation = { patient: ERNA, serial, starter: person(sender).id, commitments };
+  const generation = { patient, serial, starter: person(sender).id, commitments };
   return {
-    patient: ERNA,
+    patient,
     kitSerial: serial,
     commitments,
     backLinks: [],
@@ -148,16 +149,16 @@ export const referral = (chain, team, more = {}) => ({
   ...more,
 });
 
-export function keyRequest(chain, reader, scope = 'full') {
-  const serial = readKitSerial(chain.get, ERNA);
-  const { boxes } = readLockedBoxes(chain.get, ERNA, serial);
+export function keyRequest(chain, reader, scope = 'full', patient = ERNA) {
+  const serial = readKitSerial(chain.get, patient);
+  const { boxes } = readLockedBoxes(chain.get, patient, serial);
   const position = boxes.findIndex((box) => toHex(box.reader) === toHex(reader) && box.scope === scope);
-  return { networkKey: boxes[position].networkKey, items: [{ patient: ERNA, serial, position }] };
+  return { networkKey: boxes[position].networkKey, items: [{ patient, serial, position }] };
 }
 
-export const enrolment = (team) => ({
-  patient: ERNA,
-  card: card('first card').publicKeys,
+export const enrolment = (team, name = 'first card') => ({
+  patient: card(name).id,
+  card: card(name).publicKeys,
   seal: card('discarded').publicKeys.seal,
   profile: null,
   identifiers: [],

@@ -64,6 +64,12 @@ export function person(name: string): PersonKeys {
   return people.get(name)!;
 }
 
+/** Lets a name stand for an account whose id does not come from its keys, such as a patient who was enrolled with a card. */
+export function nameAccount(name: string, id: Uint8Array): Uint8Array {
+  people.set(name, { ...person(name), id });
+  return id;
+}
+
 export function node(name: string): NodeKeys {
   const known = nodes.get(name) ?? deriveNodeKeys(backend, sha256(utf8(`node ${name}`)));
   nodes.set(name, known);

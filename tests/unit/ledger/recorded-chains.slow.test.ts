@@ -85,6 +85,26 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     versions: { 4: { from: 1, kinds: 44 } },
     refusals: 0,
   },
+  'rules-5.chain': {
+    root: '65389162d72dff0e5977af5f1d81a11d70b1910af5320644bad4225011789a48',
+    versions: { 4: { from: 1, kinds: 33 }, 5: { from: 148, kinds: 96 } },
+    refusals: 93,
+  },
+  'rules-5-genesis.chain': {
+    root: '286ecf600ebf56a012a4b40333521437ac31ac346f66fb4255b246a53e2d28a1',
+    versions: { 5: { from: 1, kinds: 33 } },
+    refusals: 43,
+  },
+  'rules-5-disclosures.chain': {
+    root: '93de2afa1a11245c5f4a88bfe9423525f91114d9f905709e3c5f383c59657757',
+    versions: { 5: { from: 1, kinds: 10 } },
+    refusals: 2,
+  },
+  'rules-5-care.chain': {
+    root: 'ece2c8b5fecf6b3483bbfbf049e5b8522d9ad7b040a993e2fb868b61dedf442b',
+    versions: { 5: { from: 1, kinds: 51 } },
+    refusals: 62,
+  },
 };
 
 const backend = await createNativeBackend();

@@ -212,8 +212,10 @@ test.each([1, RULES_KNOWN])('under version %i, only active people act, whatever 
         ['emergency.share', 'emergency.unshare'].includes(kind) &&
         role === 'doctor' &&
         rules < RULES.currentSummary;
+      const { by, alsoBy } = KINDS[kind];
+      const roles = alsoBy && rules >= alsoBy.since ? [...by, ...alsoBy.roles] : by;
       if (kind === 'person.register') expect(active).toBe('already-registered');
-      else if (KINDS[kind].by.includes(role) && !isAddedLater) expect(active).not.toBe('role-not-allowed');
+      else if (roles.includes(role) && !isAddedLater) expect(active).not.toBe('role-not-allowed');
       else expect([kind, role, active]).toEqual([kind, role, 'role-not-allowed']);
     }
   }

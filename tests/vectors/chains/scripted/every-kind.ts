@@ -6,7 +6,7 @@ import { addStandardActors, backend, GRANT_NONCE, id32, INSTITUTIONS, link, node
 import { settleNetworkKey, unlockEvidence } from '../../../unit/ledger/network-key.ts';
 import { addVersion4, bodyOf, createMatrixFixture, type Patient } from '../../../unit/ledger/permissions/matrix-fixture.ts';
 import type { Recorder } from './recorder.ts';
-import { useCareKinds } from '../../../unit/ledger/care-teams.ts';
+import { addTeam, enrolment, jobs, teamChange, useCareKinds } from '../../../unit/ledger/care-teams.ts';
 
 /** Kinds that the scene of the role matrix has not used yet, in an order in which all of them apply. */
 const STEPS: readonly (readonly [sender: string, kind: TransactionKind, patient?: Patient])[] = [
@@ -70,6 +70,7 @@ export function useEveryKind(chain: Recorder): void {
     const proof = chain.recoveryProof('tom', 'recovered tom');
     chain.expect('ok', chain.signWith('recovered tom', 'tom', 'recovery.prove', proof));
   }
+  if (chain.rules >= RULES.oneModelOfCare) useVersion5Kinds(chain);
   chain.timeMs += MOVE_WINDOW_MS;
   const maria = person('maria').id;
   chain.must('west-admin-1', 'person.receive', { person: maria, identifiers: [id32('identifier')] });
@@ -77,6 +78,16 @@ export function useEveryKind(chain: Recorder): void {
   if (isVersion4) settleNetworkKey(chain);
   chain.must('maria', 'person.erase', { patient: maria });
   chain.must('north-admin-1', 'rules.propose', { version: chain.rules + 1, fromHeight: chain.height + 50 });
+}
+
+function useVersion5Kinds(chain: Recorder): void {
+  const team = addTeam(chain, 'casualty', 'south', ['registrar', 'triage nurse']);
+  const stay = { ...enrolment(team, 'card for a stay'), untilMs: chain.timeMs + MOVE_WINDOW_MS };
+  chain.must('triage nurse', 'person.enrol-stay', stay);
+  chain.must('triage nurse', 'roster.set', { team, patient: stay.patient, keyNumber: 1, entry: link('entry') });
+  chain.must('registrar', 'team.assign', jobs(chain, team, { 'triage nurse': 'clinician' }));
+  chain.must('registrar', 'team.change', teamChange(chain, team, ['registrar', 'triage nurse']));
+  chain.must('registrar', 'team.link', { team, number: 1, keyNumber: 2, box: link('earlier key') });
 }
 
 const signAs = (name: string, domain: Parameters<typeof signTagged>[1], message: Uint8Array): Uint8Array =>

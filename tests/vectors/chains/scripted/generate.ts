@@ -1,13 +1,14 @@
 /**
  * Records the chains for a version of the ledger's rules: `node tests/vectors/chains/scripted/generate.ts <version>`.
  * `rules-<version>.chain` begins one version earlier, votes the new one in, and then uses every transaction kind.
- * `rules-<version>-genesis.chain` and `rules-<version>-disclosures.chain` begin at the new version.
+ * `rules-<version>-genesis.chain`, `-disclosures.chain` and `-care.chain` begin at the new version.
  *
  * For a new version, add an entry to `FIRST_USE` and its changes to `useVersionedRules`.
  */
 import { quorum } from '#consensus';
 import { APPOINTMENT_WINDOW_MS, epochAt, signNodeKeyChange, type MemberChange, PROVISIONAL_RECORDS_MAX, type Bodies } from '#consensus/ledger';
 import { backend, genesisOf, INSTITUTIONS, node, person, recordId, tag16 } from '../../../unit/ledger/consortium.ts';
+import { addRegion, CARE_STORIES, Story } from '../../../unit/ledger/care-stories.ts';
 import { useCare } from './care.ts';
 import { useDisclosures } from './disclosures.ts';
 import { useEveryKind } from './every-kind.ts';
@@ -23,6 +24,7 @@ const FIRST_USE: Record<number, (chain: Recorder) => Uint8Array> = {
   2: (chain) => finishResharing(chain, 'north'),
   3: (chain) => chain.sign('nina', 'record.anchor', chain.anchor('nina', 'nina', { first: ['~first'] })),
   4: (chain) => chain.sign('nina', 'keyring.give', chain.gift('nina', 'nina')),
+  5: (chain) => chain.sign('nina', 'device.enrol-for', { patient: nina, ...chain.device('nina', 'first') }),
 };
 
 const version = Number(process.argv[2]);
@@ -66,6 +68,12 @@ if (version >= 4) {
   const disclosing = new Recorder(genesisOf('disclosing', version));
   useDisclosures(disclosing);
   disclosing.save(`rules-${version}-disclosures`);
+}
+if (version >= 5) {
+  const caring = new Recorder(genesisOf('caring', version));
+  const teams = addRegion(caring);
+  for (const [name, play] of Object.entries(CARE_STORIES)) play(new Story(caring, teams, name));
+  caring.save(`rules-${version}-care`);
 }
 upgraded.save(`rules-${version}`);
 founded.save(`rules-${version}-genesis`);
