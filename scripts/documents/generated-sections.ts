@@ -4,6 +4,7 @@ import { errorTables } from './error-tables.ts';
 import { commandReference } from './command-reference.ts';
 import { sessionTable, sizeTable } from './limit-tables.ts';
 import { asvsTables } from './asvs-tables.ts';
+import { rightsTable } from './rights-table.ts';
 import { routeTable } from './route-table.ts';
 import { sdkReference } from './sdk-reference.ts';
 import { settingTable } from './setting-table.ts';
@@ -13,6 +14,7 @@ const GENERATED_SECTIONS: Readonly<Record<string, Readonly<Record<string, () => 
   'docs/API.md': { routes: routeTable },
   'docs/ASVS.md': { requirements: asvsTables },
   'docs/CLI.md': { commands: commandReference },
+  'docs/CONCEPTS.md': { rights: rightsTable },
   'docs/ERRORS.md': { codes: errorTables },
   'docs/CONFIGURATION.md': { configuration: settingTable },
   'docs/OPERATING.md': { sessions: sessionTable, sizes: sizeTable },

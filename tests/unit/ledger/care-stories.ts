@@ -76,7 +76,9 @@ export class Story {
   enrol({ by = 'practice nurse', team = this.teams.practice, untilMs } = {}) {
     const body = enrolment(team, this.name);
     this.patient = nameAccount(this.name, body.patient);
-    const hash = untilMs ? this.ok(by, 'person.enrol-stay', { ...body, untilMs }) : this.ok(by, 'person.enrol', body);
+    const hash = untilMs
+      ? this.ok(by, 'person.enrol-stay', { ...body, untilMs })
+      : this.ok(by, 'person.enrol', body);
     this.ok(by, 'keyring.start', this.generation(by, 0));
     return hash;
   }
@@ -128,7 +130,8 @@ export class Story {
   }
 
   close(closure, doctor = 'gp') {
-    for (const by of [doctor, 'north-admin-1']) this.ok(by, 'person.close', { patient: this.patient, closure });
+    for (const by of [doctor, 'north-admin-1'])
+      this.ok(by, 'person.close', { patient: this.patient, closure });
   }
 
   other(suffix) {
@@ -216,7 +219,10 @@ export const CARE_STORIES = {
     s.ok('day nurse', 'care.open', s.admission('day nurse', teams.ward));
     s.ok('consultant', 'care.open', s.referral(teams.clinic, 20));
     const grants = ['consultant', 'surgeon', 'gp'].map((by) => s.share(by));
-    for (const [by, team] of [['surgeon', teams.clinic], ['consultant', teams.ward]])
+    for (const [by, team] of [
+      ['surgeon', teams.clinic],
+      ['consultant', teams.ward],
+    ])
       s.ok(by, 'care.end', { patient, team, bar: false });
     const revoked = () => grants.map((id) => readGrant(chain.get, id).revokedHeight !== null);
     deepStrictEqual(revoked(), [false, false, false]);
@@ -226,7 +232,10 @@ export const CARE_STORIES = {
   },
 
   'her own consent outlasts a referral, whichever came first'(outer) {
-    for (const order of [['card', 'referral'], ['referral', 'card']]) {
+    for (const order of [
+      ['card', 'referral'],
+      ['referral', 'card'],
+    ]) {
       for (const isBar of [true, false]) {
         const s = outer.other(`${order[0]} first, ${isBar ? 'barred' : 'withdrawn'}`);
         s.enrol();
@@ -239,7 +248,9 @@ export const CARE_STORIES = {
         }
         if (isBar) s.ok('gp', 'care.end', { patient, team: teams.clinic, bar: true });
         else s.ok('surgeon', 'care.end', { patient, team: teams.ward, bar: false });
-        const period = readCare(chain.get, patient).periods.find(({ team }) => toHex(team) === toHex(teams.ward));
+        const period = readCare(chain.get, patient).periods.find(
+          ({ team }) => toHex(team) === toHex(teams.ward),
+        );
         deepStrictEqual([period?.ground, period?.untilMs], ['card', scan.untilMs]);
       }
     }
@@ -262,13 +273,28 @@ export const CARE_STORIES = {
     const { chain, patient, name } = s;
     const team = addTeam(chain, 'day unit', 'east', ['unit lead', 'unit nurse', 'clerk', 'server']);
     s.step('not-a-lead', 'unit nurse', 'team.assign', jobs(chain, team, { clerk: 'receptionist' }));
-    s.step('recipient-not-allowed', 'unit lead', 'team.assign', jobs(chain, team, { consultant: 'receptionist' }));
-    s.step('other-institution', 'unit lead', 'team.assign', jobs(chain, team, { 'theatre nurse': 'receptionist' }));
+    s.step(
+      'recipient-not-allowed',
+      'unit lead',
+      'team.assign',
+      jobs(chain, team, { consultant: 'receptionist' }),
+    );
+    s.step(
+      'other-institution',
+      'unit lead',
+      'team.assign',
+      jobs(chain, team, { 'theatre nurse': 'receptionist' }),
+    );
     const late = jobs(chain, team, { clerk: 'clinician' });
     s.ok('unit lead', 'team.assign', jobs(chain, team, { clerk: 'receptionist', server: 'program' }));
     s.step('readers-changed', 'unit lead', 'team.assign', late);
     deepStrictEqual(readTeam(chain.get, team).isKeyOutdated, true);
-    s.step('recipient-not-allowed', 'unit lead', 'team.change', teamChange(chain, team, ['unit lead', 'clerk']));
+    s.step(
+      'recipient-not-allowed',
+      'unit lead',
+      'team.change',
+      teamChange(chain, team, ['unit lead', 'clerk']),
+    );
     s.ok('unit lead', 'team.change', teamChange(chain, team, ['unit lead', 'unit nurse', 'server']));
 
     const entry = { team, patient, keyNumber: 2, entry: link('name') };
@@ -335,7 +361,8 @@ export const CARE_STORIES = {
     s.step('card-on-hold', 'day nurse', 'care.open', replace(`${name} lapsed`, 'gp', 'north-admin-2')());
 
     const last = replace(`${name} last`, 'gp', 'north-admin-1');
-    const consent = (by) => consented(chain, by, 'card.consent', { patient, subject: id32('key') }, `${name} last`);
+    const consent = (by) =>
+      consented(chain, by, 'card.consent', { patient, subject: id32('key') }, `${name} last`);
     s.step('not-permitted', 'day nurse', 'card.consent', consent('day nurse'));
     s.ok('practice nurse', 'card.consent', consent('practice nurse'));
     s.ok('day nurse', 'care.open', last());
@@ -350,7 +377,11 @@ export const CARE_STORIES = {
     const { patient } = s;
     const keys = chain.keyChange(name, `claimed ${name}`);
     s.ok('north-admin-1', 'recovery.start', { person: patient, ...keys });
-    s.ok('sole gp', 'card.consent', consented(chain, 'sole gp', 'card.consent', { patient, subject: keys.keys.sign }, name));
+    s.ok(
+      'sole gp',
+      'card.consent',
+      consented(chain, 'sole gp', 'card.consent', { patient, subject: keys.keys.sign }, name),
+    );
     const pair = { patient, guardian: idOf('father') };
     s.ok('north-admin-1', 'guardianship.create', { ...pair, untilMs: s.inDays(100), reason: null });
     s.step('consent-needed', 'north-admin-2', 'guardianship.confirm', pair);
@@ -370,7 +401,10 @@ export const CARE_STORIES = {
   'a hospital enrols for one stay, and another institution wakes it for a lost card'(s) {
     const { chain, name } = s;
     const { ward: team, practice } = s.teams;
-    s.step('expiry-wrong', 'day nurse', 'person.enrol-stay', { ...enrolment(team, name), untilMs: s.inDays(93) });
+    s.step('expiry-wrong', 'day nurse', 'person.enrol-stay', {
+      ...enrolment(team, name),
+      untilMs: s.inDays(93),
+    });
     s.enrol({ by: 'day nurse', team, untilMs: s.inDays(5) });
     const { patient } = s;
     const isReader = () => s.readers().some(({ id }) => toHex(id) === toHex(team));
@@ -393,7 +427,8 @@ export const CARE_STORIES = {
     deepStrictEqual(STATE.auditDetail.read(chain.get, waking), { act: 'care.wake' });
     s.ok('consultant', 'key.request', ownBox());
     const next = `second card of ${name}`;
-    for (const by of ['consultant', 'east-admin-1']) s.ok(by, 'card.set', { patient, card: card(next).publicKeys });
+    for (const by of ['consultant', 'east-admin-1'])
+      s.ok(by, 'card.set', { patient, card: card(next).publicKeys });
     s.ok('day nurse', 'care.end', { patient, team, bar: false });
     deepStrictEqual(isReader(), true);
 
@@ -439,9 +474,14 @@ export const CARE_STORIES = {
     s.ok(name, 'emergency.share', chain.deposit(name));
     s.ok(name, 'recovery.share', chain.recoveryDeposit(name, 2));
     s.close({ reason: 'death', survivor: null });
-    for (const read of [readSharing, readRecoverySharing]) deepStrictEqual(read(chain.get, patient).endedHeight, chain.height);
+    for (const read of [readSharing, readRecoverySharing])
+      deepStrictEqual(read(chain.get, patient).endedHeight, chain.height);
     s.step('sharing-off', 'surgeon', 'emergency.request', chain.emergency(name));
-    s.step('record-closed', 'gp', 'cover.create', { patient, doctors: [idOf('locum')], untilMs: s.inDays(1) });
+    s.step('record-closed', 'gp', 'cover.create', {
+      patient,
+      doctors: [idOf('locum')],
+      untilMs: s.inDays(1),
+    });
     s.step('record-closed', 'north-admin-1', 'assignment.create', { patient, doctor: idOf('locum') });
     s.step('record-closed', 'gp', 'device.enrol-for', { patient, ...chain.device(name, `watch of ${name}`) });
     s.ok('gp', 'record.anchor', s.note('gp', 'late result'));
@@ -451,7 +491,13 @@ export const CARE_STORIES = {
     const { chain, patient, name } = s;
     s.register();
     s.ok(name, 'care.open', s.referral(s.teams.ward));
-    const [twin, twinOfTwin, unmerged, byWard, victim] = ['twin', 'its twin', 'unmerged', 'by a ward', 'victim'].map((one) => s.other(one));
+    const [twin, twinOfTwin, unmerged, byWard, victim] = [
+      'twin',
+      'its twin',
+      'unmerged',
+      'by a ward',
+      'victim',
+    ].map((one) => s.other(one));
     for (const one of [twin, twinOfTwin, unmerged, byWard]) one.enrol();
     victim.register();
     const into = (survivor) => ({ reason: 'duplicate', survivor });
@@ -463,7 +509,8 @@ export const CARE_STORIES = {
 
     s.step('not-permitted', name, 'erasure.request', { patient: unmerged.patient, records: null });
     s.step('erasure-not-requested', name, 'person.erase', { patient: victim.patient });
-    for (const one of [victim, byWard]) s.ok(name, 'erasure.request', { patient: one.patient, records: null });
+    for (const one of [victim, byWard])
+      s.ok(name, 'erasure.request', { patient: one.patient, records: null });
     s.ok(victim.name, 'erasure.cancel', { patient: victim.patient });
     s.step('window-open', name, 'person.erase', { patient: byWard.patient });
     chain.timeMs += 30 * DAY_MS;

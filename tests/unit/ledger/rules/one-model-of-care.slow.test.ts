@@ -1,6 +1,12 @@
 import { AssertionError } from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import { decodeTransaction, KINDS, RULES_KNOWN, selectTransactions, TRANSACTION_KINDS } from '#consensus/ledger';
+import {
+  decodeTransaction,
+  KINDS,
+  RULES_KNOWN,
+  selectTransactions,
+  TRANSACTION_KINDS,
+} from '#consensus/ledger';
 import { addRegion, CARE_STORIES, Story } from '../care-stories.ts';
 import { jobs } from '../care-teams.ts';
 import { backend, Consortium, genesisOf, link } from '../consortium.ts';
@@ -27,14 +33,22 @@ describe('kinds that release 0.3.0 cannot decode', () => {
   const chain = newest.chain.fork();
   const phone = (by, nonce) => chain.sign(by, 'person.phone', { phone: link('phone') }, { nonce });
   const next = chain.nonce('gp');
-  const job = chain.sign('gp', 'team.assign', jobs(chain, newest.teams.practice, { 'practice nurse': 'clinician' }));
+  const job = chain.sign(
+    'gp',
+    'team.assign',
+    jobs(chain, newest.teams.practice, { 'practice nurse': 'clinician' }),
+  );
   const other = phone('surgeon', chain.nonce('surgeon'));
 
   test('are each shown as a kind that it knows', () => {
     const sinceOf = (kind) => KINDS[kind].since ?? 1;
     for (const kind of TRANSACTION_KINDS) {
       const { shownAs } = KINDS[kind];
-      expect([kind, sinceOf(shownAs ?? kind) <= 4, shownAs !== undefined]).toEqual([kind, true, sinceOf(kind) > 4]);
+      expect([kind, sinceOf(shownAs ?? kind) <= 4, shownAs !== undefined]).toEqual([
+        kind,
+        true,
+        sinceOf(kind) > 4,
+      ]);
     }
   });
 
