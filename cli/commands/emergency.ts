@@ -81,6 +81,29 @@ const list: Subcommand = async (client, { options, io }) => {
   return EXIT.ok;
 };
 
+const unusual: Subcommand = async (client, { options, io }) => {
+  const { findings, incomplete } = await client.emergencies.unusual({ signal: io.signal });
+  for (const institution of incomplete)
+    io.err(`institution ${toHex(institution)} has so many requests that the oldest were not checked\n`);
+  const rows = findings.map(({ institution, doctor, emergencies, fromMs, untilMs, usual }) => ({
+    institution: toHex(institution),
+    doctor: doctor && toHex(doctor),
+    from: new Date(fromMs).toISOString(),
+    until: new Date(untilMs).toISOString(),
+    usual: Number(usual.toFixed(1)),
+    emergencies: emergencies.map(toHex),
+  }));
+  if (options.flag('json')) io.out(jsonLine(rows));
+  else if (rows.length + incomplete.length === 0) io.out('no unusual numbers in the last 30 days (proven)\n');
+  else
+    for (const { institution, doctor, from, until, usual, emergencies } of rows)
+      io.out(
+        `${doctor === null ? `institution ${institution}` : `doctor ${doctor}`}\n` +
+          `  ${emergencies.length} emergencies from ${from} to ${until}; usually ${usual} a day\n`,
+      );
+  return EXIT.ok;
+};
+
 const ask: Subcommand = async (client, { options, io }) => {
   const reason = options.requiredChoice('reason', EMERGENCY_REASONS);
   const minutes = options.integer('minutes', { min: 1, max: MINUTES_MAX }) ?? MINUTES_DEFAULT;
@@ -173,6 +196,16 @@ emergency ends. The patient is told of every step.`,
       summary: 'list the emergencies that concern you, and what you need to do',
       options: { '--limit <n>': 'look only at the newest n emergencies', ...COMMON_OPTIONS },
       run: asPerson(list),
+    },
+    {
+      name: 'unusual',
+      summary: 'list institutions and doctors with an unusual number of emergencies (auditors)',
+      description: `
+Checks every member's countersigned emergencies of the last 30 days. A number within 24 hours is unusual if it is at least 5
+plus three times the usual daily number. That is the institution's average over the 28 days before; for a doctor, it is the
+average of the institution's doctors on days when they had any. No number ever blocks an emergency.`,
+      options: COMMON_OPTIONS,
+      run: asPerson(unusual),
     },
     {
       name: 'ask',

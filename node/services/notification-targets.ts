@@ -1,20 +1,33 @@
-import { equalBytes, toHex } from '#crypto';
+import { cardIdOf, equalBytes, toHex } from '#crypto';
 import { decodeBlock } from '#consensus';
 import {
   homeTeamDoctors,
+  isSameId,
   objectorsOf,
+  peopleWith,
+  readCare,
   readCustodians,
+  readEndedWith,
+  readGrant,
   readGuardians,
   readPerson,
   readRecoveryDispute,
+  readTeam,
+  runningPeriods,
+  wasGivenKeys,
+  worksFor,
+  type Act,
+  type Bodies,
   type DecodedTransaction,
   type Get,
+  type Moment,
 } from '#consensus/ledger';
 
 /**
  * What a committed transaction is to people, as far as the ledger says it: an emergency access, something that waits for
- * their word, something new to read. `alert`: a step towards taking over or erasing an account, to which they can
- * object. `gone`: their account here has ended. `urgent-value`: this patient may have a new open notice.
+ * their word, something new to read. `alert`: a step towards taking over or erasing an account, or a use of the card of
+ * a patient who has none, to which they can object.
+ * `gone`: their account here has ended. `urgent-value`: this patient may have a new open notice.
  */
 export interface NotificationTarget {
   readonly kind: 'emergency' | 'alert' | 'request' | 'news' | 'gone' | 'urgent-value';
@@ -32,18 +45,19 @@ interface NotificationTargetsInit {
 /** Whom an encoded block concerns, in order. */
 export function notificationTargets(block: Uint8Array, init: NotificationTargetsInit): NotificationTarget[] {
   const { header, transactions } = decodeBlock(block);
-  const decoded = transactions.map((wire) => init.decode(wire).transaction);
-  const urgent = decoded.flatMap(({ kind, body }): NotificationTarget[] =>
+  const decoded = transactions.map((wire) => init.decode(wire));
+  const circle = circleOf(init, { timeMs: header.time, height: header.height });
+  const urgent = decoded.flatMap(({ transaction: { kind, body } }): NotificationTarget[] =>
     kind === 'record.anchor' && body.urgent !== undefined
       ? [{ kind: 'urgent-value', people: [body.patient] }]
       : [],
   );
-  const told = decoded.flatMap((transaction) => {
+  const told = decoded.flatMap(({ transaction, hash }) => {
     const { sender } = transaction;
     const subject = alertAbout(transaction, init.get);
     const found: NotificationTarget | undefined = subject
-      ? { kind: 'alert', people: objectorsOf(init.get, subject, header.time) }
-      : targetsForTransaction(transaction, circleOf(init, header.time));
+      ? { kind: 'alert', people: circle.objectors(subject) }
+      : (targetsForCare(transaction, hash, circle) ?? targetsForTransaction(transaction, hash, circle));
     if (found === undefined) return [];
     const others = new Map(found.people.map((id) => [toHex(id), id]));
     // Nobody is told of what she did herself.
@@ -77,8 +91,17 @@ function alertAbout({ kind, body }: DecodedTransaction['transaction'], get: Get)
 }
 
 /** Who stands around somebody at a time. */
-function circleOf({ nodeId, get }: NotificationTargetsInit, timeMs: number) {
+function circleOf({ nodeId, get }: NotificationTargetsInit, moment: Moment) {
+  const { timeMs } = moment;
+  const objectors = (person: Uint8Array) => objectorsOf(get, person, timeMs);
   return {
+    get,
+    timeMs,
+    objectors,
+    peopleWith: (patient: Uint8Array, act: Act) => peopleWith(get, patient, act, moment),
+    /** Those who watch over a patient who cannot read her own access history. Empty if she can. */
+    standIns: (patient: Uint8Array) =>
+      wasGivenKeys(get, patient, patient, timeMs) ? [] : objectors(patient),
     withGuardians: (patient: Uint8Array) => [patient, ...readGuardians(get, patient, timeMs)],
     doctors: (patient: Uint8Array) => [
       ...readCustodians(get, patient),
@@ -89,19 +112,84 @@ function circleOf({ nodeId, get }: NotificationTargetsInit, timeMs: number) {
   };
 }
 
+type Circle = ReturnType<typeof circleOf>;
+
+/** Admissions, cards and bars. */
+function targetsForCare(
+  { kind, sender, body }: DecodedTransaction['transaction'],
+  hash: Uint8Array,
+  circle: Circle,
+): NotificationTarget | undefined {
+  const { get, withGuardians, standIns, isHere, person } = circle;
+  const concerned = (patient: Uint8Array) => [...withGuardians(patient), ...standIns(patient)];
+  switch (kind) {
+    case 'care.open': {
+      const watchers = standIns(body.patient);
+      const isTheirReferral = body.consent === null && watchers.some((id) => equalBytes(id, sender));
+      const people = concerned(body.patient).filter((id) => !worksFor(get, body.team, id));
+      return { kind: watchers.length === 0 || isTheirReferral ? 'news' : 'alert', people };
+    }
+    case 'care.extend':
+      return extensionTargets(body, person(sender)?.role === 'doctor', circle);
+    case 'care.end': {
+      if (!body.bar) return undefined;
+      const delegates = readEndedWith(get, hash).grants.flatMap((id) => readGrant(get, id)?.delegate ?? []);
+      return { kind: 'news', people: [...concerned(body.patient), ...delegates] };
+    }
+    case 'card.set': {
+      const { patient, card } = body;
+      const role = person(sender)?.role;
+      if (role === 'patient') return { kind: 'news', people: concerned(patient) };
+      if (role === 'doctor' && !isSameId(readCare(get, patient).card, cardIdOf(card)))
+        return { kind: 'request', people: standIns(patient), isForOffice: isHere(person(patient)?.home) };
+      // Her doctors must activate the card or, if an administrator printed it, can block it during its hold.
+      return { kind: 'alert', people: circle.objectors(patient) };
+    }
+    case 'card.block':
+      return { kind: 'news', people: concerned(body.patient) };
+    default:
+      return undefined;
+  }
+}
+
+/** An extension of care, or the waking of a dormant team. Administrators are asked, and their answer goes to her doctors. */
+function extensionTargets(
+  { patient, team }: Bodies['care.extend'],
+  isRequest: boolean,
+  { get, timeMs, withGuardians, standIns, isHere }: Circle,
+): NotificationTarget {
+  if (!isRequest) return { kind: 'news', people: [...withGuardians(patient), ...standIns(patient)] };
+  const care = readCare(get, patient);
+  const isOutside =
+    care.needsOutsideApproval || !runningPeriods(care, timeMs).some((one) => equalBytes(one.team, team));
+  return { kind: 'request', people: [], isForOffice: isHere(readTeam(get, team)?.home) !== isOutside };
+}
+
 function targetsForTransaction(
   { kind, sender, body }: DecodedTransaction['transaction'],
-  { withGuardians, doctors, isHere, person }: ReturnType<typeof circleOf>,
+  hash: Uint8Array,
+  circle: Circle,
 ): NotificationTarget | undefined {
+  const { get, withGuardians, doctors, standIns, isHere, person } = circle;
   switch (kind) {
     case 'emergency.request': {
       // An administrator of the doctor's institution has to countersign within the hour.
-      const people = [...withGuardians(body.patient), ...doctors(body.patient)];
+      const { patient } = body;
+      const people = [
+        ...withGuardians(patient),
+        ...doctors(patient),
+        ...circle.peopleWith(patient, 'emergency-reason'),
+        ...standIns(patient),
+      ];
       return { kind: 'emergency', people, isForOffice: isHere(person(sender)?.home) };
     }
     case 'grant.request': {
-      const isToPatient = equalBytes(body.to, body.patient);
-      return { kind: 'request', people: isToPatient ? withGuardians(body.patient) : [body.to] };
+      const { to, patient } = body;
+      if (!equalBytes(to, patient)) return { kind: 'request', people: [to] };
+      return {
+        kind: 'request',
+        people: [...withGuardians(patient), ...circle.peopleWith(patient, 'answer')],
+      };
     }
     case 'assignment.create':
       return { kind: 'request', people: withGuardians(body.patient) };
@@ -117,14 +205,14 @@ function targetsForTransaction(
       const isHerOwn = equalBytes(sender, body.patient);
       return { kind: 'news', people: isHerOwn ? doctors(body.patient) : withGuardians(body.patient) };
     }
-    case 'care.open':
-    case 'card.set':
-    case 'card.block':
-      return { kind: 'news', people: withGuardians(body.patient) };
+    case 'device.enrol-for':
+      return { kind: 'news', people: [...withGuardians(body.patient), ...standIns(body.patient)] };
+    case 'team.assign':
+      return { kind: 'news', people: body.people.map((one) => one.person) };
     case 'grant.create':
       return { kind: 'news', people: [body.delegate] };
     case 'person.erase':
-      return { kind: 'gone', people: [body.patient] };
+      return { kind: 'gone', people: [body.patient, ...readEndedWith(get, hash).patients] };
     case 'person.refuse':
     case 'person.receive':
       return { kind: 'gone', people: [body.person] };

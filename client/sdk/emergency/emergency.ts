@@ -27,6 +27,7 @@ import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readWorkPhone, storeWorkPhone } from './work-phone.ts';
 import { openSummaryScope } from './open-summary-scope.ts';
+import { unusualEmergencies, type UnusualEmergencyReport } from './unusual.ts';
 
 /** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
 export class Emergencies {
@@ -145,6 +146,15 @@ export class Emergencies {
   /** Returns the newest emergency notices, for the caller or for all institutions, and the number of older ones. */
   async newest(options: EmergencyNoticeOptions = {}): Promise<NewestItems<EmergencyNotice>> {
     return await emergencyNotices(this.#connection, options);
+  }
+
+  /**
+   * Lists the institutions and doctors that opened an unusual number of emergencies in the last 30 days, for the auditors of
+   * every member. Unusual means at least 5 plus three times the usual daily number within 24 hours. The usual number is the
+   * institution's average over the 28 days before; for a doctor, that of its doctors on days when they had any.
+   */
+  async unusual(options: CallOptions = {}): Promise<UnusualEmergencyReport> {
+    return await unusualEmergencies(this.#connection, options);
   }
 
   /** Turns emergency access off. */

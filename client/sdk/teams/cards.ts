@@ -1,7 +1,17 @@
 import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes, recordIdOf } from '#crypto';
-import { isEnrolling, isFullCarer, isSameId, readWriters, STATE, type Bodies } from '#consensus/ledger';
+import {
+  isEnrolling,
+  isFullCarer,
+  isSameId,
+  readCare,
+  readWriters,
+  RULES,
+  rulesAt,
+  STATE,
+  type Bodies,
+} from '#consensus/ledger';
 import { resourceRecord } from '../records/resource-record.ts';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import { resumeOrLeaveToSignIn } from '../key-rotation/key-change.ts';
 import type { Connection } from '../connection.ts';
@@ -13,15 +23,23 @@ import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Files } from '../files/files.ts';
 import { followState } from '../ledger/follow-state.ts';
+import { readAwaitedConsents, readCardStatus, type AwaitedConsent, type CardStatus } from './card-status.ts';
 import { copyDuplicate, type CopiedRecords } from './copy-duplicate.ts';
 import { setDuplicateFlag } from './duplicate-flag.ts';
+import { homeTeamNotices, type HomeTeamNotice } from './home-team-notices.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
+import { latestStayEnd, readStay, requestWaking, wasEnrolledForStay, type Stay } from './stays.ts';
 import { readProfileReaders } from '../consortium/roster.ts';
 
 export interface EnrolInit {
   readonly profile: ProfileInit;
-  /** Her home team, at the sender's institution. */
+  /** A team of the sender's institution. It becomes her home team, unless `stay` is set. */
   readonly team: Uint8Array;
+  /**
+   * Enrols her for one stay, which ends with her discharge, at `untilMs` or after 92 days. The team then reads nothing new
+   * without her card or a referral, see `cards.stay`. Needs rules version 5.
+   */
+  readonly stay?: boolean | { readonly untilMs: number };
   /** Whether she agrees to emergency access, see `emergencies.allow`. */
   readonly emergency: boolean;
   /** From `identities.check` with the sender's own id, so that a second enrolment is detected. */
@@ -29,6 +47,19 @@ export interface EnrolInit {
   /** 32 random bytes. Pass the same again to finish an enrolment that was interrupted, without creating a second patient. */
   readonly cardRoot?: Uint8Array;
 }
+
+export interface IssuedCard {
+  /** The text for the card's QR code. */
+  readonly card: string;
+  /** Whether the card admits her now. `cards.status` tells when that changes. */
+  readonly isActive: boolean;
+  /** Present if an administrator issued the card. It says what to do instead. */
+  readonly deprecation?: string;
+}
+
+const ISSUED_BY_ADMINISTRATOR =
+  'Issuing a card as an administrator is deprecated, because whoever prints a card can copy it. From rules version 5, ' +
+  'this card admits nobody for seven days after a doctor approves it. Have a doctor of the home team call cards.issue instead.';
 
 /** Patients' cards, and the procedures for patients who never sign in. The text of a card is shown once and stored nowhere. */
 export class Cards {
@@ -56,15 +87,18 @@ export class Cards {
    * Enrols a patient at the desk, as a doctor or a member of staff, and returns the text for her card's QR code.
    *
    * @example
-   * const { patient, card } = await receptionist.cards.enrol({ profile, team: practice, emergency: true });
-   * @throws ClientError `no-access` if an interrupted enrolment can now be finished only by a member of her team
+   * const { patient, card } = await receptionist.cards.enrol({ profile, team: practice, emergency: hasAgreed });
+   * @throws ClientError `no-access` if an interrupted enrolment can now be finished only by a member of her team;
+   * `input-invalid` if a repeated call changes `stay`
    */
   async enrol(init: EnrolInit, options: CallOptions = {}): Promise<{ patient: Uint8Array; card: string }> {
     const { backend, blocks, chainId, state, submission } = this.#connection;
-    const { team, emergency, identifiers = [], cardRoot = backend.random(32) } = init;
+    const { team, emergency, stay = false, identifiers = [], cardRoot = backend.random(32) } = init;
     if (cardRoot.length !== 32) throw new ClientError('input-invalid', { what: 'cardRoot' });
     if (typeof emergency !== 'boolean')
       throw new ClientError('input-invalid', { what: 'emergency must be true or false' });
+    if (typeof stay !== 'boolean' && !Number.isSafeInteger(stay?.untilMs))
+      throw new ClientError('input-invalid', { what: 'stay must be true, false or { untilMs }' });
     const profile = completeProfile(init.profile);
     const { id: patient, publicKeys: card } = deriveCardKeys(backend, cardRoot);
     if ((await state.entry(STATE.person, patient, options)) === undefined) {
@@ -78,20 +112,18 @@ export class Cards {
         profile,
         about: { id: patient, keys: standIn },
       });
-      await submission.submit(
-        'person.enrol',
-        {
-          patient,
-          card,
-          seal: standIn.seal,
-          profile: await blocks.putRaw(block, options),
-          identifiers,
-          team,
-          emergency,
-        },
-        options,
-      );
-    }
+      const stored = await blocks.putRaw(block, options);
+      const body = { patient, card, seal: standIn.seal, profile: stored, identifiers, team, emergency };
+      if (stay === false) await submission.submit('person.enrol', body, options);
+      else {
+        const untilMs = stay === true ? await latestStayEnd(this.#connection, options) : stay.untilMs;
+        await submission.submit('person.enrol-stay', { ...body, untilMs }, options);
+      }
+    } else if (
+      (await followState(state, (get) => wasEnrolledForStay(get, patient), options)) !==
+      (stay !== false)
+    )
+      throw new ClientError('input-invalid', { what: 'stay differs from the first attempt' });
     await this.#writeName(patient, profile, options);
     return { patient, card: encodeCard(chainId, patient, cardRoot) };
   }
@@ -126,21 +158,46 @@ export class Cards {
     return (await scanCard(this.#connection, card, options)).patient;
   }
 
+  /** Whether the patient's card admits her now, and if not, why. */
+  async status(patient: Uint8Array, options: CallOptions = {}): Promise<CardStatus> {
+    const { state } = this.#connection;
+    return await followState(state, (get, { timeMs }) => readCardStatus(get, patient, timeMs), options);
+  }
+
   /**
-   * Issues a card that replaces the current one. It works at once if the patient or her guardian issues it. For an unclaimed
-   * patient an administrator of her institution calls this, and the card works once a doctor of her home team has called
-   * `approve`.
+   * Issues a card that replaces the current one. It works at once if the patient or her guardian issues it. For a patient
+   * without an account, a doctor of her home team issues and prints it, an administrator of her institution calls `approve`,
+   * and the doctor's client calls `activate`.
+   *
+   * Deprecated for administrators, who could copy the card. Theirs needs `approve` by a doctor of her home team, and from
+   * rules version 5 it is then on hold for seven days, during which her doctors can block it.
+   *
+   * @example
+   * const { card } = await doctor.cards.issue(patient);
+   * const [act] = await administrator.teams.pending(institution);
+   * if (act?.kind === 'card.set') await administrator.cards.approve(act.body);
+   * await doctor.cards.activate(patient);
    */
-  async issue(patient: Uint8Array, options: CallOptions = {}): Promise<{ card: string; isActive: boolean }> {
-    const { backend, chainId } = this.#connection;
+  async issue(patient: Uint8Array, options: CallOptions = {}): Promise<IssuedCard> {
+    const { backend, chainId, keys, state } = this.#connection;
+    const sender = await state.entry(STATE.person, keys.id, options);
     const root = backend.random(32);
     const { id, publicKeys: card } = deriveCardKeys(backend, root);
     await this.approve({ patient, card }, options);
-    const care = await this.#connection.state.entry(STATE.care, patient, options);
-    return { card: encodeCard(chainId, patient, root), isActive: isSameId(care?.card, id) };
+    const isActive = await followState(
+      state,
+      (get, { timeMs }) =>
+        isSameId(readCare(get, patient).card, id) && readCardStatus(get, patient, timeMs).state === 'active',
+      options,
+    );
+    const notice = sender?.role === 'administrator' && { deprecation: ISSUED_BY_ADMINISTRATOR };
+    return { card: encodeCard(chainId, patient, root), isActive, ...notice };
   }
 
-  /** Approves the card of a pending `card.set`, and seals the patient's keys to it. Approve only a card that she holds. */
+  /**
+   * Approves the public key in a pending `card.set`. An administrator confirms with the doctor who printed the card, and
+   * never needs to see it. A doctor approves only a card that the patient holds, and this also seals her keys to it.
+   */
   async approve(body: Bodies['card.set'], options: CallOptions = {}): Promise<Submitted> {
     await this.#keyrings.load(body.patient, options);
     // The present card's boxes may be the only way to a missing generation. Blocking it first gives them up on purpose.
@@ -155,6 +212,45 @@ export class Cards {
   }
 
   /**
+   * Seals the patient's keys to a card that has been approved, as anybody who reads her whole record. Any write to her
+   * record does this too. A program that issues cards should call it for each `card` notice of `notices`, as the pages do.
+   */
+  async activate(patient: Uint8Array, options: CallOptions = {}): Promise<CardStatus> {
+    const before = await this.status(patient, options);
+    if (before.state !== 'unsealed') return before;
+    await this.#keyrings.loadToSeal(patient, options);
+    return await this.status(patient, options);
+  }
+
+  /**
+   * Lists what the caller's teams must know about their home patients who have no account: cards that are unsealed or on
+   * hold, and then the admissions and emergencies of the last 14 days, newest first. A referral is listed only while it
+   * runs. This reads an entry for each of the teams' patients, and unlocks no keys.
+   */
+  async notices(options: CallOptions = {}): Promise<HomeTeamNotice[]> {
+    return await homeTeamNotices(this.#connection, options);
+  }
+
+  /**
+   * Returns the team that enrolled a patient for one stay. Her keys are still sealed to it, so that a lost card does not lose
+   * her record, but the nodes unlock nothing for it while it is dormant. Undefined once she has a home team or her own keys.
+   */
+  async stay(patient: Uint8Array, options: CallOptions = {}): Promise<Stay | undefined> {
+    const { state } = this.#connection;
+    return await followState(state, (get, { timeMs }) => readStay(get, patient, timeMs), options);
+  }
+
+  /**
+   * Asks to wake the dormant team of a patient whose card is blocked, as one of its doctors. Once an administrator of another
+   * institution approves (see `teams.pending`), the team reads her whole record for up to 92 days. Replace her card, and
+   * discharge her when it is active. The call is safe to repeat.
+   * @throws ClientError `not-found` if she has no dormant team
+   */
+  async wake(patient: Uint8Array, options: CallOptions = {}): Promise<Stay> {
+    return await requestWaking(this.#connection, patient, options);
+  }
+
+  /**
    * Blocks a lost card. Care periods that it started continue; see `carePeriods.of`. The patient's keys change before the
    * next write.
    */
@@ -165,9 +261,18 @@ export class Cards {
     return await submission.submit('card.block', { patient, card }, options);
   }
 
+  /** Lists the claim and the proposed guardians of an unclaimed patient that still need `consent`. */
+  async awaitedConsents(patient: Uint8Array, options: CallOptions = {}): Promise<AwaitedConsent[]> {
+    const { state } = this.#connection;
+    return await followState(state, (get, { timeMs }) => readAwaitedConsents(get, patient, timeMs), options);
+  }
+
   /**
-   * Records consent to a claim of an unclaimed patient's account, or to a guardian for her, as an administrator. `subject` is
-   * the signing key of the recovery, or the guardian's id. Without her card, the sender must be of another institution.
+   * Records consent to a claim of an unclaimed patient's account, or to a guardian for her. `subject` is the signing key of
+   * the recovery, or the guardian's id. With her card, a doctor or member of staff of her institution sends it, from rules
+   * version 5. Without her card, an administrator of another institution does.
+   *
+   * Passing the card as an administrator is deprecated. From rules version 5 it puts the card on hold for seven days.
    */
   async consent(
     init: { readonly patient: Uint8Array; readonly subject: Uint8Array; readonly card?: string },
@@ -176,11 +281,22 @@ export class Cards {
     const { patient, subject } = init;
     const card = init.card === undefined ? undefined : await scanCard(this.#connection, init.card, options);
     if (card && !equalBytes(card.patient, patient)) throw errorFor('card-of-another-patient');
-    return await this.#connection.submission.submit(
-      'card.consent',
-      withConsent(this.#connection, card, 'card.consent', { patient, subject }),
-      options,
-    );
+    const body = withConsent(this.#connection, card, 'card.consent', { patient, subject });
+    return await this.#connection.submission
+      .submit('card.consent', body, options)
+      .catch(async (error: unknown) => {
+        const isTooEarly =
+          isLedgerRefusal(error, 'role-not-allowed') &&
+          (await followState(
+            this.#connection.state,
+            (get, { height }) => rulesAt(get, height + 1) < RULES.cardHolds,
+            options,
+          ));
+        if (!isTooEarly) throw error;
+        throw new ClientError('input-invalid', {
+          what: 'only administrators record consent before rules version 5',
+        });
+      });
   }
 
   /** Opens the record with the card that consented to the claim, as the patient, once her recovery is finished. */

@@ -12,7 +12,7 @@
  */
 import { derivePersonKeys, type Backend, type PersonKeys } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
-import { EMERGENCY_REASONS, RULES_KNOWN, signKeyChange } from '#consensus/ledger';
+import { EMERGENCY_REASONS, RULES, RULES_KNOWN, signKeyChange } from '#consensus/ledger';
 import { monthsBetween } from '#client/clinical';
 import {
   blobSource,
@@ -285,13 +285,27 @@ export class World {
     return enrolled;
   }
 
-  /** The patient turns her card into an account. */
+  /** Blocks her card. A doctor of her home team prints a new one, which an administrator approves. */
+  async replaceCard(doctor = 'gp'): Promise<void> {
+    const [client, { patient }] = [await this.as(doctor), this];
+    if ((await client.cards.status(patient)).state !== 'none') await client.cards.block(patient);
+    const { card } = await client.cards.issue(patient);
+    await this.approvePending(this.administratorOf('pat'));
+    this.card = card;
+    await client.cards.activate(patient);
+  }
+
+  /** The patient turns her card into an account. Under version 4 only an administrator could scan it, so it stays unused. */
   async claim(): Promise<PhrClient> {
     const { patient, card } = this;
-    const client = await this.recover('pat', (subject) =>
-      this.administratorOf('pat').cards.consent({ patient, subject, card }),
+    const isByCard = this.rules >= RULES.cardHolds;
+    const client = await this.recover('pat', async (subject) =>
+      isByCard
+        ? (await this.as('desk')).cards.consent({ patient, subject, card })
+        : this.administrator(1).cards.consent({ patient, subject }),
     );
-    await client.cards.claimKeys(card);
+    if (isByCard) await client.cards.claimKeys(card);
+    else await (await this.as('gp')).care.giveKeys(patient, patient);
     return client;
   }
 

@@ -1,0 +1,60 @@
+/** Whether a patient's card works, and what waits for its consent. Use these readers with `followState`. */
+import {
+  coversBox,
+  isSameId,
+  readCare,
+  readGuardianships,
+  readKitSerial,
+  readLockedBoxes,
+  readRecovery,
+  STATE,
+  type Get,
+  type Recovery,
+} from '#consensus/ledger';
+
+export interface CardStatus {
+  /**
+   * `none`: she has no card, or it is blocked. `unsealed`: it is approved, but nobody has sealed her keys to it yet, see
+   * `cards.activate`. `held`: an administrator has handled it, so it admits nobody before `heldUntilMs`.
+   */
+  readonly state: 'none' | 'unsealed' | 'held' | 'active';
+  /** The end of a running hold, also while the card is unsealed. */
+  readonly heldUntilMs: number | null;
+}
+
+/** A claim or a guardian for an unclaimed patient. Pass `subject` to `cards.consent`. */
+export type AwaitedConsent = { readonly subject: Uint8Array } & (
+  | { readonly kind: 'claim'; readonly keys: Recovery['keys'] }
+  | { readonly kind: 'guardian'; readonly untilMs: number }
+);
+
+export function readCardStatus(get: Get, patient: Uint8Array, timeMs: number): CardStatus {
+  const { card } = readCare(get, patient);
+  if (card === null) return { state: 'none', heldUntilMs: null };
+  const untilMs = STATE.cardHold.read(get, card)?.untilMs ?? 0;
+  const heldUntilMs = timeMs < untilMs ? untilMs : null;
+  const { boxes } = readLockedBoxes(get, patient, readKitSerial(get, patient));
+  if (!boxes.some((box) => coversBox({ reader: card, scope: 'full' }, box)))
+    return { state: 'unsealed', heldUntilMs };
+  return { state: heldUntilMs === null ? 'active' : 'held', heldUntilMs };
+}
+
+export function readAwaitedConsents(get: Get, patient: Uint8Array, timeMs: number): AwaitedConsent[] {
+  const { enrolment, consent, card, closure } = readCare(get, patient);
+  if (enrolment === null || closure !== null) return [];
+  const hasGuardianConsent = (guardian: Uint8Array): boolean => {
+    const given = STATE.guardianConsent.read(get, patient, guardian);
+    return given !== undefined && (given.card === null || isSameId(card, given.card));
+  };
+  const recovery = readRecovery(get, patient);
+  const claims: AwaitedConsent[] =
+    recovery?.status === 'open' ? [{ kind: 'claim', subject: recovery.keys.sign, keys: recovery.keys }] : [];
+  const guardians = readGuardianships(get, patient)
+    .filter(
+      ({ status, untilMs, guardian }) =>
+        status === 'proposed' && timeMs < untilMs && !hasGuardianConsent(guardian),
+    )
+    .map(({ guardian, untilMs }): AwaitedConsent => ({ kind: 'guardian', subject: guardian, untilMs }));
+  // Before version 5 of the rules, a guardian's consent is in the same field as a claim's.
+  return [...claims, ...guardians].filter(({ subject }) => !isSameId(consent?.subject, subject));
+}

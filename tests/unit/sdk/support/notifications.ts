@@ -1,0 +1,30 @@
+import { equalBytes } from '#crypto';
+import { decodeTransaction } from '#consensus/ledger';
+import {
+  notificationTargets,
+  type NotificationTarget,
+} from '../../../../node/services/notification-targets.ts';
+import type { FakeNetwork } from './fake-network.ts';
+
+/** Runs `act`, and returns what a node would mail because of it. */
+export async function mailsOf(network: FakeNetwork, act: () => Promise<unknown>) {
+  const { height } = network;
+  await act();
+  const get = (key: Uint8Array) => network.state.get(key);
+  const at = (node: number): NotificationTarget[] =>
+    network.chain
+      .slice(height)
+      .flatMap(({ block }) =>
+        notificationTargets(block, { nodeId: network.nodes[node]!.id, get, decode: decodeTransaction }),
+      );
+  const targets = network.nodes.map((_, node) => at(node));
+  return {
+    /** The kinds of mail that a client's owner gets. */
+    to: ({ keys }: { keys: { id: Uint8Array } }) =>
+      targets[0]!
+        .filter(({ people }) => people.some((id) => equalBytes(id, keys.id)))
+        .map(({ kind }) => kind),
+    /** The nodes whose administrators get one. */
+    offices: targets.flatMap((found, node) => (found.some(({ isForOffice }) => isForOffice) ? node : [])),
+  };
+}
