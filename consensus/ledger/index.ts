@@ -129,13 +129,16 @@ export { identityKeyBytes } from './rules/identity.ts';
 export type { BlockContext, VerifiedTransactions } from './rules/rule.ts';
 export * from './schema/index.ts';
 export {
+  decodeAnyTransaction,
   decodeTransaction,
   encodeTransaction,
   hashTransaction,
+  isKnownTransaction,
   signTransaction,
   TransactionDecoder,
   type DecodedTransaction,
   type Transaction,
   type TransactionOf,
+  type UnknownTransaction,
 } from './transaction.ts';
 export { VerifiedCache, verifyTransaction } from './verify.ts';

@@ -67,6 +67,15 @@ export function oneOf<const W extends readonly (string | boolean)[]>(words: W): 
   };
 }
 
+/** One of a fixed list of words, or `unknown` for a word that a later version of the rules wrote. Only for state that no rule judges by it. */
+export function oneOfOrUnknown<const W extends readonly string[]>(words: W): Shape<W[number] | 'unknown'> {
+  const text = textShape(1, 64);
+  return (value, field) => {
+    const word = text(value, field);
+    return words.includes(word) ? word : 'unknown';
+  };
+}
+
 /** A list of `countMin..countMax` items. */
 export function listShape<T>(item: Shape<T>, countMin: number, countMax: number): Shape<T[]> {
   return (value, field) => {

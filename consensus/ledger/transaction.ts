@@ -2,7 +2,16 @@ import { DOMAIN, encode, hash, signTagged, verifyTagged, type Backend } from '#c
 import { HEIGHT_MAX, NONCE_MAX, SIGNATURE_BYTES, TRANSACTION_BYTES_MAX } from './bounds.ts';
 import { bytesToText } from './map/tree.ts';
 import { KINDS, TRANSACTION_KINDS, type Bodies, type TransactionKind } from './schema/index.ts';
-import { bytesShape, decodeShape, idShape, integerShape, listShape, objectShape, oneOf } from './shape.ts';
+import {
+  bytesShape,
+  decodeShape,
+  idShape,
+  integerShape,
+  listShape,
+  objectShape,
+  oneOfOrUnknown,
+  ShapeError,
+} from './shape.ts';
 
 /** The envelope of one kind. All of it is signed. */
 export interface TransactionOf<K extends TransactionKind> {
@@ -41,7 +50,7 @@ const envelopeShape = objectShape<{
   sender: Uint8Array;
   nonce: number;
   expiresAtHeight: number;
-  kind: TransactionKind;
+  kind: TransactionKind | 'unknown';
   body: unknown;
 }>({
   version: integerShape(1, 1),
@@ -49,7 +58,7 @@ const envelopeShape = objectShape<{
   sender: idShape,
   nonce: integerShape(0, NONCE_MAX),
   expiresAtHeight: integerShape(1, HEIGHT_MAX),
-  kind: oneOf(TRANSACTION_KINDS),
+  kind: oneOfOrUnknown(TRANSACTION_KINDS),
   body: (value) => value,
 });
 
@@ -82,14 +91,49 @@ export function decodeTransaction(wire: Uint8Array): DecodedTransaction {
   return decodeWithId(wire, hashTransaction(wire));
 }
 
-function decodeWithId(wire: Uint8Array, id: Uint8Array): DecodedTransaction {
-  const code = 'transaction-malformed';
-  const [signedBytes, signature] = decodeShape(code, wire, TRANSACTION_BYTES_MAX, (value) => {
+/** A transaction of a later version of the rules: its kind is new, or its body has another shape. */
+export interface UnknownTransaction {
+  readonly transaction: {
+    readonly kind: 'unknown';
+    readonly sender: Uint8Array;
+    readonly body: Readonly<Record<string, unknown>>;
+  };
+  readonly hash: Uint8Array;
+}
+
+/**
+ * Like `decodeTransaction`, for a client that looks through certified blocks and must not fail at a transaction that it
+ * does not know. A node never uses it.
+ * @throws LedgerError `transaction-malformed` if even the envelope is wrong
+ */
+export function decodeAnyTransaction(wire: Uint8Array): DecodedTransaction | UnknownTransaction {
+  try {
+    return decodeTransaction(wire);
+  } catch {
+    const { sender, body } = decodeShape(MALFORMED, splitWire(wire)[0], TRANSACTION_BYTES_MAX, (value) =>
+      envelopeShape(value, 'transaction'),
+    );
+    const fields = typeof body === 'object' ? { ...body } : {};
+    return { transaction: { kind: 'unknown', sender, body: fields }, hash: hashTransaction(wire) };
+  }
+}
+
+export const isKnownTransaction = (one: DecodedTransaction | UnknownTransaction): one is DecodedTransaction =>
+  one.transaction.kind !== 'unknown';
+
+const MALFORMED = 'transaction-malformed';
+
+const splitWire = (wire: Uint8Array): readonly [signedBytes: Uint8Array, signature: Uint8Array] =>
+  decodeShape(MALFORMED, wire, TRANSACTION_BYTES_MAX, (value) => {
     const parts = wireShape(value, 'wire');
     return [partShape(parts[0], 'signedBytes'), signatureShape(parts[1], 'signature')] as const;
   });
-  const transaction = decodeShape(code, signedBytes, TRANSACTION_BYTES_MAX, (value) => {
+
+function decodeWithId(wire: Uint8Array, id: Uint8Array): DecodedTransaction {
+  const [signedBytes, signature] = splitWire(wire);
+  const transaction = decodeShape(MALFORMED, signedBytes, TRANSACTION_BYTES_MAX, (value) => {
     const envelope = envelopeShape(value, 'transaction');
+    if (envelope.kind === 'unknown') throw new ShapeError('kind');
     envelope.body = KINDS[envelope.kind].body(envelope.body, 'body');
     return envelope as Transaction;
   });

@@ -206,9 +206,9 @@ function ledgerHandlers({ services }: HandlerDeps) {
       const proven = services.read(body.keys.map((key) => fromHex(key)));
       return replyJson({ ...headOf(proven), proof: toBase64Url(proven.proof) });
     },
-    'POST /directory': async ({ body }) => {
+    'POST /directory': async ({ body, accept }) => {
       const asked = body.lists.map(({ list, before }) => ({ list: fromHex(list), before }));
-      const { ends, lists } = await services.directory({ lists: asked, lines: body.lines });
+      const { ends, lists } = await readDirectory(services, { lists: asked, lines: body.lines }, accept);
       return replyJson({
         ...(ends && { ends: endsOf(ends) }),
         lists: lists.map(({ before, lines }) => ({ before: toHex(before), lines: lines.map(toBase64Url) })),
@@ -260,6 +260,25 @@ function readLogs(services: NodeServices, queries: readonly LogQuery[]) {
       throw error;
     }
   });
+}
+
+/**
+ * After `unavailable`, a client makes the lists from the blocks. A client of release 0.3.0 cannot decode the blocks of later
+ * rules and would blame this node for a false proof, so it is told to try again instead.
+ */
+async function readDirectory(
+  services: NodeServices,
+  query: Parameters<NodeServices['directory']>[0],
+  accept: string | undefined,
+): Promise<DirectoryResult> {
+  try {
+    return await services.directory(query);
+  } catch (error) {
+    const isUnavailable = error instanceof ServiceError && error.code === 'unavailable';
+    if (isUnavailable && rulesOfClient(accept) < (services.status().rules?.inForce ?? 0))
+      throw new ServiceError('no-quorum', error.facts, { cause: error });
+    throw error;
+  }
 }
 
 const endsOf = ({ root, proof, signatures, ...head }: NonNullable<DirectoryResult['ends']>) => ({

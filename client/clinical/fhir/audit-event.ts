@@ -6,6 +6,8 @@ import { GRANT_SYSTEM, PERSON_SYSTEM, personReference, purposeConcept } from './
 /** One line of a patient's proven audit list, as `client.audit.whoHasSeen` gives it. */
 export interface AuditEventInput {
   readonly kind: string;
+  /** The real act, where `kind` is only the nearest older kind. */
+  readonly act?: string;
   readonly height: number;
   readonly timeMs: number;
   readonly transaction: Uint8Array;
@@ -65,6 +67,7 @@ const patientEntity = (patient: string) => ({
 });
 const detailOf = (line: AuditEventInput) => [
   { type: 'kind', valueString: line.kind },
+  ...(line.act === undefined ? [] : [{ type: 'act', valueString: line.act }]),
   { type: 'block', valueString: String(line.height) },
   ...(line.action === null ? [] : [{ type: 'action', valueString: line.action }]),
   ...(line.recordedBy === undefined ? [] : [{ type: 'recordedBy', valueString: line.recordedBy }]),

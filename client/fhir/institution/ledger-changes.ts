@@ -94,14 +94,20 @@ async function readMentions(
       { from: last.height + 1, to },
       options,
     )) {
-      found.hasTeamChange ||= kind.startsWith('team.') || person === self;
+      // An action that this version does not know may have changed anything about the patient or the teams.
+      const isUnknown = kind === 'unknown';
+      found.hasTeamChange ||= isUnknown || kind.startsWith('team.') || person === self;
       // A record that was closed as a duplicate can be reopened.
-      const mayJoin = kind === 'person.close' || last.teams.some(({ id }) => id === team);
+      const mayJoin = isUnknown || kind === 'person.close' || last.teams.some(({ id }) => id === team);
       if (person === '' || kind.startsWith('access.') || !(mayJoin || index.patients.has(person))) continue;
       found.patients.add(person);
-      if (kind.startsWith('record.') || (kind.startsWith('keyring.') && index.gaps.all.has(person)))
+      if (
+        isUnknown ||
+        kind.startsWith('record.') ||
+        (kind.startsWith('keyring.') && index.gaps.all.has(person))
+      )
         found.written.add(person);
-      if (kind === 'record.erase') found.erased.add(person);
+      if (isUnknown || kind === 'record.erase') found.erased.add(person);
     }
     return found;
   } catch (error) {

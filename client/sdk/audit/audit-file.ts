@@ -14,6 +14,7 @@ import {
   type SetChange,
   type ValidatorHistory,
 } from '#consensus/ledger';
+import { auditActKeys, withAct, type DetailedAuditLine } from './audit-acts.ts';
 import {
   grantCount,
   grantSegmentKeys,
@@ -47,7 +48,7 @@ export interface VerifiedAudit {
   readonly height: number;
   /** Time of that block. */
   readonly timeMs: number;
-  readonly lines: readonly AuditLine[];
+  readonly lines: readonly DetailedAuditLine[];
   /** Every grant over the patient's records, oldest first, as of `grantsHeight`, which is not below `height`. */
   readonly grants: readonly Grant[];
   readonly grantsHeight: number;
@@ -71,8 +72,13 @@ const SEGMENT_LINES_MAX = 512;
 /** In canonical order; `changes` is there when there are any. */
 const FILE_FIELDS = ['format', 'grants', 'chainId', 'changes', 'patient', 'version', 'segments'] as const;
 
-/** Lines that one request proves, with one key left for the count. */
-export const AUDIT_SEGMENT_LINES = STATE_KEYS_MAX - 1;
+/** The acts that a segment proves beside its lines. Verifiers of release 0.3.0 ignore these further keys of the proof. */
+const SEGMENT_ACTS_MAX = 63;
+/** Lines that one request proves, with keys left for the count and the acts. */
+export const AUDIT_SEGMENT_LINES = STATE_KEYS_MAX - 1 - SEGMENT_ACTS_MAX;
+
+export const segmentActKeys = (lines: readonly AuditLine[]): Uint8Array[] =>
+  auditActKeys(lines).slice(0, SEGMENT_ACTS_MAX);
 
 /**
  * The self-contained file is canonical DAG-CBOR of chain, patient, segments of grants and of lines. This is all of it but the
@@ -110,7 +116,7 @@ export function verifyAudit(backend: Backend, genesisBytes: Uint8Array, file: Ui
   if (file.length > AUDIT_FILE_BYTES_MAX) throw new ClientError('input-invalid', { what: 'audit file' });
   const source = { size: file.length, read: (at: number, length: number) => file.subarray(at, at + length) };
   const segments = verifyAuditSegments(backend, genesisBytes, source);
-  const [lines, grants]: [AuditLine[], Grant[]] = [[], []];
+  const [lines, grants]: [DetailedAuditLine[], Grant[]] = [[], []];
   for (let step = segments.next(); ; step = segments.next()) {
     if (step.done === true) {
       const { total: _, ...facts } = step.value;
@@ -169,6 +175,8 @@ export function verifyPartialAudit(
     const file: AuditFileContext = { patient, history: historyOf(backend, genesis, changes), bytes: 0 };
     for (const _stretch of verifyGrantSegments(file, grants));
     for (const { first, lines, total, timeMs } of verifyLineSegments(file, segments)) {
+      // Release 0.3.0 wrote longer segments, so the number that its preamble announces would not match.
+      if (lines.length > AUDIT_SEGMENT_LINES) return undefined;
       const bytes = segments.reader.at;
       begun = { patient, bytes, lines: first + lines.length, total, timeMs, changes: changes.length };
     }
@@ -282,10 +290,23 @@ function* verifyLineSegments(
       return line;
     });
     total += count;
-    yield { first, lines, grants: [], bytes: file.bytes, total: expected, timeMs };
+    const acts = provenActs(header, segment, lines);
+    const detailed = lines.map((line) => withAct(line, acts));
+    yield { first, lines: detailed, grants: [], bytes: file.bytes, total: expected, timeMs };
   }
   if (total !== expected) throw new ClientError('proof-invalid', { what: 'number of lines', expected });
   return { total, height, timeMs };
+}
+
+/** A file of release 0.3.0 proves no acts, and its lines then show only their kinds. */
+function provenActs({ stateRoot }: Header, { proof }: AuditSegment, lines: readonly AuditLine[]): Get {
+  const keys = segmentActKeys(lines);
+  try {
+    const values = keys.length === 0 ? undefined : verifyProof(stateRoot, proof, keys);
+    return (key) => values?.get(toHex(key));
+  } catch {
+    return () => undefined;
+  }
 }
 
 /** Grants can be revoked between two heads: gives the lowest of them. */

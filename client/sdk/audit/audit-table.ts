@@ -126,7 +126,7 @@ function rowOf(line: NumberedAuditLine): Row {
     subject: idOrNull(line.subject),
     grant: idOrNull(line.grant),
     request: idOrNull(line.request),
-    action: line.action,
+    action: line.action ?? line.act ?? null,
     recordedBy: recordedBy(line.kind),
     records: line.records.map(toHex),
   };

@@ -1,11 +1,4 @@
-import {
-  readAudit,
-  readAuditCount,
-  stateKeys,
-  type AuditLine,
-  type Get,
-  type TransactionKind,
-} from '#consensus/ledger';
+import { readAudit, readAuditCount, stateKeys, type AuditLine, type Get } from '#consensus/ledger';
 import { concatBytes, toHex } from '#crypto';
 import type { NewestItems } from '../ledger/counted-list.ts';
 import { ClientError, refusalsSchema, type NodeRefusal } from '#node/api';
@@ -16,15 +9,17 @@ import {
   auditSegmentKeys,
   encodeAuditPreamble,
   encodeAuditSegment,
+  segmentActKeys,
   type AuditSegment,
   type PartialAudit,
 } from './audit-file.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readRecipients, type DisclosureRecipient } from './recipients.ts';
+import { auditActKeys, withAct, type DetailedAuditLine } from './audit-acts.ts';
 import { collectGrants } from './audit-grants.ts';
 
 /** A line of a patient's audit log, with its position. */
-export type NumberedAuditLine = AuditLine & { readonly position: number };
+export type NumberedAuditLine = DetailedAuditLine & { readonly position: number };
 
 /** A patient's complete audit log, oldest line first. */
 export interface AuditList {
@@ -37,10 +32,10 @@ export interface AuditList {
 /**
  * Says who vouches for an audit line of this kind. `ledger`: the action cannot happen without the line. `client`: the
  * reader's software reported that she opened, searched, exported or printed something with her own keys, which no node
- * can see.
+ * can see. An `unknown` kind gets the weaker answer.
  */
-export function recordedBy(kind: TransactionKind): 'ledger' | 'client' {
-  return kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
+export function recordedBy(kind: AuditLine['kind']): 'ledger' | 'client' {
+  return kind === 'unknown' || kind === 'access.report' || kind === 'access.search' ? 'client' : 'ledger';
 }
 
 /** What the page "Who has seen my data" shows. */
@@ -101,7 +96,10 @@ export class Audit {
     const key = (position: number): Uint8Array => stateKeys.audit(patient, position);
     const read = (proven: Get, position: number): NumberedAuditLine =>
       readNumberedLine(proven, patient, position);
-    const entries = await this.#connection.state.entries({ key, read }, positions, options);
+    const lines = await this.#connection.state.entries({ key, read }, positions, options);
+    const actKeys = auditActKeys(lines);
+    const acts = actKeys.length === 0 ? undefined : await this.#connection.state.read(actKeys, options);
+    const entries = acts ? lines.map((line) => withAct(line, acts.get)) : lines;
     return { entries, older: end - entries.length, height };
   }
 
@@ -174,16 +172,24 @@ async function* readAuditPages(
   do {
     throwIfAborted(options);
     const count = Math.min(AUDIT_SEGMENT_LINES, total - first);
-    const answer = await state.readWithEvidence(auditSegmentKeys(patient, first, count), options);
+    const keys = auditSegmentKeys(patient, first, count);
+    let answer = await state.readWithEvidence(keys, options);
     const get: Get = (key) => answer.values.get(toHex(key));
+    const lines = Array.from({ length: count }, (_, i) => readNumberedLine(get, patient, first + i));
+    const actKeys = segmentActKeys(lines);
+    if (actKeys.length > 0) answer = await state.readWithEvidence([...keys, ...actKeys], options);
     if (first === 0) {
       total = readAuditCount(get, patient);
       height = answer.header.height;
       // The first line came between the two reads.
       if (count === 0 && total > 0) continue;
     }
-    const lines = Array.from({ length: count }, (_, i) => readNumberedLine(get, patient, first + i));
-    yield { lines, segment: { ...answer.evidence, first, count }, total, height };
+    yield {
+      lines: lines.map((line) => withAct(line, get)),
+      segment: { ...answer.evidence, first, count },
+      total,
+      height,
+    };
     first += count;
     options.onProgress?.({ what: 'read', done: first, total });
   } while (first < total);

@@ -1,10 +1,6 @@
 import type { Header } from '#consensus';
 import { readEmergency, readGrant, readPerson, readRequest, stateKeys, type Get } from '#consensus/ledger';
-import {
-  CertifiedBlocks,
-  decodeCertifiedTransaction,
-  type CertifiedBlock,
-} from '../ledger/certified-blocks.ts';
+import { CertifiedBlocks, decodeAnyCertified, type CertifiedBlock } from '../ledger/certified-blocks.ts';
 import { eventDetails, type ReplayedEvent } from '../ledger/chain-replay.ts';
 import type { NewestItems, NewestOptions } from '../ledger/counted-list.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
@@ -14,8 +10,10 @@ import type { NonEmptyBlock } from '#node/api';
 
 const ID_FIELDS = ['patient', 'person', 'grant', 'request', 'emergency'];
 
-/** An event as its transaction tells it. */
-export type LedgerEventSummary = Omit<ReplayedEvent, 'persons'>;
+/** An event as its transaction tells it. Its kind is `unknown` for an action that this version does not know. */
+export type LedgerEventSummary = Omit<ReplayedEvent, 'persons' | 'kind'> & {
+  readonly kind: ReplayedEvent['kind'] | 'unknown';
+};
 
 /** The newest events of some blocks, newest first. */
 export async function readBlockEvents(
@@ -62,7 +60,7 @@ function summarizeTransaction(
   { height, time: timeMs }: Header,
   wire: Uint8Array,
 ): { line: Omit<LedgerEventSummary, 'patient'>; ids: Ids } {
-  const { transaction, hash } = decodeCertifiedTransaction(wire);
+  const { transaction, hash } = decodeAnyCertified(wire);
   const { kind, sender, body } = transaction;
   const [patient, person = sender, grant, request, emergency] = ID_FIELDS.map((name) => {
     const id = ({ ...body } as Readonly<Record<string, unknown>>)[name];

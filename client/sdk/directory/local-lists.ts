@@ -1,8 +1,15 @@
 import { toHex } from '#crypto';
-import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
+import { isKnownTransaction } from '#consensus/ledger';
+import { CertifiedBlocks, decodeAnyCertified } from '../ledger/certified-blocks.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { advanceListHead, deriveDirectoryEntries, EMPTY_LIST_HEAD, type ListHead } from '#node/api';
+import {
+  advanceListHead,
+  ClientError,
+  deriveDirectoryEntries,
+  EMPTY_LIST_HEAD,
+  type ListHead,
+} from '#node/api';
 import type { DirectoryListSource, ListPage, ListPageRequest } from './remote-lists.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 
@@ -50,7 +57,10 @@ export class LocalDirectoryLists implements DirectoryListSource {
       set: (key: Uint8Array, value: Uint8Array) => void this.#remembered.set(toHex(key), value),
     };
     for await (const { header, hash, transactions } of this.#chain.blocks(range, options)) {
-      const decoded = transactions.map(decodeCertifiedTransaction);
+      const decoded = transactions.map((wire) => decodeAnyCertified(wire));
+      // An unknown transaction may belong in any list, and a list must not look complete without it.
+      if (!decoded.every(isKnownTransaction))
+        throw new ClientError('rules-unknown', { what: 'transaction', height: header.height });
       for (const { list, line } of deriveDirectoryEntries(decoded, header, memory)) this.#add(list, line);
       this.#upTo = header.height;
       this.#parent = hash;

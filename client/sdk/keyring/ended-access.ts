@@ -21,7 +21,6 @@ import {
   type AuditLine,
   type Get,
   type Grant,
-  type TransactionKind,
 } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -32,31 +31,28 @@ import type { CallOptions } from '../transport/call-options.ts';
 const LINES_MAX = 8 * STATE_KEYS_MAX;
 const LINES_FIRST = 32;
 
+type LineKind = AuditLine['kind'];
+
 /** Ends of somebody who may have had keys; whether he had shows in the boxes that were sealed to him. */
-const ACCESS_END_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+const ACCESS_END_KINDS: ReadonlySet<LineKind> = new Set<LineKind>([
   'assignment.end',
   'cover.end',
   'guardianship.end',
   'device.revoke',
 ]);
 
-const SEALING_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
-  'keyring.start',
-  'keyring.update',
-]);
+const SEALING_KINDS: ReadonlySet<LineKind> = new Set<LineKind>(['keyring.start', 'keyring.update']);
 
 /** Lines that give a delegate keys of the generation in which they stand. */
-const KEY_GRANTING_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
-  'grant.create',
-  'grant.extend',
-]);
+const KEY_GRANTING_KINDS: ReadonlySet<LineKind> = new Set<LineKind>(['grant.create', 'grant.extend']);
 
 /** All kinds that are examined here. */
-const RELEVANT_KINDS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+const RELEVANT_KINDS: ReadonlySet<LineKind> = new Set<LineKind>([
   ...ACCESS_END_KINDS,
   ...SEALING_KINDS,
   ...KEY_GRANTING_KINDS,
   'emergency.countersign',
+  'unknown',
 ]);
 
 /** The newest generation of a patient's keys: when it began, and what her list says since. */
@@ -99,6 +95,8 @@ export async function hasEndedAccess(
   const nowMs = first.header?.time ?? genesis.timeMs;
   const generation = await newestGeneration(connection, patient, first.get, options);
   if (generation === undefined || (await predatesRestart(connection, generation, options))) return true;
+  // An action that this version does not know may have ended somebody's access.
+  if (generation.lines.some(({ kind }) => kind === 'unknown')) return true;
   if (hasExpired(first.get, patient, nowMs, generation)) return true;
   if (await hasEndedEmergency(connection, generation, nowMs, options)) return true;
   const inCharge = inChargeOf(first.get, patient, nowMs);

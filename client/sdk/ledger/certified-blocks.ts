@@ -8,7 +8,12 @@ import {
   signersOf,
   type Header,
 } from '#consensus';
-import { decodeTransaction, type DecodedTransaction } from '#consensus/ledger';
+import {
+  decodeAnyTransaction,
+  decodeTransaction,
+  type DecodedTransaction,
+  type UnknownTransaction,
+} from '#consensus/ledger';
 import { ClientError, ledgerBlockSchema, ledgerBlocksSchema } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
@@ -127,6 +132,15 @@ export class CertifiedBlocks {
 export function decodeCertifiedTransaction(wire: Uint8Array): DecodedTransaction {
   try {
     return decodeTransaction(wire);
+  } catch (cause) {
+    throw new ClientError('proof-invalid', { what: 'transaction' }, { cause });
+  }
+}
+
+/** The same, but a transaction of a later version of the rules has the kind `unknown`. */
+export function decodeAnyCertified(wire: Uint8Array): DecodedTransaction | UnknownTransaction {
+  try {
+    return decodeAnyTransaction(wire);
   } catch (cause) {
     throw new ClientError('proof-invalid', { what: 'transaction' }, { cause });
   }

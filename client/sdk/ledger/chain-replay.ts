@@ -9,6 +9,7 @@ import {
   type LedgerState,
   type Transaction,
   type TransactionKind,
+  type UnknownTransaction,
 } from '#consensus/ledger';
 import { decodeCertifiedTransaction, type CertifiedBlock } from './certified-blocks.ts';
 import { ClientError } from '#node/api';
@@ -155,7 +156,7 @@ export class ChainReplay {
 type EventDetails = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'records' | 'code'>;
 
 /** What of a body an audit names; every member of every kind that is an id, a code or a number. */
-export function eventDetails({ kind, body }: Transaction): EventDetails {
+export function eventDetails({ kind, body }: Transaction | UnknownTransaction['transaction']): EventDetails {
   const said = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
   const idOf = (...names: string[]): Uint8Array | null => {
     const found = names.map((name) => said[name]).find((value) => value instanceof Uint8Array);

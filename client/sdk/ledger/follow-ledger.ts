@@ -10,7 +10,7 @@ import {
 } from '#consensus/ledger';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { decodeCertifiedTransaction } from './certified-blocks.ts';
+import { decodeAnyCertified } from './certified-blocks.ts';
 import { followState } from './follow-state.ts';
 
 /** The ledger's newest block, and whether the client's account is active in it. */
@@ -28,10 +28,10 @@ export async function* transactionSubjects(
   client: PhrClient,
   range: { readonly from: number; readonly to: number },
   options: CallOptions,
-): AsyncGenerator<{ kind: TransactionKind; person: string; team: string }> {
+): AsyncGenerator<{ kind: TransactionKind | 'unknown'; person: string; team: string }> {
   for await (const { transactions } of client.chain.blocks(range, options))
     for (const wire of transactions) {
-      const { kind, body } = decodeCertifiedTransaction(wire).transaction;
+      const { kind, body } = decodeAnyCertified(wire).transaction;
       yield { kind, person: idIn(body, 'patient') || idIn(body, 'person'), team: idIn(body, 'team') };
     }
 }

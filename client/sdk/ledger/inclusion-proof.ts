@@ -9,6 +9,7 @@ import {
 } from '#consensus';
 import {
   decodeTransaction,
+  isKnownTransaction,
   transactionProof,
   verifyTransactionInclusion,
   type DecodedTransaction,
@@ -17,6 +18,7 @@ import {
 import { assertProof, ClientError, ledgerBlockSchema, type CommittedTransaction } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { decodeAnyCertified } from './certified-blocks.ts';
 
 /**
  * Fetches the block of a height and keeps what proves one transaction of it.
@@ -37,7 +39,11 @@ export async function fetchInclusionProof(
     certified.height === height &&
     equalBytes(hashHeader(certified), hashHeader(block.header)) &&
     bodyMatchesHeader(block);
-  const index = isIt ? block.transactions.findIndex((wire) => isWanted(decodeTransaction(wire))) : -1;
+  const isMatch = (wire: Uint8Array): boolean => {
+    const decoded = decodeAnyCertified(wire);
+    return isKnownTransaction(decoded) && isWanted(decoded);
+  };
+  const index = isIt ? block.transactions.findIndex(isMatch) : -1;
   const transaction = block.transactions[index];
   if (transaction === undefined) throw new ClientError('proof-invalid', { what: 'the block', height });
   const { count, path } = transactionProof(block.transactions, index);

@@ -1,6 +1,7 @@
 /** The transactions that take access away or object to something, and how to tell from proven state whether one is in force. */
 import { equalBytes } from '#crypto';
 import {
+  isKnownTransaction,
   isSameId,
   readAssignment,
   readCare,
@@ -14,7 +15,7 @@ import {
   type TransactionKind,
 } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
-import { CertifiedBlocks, decodeCertifiedTransaction } from '../ledger/certified-blocks.ts';
+import { CertifiedBlocks, decodeAnyCertified } from '../ledger/certified-blocks.ts';
 import { isWrittenSince } from '../search/search-gaps.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { JournalEntry } from './journal-entry.ts';
@@ -131,7 +132,9 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
       // Clients renew a deposit by themselves, which is nobody's decision.
       const { transactions } = await new CertifiedBlocks(connection).block(deposit.height, options);
       const isRenewal = transactions
-        .map((wire) => decodeCertifiedTransaction(wire).transaction.body)
+        .map((wire) => decodeAnyCertified(wire))
+        .filter(isKnownTransaction)
+        .map(({ transaction }) => transaction.body)
         .some((sent) => 'renewsFor' in sent && equalBytes(sent.patient, body.patient));
       return isRenewal ? body : 'superseded';
     },

@@ -131,9 +131,11 @@ export class Teams {
       options,
     );
     this.#seenActs.set(toHex(institution), { count: listed, open: acts.map(({ id }) => id) });
-    return acts.map(
-      (act) =>
-        ({ ...act, body: KINDS[act.kind].body(decode(act.body, act.body.length), 'body') }) as PendingAct,
+    // Nobody can approve an action that this version does not know.
+    return acts.flatMap(({ kind, body, ...act }) =>
+      kind === 'unknown'
+        ? []
+        : ({ ...act, kind, body: KINDS[kind].body(decode(body, body.length), 'body') } as PendingAct),
     );
   }
 

@@ -9,6 +9,7 @@ import {
   readItem,
   readPerson,
   readRecord,
+  type AUDIT_ACTS,
   type AuditLine,
   type ListName,
   type Person,
@@ -62,7 +63,7 @@ export interface Outcome {
   /** Further lines: for other patients, or for what ended as a consequence. */
   audited?: (LineDetails & { patient: Uint8Array })[];
   /** What happened, where the kind of the audit line does not say it. */
-  act?: 'care.wake';
+  act?: keyof typeof AUDIT_ACTS;
 }
 
 /** Checks everything first, then writes; a precondition that fails throws `Refused`. */

@@ -1,16 +1,16 @@
 /** What happened to a patient's data: complete, because the count of its lines is in the state as well. */
 import { DUPLICATES_MAX, TEAM_SHARES_MAX } from '../bounds.ts';
-import { idShape, listShape, oneOf, orNull, textShape, type Given } from '../shape.ts';
+import { idShape, listShape, oneOfOrUnknown, orNull, textShape, type Given } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import { heightShape, idOrNull, SMALL, timeShape, type Id } from './field.ts';
 import { REPORT_ACTIONS } from './grant.ts';
-import { TRANSACTION_KINDS } from './kinds.ts';
+import { KINDS, TRANSACTION_KINDS } from './kinds.ts';
 import { LIST, readCount } from './list.ts';
 
 export const AUDIT_STATE = {
   /** An item of the list `audit`. */
   audit: at<[patient: Id, position: number]>('audit/item', 2).holds(SMALL, {
-    kind: oneOf(TRANSACTION_KINDS),
+    kind: oneOfOrUnknown(TRANSACTION_KINDS),
     height: heightShape,
     timeMs: timeShape,
     transaction: idShape,
@@ -21,7 +21,7 @@ export const AUDIT_STATE = {
     request: idOrNull,
     records: listShape(idShape, 0, 64),
     /** The action that a client reported; `card` if the patient's card consented; `bar` if a team was barred. */
-    action: orNull(oneOf([...REPORT_ACTIONS, 'card', 'bar'])),
+    action: orNull(oneOfOrUnknown([...REPORT_ACTIONS, 'card', 'bar'])),
   }),
   /** What a transaction really was, if its lines show the nearest older kind: its own kind, or `care.wake`. */
   auditDetail: at<[transaction: Id]>('audit-detail', 1).holds(128, { act: textShape(1, 64) }),
@@ -34,6 +34,17 @@ export const AUDIT_STATE = {
 };
 export type AuditLine = Given<EntryOf<typeof AUDIT_STATE.audit>>;
 export const readAudit = AUDIT_STATE.audit.read;
+
+/** Acts that are not kinds of their own, with the kind that their audit lines carry. */
+export const AUDIT_ACTS = { 'care.wake': 'care.extend' } as const;
+
+const DETAILED_KINDS: ReadonlySet<string> = new Set([
+  ...Object.values(AUDIT_ACTS),
+  ...TRANSACTION_KINDS.flatMap((kind) => KINDS[kind].shownAs ?? []),
+]);
+
+/** Whether a line of this kind can have an `auditDetail`. */
+export const mayHaveDetail = (kind: AuditLine['kind']): boolean => DETAILED_KINDS.has(kind);
 
 export const readEndedWith = (get: Get, transaction: Id): EntryOf<typeof AUDIT_STATE.endedWith> =>
   AUDIT_STATE.endedWith.read(get, transaction) ?? { grants: [], patients: [] };

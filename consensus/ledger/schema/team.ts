@@ -7,7 +7,16 @@ import {
   TEAM_MEMBERS_MAX,
   TEAM_STAFF_MAX,
 } from '../bounds.ts';
-import { bytesShape, idShape, linkShape, listShape, objectShape, oneOf, orNull } from '../shape.ts';
+import {
+  bytesShape,
+  idShape,
+  linkShape,
+  listShape,
+  objectShape,
+  oneOf,
+  oneOfOrUnknown,
+  orNull,
+} from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import {
   booleanShape,
@@ -174,7 +183,7 @@ export const TEAM_STATE = {
   /** An act that waits for its second sender, under the hash of institution, kind and body. */
   jointAct: at<[id: Id]>('joint-act', 1).holds(SMALL + JOINT_ACT_BYTES_MAX, {
     id: idShape,
-    kind: oneOf(JOINT_KINDS),
+    kind: oneOfOrUnknown(JOINT_KINDS),
     body: bytesShape(1, JOINT_ACT_BYTES_MAX),
     by: idShape,
     timeMs: timeShape,

@@ -23,7 +23,8 @@ import { ClientError } from '../client-error.ts';
 
 /** Something that was decided about people: registrations, approvals, assignments, devices, keys. */
 export interface PersonEvent {
-  readonly kind: TransactionKind;
+  /** `unknown` for an action that this version does not know. */
+  readonly kind: TransactionKind | 'unknown';
   readonly height: number;
   readonly timeMs: number;
   /** 32 bytes, as all ids here. */
@@ -163,10 +164,9 @@ export function decodePersonEvent(bytes: Uint8Array): PersonEvent {
     6,
     'act',
   );
-  const known = TRANSACTION_KINDS.find((one) => one === kind);
-  if (known === undefined) throw new ClientError('proof-invalid', { what: 'act' });
+  if (typeof kind !== 'string') throw new ClientError('proof-invalid', { what: 'act' });
   return {
-    kind: known,
+    kind: TRANSACTION_KINDS.find((one) => one === kind) ?? 'unknown',
     height: expectInteger(height, 1, Number.MAX_SAFE_INTEGER, 'height'),
     timeMs: expectInteger(timeMs, 0, Number.MAX_SAFE_INTEGER, 'timeMs'),
     transaction: expectBytes(transaction, 32, 'transaction'),

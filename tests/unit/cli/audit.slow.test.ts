@@ -179,7 +179,7 @@ describe('phr audit', () => {
       total: 2_000,
     });
     expect(Math.max(...lengths)).toBeLessThan(long.length / 3);
-    expect(shown[0]).toMatch(/ 2\d %.* 511 lines verified$/);
+    expect(shown[0]).toMatch(/ 2\d %.* 448 lines verified$/);
     const range = auditRange(verifyAudit(judge.backend, judge.genesis, long));
     expect((await run('export', 'long.cbor')).out).toBe(auditNdjson(range));
     expect((await run('export', 'long.cbor', '--format', 'csv')).out).toBe(

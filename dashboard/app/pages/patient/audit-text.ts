@@ -31,9 +31,11 @@ export function auditEntryText(row: AuditEntryView): string {
   const name = actorText(row);
   const subject = row.team?.name ?? (row.subject === '' ? '' : personNameText(row.subjectName, row.subject));
   const variant = row.kind === 'key.request' && row.team !== null ? 'team' : row.action;
-  const key = `patient.act.${row.kind}${variant === '' ? '' : `.${variant}`}`;
+  const names = [row.act, variant === '' ? row.kind : `${row.kind}.${variant}`];
+  const key = names.map((one) => `patient.act.${one}`).find((one) => hasTranslation(one));
   const facts = { name, subject, kind: row.kind, count: row.records.length };
-  return textFor(row.ward, hasTranslation(key) ? (key as string as ActKey) : 'patient.act.other', facts);
+  const other = [row.kind, row.action].includes('unknown') ? 'patient.act.unknown' : 'patient.act.other';
+  return textFor(row.ward, (key as ActKey | undefined) ?? other, facts);
 }
 
 const PURPOSES = ['TREAT', 'ETREAT', 'HPAYMT', 'HOPERAT', 'HRESCH', 'PUBHLTH', 'PATRQT'] as const;

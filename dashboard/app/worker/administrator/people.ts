@@ -56,7 +56,7 @@ export interface AssignmentRow {
 
 /** Something that was decided about people. */
 export interface PastDecision {
-  kind: TransactionKind;
+  kind: TransactionKind | 'unknown';
   height: number;
   timeMs: number;
   transaction: string;
@@ -164,7 +164,7 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
     client.recoveries.find(id, options),
     client.read([stateKeys.identifiersOf(id), stateKeys.formerNodeKeys()], options),
   ]);
-  const taggedHeight = entries.find(({ kind }) => TAGGING_KINDS.has(kind))?.height ?? 0;
+  const taggedHeight = entries.find(({ kind }) => kind !== 'unknown' && TAGGING_KINDS.has(kind))?.height ?? 0;
   const senders = entries.map(({ sender }) => sender);
   const who = await lookUpPeople(client, senders, options);
   return {

@@ -15,6 +15,8 @@ export type AuditAssurance = 'construction' | 'word';
 export interface AuditEntryView {
   position: number;
   kind: string;
+  /** The real act, where `kind` is only the nearest older kind; otherwise empty. */
+  act: string;
   /** A report's action (open, search, export, print), `card` for a use of the card, or `bar`. */
   action: string;
   actor: string;
@@ -101,6 +103,7 @@ export async function describeAuditEntries(
     return {
       position: row.position,
       kind: row.kind,
+      act: row.act ?? '',
       action: row.action ?? '',
       actor,
       actorName: nameOf(actor),

@@ -101,6 +101,8 @@ export class FakeNetwork {
   readonly requests: { method: string; path: string; bytes: number; keys: number }[] = [];
   /** Codes with which the ledger refused what was submitted. */
   readonly refusals: string[] = [];
+  /** Transactions of later rules, which go unjudged at the start of the next block. */
+  readonly foreign: Uint8Array[] = [];
   tampering: Tampering = {};
   state: LedgerState;
   height = 0;
@@ -214,13 +216,14 @@ export class FakeNetwork {
   }
 
   /** One block with these transactions; undefined when it commits, else the ledger's refusal. */
-  commit(transactions: Uint8Array[]): { code: string; facts: object } | undefined {
+  commit(judged: Uint8Array[]): { code: string; facts: object } | undefined {
     const { backend, genesis, chainId } = this;
     const height = this.height + 1;
     const timeMs = this.timeMs + 1000;
     const context = { chainId, genesis, height, timeMs };
-    const applied = applyTransactions(backend, this.state, context, transactions);
+    const applied = applyTransactions(backend, this.state, context, judged);
     if (!applied.ok) return applied;
+    const transactions = [...this.foreign.splice(0), ...judged];
     this.state = applied.state;
     [this.height, this.timeMs, this.#blockMs] = [height, timeMs, timeMs];
     const header = this.headerFor(height, timeMs, applied.state.root, transactions);
