@@ -36,6 +36,7 @@ const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
 const TASKS: Readonly<Record<KeyChangeTask['kind'], string>> = {
   'own-record': 'Your record is locked with keys that you lost.',
   record: 'You must be given the keys again for patient',
+  'newer-records': 'Another reader must sign in before you can read the newest records of patient',
   team: 'A lead must add you again to team',
   'team-key': 'A lead must renew the key of team',
   share: 'A share must be given again for patient',

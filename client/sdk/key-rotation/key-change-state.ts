@@ -1,7 +1,6 @@
 /** What the ledger shows about a person's latest change of keys, and what is still sealed to her former keys. */
 import { equalBytes } from '#crypto';
 import {
-  presentMembers,
   readCare,
   readCount,
   readFormerKeys,
@@ -10,12 +9,14 @@ import {
   readKeyringEntries,
   readPerson,
   readRecoveredHeight,
+  readReceptionists,
   readRecovery,
   readTeam,
   readTeamKey,
   RULES,
   rulesAt,
   wasGivenKeys,
+  worksFor,
   type Get,
   type Person,
 } from '#consensus/ledger';
@@ -77,7 +78,7 @@ export async function findOutdatedRecords(
   options: CallOptions,
 ): Promise<{ patient: Uint8Array; isOpen: boolean }[]> {
   const { id: holder } = client.keys;
-  const patients = uniqueIds(await patientsInCharge(client, change, options));
+  const patients = await patientsInCharge(client, change, options);
   return await followState(
     client,
     (get, block) =>
@@ -103,9 +104,9 @@ export async function findOutdatedTeams(
     (get) =>
       uniqueIds(readList(get, 'teams-of', id)).flatMap((one) => {
         const team = readTeam(get, one);
-        if (team === undefined || !team.members.some(isMe)) return [];
+        if (team === undefined || ![...team.members, ...readReceptionists(get, one)].some(isMe)) return [];
         const key = readTeamKey(get, one, team.keyNumber);
-        const isMember = presentMembers(get, team).some(isMe);
+        const isMember = worksFor(get, one, id);
         const isOutdated = key !== undefined && key.height <= height && key.boxes.some(isMe);
         return isMember && !isOutdated ? [] : { team: one, isMember };
       }),
@@ -118,7 +119,8 @@ const readList = (get: Get, list: 'teams-of', owner: Uint8Array): Uint8Array[] =
     (item) => item !== undefined,
   );
 
-async function patientsInCharge(
+/** A doctor's assigned and covered patients, or a guardian's wards, each once. */
+export async function patientsInCharge(
   client: PhrClient,
   { role }: KeyChange,
   options: CallOptions,
@@ -126,13 +128,15 @@ async function patientsInCharge(
   const { id } = client.keys;
   if (role === 'doctor') {
     const assigned = (await client.care.patients(id, options)).filter(({ status }) => status === 'active');
-    return [...assigned, ...(await client.guardians.covering(options))].map(({ patient }) => patient);
+    return uniqueIds(
+      [...assigned, ...(await client.guardians.covering(options))].map(({ patient }) => patient),
+    );
   }
   const wards = role === 'patient' ? await client.guardians.wards(id, options) : [];
   return await followState(
     client,
     (get, { timeMs }) =>
-      wards.filter((ward) => readGuardians(get, ward, timeMs).some((one) => equalBytes(one, id))),
+      uniqueIds(wards).filter((ward) => readGuardians(get, ward, timeMs).some((one) => equalBytes(one, id))),
     options,
   );
 }

@@ -9,14 +9,22 @@ import {
   readTeam,
   runningPeriods,
 } from '#consensus/ledger';
+import { ClientError } from '#node/api';
 import { hasUsableDeposit } from '../account/recovery-deposit.ts';
 import type { PhrClient } from '../client.ts';
 import { uniqueIds } from '../collections.ts';
+import type { Keyrings } from '../keyring/keyring.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { readableProfile } from '../people/readable-profile.ts';
 import { mayBeOneShare, readShareStates } from '../sharing/given-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { findOutdatedRecords, findOutdatedTeams, type KeyChange } from './key-change-state.ts';
+import { mapConcurrently } from '../transport/concurrency.ts';
+import {
+  findOutdatedRecords,
+  findOutdatedTeams,
+  patientsInCharge,
+  type KeyChange,
+} from './key-change-state.ts';
 import { readKeyHolders } from './key-holders.ts';
 
 /**
@@ -24,6 +32,8 @@ import { readKeyHolders } from './key-holders.ts';
  * - `own-record`: her record is locked. Her old recovery code opens it, and so may her deposit, her card or a helper's
  *   `care.giveKeys`.
  * - `record`: the record of a ward or a patient is locked, until she uses her old code or deposit, or gets the keys again.
+ * - `newer-records`: a record opens, except for what was written while she was locked out. A helper's next write or sign-in
+ *   repairs that.
  * - `team`: the recovery ended her membership, and a lead must add her again.
  * - `team-key`: her former keys still open the team's key, until a lead calls `teams.renewKey`.
  * - `share`: a share was made for her former keys, and must be given again.
@@ -40,7 +50,7 @@ export type KeyChangeTask = { readonly helpers: readonly Uint8Array[] } & (
       /** Nobody has the keys and no team cares for her, so `recoveries.startAnew` works. */
       readonly canStartAnew: boolean;
     }
-  | { readonly kind: 'record'; readonly patient: Uint8Array }
+  | { readonly kind: 'record' | 'newer-records'; readonly patient: Uint8Array }
   | { readonly kind: 'team' | 'team-key'; readonly team: Uint8Array }
   | { readonly kind: 'share'; readonly grant: Uint8Array; readonly patient: Uint8Array }
   | { readonly kind: 'profile' | 'applications' | 'recovery-deposit' }
@@ -49,11 +59,53 @@ export type KeyChangeTask = { readonly helpers: readonly Uint8Array[] } & (
 /** See `Rotation.remaining`. */
 export async function listKeyChangeTasks(
   client: PhrClient,
+  keyrings: Keyrings,
   change: KeyChange,
   options: CallOptions,
 ): Promise<KeyChangeTask[]> {
   const finders = [ownRecordTasks, recordTasks, teamTasks, shareTasks, profileTasks, applicationTasks];
-  return (await Promise.all(finders.map((find) => find(client, change, options)))).flat();
+  const found = finders.map((find) => find(client, change, options));
+  return (await Promise.all([...found, gapTasks(client, keyrings, change, options)])).flat();
+}
+
+/** Former keys do not open the generations that began between a recovery and its proof. A gift has no such gap. */
+async function gapTasks(
+  client: PhrClient,
+  keyrings: Keyrings,
+  change: KeyChange,
+  options: CallOptions,
+): Promise<KeyChangeTask[]> {
+  if (!change.isRecovery || !change.hasPreviousKeys) return [];
+  const { id } = client.keys;
+  const own = change.role === 'patient' && !change.isOwnRecordLocked ? [id] : [];
+  const gaps = await mapConcurrently(
+    [...own, ...(await patientsInCharge(client, change, options))],
+    async (patient) => {
+      const keyring = await keyrings.load(patient, options).catch((error: unknown) => {
+        // A record that does not open at all is locked or pending.
+        if (
+          error instanceof ClientError &&
+          (error.code === 'record-invalid' || error.api?.code === 'block-unavailable')
+        )
+          return undefined;
+        throw error;
+      });
+      const { hasGap = false, serial, ledgerSerial } = keyrings.status(patient);
+      return keyring?.seeds.length && (hasGap || serial < ledgerSerial) ? [patient] : [];
+    },
+  );
+  return await followState(
+    client,
+    (get, block) =>
+      gaps
+        .flat()
+        .map((patient) => ({
+          kind: 'newer-records' as const,
+          patient,
+          helpers: readKeyHolders(get, patient, id, block),
+        })),
+    options,
+  );
 }
 
 type TaskFinder = (client: PhrClient, change: KeyChange, options: CallOptions) => Promise<KeyChangeTask[]>;

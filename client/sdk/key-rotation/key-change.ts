@@ -53,7 +53,7 @@ export async function finishKeyChange(
   for (const { team, isMember } of await findOutdatedTeams(client, change, options))
     if (isMember) await succeeds(client.teams.renewKey(team, options));
 
-  const remaining = await listKeyChangeTasks(client, change, options);
+  const remaining = await listKeyChangeTasks(client, keyrings, change, options);
   return { height: change.height, isDepositWithdrawn, pending, remaining };
 }
 

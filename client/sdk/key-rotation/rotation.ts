@@ -76,7 +76,9 @@ export class Rotation {
   /** Lists what is left to do after the latest change of this person's keys, and who can do it. It changes nothing. */
   async remaining(options: CallOptions = {}): Promise<KeyChangeTask[]> {
     const change = await findKeyChange(this.#client(), options);
-    return change === undefined ? [] : await listKeyChangeTasks(this.#client(), change, options);
+    return change === undefined
+      ? []
+      : await listKeyChangeTasks(this.#client(), this.#keyrings, change, options);
   }
 
   /** Returns the reason why `replaceKeys` would be refused now, or undefined if the ledger proves that there is none. */

@@ -28,7 +28,7 @@ export function Page() {
   if (now.kind !== 'signed-in') return null;
   const { person } = now;
   const list = wraps.kind === 'ready' ? wraps.value : [];
-  const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind).length;
+  const count = (kind: string): number => list.filter((wrap) => wrap.kind === kind && !wrap.isStale).length;
   return (
     <PageLayout title={t('account.title')} lead={t('account.lead')} isWide>
       <LinkedNotice />

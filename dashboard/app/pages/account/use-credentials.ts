@@ -7,5 +7,5 @@ type Wraps = OutputOf<'account.wraps'>;
 export function useCredentials(): { wraps: CallState<Wraps>; name: string } {
   const wraps = useCall('account.wraps', undefined);
   const list = wraps.kind === 'ready' ? wraps.value : [];
-  return { wraps, name: list.find(({ kind }) => kind === 'passphrase')?.label ?? '' };
+  return { wraps, name: list.find(({ kind, isStale }) => kind === 'passphrase' && !isStale)?.label ?? '' };
 }

@@ -9,6 +9,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { DepositForm, OldCodeForm } from '../account/former-keys-forms.tsx';
+import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
 import { CardForm } from '../desk/card-form.tsx';
 import { ClaimNotice } from '../desk/claim-notice.tsx';
 
@@ -45,6 +46,7 @@ export function Page() {
           )
         }
       </CallResult>
+      {state.kind === 'ready' && !state.value.isSealed ? <KeyChangeTasks /> : null}
       {state.kind === 'ready' && state.value.claim === 'new-card' ? <ClaimNotice step="new-card" /> : null}
     </PageLayout>
   );

@@ -38,7 +38,7 @@ export type RecoveryCodeResult =
 
 /**
  * Opens an account with its recovery code. A patient's code may come from a registrar, and nothing proves that it does
- * not: the registrar can have replaced the keys itself. So a patient always gets new keys before she is let in.
+ * not: the registrar can have replaced the keys itself. So a patient gets new keys before she is let in, unless a record is still locked.
  */
 export async function unlockWithRecoveryCode(
   context: WorkerContext,
@@ -53,7 +53,10 @@ export async function unlockWithRecoveryCode(
   if (refusal !== undefined) return refusal;
   const chart = await client.people.myself({ signal });
   if (chart?.role !== 'patient') return await activateAccount(context, client.keys, {}, 'running session');
-  const obstacle = await client.rotation.obstacle({ signal });
+  // Another change of keys would stop a recovered guardian's old code or deposit from restoring her wards.
+  const hasLockedWard = (await client.rotation.remaining({ signal })).some(({ kind }) => kind === 'record');
+  const obstacle =
+    (await client.rotation.obstacle({ signal })) ?? (hasLockedWard ? 'record-sealed' : undefined);
   if (obstacle !== undefined)
     return { ...(await activateAccount(context, client.keys, {}, 'running session')), obstacle };
   const replacement = await replacementOf(client, signal);

@@ -72,6 +72,28 @@ it.each(['pat', 'alice'])(
   },
 );
 
+it.each([
+  ['pat', 'alice'],
+  ['alice', 'pat'],
+])('gives %s what %s wrote while she was locked out, and says so until then', async (name, other) => {
+  using world = await World.open();
+  await world.assign('alice');
+  await world.write('alice', 'allergy', 'zqbefore');
+  const code = (await world.as(name)).keys.root.slice();
+  const client = await world.recover(name);
+  await world.write(other, 'allergy', 'zqmeanwhile');
+  const { remaining } = await client.recoveries.regainWith(code);
+  expect(remaining).toEqual([
+    { kind: 'newer-records', patient: world.patient, helpers: [await world.id(other)] },
+  ]);
+  expect(await world.read(name)).toMatchObject({ tokens: ['zqbefore'], complete: false });
+  await world.signIn(other);
+  expect(await client.rotation.remaining()).toEqual([]);
+  await world.write(client, 'allergy', 'zqafter');
+  for (const reader of [name, other])
+    expect(await world.read(reader)).toMatchObject(everything('zqafter', 'zqbefore', 'zqmeanwhile'));
+});
+
 it('gives a patient who claims her account her record and her own details', async () => {
   using world = await World.open();
   await world.enrol();
