@@ -103,6 +103,14 @@ export {
   teamIdOf,
   toggleTeamBackLink,
 } from './keys/team.ts';
+export {
+  deriveRosterKey,
+  openRosterEntry,
+  openRosterKeys,
+  sealRosterEntry,
+  sealRosterKeys,
+  type RosterKeys,
+} from './keys/roster.ts';
 export { boxLabel, openKeyBox, sealKeyBox, verifyKeyBox } from './generation/key-box.ts';
 export { markedOwner } from './generation/owner-mark.ts';
 export { openRecipient, RECIPIENT_BOX_BYTES, sealRecipient } from './generation/recipient.ts';

@@ -42,6 +42,8 @@ import { Rotation } from './key-rotation/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
 import { Cards } from './teams/cards.ts';
 import { CarePeriods } from './teams/care-periods.ts';
+import { Roster } from './teams/roster.ts';
+import { RosterEntries } from './teams/roster-entries.ts';
 import { Teams } from './teams/teams.ts';
 import { Keyrings } from './keyring/keyring.ts';
 import { createResource, type CreateResourceOptions, type ResourceInput } from './records/resources.ts';
@@ -148,6 +150,8 @@ export interface PhrClient {
   readonly cards: Methods<Cards>;
   /** Admissions, referrals and discharges: which teams care for a patient. */
   readonly carePeriods: Methods<CarePeriods>;
+  /** The names of a team's patients, for its members and receptionists. */
+  readonly roster: Methods<Roster>;
   /** Care teams and their members. */
   readonly teams: Methods<Teams>;
   /** Certified blocks, one by one. */
@@ -214,7 +218,9 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
   const connection = new Connection(init, previous);
   const { api, state, session, submission, blocks } = connection;
   const keyrings = new Keyrings(connection);
-  const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, () => client);
+  const rosterEntries = new RosterEntries(connection, keyrings.unlocker.teamKeys);
+  const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, rosterEntries, () => client);
+  const carePeriods = new CarePeriods(connection, keyrings, upkeep, rosterEntries, records);
   const sharing = new Sharing(connection, keyrings, records);
   const files = new Files({ connection, keyrings, records, sharing });
   const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
@@ -263,8 +269,9 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     alerts: bindMethods(new Alerts({ connection, keyrings, records, sharing, limits })),
     audit: bindMethods(new Audit(connection, keyrings)),
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
-    cards: bindMethods(new Cards(connection, keyrings, records, files, () => client)),
-    carePeriods: bindMethods(new CarePeriods(connection, keyrings, upkeep)),
+    cards: bindMethods(new Cards(connection, keyrings, records, files, () => client, rosterEntries)),
+    carePeriods: bindMethods(carePeriods),
+    roster: bindMethods(new Roster(connection, rosterEntries, carePeriods, records)),
     teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
@@ -297,21 +304,36 @@ function accountAccess(init: ConnectionInit, { chainId, vault }: Connection): Ac
   };
 }
 
-/** Records whose uploads are screened for urgent values, and whose uploads and key generations keep the emergency summary current. */
+/** Records whose uploads are screened for urgent values, and whose uploads and key generations keep the emergency summary and the rosters current. */
 function recordsWithUpkeep(
   connection: Connection,
   keyrings: Keyrings,
+  roster: RosterEntries,
   client: () => PhrClient,
 ): { records: Records; upkeep: EmergencySummaryUpdater; limits: LimitsStore } {
   const limits = new LimitsStore(connection, keyrings, client);
   const uploader = new IdempotentUploader(connection, keyrings);
-  const records = new Records(connection, keyrings, {
-    async upload(init, options = {}) {
-      const uploaded = await uploader.upload(await screenUpload(connection, limits, init, options), options);
-      await upkeep.afterUpload(init, uploaded, options);
-      return uploaded;
+  const isInTeam = (patient: Uint8Array): boolean => keyrings.status(patient).isInTeam === true;
+  const records = new Records(
+    connection,
+    keyrings,
+    {
+      async upload(init, options = {}) {
+        const uploaded = await uploader.upload(
+          await screenUpload(connection, limits, init, options),
+          options,
+        );
+        await upkeep.afterUpload(init, uploaded, options);
+        if (isInTeam(init.patient)) await roster.afterUpload(init, options);
+        return uploaded;
+      },
     },
-  });
+    (opened, options) =>
+      roster.afterOpening(
+        opened.filter(({ hit }) => isInTeam(hit.patient)),
+        options,
+      ),
+  );
   const upkeep: EmergencySummaryUpdater = new EmergencySummaryUpdater({
     connection,
     keyrings,

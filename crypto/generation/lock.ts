@@ -14,7 +14,7 @@ import { OWNER_MARK_BYTES, ownerMark } from './owner-mark.ts';
 export const SALT_BYTES = 16;
 const CIPHERTEXT_OFFSET = OWNER_MARK_BYTES + SALT_BYTES;
 const MASKED_OFFSET = CIPHERTEXT_OFFSET + 1120;
-const BOX_BYTES = MASKED_OFFSET + 32;
+export const BOX_BYTES = MASKED_OFFSET + 32;
 
 /** Turns the inner key w into the mask. With one lock, w is the mask. */
 export type SecondLock = (innerKey: Uint8Array, cipherText: Uint8Array) => Uint8Array;

@@ -50,7 +50,9 @@ export async function readChanges(
   const teams =
     last !== undefined && mentions?.hasTeamChange === false
       ? last.teams
-      : (await client.teams.mine(options)).map(({ id, name }) => ({ id: toHex(id), name }));
+      : (await client.teams.mine(options))
+          .filter(({ job }) => job !== 'receptionist')
+          .map(({ id, name }) => ({ id: toHex(id), name }));
   const ids = teams.map(({ id }) => id);
   const patients = new Set([...(mentions?.patients ?? []), ...expiredBy(timeMs)]);
   if (mentions === undefined || ids.join() !== last?.teams.map(({ id }) => id).join()) {

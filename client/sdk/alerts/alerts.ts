@@ -14,6 +14,7 @@ import type { Submitted } from '../ledger/submission.ts';
 import type { Records } from '../records/records.ts';
 import type { SearchCompartment } from '../search/search.ts';
 import type { Sharing } from '../sharing/sharing.ts';
+import { explainByJob } from '../teams/jobs.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { AlertLister, type AlertList, type AlertQuery, type AlertSource } from './alert-list.ts';
 import type { AlertLimits, LimitsStore } from './limits-store.ts';
@@ -71,12 +72,13 @@ export class Alerts {
     records: readonly Uint8Array[],
     options: CallOptions = {},
   ): Promise<void> {
-    for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX))
-      await this.#parts.connection.submission.submit(
-        'alert.acknowledge',
-        { patient, records: some },
-        options,
-      );
+    const { connection } = this.#parts;
+    try {
+      for (const some of chunks(uniqueIds(records), ACKNOWLEDGE_RECORDS_MAX))
+        await connection.submission.submit('alert.acknowledge', { patient, records: some }, options);
+    } catch (error) {
+      throw await explainByJob(connection, patient, error, options);
+    }
   }
 
   /** Returns who acknowledged each record and when, or null if nobody has. */

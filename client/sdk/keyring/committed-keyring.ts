@@ -28,7 +28,7 @@ import {
   type LockedReader,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { ClientError, errorFor } from '#node/api';
 import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
 import type { Connection } from '../connection.ts';
 import type { ProvenValues } from '../ledger/proven-state.ts';
@@ -139,6 +139,12 @@ export class CommittedKeyring {
       (more, { timeMs }) => readTeamAccess(more, patient, keys.id, timeMs),
       { ...options, from: proven, hints: this.accessHints },
     );
+    // A receptionist holds keys only while she admits or enrols. Those from an earlier job go now.
+    if (access?.isReceptionist && !this.#unlocker.hasCard && !(access.isDesk && this.#started)) {
+      Object.assign(this.#mine, emptyKeyring(patient), { committed: undefined });
+      [this.#loaded, this.#started, this.#earlier] = [undefined, undefined, emptyKeyring(patient)];
+      throw errorFor('receptionist');
+    }
     [this.#access, this.#scope] = [access, access?.scope ?? this.#scope];
     // A team's boxes and rights change without a new sealing to people.
     const mayUnlockMore =
@@ -167,6 +173,7 @@ export class CommittedKeyring {
       serial,
       ledgerSerial,
       outage,
+      isInTeam: access?.isReceptionist === false && access.rights.some(({ team }) => team !== null),
       isSummaryOnly: this.#scope === 'summary',
       cannotRenew: this.#scope === 'summary' || access?.isDesk === true,
       hasGap:

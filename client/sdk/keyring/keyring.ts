@@ -35,6 +35,7 @@ import type { Submitted } from '../ledger/submission.ts';
 import type { ProvenValues } from '../ledger/proven-state.ts';
 import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
 import { CommittedKeyring } from './committed-keyring.ts';
+import type { HeldGeneration } from './generation-chain.ts';
 import { hasEndedAccess } from './ended-access.ts';
 import { keyringKeys, KeyringLoader, type KeyringStatus } from './loader.ts';
 import { findFirstKeyringBox } from './recipients.ts';
@@ -224,6 +225,11 @@ export class Keyrings {
     return (
       this.#committed.get(mine) ?? new CommittedKeyring(this.#connection, this.#loader, this.unlocker, mine)
     );
+  }
+
+  /** The newest committed generation that this client can open. Unlike `loadToSeal`, it repairs nothing. */
+  async loadNewest(patient: Uint8Array, options: CallOptions): Promise<HeldGeneration | undefined> {
+    return this.#committed.get(await this.load(patient, options))?.newest;
   }
 
   /** A person or device in the proven state. @throws ClientError `not-found` */

@@ -45,6 +45,8 @@ export interface KeyringStatus {
   readonly isUnconfirmed: boolean;
   /** This client holds only the summary scope. */
   readonly isSummaryOnly?: boolean;
+  /** This person is a member of a team that cares for the patient. */
+  readonly isInTeam?: boolean;
   /** It writes under the newest generation, and leaves renewing it to a full custodian. */
   readonly cannotRenew?: boolean;
   /** It lacks a committed generation. */

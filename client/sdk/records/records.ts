@@ -53,6 +53,9 @@ export interface RecordSelection {
   readonly months: readonly string[];
 }
 
+/** Runs once the audit lines of an opening are secured. */
+type OpeningStep = (records: readonly OpenedRecord[], options: CallOptions) => Promise<void>;
+
 /** Records of the patients whose seeds this person holds: her own, or as their doctor in charge. */
 export class Records {
   readonly #connection: Connection;
@@ -61,8 +64,15 @@ export class Records {
   readonly #prefetcher: WritePrefetcher;
   readonly #reports: AccessReports;
   readonly #filing: Filing;
+  readonly #afterOpening: OpeningStep | undefined;
 
-  constructor(connection: Connection, keyrings: Keyrings, uploader: Pick<Uploader, 'upload'>) {
+  constructor(
+    connection: Connection,
+    keyrings: Keyrings,
+    uploader: Pick<Uploader, 'upload'>,
+    afterOpening?: OpeningStep,
+  ) {
+    this.#afterOpening = afterOpening;
     this.#connection = connection;
     this.#keyrings = keyrings;
     this.#uploader = uploader;
@@ -361,7 +371,9 @@ export class Records {
       anchored.map(({ hit }) => hit),
       options,
     );
-    return opened.filter((one) => one !== undefined);
+    const records = opened.filter((one) => one !== undefined);
+    await this.#afterOpening?.(records, options);
+    return records;
   }
 
   /**

@@ -48,7 +48,7 @@ const KEPT_FIELDS: ReadonlySet<string> = new Set([
 
 /** Kinds that clients send by themselves, and that nobody could be asked to enter again. */
 const AUTOMATIC_KINDS =
-  /^(access\.|evidence\.|key\.request|keyring\.(?!give)|grant\.extend|emergency\.confirm|network\.)/;
+  /^(access\.|evidence\.|key\.request|keyring\.(?!give)|grant\.extend|emergency\.confirm|network\.|roster\.)/;
 
 const TITLE_LENGTH_MAX = 120;
 /** Larger resources are not parsed for a title. */
@@ -68,6 +68,10 @@ export function journalBody(
   if (kind === 'team.change') {
     const { team, members } = body as Bodies['team.change'];
     return { team, members: members.map(({ person }) => person) };
+  }
+  if (kind === 'team.assign') {
+    const { team, people } = body as Bodies['team.assign'];
+    return { team, members: people.map(({ person }) => person) };
   }
   const isKept = (name: string): boolean =>
     KEPT_FIELDS.has(name) && !(kind === 'record.anchor' && name === 'records');

@@ -92,10 +92,15 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
     },
   },
   'team.remove': {
-    opposites: ['team.change'],
+    opposites: ['team.change', 'team.assign'],
     async inspect(body, { connection: { state }, keptHeight, options }) {
       const { members = [] } = (await state.entry(STATE.team, body.team, options)) ?? {};
-      const heights = members.flatMap(({ person, sinceHeight }) =>
+      const { staff = [] } = (await state.entry(STATE.teamStaff, body.team, options)) ?? {};
+      // A receptionist's height changes with each roster key, so it does not show that a lead has added her again.
+      const receptionists = staff.flatMap((one) =>
+        one.job === 'receptionist' ? { ...one, sinceHeight: 0 } : [],
+      );
+      const heights = [...members, ...receptionists].flatMap(({ person, sinceHeight }) =>
         equalBytes(person, body.person) ? sinceHeight : [],
       );
       return verdictOn(body, heights, keptHeight);

@@ -46,6 +46,10 @@ export class BoxUnlocker {
     this.teamKeys = new TeamKeys(connection);
   }
 
+  get hasCard(): boolean {
+    return this.#cards.size > 0;
+  }
+
   /** Lets `run` open the card's boxes, and forgets the card afterwards. */
   async withCard<T>(card: CardKeys, run: () => Promise<T>): Promise<T> {
     this.#cards.add(card);

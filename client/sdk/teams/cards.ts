@@ -27,6 +27,9 @@ import { readAwaitedConsents, readCardStatus, type AwaitedConsent, type CardStat
 import { copyDuplicate, type CopiedRecords } from './copy-duplicate.ts';
 import { setDuplicateFlag } from './duplicate-flag.ts';
 import { homeTeamNotices, type HomeTeamNotice } from './home-team-notices.ts';
+import { detailsOf } from './patient-details.ts';
+import { forgettingAfterEnrolment } from './reception.ts';
+import type { RosterEntries } from './roster-entries.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
 import { latestStayEnd, readStay, requestWaking, wasEnrolledForStay, type Stay } from './stays.ts';
 import { readProfileReaders } from '../consortium/roster.ts';
@@ -67,6 +70,7 @@ export class Cards {
   readonly #keyrings: Keyrings;
   readonly #records: Records;
   readonly #files: Files;
+  readonly #roster: RosterEntries;
   readonly #client: () => PhrClient;
 
   constructor(
@@ -75,7 +79,9 @@ export class Cards {
     records: Records,
     files: Files,
     client: () => PhrClient,
+    roster: RosterEntries,
   ) {
+    this.#roster = roster;
     this.#client = client;
     this.#connection = connection;
     this.#keyrings = keyrings;
@@ -124,7 +130,14 @@ export class Cards {
       (stay !== false)
     )
       throw new ClientError('input-invalid', { what: 'stay differs from the first attempt' });
-    await this.#writeName(patient, profile, options);
+    await forgettingAfterEnrolment(
+      this.#connection,
+      this.#keyrings,
+      { patient, team },
+      () => this.#writeName(patient, profile, options),
+      options,
+    );
+    await this.#roster.update([{ patient, details: detailsOf(ownerResource(patient, profile)) }], options);
     return { patient, card: encodeCard(chainId, patient, cardRoot) };
   }
 

@@ -1,12 +1,14 @@
 import { equalBytes, type Scope } from '#crypto';
 import {
   CARE_LIFETIME_MS_MAX,
+  findReceptionist,
   inChargeOf,
   openEmergencyOf,
   periodsOfCarer,
   readCare,
   readTeam,
   runningPeriods,
+  standing,
   type CarePeriod,
   type PatientCare,
 } from '#consensus/ledger';
@@ -18,7 +20,11 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
+import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { readCardStatus } from './card-status.ts';
+import { passKeysToTeam } from './reception.ts';
+import type { RosterEntries } from './roster-entries.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
 
 export interface CareTerms {
@@ -37,8 +43,18 @@ export class CarePeriods {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;
   readonly #summaries: EmergencySummaryUpdater;
+  readonly #roster: RosterEntries;
+  readonly #records: Records;
 
-  constructor(connection: Connection, keyrings: Keyrings, summaries: EmergencySummaryUpdater) {
+  constructor(
+    connection: Connection,
+    keyrings: Keyrings,
+    summaries: EmergencySummaryUpdater,
+    roster: RosterEntries,
+    records: Records,
+  ) {
+    this.#roster = roster;
+    this.#records = records;
     this.#summaries = summaries;
     this.#connection = connection;
     this.#keyrings = keyrings;
@@ -75,12 +91,13 @@ export class CarePeriods {
   }
 
   /**
-   * Admits the patient whose card this is, as a member of the team. The call is safe to repeat after an interruption.
+   * Admits the patient whose card this is, as a member or receptionist of the team, and enters her name in its roster. A
+   * receptionist's client keeps none of her keys. The call is safe to repeat after an interruption.
    *
    * @example
    * const { patient } = await nurse.carePeriods.admit({ card: scannedText, team: ward });
    * const { resources } = await nurse.searchResources({ patient, type: 'AllergyIntolerance' });
-   * @throws ClientError `input-invalid` if the text is not a card of this network; `no-access` for a blocked card
+   * @throws ClientError `input-invalid` if the text is not a card of this network; `no-access` for a card that is blocked or not active yet
    */
   async admit(
     init: CareTerms & { readonly card: string },
@@ -88,17 +105,38 @@ export class CarePeriods {
   ): Promise<Submitted & { patient: Uint8Array }> {
     const card = await scanCard(this.#connection, init.card, options);
     const { patient } = card;
+    const { team } = init;
+    const { state, keys } = this.#connection;
+    const { isReceptionist, isUseless } = await followState(
+      state,
+      (get, block) => ({
+        isReceptionist: findReceptionist(get, team, keys.id) !== undefined,
+        isUseless:
+          readCardStatus(get, patient, block.timeMs).state === 'unsealed' &&
+          standing(get, patient, keys.id, block).scope === null,
+      }),
+      options,
+    );
+    // The team would be caring for a patient whose record it cannot open.
+    if (isUseless) throw errorFor('card-not-active');
     const body = { patient, kitSerial: 0, locked: [], ...(await this.#complete(init, undefined, options)) };
     const submitted = await this.#connection.submission.submit(
       'care.open',
       withConsent(this.#connection, card, 'care.open', body),
       options,
     );
+    const enterName = (records: Records): Promise<void> =>
+      this.#roster.enterIfMissing(team, patient, records, options);
+    if (isReceptionist) {
+      await passKeysToTeam(this.#connection, { card, team }, enterName, options);
+      return { ...submitted, patient };
+    }
     // This unlocks the card's box, and seals one to the team.
     const { seeds } = await this.#keyrings.unlocker.withCard(card.keys, () =>
       this.#keyrings.loadToSeal(patient, options),
     );
-    if (seeds.length === 0) throw new ClientError('no-access', { what: 'card not active yet' });
+    if (seeds.length === 0) throw errorFor('card-not-active');
+    await enterName(this.#records);
     return { ...submitted, patient };
   }
 

@@ -13,6 +13,7 @@ import {
   type Team,
 } from '#consensus/ledger';
 import { uniqueIds } from '../collections.ts';
+import { isRosterKeyExposed } from './jobs.ts';
 
 export interface TeamRoster {
   readonly team: Team;
@@ -41,6 +42,7 @@ export function readTeamRoster(
   });
   if (team === undefined) return undefined;
   const needsNewKey =
+    isRosterKeyExposed(get, team) ||
     key === undefined ||
     team.isKeyOutdated ||
     members.length < team.members.length ||

@@ -25,6 +25,8 @@ import {
   type Bodies,
   type JointKind,
   type Team,
+  type TeamJob,
+  type TeamMember,
 } from '#consensus/ledger';
 import { ClientError, errorFor, hasReason, isLedgerRefusal } from '#node/api';
 import { uniqueIds } from '../collections.ts';
@@ -34,6 +36,7 @@ import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { jobOf, presentReceptionists, TeamJobs } from './jobs.ts';
 import type { TeamKeys } from './team-keys.ts';
 import { readTeamRoster, type TeamRoster } from './team-roster.ts';
 
@@ -46,6 +49,12 @@ const JOINT_ACTS_MAX = 512;
 /** A team with its name, which is empty if it cannot be read, and its present members. */
 export interface CareTeam extends Team {
   readonly name: string;
+  /** They have the team's key. `job` is null for staff whose job no lead has chosen yet; they have a clinician's rights. */
+  readonly members: (TeamMember & { readonly job: TeamJob | null })[];
+  /** They are not among `members`, and have only the roster's key. */
+  readonly receptionists: Uint8Array[];
+  /** The signed-in person's job. Null if she has none yet, or is not in the team. */
+  readonly job: TeamJob | null;
 }
 
 export interface TeamInit {
@@ -70,12 +79,14 @@ export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: 
 export class Teams {
   readonly #connection: Connection;
   readonly #keys: TeamKeys;
+  readonly #jobs: TeamJobs;
   /** By institution: how much of its list was read, and which acts were open. An act that opens again is listed again. */
   readonly #seenActs = new Map<string, { count: number; open: Uint8Array[] }>();
 
   constructor(connection: Connection, keys: TeamKeys) {
     this.#connection = connection;
     this.#keys = keys;
+    this.#jobs = new TeamJobs(connection, keys);
   }
 
   /**
@@ -151,11 +162,23 @@ export class Teams {
       (get) =>
         uniqueIds(ids)
           .flatMap((id) => readTeam(get, id) ?? [])
-          .map((team) => ({ ...team, members: presentMembers(get, team) })),
+          .map((team) => ({
+            ...team,
+            members: presentMembers(get, team).map((one) => ({ ...one, job: jobOf(get, team.id, one) })),
+            receptionists: presentReceptionists(get, team.id),
+          })),
       options,
     );
+    const isOwn = (id: Uint8Array): boolean =>
+      this.#connection.hasKeys && equalBytes(id, this.#connection.keys.id);
     return await Promise.all(
-      teams.map(async (team) => ({ ...team, name: await this.nameOf(team, options) })),
+      teams.map(async (team) => ({
+        ...team,
+        name: await this.nameOf(team, options),
+        job: team.receptionists.some(isOwn)
+          ? 'receptionist'
+          : (team.members.find(({ person }) => isOwn(person))?.job ?? null),
+      })),
     );
   }
 
@@ -183,26 +206,52 @@ export class Teams {
     );
   }
 
-  /** The teams that the signed-in person is in. */
+  /** The teams in which the signed-in person is a member or a receptionist; see `job`. */
   async mine(options: CallOptions = {}): Promise<CareTeam[]> {
     const { id } = this.#connection.keys;
     const joined = await this.find(await readCountedList(this.#connection, 'teams-of', id, options), options);
-    return joined.filter(({ members }) => members.some(({ person }) => equalBytes(person, id)));
+    return joined.filter(
+      ({ job, members }) => job !== null || members.some(({ person }) => equalBytes(person, id)),
+    );
   }
 
   /**
    * Adds approved doctors or staff of the team's institution, as a lead. They can then open all the team's patients, so add
    * only accounts whose holders you know. For people who are members already, it sets `isLead`.
-   * @throws ClientError as `renewKey` does
+   *
+   * `job` sets or changes the job of staff. A `program` cannot close alerts. A `receptionist` enrols, admits and reads the
+   * roster, but gets no team key and opens no record; making a member a receptionist renews the team's key.
+   *
+   * @example
+   * await lead.teams.addMembers(practice, [rosa], { job: 'receptionist' });
+   * @throws ClientError as `renewKey` does; `input-invalid` for a job before version 5 of the rules
    */
   async addMembers(
     team: Uint8Array,
     people: readonly Uint8Array[],
-    { isLead, ...options }: CallOptions & { readonly isLead?: boolean } = {},
+    { isLead, job, ...options }: CallOptions & { readonly isLead?: boolean; readonly job?: TeamJob } = {},
+  ): Promise<void> {
+    const added = uniqueIds(people);
+    if (job !== undefined) {
+      await this.#jobs.check(team, added, { job, isLead }, options);
+      await this.#giveKey(team, { added: [] }, options);
+      // The job comes first, so that nobody has wider rights in between.
+      await this.#jobs.assign(team, added, job, options);
+    }
+    await this.#giveKey(team, { added: job === 'receptionist' ? [] : added, isLead }, options);
+    // Another lead's assignment in between drops the job of somebody who is not a member yet.
+    if (job !== undefined) await this.#jobs.assign(team, added, job, options);
+    await this.#jobs.giveRosterKeys(team, options);
+  }
+
+  async #giveKey(
+    team: Uint8Array,
+    change: { added: readonly Uint8Array[]; isLead?: boolean | undefined },
+    options: CallOptions,
   ): Promise<void> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await this.#change(team, { added: uniqueIds(people), isLead }, options);
+        return await this.#change(team, change, options);
       } catch (error) {
         if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'readers-changed')) throw error;
       }
@@ -210,7 +259,7 @@ export class Teams {
   }
 
   /**
-   * Removes a member, as a lead, an administrator or that member. The nodes refuse her from this block on, however many
+   * Removes a member or receptionist, as a lead, an administrator or that person. The nodes refuse her from this block on, however many
    * patients the team has. A lead who stays also renews the team's key if she can open it; `keyStatus` says whether
    * that is still due.
    */
@@ -263,6 +312,7 @@ export class Teams {
    */
   async resetKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
     await this.#change(team, { added: [this.#connection.keys.id], isReset: true }, options);
+    await this.#jobs.giveRosterKeys(team, options);
   }
 
   async #roster(id: Uint8Array, added: readonly Uint8Array[], options: CallOptions): Promise<TeamRoster> {

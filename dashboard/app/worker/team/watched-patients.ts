@@ -15,7 +15,7 @@ export async function watchedTeamPatients({
   signal,
 }: WorkerContext): Promise<{ watched: string[]; unwatched: string[] }> {
   const { client } = signedIn();
-  const teams = await client.teams.mine({ signal });
+  const teams = (await client.teams.mine({ signal })).filter(({ job }) => job !== 'receptionist');
   const lists = await Promise.all(teams.map(({ id }) => client.carePeriods.patients(id, { signal })));
   const periods = lists.flat();
   if (periods.length === 0) return { watched: [], unwatched: [] };

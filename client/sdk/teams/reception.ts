@@ -1,0 +1,93 @@
+/** Admission and enrolment by a receptionist, who holds the patient's keys only for as long as those acts take. */
+import { verifyLockedBox, wipe } from '#crypto';
+import { findReceptionist, isBoxFor, lockedReaders, readLockedBoxes, isSameId } from '#consensus/ledger';
+import { ClientError, errorFor, hasReason } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { Keyrings } from '../keyring/keyring.ts';
+import { fetchIfStored } from '../keyring/stored-block.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { Records } from '../records/records.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
+import { sealLockedBoxes } from './locked-boxes.ts';
+import type { ScannedCard } from './scanned-card.ts';
+
+const ATTEMPTS_MAX = 5;
+
+/**
+ * Unlocks the card's box, seals its secret to the team, and lets `read` open records. Everything runs on a vault and caches of
+ * its own, which are dropped afterwards, so nothing reaches this client's vault or the device's storage.
+ * @throws ClientError `no-access` if the card opens nothing yet
+ */
+export async function passKeysToTeam(
+  connection: Connection,
+  { card, team }: { readonly card: ScannedCard; readonly team: Uint8Array },
+  read: (records: Records) => Promise<void>,
+  options: CallOptions,
+): Promise<void> {
+  const temporary = withoutStorage(connection);
+  const keyrings = new Keyrings(temporary);
+  const readOnly = { upload: () => Promise.reject(new ClientError('no-access')) };
+  try {
+    await keyrings.unlocker.withCard(card.keys, async () => {
+      await retryOnRefusal(['kit-serial-wrong', 'readers-changed'], ATTEMPTS_MAX, () =>
+        sealToTeam(temporary, keyrings, { patient: card.patient, team }, options),
+      );
+      await read(new Records(temporary, keyrings, readOnly));
+    });
+  } finally {
+    for (const { seeds, committed } of temporary.vault.keyrings)
+      wipe(...seeds.map(({ seed }) => seed), ...(committed?.secrets ?? []));
+    wipe(card.keys.seal.secretKey, card.keys.sign.secretKey);
+  }
+}
+
+/** Runs the part of an enrolment that needs the patient's first keys. They stay after a failure, so that a retry can finish. */
+export async function forgettingAfterEnrolment(
+  { keys, state }: Connection,
+  keyrings: Keyrings,
+  { patient, team }: { readonly patient: Uint8Array; readonly team: Uint8Array },
+  writeName: () => Promise<void>,
+  options: CallOptions,
+): Promise<void> {
+  const receptionist = await followState(state, (get) => findReceptionist(get, team, keys.id), options);
+  await writeName().catch((error: unknown) => {
+    throw hasReason(error, 'receptionist') ? errorFor('enrolment-unfinished') : error;
+  });
+  if (receptionist) keyrings.forget(patient);
+}
+
+/** The same session, state and nonces, with no keyrings in the vault and no cache on the device. */
+function withoutStorage(connection: Connection): Connection {
+  const own: Partial<Connection> = { vault: { ...connection.vault, keyrings: [] }, keptKeyrings: undefined };
+  return new Proxy(connection, {
+    get: (shared, name): unknown => Reflect.get(name in own ? own : shared, name),
+  });
+}
+
+async function sealToTeam(
+  connection: Connection,
+  keyrings: Keyrings,
+  { patient, team }: { readonly patient: Uint8Array; readonly team: Uint8Array },
+  options: CallOptions,
+): Promise<void> {
+  const { backend, state, submission } = connection;
+  const generation = await keyrings.loadNewest(patient, options);
+  if (generation === undefined) throw errorFor('card-not-active');
+  const { reader, boxes } = await followState(
+    state,
+    (get, { timeMs }) => ({
+      reader: lockedReaders(get, patient, timeMs).find(({ id }) => isSameId(id, team)),
+      boxes: readLockedBoxes(get, patient, generation.serial).boxes,
+    }),
+    options,
+  );
+  if (reader === undefined) throw new ClientError('not-found', { what: 'key of the team or the network' });
+  // The team may have a box from an earlier stay or attempt, and a generation has room for only a few.
+  for (const { box: link, E } of boxes.filter((box) => isBoxFor(reader, box))) {
+    const box = await fetchIfStored(connection, link, options);
+    if (box instanceof Uint8Array && verifyLockedBox(backend, generation, reader, { box, E })) return;
+  }
+  const sealing = await sealLockedBoxes(connection, generation, [reader], options);
+  await submission.submit('keyring.seal', sealing, options);
+}

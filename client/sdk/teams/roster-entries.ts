@@ -1,0 +1,234 @@
+/** Reads and writes the encrypted entries of the teams' rosters. */
+import { openRosterEntry, sealRosterEntry, toHex } from '#crypto';
+import {
+  findReceptionist,
+  readCare,
+  RULES,
+  rulesAt,
+  runningPeriods,
+  STATE,
+  worksFor,
+  type Get,
+} from '#consensus/ledger';
+import { ClientError, errorFor } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { fetchIfStored } from '../keyring/stored-block.ts';
+import { followState } from '../ledger/follow-state.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { Records } from '../records/records.ts';
+import { tryParseResource } from '../records/resource-record.ts';
+import type { UploadInit } from '../records/seal-and-upload.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { mapConcurrently, SerialQueue } from '../transport/concurrency.ts';
+import { retryOnRefusal } from '../transport/retry.ts';
+import {
+  currentPatients,
+  decodeDetails,
+  encodeDetails,
+  isSameDetails,
+  ownerDetails,
+  readDetails,
+  type PatientDetails,
+} from './patient-details.ts';
+import { RosterKeyring } from './roster-keys.ts';
+import type { TeamKeys } from './team-keys.ts';
+import { readTeamRoster } from './team-roster.ts';
+
+const ATTEMPTS_MAX = 3;
+/** How long a reading waits for the entries that it corrects. They are still sent afterwards. */
+const UPDATE_WAIT_MS = 3000;
+/** Opened entries that are kept in memory, and likewise patients whose entries were compared with their records. */
+const REMEMBERED_MAX = 20_000;
+
+/**
+ * Why a patient has no details: nobody has written a valid entry, the reader lacks its key until a lead renews the team's
+ * key, or no node in reach has its block.
+ */
+export type RosterGap = 'no-entry' | 'no-key' | 'unavailable';
+
+export interface KnownPatient {
+  readonly patient: Uint8Array;
+  readonly details: PatientDetails;
+}
+
+export const hasRoster = (get: Get, height: number): boolean => rulesAt(get, height + 1) >= RULES.teamJobs;
+
+export class RosterEntries {
+  readonly #connection: Connection;
+  readonly #keys: RosterKeyring;
+  /** By team, patient and the link of the block. */
+  readonly #opened = new Map<string, PatientDetails>();
+  /** What was last compared with the rosters after a reading, by patient (hex). */
+  readonly #compared = new Map<string, PatientDetails>();
+  /** One update at a time, so that two of them do not write the same entry. */
+  readonly #updates = new SerialQueue();
+
+  constructor(connection: Connection, teamKeys: TeamKeys) {
+    this.#connection = connection;
+    this.#keys = new RosterKeyring(connection, teamKeys);
+  }
+
+  /** The entries of these patients, in their order. */
+  async read(
+    team: Uint8Array,
+    patients: readonly Uint8Array[],
+    options: CallOptions,
+  ): Promise<(PatientDetails | RosterGap)[]> {
+    const { blocks, chainId, keys: own, state } = this.#connection;
+    const { receptionist, entries } = await followState(
+      state,
+      (get) => ({
+        receptionist: findReceptionist(get, team, own.id),
+        entries: patients.map((patient) => ({ patient, entry: STATE.rosterEntry.read(get, team, patient) })),
+      }),
+      options,
+    );
+    const rows = entries.map(({ patient, entry }) => {
+      const name = `${toHex(team)}/${toHex(patient)}/${String(entry?.entry)}`;
+      return { patient, entry, name, known: this.#opened.get(name) };
+    });
+    const unopened = rows.flatMap(({ entry, known }) => (entry && !known ? entry : []));
+    const numbers = unopened.map(({ keyNumber }) => keyNumber);
+    const keys = numbers.length > 0 ? await this.#keys.open(team, numbers, receptionist, options) : undefined;
+    const reader = blocks.readAhead(unopened.flatMap((one) => (keys?.has(one.keyNumber) ? one.entry : [])));
+    return await mapConcurrently(rows, async ({ patient, entry, name, known }) => {
+      if (entry === undefined || known !== undefined) return known ?? 'no-entry';
+      const key = keys?.get(entry.keyNumber);
+      if (key === undefined) return 'no-key';
+      const block = await fetchIfStored({ blocks: reader }, entry.entry, options);
+      if (block instanceof ClientError) return 'unavailable';
+      const content = openRosterEntry({ chainId, team, number: entry.keyNumber }, key, patient, block);
+      const details = content && decodeDetails(content);
+      if (details !== undefined) remember(this.#opened, name, details);
+      return details ?? 'no-entry';
+    });
+  }
+
+  /**
+   * Writes an entry under the newest roster key. An entry has only one lock, so none is written while that key may be in
+   * the hands of somebody who has left.
+   * @throws ClientError `no-access` (`roster-key`) until a lead has renewed the key and given it to this person
+   */
+  async write(team: Uint8Array, { patient, details }: KnownPatient, options: CallOptions): Promise<void> {
+    const { backend, blocks, chainId, submission } = this.#connection;
+    await retryOnRefusal(['team-key-outdated'], ATTEMPTS_MAX, async () => {
+      const { number, key } = await this.writingKey(team, options);
+      const block = sealRosterEntry(backend, { chainId, team, number }, key, patient, encodeDetails(details));
+      const entry = await blocks.putRaw(block, options);
+      await submission.submit('roster.set', { team, patient, keyNumber: number, entry }, options);
+    });
+  }
+
+  /** @throws ClientError as `write` does */
+  async writingKey(team: Uint8Array, options: CallOptions): Promise<{ number: number; key: Uint8Array }> {
+    const { keys, state } = this.#connection;
+    const { found, receptionist } = await followState(
+      state,
+      (get) => ({ found: readTeamRoster(get, team, []), receptionist: findReceptionist(get, team, keys.id) }),
+      options,
+    );
+    if (found === undefined || found.needsNewKey) throw errorFor('roster-key');
+    const number = found.team.keyNumber;
+    const key = (await this.#keys.open(team, [number], receptionist, options)).get(number);
+    if (key === undefined) throw errorFor('roster-key');
+    return { number, key };
+  }
+
+  /**
+   * Brings these patients' entries up to date in every team of this person that cares for them. It never fails the act
+   * that it follows: an entry that could not be written shows as missing. Returns whether all are up to date.
+   */
+  async update(known: readonly KnownPatient[], options: CallOptions): Promise<boolean> {
+    const { keys, state } = this.#connection;
+    const teamsOf = (get: Get, patient: Uint8Array, timeMs: number): Uint8Array[] =>
+      runningPeriods(readCare(get, patient), timeMs)
+        .map(({ team }) => team)
+        .filter((team) => worksFor(get, team, keys.id));
+    let isDone = true;
+    const tolerate = (error: unknown): undefined => {
+      if (!(error instanceof ClientError)) throw error;
+      isDone = false;
+    };
+    const listed = await followState(
+      state,
+      (get, { timeMs, height }) => {
+        const all = known.flatMap((one) =>
+          teamsOf(get, one.patient, timeMs).map((team) => ({ ...one, team })),
+        );
+        return hasRoster(get, height) ? all : [];
+      },
+      options,
+    ).catch(tolerate);
+    for (const [first, ...others] of Map.groupBy(listed ?? [], ({ team }) => toHex(team)).values())
+      if (first)
+        await this.#updates
+          .run(() => this.#updateTeam(first.team, [first, ...others], options))
+          .catch(tolerate);
+    return isDone;
+  }
+
+  async #updateTeam(team: Uint8Array, known: readonly KnownPatient[], options: CallOptions): Promise<void> {
+    const patients = known.map(({ patient }) => patient);
+    const entries = await this.read(team, patients, options);
+    for (const [i, one] of known.entries()) {
+      const entry = entries[i];
+      if (typeof entry !== 'object' || !isSameDetails(entry, one.details))
+        await this.write(team, one, options);
+    }
+  }
+
+  /** Opens a patient's personal details only if the team lacks her entry and can take one. Like `update`, it never fails. */
+  async enterIfMissing(
+    team: Uint8Array,
+    patient: Uint8Array,
+    records: Records,
+    options: CallOptions,
+  ): Promise<void> {
+    try {
+      const { state } = this.#connection;
+      if (!(await followState(state, (get, { height }) => hasRoster(get, height), options))) return;
+      const [entry] = await this.read(team, [patient], options);
+      if (typeof entry === 'object') return;
+      await this.writingKey(team, options);
+      const details = await readDetails(records, patient, options);
+      if (details) await this.update([{ patient, details }], options);
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+    }
+  }
+
+  /** Updates the entries of a patient whose personal details are among the records that a member has just written. */
+  async afterUpload({ patient, records }: UploadInit, options: CallOptions): Promise<void> {
+    const resources = records.flatMap(({ category, resource }) =>
+      category === 'demographics' && resource instanceof Uint8Array
+        ? (tryParseResource({ resource }) ?? [])
+        : [],
+    );
+    const details = ownerDetails(patient, resources);
+    if (details) await this.update([{ patient, details }], options.signal ? { signal: options.signal } : {});
+  }
+
+  /** Updates the entries of the patients whose personal details are among these records, which a member has just opened. */
+  async afterOpening(records: readonly OpenedRecord[], { signal }: CallOptions): Promise<void> {
+    const known = [...Map.groupBy(records, ({ hit }) => toHex(hit.patient))].flatMap(([name, group]) => {
+      const patient = group[0]?.hit.patient;
+      const details = patient && ownerDetails(patient, currentPatients(group));
+      const compared = this.#compared.get(name);
+      if (!patient || !details || (compared && isSameDetails(compared, details))) return [];
+      remember(this.#compared, name, details);
+      return { patient, details };
+    });
+    if (known.length === 0) return;
+    const updating = this.update(known, signal ? { signal } : {}).then((isDone) => {
+      if (!isDone) for (const { patient } of known) this.#compared.delete(toHex(patient));
+    });
+    const waited = Promise.withResolvers<void>();
+    const timer = setTimeout(waited.resolve, UPDATE_WAIT_MS);
+    await Promise.race([updating, waited.promise]).finally(() => clearTimeout(timer));
+  }
+}
+
+function remember(map: Map<string, PatientDetails>, name: string, details: PatientDetails): void {
+  if (map.size >= REMEMBERED_MAX) map.clear();
+  map.set(name, details);
+}
