@@ -102,6 +102,7 @@ export {
   sealTeamSecret,
   teamIdOf,
   toggleTeamBackLink,
+  type TeamPublicKey,
 } from './keys/team.ts';
 export {
   deriveRosterKey,

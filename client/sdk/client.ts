@@ -272,7 +272,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     cards: bindMethods(new Cards(connection, keyrings, records, files, () => client, rosterEntries)),
     carePeriods: bindMethods(carePeriods),
     roster: bindMethods(new Roster(connection, rosterEntries, carePeriods, records)),
-    teams: bindMethods(new Teams(connection, keyrings.unlocker.teamKeys)),
+    teams: bindMethods(new Teams(connection, keyrings.teamKeyKeeper)),
     chain: bindMethods(new Chain(connection)),
     consortium: bindMethods(new Consortium(connection)),
     emergencies: bindMethods(new Emergencies(connection, records, upkeep)),

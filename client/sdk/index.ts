@@ -140,6 +140,9 @@ export {
   transactionSubjects,
 } from './ledger/follow-ledger.ts';
 export { followState } from './ledger/follow-state.ts';
+export type { Departure, DepartureOptions } from './keyring/departure.ts';
+export type { KeyFinding } from './keyring/report.ts';
+export type { TeamKeyStatus } from './teams/team-key-keeper.ts';
 export type { KeyringCache } from './keyring/open-keyring.ts';
 export { ChainReplay } from './ledger/chain-replay.ts';
 export { TRUST_NODE, type MemberTrust } from './ledger/member-history.ts';

@@ -62,6 +62,8 @@ export const SHARES_OF_TEAM_MAX = 64;
 export const DUPLICATES_MAX = 16;
 /** Teams that care for one patient at a time. */
 export const CARE_PERIODS_MAX = 32;
+/** Boxes with two locks in one transaction: enough for every team, the card's two scopes and the emergency service. */
+export const LOCKED_READERS_MAX = CARE_PERIODS_MAX + 3;
 /** Those of one institution, so that a copied card cannot take all the places. */
 export const INSTITUTION_PERIODS_MAX = 8;
 export const BARRED_TEAMS_MAX = 64;

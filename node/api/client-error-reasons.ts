@@ -48,6 +48,7 @@ export const CLIENT_ERROR_REASONS = {
   'card-not-active': ['no-access', 'card not active yet'],
   'record-closed': ['no-access', 'record closed'],
   'enrolment-unfinished': ['no-access', 'enrolment unfinished'],
+  'last-key-holder': ['contended', 'last key holder'],
   'team-key': ['no-access', 'team key'],
   'roster-key': ['no-access'],
   receptionist: ['no-access', 'a receptionist cannot read or write records, or close alerts'],

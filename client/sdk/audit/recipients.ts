@@ -4,7 +4,7 @@ import { RULES, rulesAt, STATE, stateKeys, type AuditLine } from '#consensus/led
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
-import { isWiped, newestSeed } from '../keyring/merge-seeds.ts';
+import { isWiped, newestSeed } from '../keyring/seeds.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** The server's own account of whom it answered. A field that it does not know is empty. */

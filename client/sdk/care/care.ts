@@ -18,6 +18,8 @@ import { enrolOwnDevice, type DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../connection.ts';
 import { readCountedList, readListedEntries } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { Departure, DepartureOptions } from '../keyring/departure.ts';
+import type { KeyFinding } from '../keyring/report.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readKeyringRecipients } from '../keyring/recipients.ts';
 import type { EntryKind } from '../ledger/proven-state.ts';
@@ -203,16 +205,19 @@ export class Care {
   /**
    * Ends an assignment. The patient's keys change before anything new is written, so the doctor cannot read later
    * records. Records that the doctor has already read cannot be taken back.
+   * @throws ClientError `last-key-holder` if only this doctor has some of the patient's keys, see `allowKeyLoss`
    */
   async endAssignment(
     patient: Uint8Array,
     doctor: Uint8Array,
-    options: CallOptions = {},
-  ): Promise<Submitted> {
+    options: DepartureOptions = {},
+  ): Promise<Departure> {
     const { keys, submission } = this.#connection;
-    const ended = await submission.submit('assignment.end', { patient, doctor }, options);
+    const submit = (given: CallOptions): Promise<Submitted> =>
+      submission.submit('assignment.end', { patient, doctor }, given);
+    const ended = await this.#keyrings.depart(patient, doctor, submit, options);
     if (!equalBytes(keys.id, patient)) return ended;
-    return await this.startGeneration(patient, undefined, options);
+    return { ...ended, ...(await this.startGeneration(patient, undefined, options)) };
   }
 
   /** Renews the keys of all categories, including `categories`, for the patient's current readers only. */
@@ -227,11 +232,23 @@ export class Care {
   }
 
   /**
-   * Starts a new generation if somebody's access has ended since the last one. Clients do this before they write; call
-   * it for the patient's devices, which cannot.
+   * Repairs a patient's keys as far as this client can: it renews them if somebody's access has ended, and gives them to
+   * readers who lack them. Clients do this before they write; call it for the patient's devices, which cannot.
    */
   async renewKeys(patient: Uint8Array, options: CallOptions = {}): Promise<void> {
     await this.#keyrings.loadToSeal(patient, options);
+  }
+
+  /**
+   * Lists what is wrong with a patient's keys, and who can repair it. It repairs nothing, so call `renewKeys` first. For a
+   * member of a team it gets the keys like any other reading, with an audit line.
+   *
+   * @example
+   * await doctor.care.renewKeys(patient);
+   * for (const { kind, people } of await doctor.care.keyFindings(patient)) console.log(kind, people.map(toHex));
+   */
+  async keyFindings(patient: Uint8Array, options: CallOptions = {}): Promise<KeyFinding[]> {
+    return await this.#keyrings.findings(patient, options);
   }
 
   /**

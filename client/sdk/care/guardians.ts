@@ -14,6 +14,7 @@ import {
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import type { Departure, DepartureOptions } from '../keyring/departure.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { openGuardianshipName, storeGuardianshipNames } from './guardian-names.ts';
@@ -93,9 +94,14 @@ export class Guardians {
     return await this.#keyrings.give(patient, [guardian], options);
   }
 
-  /** Ends a guardianship, or objects to one that has not started. LEDGER.md says who may. */
-  async end(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    return await this.#connection.submission.submit('guardianship.end', { patient, guardian }, options);
+  /**
+   * Ends a guardianship, or objects to one that has not started. LEDGER.md says who may.
+   * @throws ClientError `last-key-holder` if only this guardian has some of the patient's keys, see `allowKeyLoss`
+   */
+  async end(patient: Uint8Array, guardian: Uint8Array, options: DepartureOptions = {}): Promise<Departure> {
+    const submit = (given: CallOptions): Promise<Submitted> =>
+      this.#connection.submission.submit('guardianship.end', { patient, guardian }, given);
+    return await this.#keyrings.depart(patient, guardian, submit, options);
   }
 
   /** Lists a patient's guardianships, including proposed and past ones, with their status at the time of the newest block. */
@@ -125,9 +131,15 @@ export class Guardians {
     return named;
   }
 
-  /** Ends a doctor's cover. */
-  async endCover(patient: Uint8Array, doctor: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    return await this.#connection.submission.submit('cover.end', { patient, doctor }, options);
+  /** Ends a doctor's cover. @throws ClientError `last-key-holder` as `end` does */
+  async endCover(
+    patient: Uint8Array,
+    doctor: Uint8Array,
+    options: DepartureOptions = {},
+  ): Promise<Departure> {
+    const submit = (given: CallOptions): Promise<Submitted> =>
+      this.#connection.submission.submit('cover.end', { patient, doctor }, given);
+    return await this.#keyrings.depart(patient, doctor, submit, options);
   }
 
   /**

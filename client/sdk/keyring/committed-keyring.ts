@@ -16,31 +16,35 @@ import {
 } from '#crypto';
 import {
   BACK_LINKS_MAX,
-  isSameId,
-  lockedReaders,
-  readKeyring,
+  lockedRecipients,
+  readCare,
+  readGenerations,
   readKitSerial,
   readRestartHeight,
-  trustedSince,
   type Bodies,
   type Generations,
   type Get,
-  type LockedReader,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
-import { ClientError, errorFor } from '#node/api';
+import { ClientError, errorFor, hasReason } from '#node/api';
 import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
 import type { Connection } from '../connection.ts';
 import type { ProvenValues } from '../ledger/proven-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { hasBoxForEveryReader, hasKitsForEveryDevice } from './box-audit.ts';
 import type { DevicePlan, GenerationSeed } from './contents.ts';
 import { isSoundChain, type HeldGeneration } from './generation-chain.ts';
 import { generationKeys, loadGenerations, type LoadedGenerations } from './generation-loader.ts';
-import type { KeyringLoader, KeyringStatus } from './loader.ts';
-import { isWiped } from './merge-seeds.ts';
+import {
+  UNLOADED,
+  type KeyringStatus,
+  type KeyStore,
+  type KeyStoreContext,
+  type PublishInit,
+} from './key-store.ts';
+import type { SeedListLoader } from './seed-lists/loader.ts';
+import { isWiped } from './seeds.ts';
 import { isIdentityUnconfirmed } from './recipients.ts';
 import { sealKeyring, type Sealing } from './seal-keyring.ts';
 import {
@@ -52,7 +56,7 @@ import {
 } from './supplements.ts';
 import { isUnavailable } from './stored-block.ts';
 import { followState } from '../ledger/follow-state.ts';
-import { LockedBoxAudit, sealLockedBoxes, type LockedBoxFindings } from '../teams/locked-boxes.ts';
+import { sealLockedBoxes } from '../teams/locked-boxes.ts';
 import { readTeamAccess, type TeamAccess } from '../teams/team-access.ts';
 
 type SealingInit = Pick<Sealing, 'kitSerial' | 'derive' | 'newReaders' | 'isRestart'>;
@@ -75,12 +79,12 @@ function firstSeedsOfLabels(seeds: readonly GenerationSeed[]): GenerationSeed[] 
   return [...new Map(newestFirst.map((seed) => [seed.category, seed])).values()];
 }
 
-export class CommittedKeyring {
+export class CommittedKeyring implements KeyStore {
+  readonly #context: KeyStoreContext;
   readonly #connection: Connection;
-  readonly #boxLoader: KeyringLoader;
+  readonly #boxLoader: SeedListLoader;
   readonly #mine: VaultKeyring;
   readonly #unlocker: BoxUnlocker;
-  readonly #lockedAudit: LockedBoxAudit;
   /** State keys (hex) that the last `readTeamAccess` needed. */
   readonly accessHints = new Set<string>();
   #access: TeamAccess | undefined;
@@ -91,8 +95,6 @@ export class CommittedKeyring {
   #loaded: LoadedGenerations | undefined;
   #supplied: Supplement = { seeds: [], devices: [] };
   #restartHeight = 0;
-  /** The hash of the last sealing whose boxes this client has checked. */
-  #audited: Uint8Array | undefined;
   /** The secret that a new patient's first generation will have. Imports need its seeds before they write. */
   #draft: Uint8Array | undefined;
   /** The generation that this client started last, so that it need not open its own box. */
@@ -101,42 +103,32 @@ export class CommittedKeyring {
   readonly #newLabels = new Set<string>();
   readonly #newPlans = new Map<string, DevicePlan>();
 
-  constructor(connection: Connection, boxLoader: KeyringLoader, unlocker: BoxUnlocker, mine: VaultKeyring) {
-    this.#unlocker = unlocker;
-    this.#lockedAudit = new LockedBoxAudit(connection);
-    this.#connection = connection;
+  constructor(context: KeyStoreContext, boxLoader: SeedListLoader, unlocker: BoxUnlocker) {
+    this.#context = context;
+    this.#connection = context.connection;
+    this.#mine = context.keyring;
     this.#boxLoader = boxLoader;
-    this.#mine = mine;
-    this.#earlier = emptyKeyring(mine.patient);
+    this.#unlocker = unlocker;
+    this.#earlier = emptyKeyring(context.keyring.patient);
   }
 
-  /** False until a committed generation has been loaded. */
-  get isOnLedger(): boolean {
-    return this.#loaded !== undefined;
-  }
-
-  /** The newest generation that this client has. */
   get newest(): HeldGeneration | undefined {
     return this.#loaded?.held.at(-1);
   }
 
-  /**
-   * Brings the vault in line with the state that `proven` shows, which must cover `keyringKeys`.
-   * @throws ClientError `record-invalid` when there are boxes and none opens
-   */
-  async load(
-    proven: ProvenValues,
-    generations: Generations,
-    seal: SealKeyPair,
-    options: CallOptions,
-  ): Promise<KeyringStatus> {
+  async load(proven: ProvenValues, seal: SealKeyPair, options: CallOptions): Promise<KeyringStatus> {
     const { keys, state } = this.#connection;
     const { patient } = this.#mine;
     const { get } = proven;
+    const generations = readGenerations(get, patient);
+    if (generations === undefined) {
+      const { card, enrolment } = readCare(get, patient);
+      return { ...UNLOADED, needsFirstGeneration: card !== null || enrolment !== null };
+    }
     const ledgerSerial = readKitSerial(get, patient);
     const access = await followState(
       state,
-      (more, { timeMs }) => readTeamAccess(more, patient, keys.id, timeMs),
+      (more, moment) => readTeamAccess(more, patient, keys.id, moment),
       { ...options, from: proven, hints: this.accessHints },
     );
     // A receptionist holds keys only while she admits or enrols. Those from an earlier job go now.
@@ -156,30 +148,25 @@ export class CommittedKeyring {
       !mayUnlockMore &&
       equalBytes(last.generations.sealedIn, generations.sealedIn) &&
       last.generations.supplementCount === generations.supplementCount &&
-      !last.faults.some(isUnavailable) &&
+      // Anything but a false box may pass: a block returns, or a team's key is repaired.
+      last.faults.every(({ code }) => code === 'record-invalid') &&
       seal === keys.seal;
     const loaded = isCurrent ? last : await this.#reload(proven, generations, seal, options);
     const hasKeys = this.#mine.seeds.length > 0;
     const outage = loaded.faults.find(isUnavailable);
-    const fault = outage ?? loaded.faults[0];
+    const fault = outage ?? loaded.faults.find((one) => !hasReason(one, 'team-key'));
     if (!hasKeys && fault !== undefined) throw fault;
 
     const serial = loaded.held.at(-1)?.serial ?? this.#earlierSerial;
-    const isPatient = equalBytes(patient, keys.id);
-    const own = readKeyring(get, patient, keys.id, 'own');
-    // Keys that are handed back to her stem from a restart that somebody else may have made.
-    const isInherited = isPatient && (own?.height ?? 0) < trustedSince(get, patient);
     return {
       serial,
       ledgerSerial,
       outage,
       isInTeam: access?.isReceptionist === false && access.rights.some(({ team }) => team !== null),
       isSummaryOnly: this.#scope === 'summary',
-      cannotRenew: this.#scope === 'summary' || access?.isDesk === true,
-      hasGap:
-        hasKeys && this.#restartHeight === 0 && loaded.held.length <= ledgerSerial - generations.firstSerial,
-      isSuspect: hasKeys && (isInherited || !isSoundChain(loaded)),
-      isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
+      cannotRenew: this.#scope === 'summary' || access?.isDesk === true || access?.isReceptionist === true,
+      hasGap: hasKeys && loaded.lacking.length > 0,
+      isSound: !hasKeys || isSoundChain(loaded),
       // After a restart, the ledger admits a team only by the card or a referral, which confirms who she is.
       isUnconfirmed: hasKeys && !access?.rights.length && isIdentityUnconfirmed(get, patient, keys.id),
     };
@@ -274,7 +261,6 @@ export class CommittedKeyring {
     } satisfies Partial<VaultKeyring>);
   }
 
-  /** Gives these categories a seed in the newest generation, which is drafted if the patient has none yet. */
   addCategories(categories: readonly string[]): void {
     if (this.#loaded === undefined) this.#draft ??= this.#connection.backend.random(32);
     for (const category of categories) if (!STANDARD.has(category)) this.#newLabels.add(category);
@@ -286,32 +272,6 @@ export class CommittedKeyring {
     this.#updateVault();
   }
 
-  /** Judges the newest generation for the patient's teams, card and emergency access; undefined if she never had any. */
-  async auditLockedBoxes(options: CallOptions): Promise<LockedBoxFindings | undefined> {
-    const [access, newest] = [this.#access, this.newest];
-    if (access?.scope === undefined || newest === undefined) return undefined;
-    const isChecked = ({ id }: LockedReader): boolean =>
-      access.scope === 'full' || access.rights.some(({ team }) => isSameId(team, id));
-    return await this.#lockedAudit.check(newest, isChecked, options);
-  }
-
-  /** Whether another reader or a device lacks a box or an earlier seed that `reseal` would provide. */
-  async needsResealing(options: CallOptions): Promise<boolean> {
-    const newest = this.#loaded?.held.at(-1);
-    if (this.#loaded === undefined || newest === undefined) return false;
-    if (this.#hasUnsharedSeeds()) return true;
-    if (!(await hasKitsForEveryDevice(this.#connection, newest, this.#mine, options))) return true;
-    const { sealedBy, sealedIn } = this.#loaded.generations;
-    if (
-      equalBytes(sealedBy, this.#connection.keys.id) ||
-      (this.#audited && equalBytes(this.#audited, sealedIn))
-    )
-      return false;
-    if (!(await hasBoxForEveryReader(this.#connection, newest, options))) return true;
-    this.#audited = sealedIn;
-    return false;
-  }
-
   #earlierSeeds(): GenerationSeed[] {
     return this.#earlier.seeds.filter(
       ({ generation }) => generation < (this.#loaded?.generations.firstSerial ?? 0),
@@ -319,7 +279,7 @@ export class CommittedKeyring {
   }
 
   /** The patient insists that her seeds are the ones in use. Others offer theirs once, so that two cannot argue for ever. */
-  #hasUnsharedSeeds(): boolean {
+  get hasUnsharedSeeds(): boolean {
     const isPatient = equalBytes(this.#mine.patient, this.#connection.keys.id);
     const textOf = ({ category, generation, seed }: GenerationSeed): string =>
       `${category}/${generation}/${toHex(seed)}`;
@@ -328,11 +288,25 @@ export class CommittedKeyring {
     return this.#earlierSeeds().some((seed) => !shared.has(textOf(seed)));
   }
 
-  /**
-   * Starts the generation `init.kitSerial`. The first one takes over the seeds and plans that the vault holds. The caller
-   * loads again afterwards.
-   */
-  async start(init: SealingInit, categories: readonly string[], options: CallOptions): Promise<Submitted> {
+  async renew(categories: readonly string[], options: CallOptions): Promise<Submitted> {
+    return await this.publish({ renewed: true, categories }, options);
+  }
+
+  async publish(init: PublishInit, options: CallOptions): Promise<Submitted> {
+    const { renewed, newReaders = [], categories = [], isRestart = false, followsSeedLists = false } = init;
+    const { derive, status, reload } = this.#context;
+    const { ledgerSerial } = status();
+    const isFirst = this.#loaded === undefined && !followsSeedLists;
+    const sealing = { kitSerial: ledgerSerial + Number(renewed && !isFirst), derive, newReaders, isRestart };
+    const submitted = await (renewed || isFirst
+      ? this.#start(sealing, categories, options)
+      : this.#reseal(sealing, options));
+    await reload(options);
+    return submitted;
+  }
+
+  /** Starts the generation `init.kitSerial`. The first one takes over the seeds and plans that the vault holds. */
+  async #start(init: SealingInit, categories: readonly string[], options: CallOptions): Promise<Submitted> {
     const { backend, chainId, keys } = this.#connection;
     const { patient, seeds: present, devices } = this.#mine;
     // A refused attempt may have left a box for somebody who is no longer a reader, so no secret is tried twice.
@@ -357,7 +331,7 @@ export class CommittedKeyring {
         : null;
     const readers = await followState(
       this.#connection.state,
-      (get, { timeMs }) => lockedReaders(get, patient, timeMs),
+      (get, moment) => lockedRecipients(get, patient, moment),
       options,
     );
     const { locked } = await sealLockedBoxes(this.#connection, generation, readers, options);
@@ -377,8 +351,8 @@ export class CommittedKeyring {
     return submitted;
   }
 
-  /** Seals the newest secret that this client has to all readers again, with kits for the devices. The caller loads again. */
-  async reseal(init: SealingInit, options: CallOptions): Promise<Submitted> {
+  /** Seals the newest secret that this client has to all readers again, with kits for the devices. */
+  async #reseal(init: SealingInit, options: CallOptions): Promise<Submitted> {
     const { patient, seeds } = this.#mine;
     const contents = { ...this.#mine };
     const generation = this.#loaded?.held.at(-1);
@@ -402,7 +376,7 @@ export class CommittedKeyring {
   }
 
   #needsSupplement(): boolean {
-    return this.#newLabels.size + this.#newPlans.size > 0 || this.#hasUnsharedSeeds();
+    return this.#newLabels.size + this.#newPlans.size > 0 || this.hasUnsharedSeeds;
   }
 
   async #storeSupplement(

@@ -9,7 +9,7 @@ import {
   type Scope,
 } from '#crypto';
 import type { GenerationEntry } from '#consensus/ledger';
-import { isWiped } from './merge-seeds.ts';
+import { isWiped } from './seeds.ts';
 
 export type LedgerGeneration = Generation & GenerationEntry;
 export type HeldGeneration = OpenGeneration & GenerationEntry;

@@ -11,6 +11,7 @@ import {
 import {
   coversBox,
   KEYRING_PLACES,
+  mayUnlockOwnBox,
   readGeneration,
   readGenerations,
   readKeyringEntries,
@@ -24,6 +25,7 @@ import {
 } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
 import type { Connection } from '../connection.ts';
+import { followState } from '../ledger/follow-state.ts';
 import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { openGenerationChain, type GenerationChain, type LedgerGeneration } from './generation-chain.ts';
@@ -32,6 +34,8 @@ import { fetchIfStored } from './stored-block.ts';
 
 export interface LoadedGenerations extends GenerationChain {
   readonly generations: Generations;
+  /** The serials since the patient's last restart that did not open. */
+  readonly lacking: readonly number[];
   readonly supplements: readonly AuthoredSupplement[];
   /** Why a box or a supplement could not be used. */
   readonly faults: readonly ClientError[];
@@ -101,28 +105,54 @@ export async function loadGenerations(
     }
     return undefined;
   };
-  const openLocked = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
+  const openLocked = async (
+    generation: LedgerGeneration,
+    allowed: readonly UnlockRight[],
+  ): Promise<Uint8Array | undefined> => {
     const proven = await state.read([stateKeys.lockedBoxes(patient, generation.serial)], options);
     for (const [position, box] of [
       ...readLockedBoxes(proven.get, patient, generation.serial).boxes.entries(),
     ].toReversed()) {
       const secret =
-        rights.some((right) => coversBox(right, box)) &&
+        allowed.some((right) => coversBox(right, box)) &&
         (await unlocker.open(generation, box, position, options));
       if (secret instanceof ClientError) faults.push(secret);
       else if (secret) return secret;
     }
     return undefined;
   };
+  const wasEverReader = scope === 'full' && readKeyringEntries(get, patient, keys.id).length > 0;
+  let mayUnlockOwn: Promise<boolean> | undefined;
+  /** A generation that began while this reader was suspended has a box with two locks for her. */
+  const openSuspended = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
+    mayUnlockOwn ??= followState(
+      state,
+      (more, moment) => mayUnlockOwnBox(more, patient, keys.id, moment),
+      options,
+    );
+    if (!(await mayUnlockOwn)) return undefined;
+    try {
+      return await openLocked(generation, [{ reader: keys.id, scope: 'full', team: null }]);
+    } catch (error) {
+      // Her own boxes need no node, so they must open even if too few nodes answer.
+      if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+      faults.push(error);
+      return undefined;
+    }
+  };
   const openBox = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
     const links = scope === 'full' ? boxLinks(get, generation, keys.id) : [];
-    const mayUnlock = rights.length > 0 && generation.height >= readRestartHeight(get, patient);
-    if (links.length === 0 && !mayUnlock) return undefined;
+    const isSinceRestart = generation.height >= readRestartHeight(get, patient);
+    const mayUnlock = isSinceRestart && rights.length > 0;
+    const wasOmitted = isSinceRestart && wasEverReader && links.length === 0;
+    if (links.length === 0 && !mayUnlock && !wasOmitted) return undefined;
     const name = `generation/${toHex(generation.commitments[scope])}`;
     const kept = await cache?.get(name);
     if (kept !== undefined && fitsCommitment(generation, scope, kept)) return kept;
     const secret =
-      (await openOwn(generation, links)) ?? (mayUnlock ? await openLocked(generation) : undefined);
+      (await openOwn(generation, links)) ??
+      (mayUnlock ? await openLocked(generation, rights) : undefined) ??
+      (wasOmitted ? await openSuspended(generation) : undefined);
     if (secret !== undefined) void cache?.keep(name, secret.slice());
     return secret;
   };
@@ -147,5 +177,9 @@ export async function loadGenerations(
       return supplement ? [{ ...supplement, author }] : [];
     }),
   );
-  return { ...chain, generations, supplements: supplements.flat(), faults };
+  const held = new Set(chain.held.map(({ serial }) => serial));
+  const lacking = all.flatMap(({ serial, height }) =>
+    held.has(serial) || height < readRestartHeight(get, patient) ? [] : serial,
+  );
+  return { ...chain, generations, lacking, supplements: supplements.flat(), faults };
 }

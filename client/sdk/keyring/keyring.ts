@@ -12,7 +12,6 @@ import {
 } from '#crypto';
 import {
   hasNeverHadKeys,
-  KEYRING_PLACES,
   lockedReaderOf,
   readCare,
   readGenerations,
@@ -21,90 +20,78 @@ import {
   RULES,
   rulesAt,
   stateKeys,
-  type KeyringEntry,
   type LockedReader,
   type Person,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError, hasReason, isLedgerRefusal } from '#node/api';
-import type { Connection } from '../connection.ts';
-import { findSeed, isWiped, newestSeed } from './merge-seeds.ts';
-import type { DevicePlan, GenerationSeed } from './contents.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import type { Submitted } from '../ledger/submission.ts';
-import type { ProvenValues } from '../ledger/proven-state.ts';
 import { emptyKeyring, type VaultKeyring } from '../account/vault.ts';
-import { CommittedKeyring } from './committed-keyring.ts';
-import type { HeldGeneration } from './generation-chain.ts';
-import { hasEndedAccess } from './ended-access.ts';
-import { keyringKeys, KeyringLoader, type KeyringStatus } from './loader.ts';
-import { findFirstKeyringBox } from './recipients.ts';
-import { sealKeyring } from './seal-keyring.ts';
-import { snapshotOf } from '../ledger/state-snapshot.ts';
+import type { Connection } from '../connection.ts';
 import { followState } from '../ledger/follow-state.ts';
+import type { ProvenValues } from '../ledger/proven-state.ts';
+import { snapshotOf } from '../ledger/state-snapshot.ts';
+import type { Submitted } from '../ledger/submission.ts';
 import { BoxUnlocker } from '../teams/box-unlocker.ts';
 import { sealLockedBoxes, type LockedSealing } from '../teams/locked-boxes.ts';
+import { TeamKeyKeeper } from '../teams/team-key-keeper.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { CommittedKeyring } from './committed-keyring.ts';
+import type { DevicePlan, GenerationSeed } from './contents.ts';
+import {
+  readKeyLossRisk,
+  refuseKeyLoss,
+  type Departure,
+  type DepartureOptions,
+  type KeyLossRisk,
+} from './departure.ts';
+import type { HeldGeneration } from './generation-chain.ts';
+import {
+  CONFLICT_CODES,
+  keyringKeys,
+  SEALING_ATTEMPTS_MAX,
+  UNLOADED,
+  type KeyringStatus,
+  type KeyStore,
+  type KeyStoreContext,
+  type PublishInit,
+} from './key-store.ts';
+import { Reconciler, type ReconciledKeyring, type RenewalStep } from './reconciler.ts';
+import type { KeyFinding } from './report.ts';
+import { SeedListLoader } from './seed-lists/loader.ts';
+import { SeedListKeyring } from './seed-lists/seed-list-keyring.ts';
+import { findSeed, isWiped, newestSeed } from './seeds.ts';
 
-/** How often keys are sealed again that somebody else was faster to change. */
-const ATTEMPTS_MAX = 5;
 /** Derived compartments that are kept. */
 const COMPARTMENTS_MAX = 20_000;
-/** What the ledger says when others changed the keyring, or who is in charge, while keys were sealed. */
-const CONFLICT_CODES = ['kit-serial-wrong', 'recipient-not-allowed', 'readers-changed'] as const;
-
-interface PublishInit {
-  /** Counts the kit serial up: the kits given before are superseded. */
-  readonly renewed: boolean;
-  /** People whom the user has chosen to make readers. Never filled by an automatic step. */
-  readonly newReaders?: readonly Uint8Array[];
-  /** Categories that a new generation has besides the present ones. */
-  readonly categories?: readonly string[];
-  /** The patient has chosen to start a new record. Never set by an automatic step. */
-  readonly isRestart?: boolean;
-}
-
-/** Brings something that depends on the newest generation up to date. It must be cheap when there is nothing to do. */
-type RenewalStep = (patient: Uint8Array, options: CallOptions) => Promise<void>;
-
-const UNLOADED: KeyringStatus = {
-  serial: 0,
-  ledgerSerial: 0,
-  isSuspect: false,
-  isOwnBoxBehind: false,
-  isUnconfirmed: false,
-};
 
 /**
- * The sealed keyring (SCHEME 7): seeds for the patient and her custodians, writer kits for her devices, as X-Wing
- * boxes whose links are in the proven state. Kept in the vault, refreshed when the ledger names another box.
- *
- * Under version 4 of the rules every new generation is a committed secret, see `CommittedKeyring`. Until a patient's next
- * generation, and under earlier rules, each box lists all her seeds.
+ * The keys that this client holds, by patient (SCHEME 7): seeds for the patient and her custodians, writer kits for her
+ * devices. They are kept in the vault. A `KeyStore` loads and seals them, and the `Reconciler` checks them before a write.
  */
 export class Keyrings {
   readonly unlocker: BoxUnlocker;
+  readonly teamKeyKeeper: TeamKeyKeeper;
   readonly #connection: Connection;
   /** Derived compartments: a multiplication each, and a search over years asks for hundreds. */
   readonly #compartments = new Map<string, Compartment>();
-  readonly #loader: KeyringLoader;
+  readonly #seedListLoader: SeedListLoader;
+  readonly #reconciler: Reconciler;
   /** As of the last `load` or sealing, by patient (hex). */
   readonly #statuses = new Map<string, KeyringStatus>();
-  /** Keyrings of patients whose generations are committed, or whose first one will be. */
-  readonly #committed = new WeakMap<VaultKeyring, CommittedKeyring>();
+  readonly #stores = new WeakMap<VaultKeyring, KeyStore>();
   /** The last load of each keyring. Loads take effect in the order of their calls, so keys never go back. */
   readonly #loads = new WeakMap<VaultKeyring, Promise<unknown>>();
   #isDevice: boolean | undefined;
   /** Whether the rules in force have `keyring.start`. */
   #canCommit = false;
-  readonly #steps: RenewalStep[] = [];
-  /** Patients (hex) whose steps are running. */
-  readonly #stepping = new Set<string>();
   #renewed: Promise<unknown> = Promise.resolve();
 
   constructor(connection: Connection) {
     this.#connection = connection;
     this.unlocker = new BoxUnlocker(connection);
-    this.#loader = new KeyringLoader(connection);
+    this.teamKeyKeeper = new TeamKeyKeeper(connection, this.unlocker.teamKeys);
+    this.#seedListLoader = new SeedListLoader(connection);
+    this.#reconciler = new Reconciler(connection, this.teamKeyKeeper);
   }
 
   status(patient: Uint8Array): KeyringStatus {
@@ -122,7 +109,7 @@ export class Keyrings {
    * depends on the step must be able to see that it is outstanding.
    */
   afterRenewal(step: RenewalStep): void {
-    this.#steps.push(step);
+    this.#reconciler.addStep(step);
   }
 
   /** What the vault holds for this patient, without asking anybody. */
@@ -151,7 +138,7 @@ export class Keyrings {
 
   /** The state keys that `load` reads first, including those that proved a team member's access last time. */
   stateKeysOf(patient: Uint8Array): Uint8Array[] {
-    const hints = this.#committed.get(this.remembered(patient))?.accessHints ?? [];
+    const hints = this.#store(patient).accessHints;
     return [...keyringKeys(patient, this.#connection.keys.id), ...[...hints].map((name) => fromHex(name))];
   }
 
@@ -179,7 +166,7 @@ export class Keyrings {
         const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
         if (role !== undefined) this.#isDevice = role === 'device';
         this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
-        this.#statuses.set(toHex(patient), await this.#merge(mine, proven, seal, options));
+        this.#statuses.set(toHex(patient), await this.#chooseStore(mine, proven).load(proven, seal, options));
       },
     );
     this.#loads.set(
@@ -190,46 +177,61 @@ export class Keyrings {
     return mine;
   }
 
-  async #merge(
-    mine: VaultKeyring,
-    proven: ProvenValues,
-    seal: SealKeyPair,
-    options: CallOptions,
-  ): Promise<KeyringStatus> {
+  /** The one place that decides between committed generations and seed lists. */
+  #chooseStore(mine: VaultKeyring, { get }: ProvenValues): KeyStore {
     const { patient } = mine;
-    const generations = this.#isDevice ? undefined : readGenerations(proven.get, patient);
+    const generations = this.#isDevice ? undefined : readGenerations(get, patient);
     // The vault was emptied, or a restart of the network took her first generation back.
     if (mine.committed && (mine.seeds.length === 0 || (generations === undefined && mine.isPublished))) {
       Object.assign(mine, emptyKeyring(patient), { committed: undefined });
-      this.#committed.delete(mine);
+      this.#stores.delete(mine);
     }
-    const { card, enrolment } = readCare(proven.get, patient);
     const isNew = equalBytes(patient, this.#connection.keys.id)
-      ? this.#canCommit && hasNeverHadKeys(proven.get, patient)
-      : enrolment !== null;
-    // A card needs a committed generation, so the next writer starts one.
-    const isSuspect = card !== null || enrolment !== null;
-    if (generations === undefined && !isNew) {
-      this.#committed.delete(mine);
-      const status = await this.#loader.load(mine, proven, seal, options);
-      return { ...status, isSuspect: status.isSuspect || isSuspect };
-    }
-    const committed = this.#committedOf(mine);
-    this.#committed.set(mine, committed);
-    return generations
-      ? await committed.load(proven, generations, seal, options)
-      : { ...UNLOADED, isSuspect };
+      ? this.#canCommit && hasNeverHadKeys(get, patient)
+      : !this.#isDevice && readCare(get, patient).enrolment !== null;
+    const isCommitted = generations !== undefined || isNew;
+    const present = this.#storeOf(mine);
+    if (present instanceof CommittedKeyring === isCommitted) return present;
+    const store = isCommitted ? this.#newCommittedStore(mine) : this.#newSeedListStore(mine);
+    this.#stores.set(mine, store);
+    return store;
   }
 
-  #committedOf(mine: VaultKeyring): CommittedKeyring {
-    return (
-      this.#committed.get(mine) ?? new CommittedKeyring(this.#connection, this.#loader, this.unlocker, mine)
-    );
+  #store(patient: Uint8Array): KeyStore {
+    return this.#storeOf(this.remembered(patient));
+  }
+
+  #storeOf(mine: VaultKeyring): KeyStore {
+    const store = this.#stores.get(mine) ?? this.#newSeedListStore(mine);
+    this.#stores.set(mine, store);
+    return store;
+  }
+
+  #newCommittedStore(mine: VaultKeyring): KeyStore {
+    return new CommittedKeyring(this.#contextOf(mine), this.#seedListLoader, this.unlocker);
+  }
+
+  #newSeedListStore(mine: VaultKeyring): KeyStore {
+    const successor = (): KeyStore | undefined =>
+      this.#canCommit ? this.#newCommittedStore(mine) : undefined;
+    return new SeedListKeyring(this.#contextOf(mine), this.#seedListLoader, successor);
+  }
+
+  #contextOf(keyring: VaultKeyring): KeyStoreContext {
+    const { patient } = keyring;
+    return {
+      connection: this.#connection,
+      keyring,
+      derive: (seed, period) => this.#derive(seed, period),
+      status: () => this.status(patient),
+      setStatus: (status) => this.#statuses.set(toHex(patient), status),
+      reload: (options) => this.load(patient, options),
+    };
   }
 
   /** The newest committed generation that this client can open. Unlike `loadToSeal`, it repairs nothing. */
   async loadNewest(patient: Uint8Array, options: CallOptions): Promise<HeldGeneration | undefined> {
-    return this.#committed.get(await this.load(patient, options))?.newest;
+    return this.#storeOf(await this.load(patient, options)).newest;
   }
 
   /** A person or device in the proven state. @throws ClientError `not-found` */
@@ -281,76 +283,77 @@ export class Keyrings {
   ensureSeeds(patient: Uint8Array, categories: readonly string[]): void {
     const mine = this.remembered(patient);
     const missing = categories.filter((category) => !newestSeed(mine.seeds, category));
-    const committed = this.#committed.get(mine);
-    if (committed && missing.length > 0) return committed.addCategories(missing);
-    for (const category of missing) {
-      const seed = { category, generation: 0, seed: this.#connection.backend.random(32) };
-      this.#loader.drawn.add(seed);
-      mine.seeds.push(seed);
-      mine.isPublished = false;
-    }
+    if (missing.length > 0) this.#storeOf(mine).addCategories(missing);
   }
 
   /**
-   * As `load`, before anything is sealed: a new generation starts when somebody's access has ended since the last began,
-   * or when the newest keys are suspect or missing. Whoever seals next does it, once for all that ended.
+   * As `load`, before anything is sealed. It runs the reconciler, so the newest keys are then safe to write under.
    * @throws ClientError `no-access` until this person has confirmed a patient who began anew
    */
   async loadToSeal(patient: Uint8Array, options: CallOptions = {}): Promise<VaultKeyring> {
-    const renewed = this.#renewed.then(() => this.#loadToSeal(patient, options));
+    const renewed = this.#renewed.then(() => this.#loadAndRepair(patient, options));
     this.#renewed = renewed.catch(() => undefined);
     const mine = await renewed;
-    if (mine.seeds.length > 0 && !this.status(patient).cannotRenew) await this.#runSteps(patient, options);
+    if (mine.seeds.length > 0 && !this.status(patient).cannotRenew)
+      await this.#reconciler.runSteps(this.#reconciled(mine), options);
     return mine;
   }
 
-  async #loadToSeal(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
+  async #loadAndRepair(patient: Uint8Array, options: CallOptions): Promise<VaultKeyring> {
     const mine = await this.load(patient, options);
     this.#requireConfirmed(patient);
-    if (this.#committed.get(mine)?.isOnLedger === false && this.status(patient).isSuspect)
-      this.ensureSeeds(patient, CATEGORIES);
-    for (let attempt = 1; mine.seeds.length > 0 && !(await this.#makeSafe(mine, options)); attempt += 1) {
-      // Another client was faster: its generation is as good, if it began late enough.
-      if (attempt === ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
+    if (this.status(patient).needsFirstGeneration) this.ensureSeeds(patient, CATEGORIES);
+    for (let attempt = 1; mine.seeds.length > 0; attempt += 1) {
+      if (await this.#reconciler.repair(this.#reconciled(mine), options)) break;
+      // Another client was faster. Its generation is as good, if it began late enough.
+      if (attempt === SEALING_ATTEMPTS_MAX) throw new ClientError('contended', { what: 'keyring' });
       await this.load(patient, options);
     }
-    // The patient keeps her own copy of what others started, so that her next sign-in need not look through the blocks.
-    const { isOwnBoxBehind, cannotRenew } = this.status(patient);
-    if (!cannotRenew && (isOwnBoxBehind || (await this.#committed.get(mine)?.needsResealing(options))))
-      await this.publish(patient, { renewed: false }, options);
     return mine;
   }
 
-  /** Starts a generation if the newest is stale, or else adds the locked boxes that it lacks. False after a conflict. */
-  async #makeSafe(mine: VaultKeyring, options: CallOptions): Promise<boolean> {
-    const { patient } = mine;
-    const { isSuspect, serial, ledgerSerial, cannotRenew = false } = this.status(patient);
-    const renew = async (): Promise<boolean> =>
-      cannotRenew || (await this.#renew(mine, [], options)) !== undefined;
-    if ((isSuspect && !cannotRenew) || serial < ledgerSerial) return await renew();
-    const committed = this.#committed.get(mine);
-    const {
-      isStale = false,
-      missing = [],
-      requesters = [],
-    } = (await committed?.auditLockedBoxes(options)) ?? {};
-    try {
-      if (!cannotRenew && (isStale || (await hasEndedAccess(this.#connection, patient, requesters, options))))
-        return await renew();
-    } catch (error) {
-      // The teams' daily limit must not stop a ward from writing.
-      if (!isLedgerRefusal(error, 'too-many-generations')) throw error;
+  /** See `Care.keyFindings`. */
+  async findings(patient: Uint8Array, options: CallOptions = {}): Promise<KeyFinding[]> {
+    return await this.#reconciler.report(this.#reconciled(await this.load(patient, options)), options);
+  }
+
+  /**
+   * Sends the transaction that ends the access of a person or team. If only they hold some of the patient's keys, this client
+   * first repairs what it can.
+   * @throws ClientError `last-key-holder`, see `DepartureOptions`
+   */
+  async depart(
+    patient: Uint8Array,
+    leaver: Uint8Array,
+    submit: (options: CallOptions) => Promise<Submitted>,
+    { allowKeyLoss, ...options }: DepartureOptions,
+  ): Promise<Departure> {
+    const { keys, state } = this.#connection;
+    const assess = (): Promise<KeyLossRisk & { canRepair: boolean }> =>
+      followState(
+        state,
+        (get, moment) => readKeyLossRisk(get, moment, { patient, leaver, self: keys.id }),
+        options,
+      );
+    let risk = await assess();
+    if (risk.isLastHolder && risk.canRepair) {
+      await this.loadToSeal(patient, options).catch((error: unknown) => {
+        if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+      });
+      risk = await assess();
     }
-    if (committed?.newest === undefined || missing.length === 0) return true;
-    try {
-      const sealing = await sealLockedBoxes(this.#connection, committed.newest, missing, options);
-      await this.#connection.submission.submit('keyring.seal', sealing, options);
-      return true;
-    } catch (error) {
-      if (isLedgerRefusal(error, 'too-many-boxes')) return await renew();
-      if (isLedgerRefusal(error, ...CONFLICT_CODES)) return false;
-      throw error;
-    }
+    refuseKeyLoss(risk, allowKeyLoss);
+    return { ...(await submit(options)), wasLastKeyHolder: risk.isLastHolder };
+  }
+
+  #reconciled(keyring: VaultKeyring): ReconciledKeyring {
+    return {
+      keyring,
+      store: this.#storeOf(keyring),
+      status: () => this.status(keyring.patient),
+      renew: (options) => this.#renew(keyring, [], options),
+      reseal: (options) => this.publish(keyring.patient, { renewed: false }, options),
+    };
   }
 
   /** Seals the newest generation to a team or the emergency service, for the transaction that makes it a reader. */
@@ -370,15 +373,15 @@ export class Keyrings {
         throw new ClientError('not-found', { what: 'key of the team or the network' });
       const mine = await this.loadToSeal(patient, options);
       if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
-      if (mine.seeds.length > 0 && !this.#committed.get(mine)?.isOnLedger)
+      if (mine.seeds.length > 0 && this.#storeOf(mine).newest === undefined)
         await this.startGeneration(patient, [], options);
-      const newest = this.#committed.get(mine)?.newest;
+      const { newest } = this.#storeOf(mine);
       if (newest === undefined || (newest.scope === 'summary' && scope === 'full'))
         throw new ClientError('no-access', { what: 'no seeds of this patient' });
       try {
         return await submit(await sealLockedBoxes(this.#connection, newest, [reader], options));
       } catch (error) {
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'too-many-boxes', ...CONFLICT_CODES))
+        if (attempt === SEALING_ATTEMPTS_MAX || !isLedgerRefusal(error, 'too-many-boxes', ...CONFLICT_CODES))
           throw error;
         if (isLedgerRefusal(error, 'too-many-boxes')) await this.startGeneration(patient, [], options);
       }
@@ -389,7 +392,7 @@ export class Keyrings {
   async keepUnlocked(options: CallOptions): Promise<Submitted> {
     const { backend, blocks, keys, submission } = this.#connection;
     const { id: patient } = keys;
-    const newest = this.#committed.get(await this.load(patient, options))?.newest;
+    const newest = await this.loadNewest(patient, options);
     if (newest === undefined) throw new ClientError('no-access', { what: 'no seeds of this patient' });
     const box = await blocks.putRaw(
       sealKeyBox(backend, newest, { id: patient, seal: keys.seal.publicKey }),
@@ -407,29 +410,6 @@ export class Keyrings {
       throw new ClientError('no-access', { what: 'identity not confirmed' });
   }
 
-  async #runSteps(patient: Uint8Array, options: CallOptions): Promise<void> {
-    const name = toHex(patient);
-    if (this.#stepping.has(name)) return;
-    this.#stepping.add(name);
-    try {
-      // A generation that began meanwhile found the steps running, and left them to this call.
-      for (
-        let serial = -1, round = 0;
-        serial !== this.kitSerial(patient) && round < ATTEMPTS_MAX;
-        round += 1
-      ) {
-        serial = this.kitSerial(patient);
-        for (const step of this.#steps) {
-          await step(patient, options).catch((error: unknown) => {
-            if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
-          });
-        }
-      }
-    } finally {
-      this.#stepping.delete(name);
-    }
-  }
-
   /**
    * A new generation of every category, of `categories` too if they are new: what is written from now on is out of reach
    * of every older key. Always of all, so that the height at which it began tells who has its keys. `load` comes first.
@@ -440,10 +420,10 @@ export class Keyrings {
     options: CallOptions = {},
   ): Promise<Submitted> {
     const mine = this.remembered(patient);
-    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt += 1) {
+    for (let attempt = 1; attempt <= SEALING_ATTEMPTS_MAX; attempt += 1) {
       const submitted = await this.#renew(mine, categories, options);
       if (submitted !== undefined) {
-        await this.#runSteps(patient, options);
+        await this.#reconciler.runSteps(this.#reconciled(mine), options);
         return submitted;
       }
       await this.load(patient, options);
@@ -457,68 +437,18 @@ export class Keyrings {
     categories: readonly string[],
     options: CallOptions,
   ): Promise<Submitted | undefined> {
+    this.#requireConfirmed(mine.patient);
     try {
-      return this.#startsCommitted(mine)
-        ? await this.#seal(mine, { renewed: true, categories }, options)
-        : await this.#renewSeeds(mine, categories, options);
+      return await this.#storeOf(mine).renew(categories, options);
     } catch (error) {
       if (isLedgerRefusal(error, ...CONFLICT_CODES)) return undefined;
       throw error;
     }
   }
 
-  /** Draws a seed for each category, as rules before version 4 require. */
-  async #renewSeeds(
-    mine: VaultKeyring,
-    categories: readonly string[],
-    options: CallOptions,
-  ): Promise<Submitted | undefined> {
-    this.#requireConfirmed(mine.patient);
-    const all = new Set([...mine.seeds.map(({ category }) => category), ...categories]);
-    const { serial, ledgerSerial } = this.status(mine.patient);
-    // Numbers of generations that this client was not given are taken.
-    const step = 1 + ledgerSerial - serial;
-    const seeds = [...all].map((category) => ({
-      category,
-      generation: (newestSeed(mine.seeds, category)?.generation ?? -step) + step,
-      seed: this.#connection.backend.random(32),
-    }));
-    const submitted = await this.#sealSeeds(
-      { ...mine, seeds: [...mine.seeds, ...seeds] },
-      { renewed: true },
-      options,
-    );
-    const first = await findFirstKeyringBox(
-      this.#connection,
-      mine.patient,
-      this.kitSerial(mine.patient),
-      options,
-    );
-    if (first !== undefined && !mine.boxes.includes(first.box.toString()))
-      return await this.#follow(mine, first, options);
-    mine.seeds = [...mine.seeds, ...seeds];
-    return submitted;
-  }
-
-  /** Takes over the generation that was there first, and seals that where one's own was written over it. */
-  async #follow(
-    mine: VaultKeyring,
-    first: KeyringEntry,
-    options: CallOptions,
-  ): Promise<Submitted | undefined> {
-    const taken = await this.#loader.take(mine, first, this.#connection.keys.seal, options);
-    if (taken instanceof ClientError) return undefined;
-    return await this.publish(mine.patient, { renewed: false }, options);
-  }
-
   /** Replaces what a device is given kits for. No categories: it gets none any more. */
   planDevice(patient: Uint8Array, plan: DevicePlan): void {
-    const mine = this.remembered(patient);
-    const committed = this.#committed.get(mine);
-    if (committed) return committed.planDevice(plan);
-    const others = mine.devices.filter(({ device }) => !equalBytes(device, plan.device));
-    mine.devices = plan.categories.length === 0 ? others : [...others, plan];
-    mine.isPublished = false;
+    this.#store(patient).planDevice(plan);
   }
 
   /**
@@ -526,10 +456,11 @@ export class Keyrings {
    */
   async publish(patient: Uint8Array, init: PublishInit, options: CallOptions = {}): Promise<Submitted> {
     for (let attempt = 1; ; attempt += 1) {
+      if (!init.newReaders?.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
       try {
-        return await this.#seal(this.remembered(patient), init, options);
+        return await this.#store(patient).publish(init, options);
       } catch (error) {
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
+        if (attempt === SEALING_ATTEMPTS_MAX || !isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
         await this.load(patient, options);
       }
     }
@@ -564,60 +495,5 @@ export class Keyrings {
     if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
     if (mine.seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
     return await this.publish(patient, { renewed: false, newReaders }, options);
-  }
-
-  async #seal(mine: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
-    const { renewed, newReaders = [], categories = [], isRestart = false } = init;
-    const { patient } = mine;
-    if (!newReaders.some((id) => equalBytes(id, patient))) this.#requireConfirmed(patient);
-    if (!(renewed ? this.#startsCommitted(mine) : this.#committed.has(mine)))
-      return await this.#sealSeeds(mine, init, options);
-    const committed = this.#committedOf(mine);
-    const isFirst = this.#committed.has(mine) && !committed.isOnLedger;
-    const { ledgerSerial } = this.status(patient);
-    const sealing = {
-      kitSerial: renewed && !isFirst ? ledgerSerial + 1 : ledgerSerial,
-      derive: (seed: GenerationSeed, period: string): Compartment => this.#derive(seed, period),
-      newReaders,
-      isRestart,
-    };
-    const submitted = await (renewed || isFirst
-      ? committed.start(sealing, categories, options)
-      : committed.reseal(sealing, options));
-    await this.load(patient, options);
-    return submitted;
-  }
-
-  /** Whether the next generation is a committed one. Its number must be above that of every earlier seed. */
-  #startsCommitted(mine: VaultKeyring): boolean {
-    const { ledgerSerial } = this.status(mine.patient);
-    return this.#canCommit && mine.seeds.every(({ generation }) => generation <= ledgerSerial);
-  }
-
-  async #sealSeeds(contents: VaultKeyring, init: PublishInit, options: CallOptions): Promise<Submitted> {
-    const { renewed, newReaders = [], isRestart = false } = init;
-    const { patient } = contents;
-    const { serial, ledgerSerial } = this.status(patient);
-    const kitSerial = renewed ? ledgerSerial + 1 : ledgerSerial;
-    // Keys from an earlier assignment are handed back under the serial that they belong to.
-    const giftSerial = renewed ? kitSerial : serial;
-    const derive = (seed: GenerationSeed, period: string): Compartment => this.#derive(seed, period);
-    const { submitted, own } = await sealKeyring(
-      this.#connection,
-      { contents, kitSerial, giftSerial, derive, newReaders, isRestart },
-      options,
-    );
-    const mine = this.remembered(patient);
-    if (own) mine.boxes = [...mine.boxes.slice(1 - KEYRING_PLACES.length), own.toString()];
-    const isSuspect = !renewed && this.status(patient).isSuspect;
-    if (own)
-      this.#statuses.set(toHex(patient), {
-        ...UNLOADED,
-        serial: kitSerial,
-        ledgerSerial: kitSerial,
-        isSuspect,
-      });
-    mine.isPublished = true;
-    return submitted;
   }
 }

@@ -1,35 +1,29 @@
-import { equalBytes, toHex } from '#crypto';
+/** Who gets a personal box of a patient's keys. */
+import { equalBytes } from '#crypto';
 import {
-  decodeTransaction,
-  inChargeKeys,
   inChargeOf,
-  listCountKey,
-  listItemKey,
+  isInCharge,
   needsGift,
   readCount,
-  readerKeys,
-  readInstitution,
   readItem,
   readKeyring,
-  readKitSince,
   readPerson,
   readRestartHeight,
   RULES,
   rulesAt,
-  stateKeys,
-  wasGivenKeys,
-  type DecodedTransaction,
+  standing,
   type Get,
-  type KeyringEntry,
+  type Moment,
   type Person,
 } from '#consensus/ledger';
+import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
+import { followState } from '../ledger/follow-state.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { fetchInclusionProof } from '../ledger/inclusion-proof.ts';
 
 /** Devices of one patient, revoked ones included, that are looked at. */
 const DEVICES_MAX = 256;
-/** A guardianship or cover that ends sooner than this gets no keys any more. */
+/** A guardianship or cover that ends sooner than this gets no keys, or the ledger might refuse the whole sealing. */
 const COVER_MARGIN_MS = 60_000;
 
 /** Somebody to whom a patient's keys may be sealed. */
@@ -41,63 +35,57 @@ export interface KeyringRecipient {
   readonly needsGift: boolean;
 }
 
-/** The patient, whoever is in charge of her or covers for one who is, and her active devices, from the proven state. */
+/** The active people in charge of the patient, herself included, and her active devices. */
 export async function readKeyringRecipients(
-  { state, genesis, keys }: Connection,
+  { state, keys }: Connection,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<KeyringRecipient[]> {
-  const first = await state.read([listCountKey('devices-of', patient), ...inChargeKeys(patient)], options);
-  const count = Math.min(readCount(first.get, 'devices-of', patient), DEVICES_MAX);
-  const positions = Array.from({ length: count }, (_, i) => i);
-  const list = await state.read(
-    positions.map((i) => listItemKey('devices-of', patient, i)),
-    options,
-  );
-  const devices = positions.flatMap((i) => readItem(list.get, 'devices-of', patient, i) ?? []);
-  const nowMs = first.header?.time ?? genesis.timeMs;
-  // What ends in these minutes is left out: the ledger would refuse the whole update for one recipient.
-  const untilMs = nowMs + COVER_MARGIN_MS;
-  const inCharge = distinct(inChargeOf(first.get, patient, untilMs));
-  const wanted = [...inCharge, ...devices];
   // Account keys and readership come from one block, or keys that a recovery just installed could pass for a reader's.
-  const { get, height } = await state.read(
-    [
-      stateKeys.rules(),
-      stateKeys.keyring(patient, keys.id, 'own'),
-      ...inChargeKeys(patient),
-      ...wanted.map(stateKeys.person),
-      ...inCharge.flatMap((id) => readerKeys(patient, id)),
-    ],
-    options,
+  return await followState(
+    state,
+    (get, moment) => [...namedRecipients(get, patient, keys.id, moment), ...deviceRecipients(get, patient)],
+    { ...options, isAtomic: true },
   );
-  const active = wanted
-    .flatMap((id) => readPerson(get, id) ?? [])
-    .filter(({ status }) => status === 'active');
-  const isActive = (id: Uint8Array): boolean => active.some((person) => equalBytes(person.id, id));
-  const backed = inChargeOf(get, patient, untilMs, isActive);
-  // Nobody of an institution that has left is served any more.
-  const homes = await state.read(
-    active.map(({ home }) => stateKeys.institution(home)),
-    options,
-  );
-  const hasLeft = (home: Uint8Array): boolean => {
-    const untilHeight = readInstitution(homes.get, home)?.untilHeight ?? null;
-    return untilHeight !== null && untilHeight <= homes.height;
-  };
-  const hasGifts = rulesAt(get, height + 1) >= RULES.readers;
-  return active.flatMap((person) => {
-    const { id, role, home, registeredHeight } = person;
-    if (role === 'device')
-      return registeredHeight < readRestartHeight(get, patient)
-        ? []
-        : { person, hasKeys: true, needsGift: false };
-    const isServed = equalBytes(id, patient) || (backed.some((one) => equalBytes(one, id)) && !hasLeft(home));
-    if (!isServed) return [];
-    const isDoubted = equalBytes(id, patient) && isIdentityUnconfirmed(get, patient, keys.id);
-    const hasKeys = !isDoubted && wasGivenKeys(get, patient, id, nowMs);
-    return { person, hasKeys, needsGift: hasGifts && needsGift(get, patient, id, nowMs) };
+}
+
+/** The people among the recipients, as `sender` sees them. */
+export function namedRecipients(
+  get: Get,
+  patient: Uint8Array,
+  sender: Uint8Array,
+  now: Moment,
+): KeyringRecipient[] {
+  const soon = { ...now, timeMs: now.timeMs + COVER_MARGIN_MS };
+  const hasGifts = rulesAt(get, now.height + 1) >= RULES.readers;
+  return uniqueIds(inChargeOf(get, patient, soon.timeMs)).flatMap((id) => {
+    const person = readPerson(get, id);
+    const theirs = standing(get, patient, id, soon);
+    const isDoubted = equalBytes(id, patient) && isIdentityUnconfirmed(get, patient, sender);
+    const recipient = {
+      hasKeys: theirs.hasKeys && !isDoubted,
+      needsGift: hasGifts && needsGift(get, patient, id, now.timeMs),
+    };
+    return person && theirs.isActive && isInCharge(theirs) ? { ...recipient, person } : [];
   });
+}
+
+function deviceRecipients(get: Get, patient: Uint8Array): KeyringRecipient[] {
+  const length = Math.min(readCount(get, 'devices-of', patient), DEVICES_MAX);
+  return Array.from({ length }, (_, i) => readItem(get, 'devices-of', patient, i)).flatMap((id) => {
+    const person = id && servedDevice(get, patient, id);
+    return person ? { person, hasKeys: true, needsGift: false } : [];
+  });
+}
+
+/** The device, unless it was revoked or is from before the patient's last restart. */
+export function servedDevice(get: Get, patient: Uint8Array, id: Uint8Array): Person | undefined {
+  const device = readPerson(get, id);
+  const restartHeight = readRestartHeight(get, patient);
+  const isHers = device?.role === 'device' && device.owner !== null && equalBytes(device.owner, patient);
+  return isHers && device.status === 'active' && device.registeredHeight >= restartHeight
+    ? device
+    : undefined;
 }
 
 /**
@@ -108,31 +96,4 @@ export function isIdentityUnconfirmed(get: Get, patient: Uint8Array, holder: Uin
   const restartHeight = readRestartHeight(get, patient);
   if (restartHeight === 0 || equalBytes(patient, holder)) return false;
   return (readKeyring(get, patient, holder, 'own')?.height ?? 0) <= restartHeight;
-}
-
-const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [
-  ...new Map(ids.map((id) => [toHex(id), id])).values(),
-];
-
-/**
- * The box that was sealed to this person when the generation of this serial began. The ledger takes a second update under one
- * serial, so of two clients that start a generation at the same time the order of the blocks says whose it is.
- */
-export async function findFirstKeyringBox(
-  connection: Connection,
-  patient: Uint8Array,
-  kitSerial: number,
-  options: CallOptions,
-): Promise<KeyringEntry | undefined> {
-  const { state, keys } = connection;
-  const { get } = await state.read([stateKeys.kitSince(patient, kitSerial)], options);
-  const height = readKitSince(get, patient, kitSerial);
-  if (height === undefined) return undefined;
-  const began = ({ transaction: { kind, body } }: DecodedTransaction): boolean =>
-    kind === 'keyring.update' && equalBytes(body.patient, patient) && body.kitSerial === kitSerial;
-  const { transaction } = await fetchInclusionProof(connection, height, began, options);
-  const { sender: by, kind, body } = decodeTransaction(transaction).transaction;
-  const entries = kind === 'keyring.update' ? body.entries : [];
-  const mine = entries.find(({ recipient }) => equalBytes(recipient, keys.id));
-  return mine && { box: mine.box, by, kitSerial, height };
 }

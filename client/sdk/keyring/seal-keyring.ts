@@ -24,7 +24,7 @@ import {
   type GenerationSeed,
   type KeyringContents,
 } from './contents.ts';
-import { isWiped, newestSeed } from './merge-seeds.ts';
+import { isWiped, newestSeed } from './seeds.ts';
 import { readKeyringRecipients, type KeyringRecipient } from './recipients.ts';
 
 export interface Sealing {

@@ -21,7 +21,7 @@ import {
   type GenerationSeed,
   type KeyringContents,
 } from './contents.ts';
-import { hasRoomToGrow } from './merge-seeds.ts';
+import { hasRoomToGrow } from './seeds.ts';
 
 export type Supplement = Pick<KeyringContents, 'seeds' | 'devices'>;
 export type AuthoredSupplement = Supplement & { readonly author: Uint8Array };

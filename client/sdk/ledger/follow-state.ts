@@ -14,6 +14,8 @@ export interface FollowOptions extends CallOptions {
   readonly from?: ProvenValues | undefined;
   /** The keys (hex) that the last run needed, which this one updates. With them one request is usually enough. */
   readonly hints?: Set<string> | undefined;
+  /** Proves all keys again at each step, so that the answer rests on one block. */
+  readonly isAtomic?: boolean;
 }
 
 /**
@@ -23,7 +25,7 @@ export interface FollowOptions extends CallOptions {
 export async function followState<T>(
   state: StateReader,
   ask: (get: Get, block: { readonly timeMs: number; readonly height: number }) => T,
-  { from, hints, ...options }: FollowOptions = {},
+  { from, hints, isAtomic = false, ...options }: FollowOptions = {},
 ): Promise<T> {
   const values = new Map(from?.values);
   for (let head = from; ;) {
@@ -39,7 +41,10 @@ export async function followState<T>(
       for (const name of used) hints?.add(name);
       return answer;
     }
-    const missing = [...new Set([...used, ...(hints ?? [])])].filter((name) => !values.has(name));
+    const wanted = [...new Set([...used, ...(hints ?? [])])];
+    const missing = isAtomic
+      ? [...new Set([...wanted, ...values.keys()])]
+      : wanted.filter((name) => !values.has(name));
     head = await state.read(
       missing.map((name) => fromHex(name)),
       options,

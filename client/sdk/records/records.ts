@@ -14,7 +14,7 @@ import type { Connection } from '../connection.ts';
 import { throwIfAborted, type CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { generationKeys } from '../keyring/generation-loader.ts';
-import { keyringKeys } from '../keyring/loader.ts';
+import { keyringKeys } from '../keyring/key-store.ts';
 import {
   AccessReports,
   buildAccessReports,

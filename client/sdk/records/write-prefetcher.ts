@@ -1,6 +1,6 @@
 /** Predicts the state that a write will read, so that one request proves it all. A wrong prediction only costs requests. */
 import { fromHex } from '#crypto';
-import { listCountKey, readerKeys, stateKeys } from '#consensus/ledger';
+import { readerKeys, stateKeys } from '#consensus/ledger';
 import { STATE_KEYS_MAX } from '#node/api';
 import type { VaultKeyring } from '../account/vault.ts';
 import type { Connection } from '../connection.ts';
@@ -47,7 +47,8 @@ export class WritePrefetcher {
         stateKeys.keyHistory(id),
         ...readerKeys(patient, id),
       ]),
-      listCountKey('devices-of', patient),
+      stateKeys.dismissed(patient),
+      stateKeys.lockedBoxes(patient, this.#keyrings.kitSerial(patient)),
       stateKeys.auditCount(patient),
       stateKeys.runningGrants(patient),
       stateKeys.institution(fromHex(nodeId)),

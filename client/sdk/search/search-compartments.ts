@@ -2,7 +2,7 @@ import type { CompartmentName } from '#crypto';
 import { bytesOfWords, indexKeysOf, LANE_KEY_WORDS } from '#crypto/words';
 import { ClientError } from '#node/api';
 import type { VaultKeyring } from '../account/vault.ts';
-import { isWiped } from '../keyring/merge-seeds.ts';
+import { isWiped } from '../keyring/seeds.ts';
 import type { SearchCompartment } from './search.ts';
 import type { SearchSeed } from './tag-match.ts';
 

@@ -24,7 +24,7 @@ interface CompartmentQuery {
   readonly serial: number;
 }
 
-/** Keyword of a grant whose issuer could not open some of the patient's records herself. */
+/** Keyword of a grant or an extension that omits records because somebody who made it lacked their keys. */
 export const LACKS_KEYS = 'keys:partial';
 
 /**

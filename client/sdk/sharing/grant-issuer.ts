@@ -11,26 +11,15 @@ import {
   type GrantCondition,
 } from '#crypto';
 import {
-  GRANT_EXTENSIONS_MAX,
   GRANT_PARTS_MAX,
   grantThresholdLeast,
-  inChargeKeys,
-  inChargeOf,
-  isForFormerKeys,
-  isFullCarer,
   nextExtensionOf,
-  readerKeys,
-  readGrant,
-  readPerson,
-  readRunningGrant,
   readRunningGrants,
   reshareThreshold,
   RULES,
   rulesAt,
   RUNNING_GRANTS_MAX,
   stateKeys,
-  trustedSince,
-  wasGivenKeys,
   type Grant,
   type GrantCreateBody,
   type Person,
@@ -42,9 +31,11 @@ import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
+import { searchSeedsFor } from '../search/search-compartments.ts';
 import type { Records } from '../records/records.ts';
 import { encodeCompleteLists } from './complete-lists.ts';
 import { encodeCoveringLetter } from './covering-letter.ts';
+import { readExtensibleGrant, type ExtensibleGrant } from './extensible-grant.ts';
 import {
   compartmentsOfGeneration,
   compartmentsUpTo,
@@ -94,6 +85,8 @@ export class GrantIssuer {
   readonly #records: Records;
   /** The parts of shares that were interrupted, by their terms, so that another attempt does not give them twice. */
   readonly #unfinished = new Map<string, Granted[]>();
+  /** The state keys that the last grant's check needed. An extension in parts checks it before each part. */
+  #hints = { id: '', keys: new Set<string>() };
 
   constructor(connection: Connection, keyrings: Keyrings, records: Records) {
     this.#connection = connection;
@@ -136,11 +129,10 @@ export class GrantIssuer {
   async #issue(init: CheckedInit, { condition, isRunning }: Plan, options: CallOptions): Promise<Granted> {
     const { backend, clock, keys, submission, vault } = this.#connection;
     const { patient, expiresAtMs, purpose, letter = {}, completeLists = [] } = init;
+    const lacksKeys = await this.#lacksKeys(init, options);
     const keywords = [
       ...encodeCoveringLetter(letter),
-      ...((await this.#lacksKeys(init, options))
-        ? [LACKS_KEYS]
-        : encodeCompleteLists(completeLists, clock.now())),
+      ...(lacksKeys ? [LACKS_KEYS] : encodeCompleteLists(completeLists, clock.now())),
     ];
     const delegate = await this.#keyrings.person(init.delegate, options);
     const serial = this.#keyrings.kitSerial(patient);
@@ -161,6 +153,8 @@ export class GrantIssuer {
       throw new ClientError('input-invalid', {
         what: `more than ${partsMax * GRANT_REKEYS_MAX} compartments`,
       });
+    // Release 0.3.0 ignores `LACKS_KEYS`. With the height 0 it reports a gap for any record of an earlier generation.
+    const coverage = encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight);
     const nonce = backend.random(GRANT_NONCE_BYTES);
     const grant = grantIdOf(keys.id, patient, nonce);
     const sealed = await this.#seal(
@@ -170,7 +164,7 @@ export class GrantIssuer {
         nonce,
         names: names.slice(0, GRANT_REKEYS_MAX),
         threshold: (least) => init.threshold ?? least,
-        terms: { purpose, expiresAtMs, keywords: [...keywords, encodeGrantCoverage(serial, emptyAtHeight)] },
+        terms: { purpose, expiresAtMs, keywords: [...keywords, coverage] },
       },
       options,
     );
@@ -194,9 +188,20 @@ export class GrantIssuer {
   }
 
   /** Whether the record has entries under keys that the issuer was not given, and so cannot pass on. */
-  async #lacksKeys({ patient, categories }: GrantInit, options: CallOptions): Promise<boolean> {
-    if (this.#keyrings.status(patient).hasGap !== true) return false;
+  async #lacksKeys(
+    { patient, categories }: Pick<GrantInit, 'patient' | 'categories'>,
+    options: CallOptions,
+  ): Promise<boolean> {
+    if (!this.#mayLackKeys(patient)) return false;
     return !(await this.#records.search({ patient, categories, keywords: '*' }, options)).complete;
+  }
+
+  /** Whether this client lacks the seeds of some generation, or a supplement that is unavailable. */
+  #mayLackKeys(patient: Uint8Array): boolean {
+    const { serial, hasGap = false, outage } = this.#keyrings.status(patient);
+    const keyring = this.#keyrings.remembered(patient);
+    const held = new Set(searchSeedsFor(keyring, CATEGORIES, serial).map((seed) => seed.serial));
+    return hasGap || outage !== undefined || held.size <= serial;
   }
 
   async #recordCopy(
@@ -271,7 +276,10 @@ export class GrantIssuer {
       if (serial > this.#keyrings.kitSerial(patient)) return;
       const round = rounds.get(serial) ?? (await this.#round(grant, running, serial, options));
       rounds.set(serial, round);
+      if (round.length === 0) return;
       const size = grant.rekeys.length;
+      // The first round has more compartments than the issuer made room for if she lacked some keys.
+      const keywords = round.length > size * running.parts ? [LACKS_KEYS] : [];
       const names = round.slice(part * size, (part + 1) * size);
       const sealed = await this.#seal(
         {
@@ -281,7 +289,7 @@ export class GrantIssuer {
           names: names.length > 0 ? names : round.slice(0, 1),
           padTo: size,
           threshold: (_, members) => reshareThreshold(this.#connection.genesis, grant, members),
-          terms: { purpose: '', expiresAtMs },
+          terms: { purpose: '', expiresAtMs, keywords },
         },
         options,
       );
@@ -296,40 +304,19 @@ export class GrantIssuer {
     }
   }
 
-  /** A running grant that the ledger would let a reader extend. */
-  async #extensible(
-    id: Uint8Array,
-    options: CallOptions,
-  ): Promise<{ grant: Grant; running: RunningGrant; delegate: Person } | undefined> {
-    const { genesis, state } = this.#connection;
-    const first = await state.read([stateKeys.grant(id), stateKeys.runningGrant(id)], options);
-    const [grant, running] = [readGrant(first.get, id), readRunningGrant(first.get, id)];
-    if (grant === undefined || running === undefined || grant.revokedHeight !== null) return undefined;
-    const { patient, issuer } = grant;
-    if (running.extensions.length >= GRANT_EXTENSIONS_MAX) return undefined;
-    // Checked here as well as by the ledger, because the terms are stored on a node before the ledger is asked.
-    const { get, header } = await state.read(
-      [
-        stateKeys.person(grant.delegate),
-        stateKeys.keyHistory(grant.delegate),
-        ...inChargeKeys(patient),
-        ...readerKeys(patient, issuer),
-      ],
-      options,
-    );
-    const nowMs = header?.time ?? genesis.timeMs;
-    const delegate = readPerson(get, grant.delegate);
-    const isBacked =
-      equalBytes(issuer, patient) ||
-      (inChargeOf(get, patient, nowMs).some((one) => equalBytes(one, issuer)) &&
-        wasGivenKeys(get, patient, issuer, nowMs)) ||
-      (await followState(state, (more) => isFullCarer(more, patient, issuer, nowMs), options));
-    if (grant.height < trustedSince(get, patient)) return undefined;
-    const isServed = delegate?.status === 'active' && !isForFormerKeys(get, grant);
-    return isBacked && isServed && nowMs < grant.expiresAtMs ? { grant, running, delegate } : undefined;
+  async #extensible(id: Uint8Array, options: CallOptions): Promise<ExtensibleGrant | undefined> {
+    const hints = this.#hints.id === toHex(id) ? this.#hints.keys : new Set<string>();
+    this.#hints = { id: toHex(id), keys: hints };
+    return await followState(this.#connection.state, (get, moment) => readExtensibleGrant(get, id, moment), {
+      ...options,
+      hints,
+    });
   }
 
-  /** The compartments of one round. @throws ClientError `record-invalid` when no seed opens the condition */
+  /**
+   * The compartments of one round; none if it is better left to another reader or a later attempt.
+   * @throws ClientError `record-invalid` when no seed opens the condition
+   */
   async #round(
     grant: Grant,
     running: RunningGrant,
@@ -342,8 +329,19 @@ export class GrantIssuer {
     if (condition === undefined) throw new ClientError('record-invalid', { what: 'condition' });
     const wanted = { patient, condition, serial };
     const names = serial === running.serial ? [] : compartmentsOfGeneration(this.#keyrings, wanted);
-    // A generation that nobody gave this client must not hold up later ones. The delegate sees that it is missing.
     if (names.length > 0) return names;
+    // A round cannot be made again, so it waits for a box that is only unavailable.
+    const isOutage = this.#keyrings.status(patient).outage !== undefined;
+    if (serial !== running.serial && isOutage) return [];
+    // The delegate cannot see what the first round omits. Only the issuer has noted her own gaps in the terms.
+    const isNoted = equalBytes(grant.issuer, this.#connection.keys.id) && !isOutage;
+    if (
+      serial === running.serial &&
+      !isNoted &&
+      (await this.#lacksKeys({ patient, categories: CATEGORIES }, options))
+    )
+      return [];
+    // A generation that nobody gave this client must not hold up later ones. The delegate sees that it is missing.
     const all = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
     return [...all.names, ...all.fallback];
   }

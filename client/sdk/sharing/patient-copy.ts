@@ -6,7 +6,7 @@
  */
 import { openCondition, sealCondition, type Backend, type GrantCondition } from '#crypto';
 import type { VaultKeyring } from '../account/vault.ts';
-import { newestSeed } from '../keyring/merge-seeds.ts';
+import { newestSeed } from '../keyring/seeds.ts';
 
 /** The category whose seed seals conditions. Delegates get compartments of it, never the seed. */
 const CONDITION_CATEGORY = 'administrative';

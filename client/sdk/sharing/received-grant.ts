@@ -18,7 +18,7 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mayHaveFallenBack } from '../keyring/device-fallback.ts';
-import { COVERS_FALLBACK, parseGrantCoverage } from './grant-compartments.ts';
+import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage } from './grant-compartments.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 
@@ -57,7 +57,8 @@ export class ReceivedGrants {
   ): Promise<ReceivedGrant & { mayMissRecords: () => Promise<boolean> }> {
     const { received, running, isWhole } = await this.#open(id, options);
     const mayMissRecords = async (): Promise<boolean> => {
-      if (!isWhole || (await this.#mayMissDevice(received, options))) return true;
+      const lacksKeys = received.parts.some(({ terms }) => terms.keywords.includes(LACKS_KEYS));
+      if (!isWhole || lacksKeys || (await this.#mayMissDevice(received, options))) return true;
       const next = running === undefined ? undefined : nextExtensionOf(running).serial;
       // The first round holds the past as well.
       if (running !== undefined && next === running.serial) return true;

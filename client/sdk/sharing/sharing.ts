@@ -8,7 +8,7 @@ import {
   type GrantRequest,
 } from '#consensus/ledger';
 import { LIST_CATEGORIES } from '#client/clinical';
-import { ClientError } from '#node/api';
+import { isLedgerRefusal, ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { WritePrefetcher } from '../records/write-prefetcher.ts';
 import {
@@ -29,7 +29,7 @@ import { openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
 import { GivenShares, type GivenShare } from './given-shares.ts';
 import { isAllShared, scopeOf } from './scope.ts';
-import { LACKS_KEYS, parseGrantCoverage } from './grant-compartments.ts';
+import { parseGrantCoverage } from './grant-compartments.ts';
 import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
@@ -254,11 +254,14 @@ export class Sharing {
     for (const grant of options.others ?? []) await submission.submit('grant.revoke', { grant }, options);
     const revoked = await submission.submit('grant.revoke', { grant: grantId }, options);
     // Preparing a write starts the generation that shuts the delegate out.
-    return await new WritePrefetcher(this.#connection, this.#keyrings).run(
-      found.patient,
-      options,
-      async () => revoked,
-    );
+    const prefetcher = new WritePrefetcher(this.#connection, this.#keyrings);
+    return await prefetcher
+      .run(found.patient, options, async () => revoked)
+      .catch((error: unknown) => {
+        // Before rules version 5 nothing is written for a suspended patient, so her keys can wait for the next write.
+        if (!isLedgerRefusal(error, 'person-not-active')) throw error;
+        return revoked;
+      });
   }
 
   /** Decrypts the terms of a grant to the signed-in person, and verifies them against the ledger. */
@@ -318,8 +321,7 @@ export class Sharing {
       options,
     );
     // After the search, so that a generation that began meanwhile is seen.
-    if (terms.keywords.includes(LACKS_KEYS) || (await mayMissRecords()))
-      return withGap(found, 'share-outdated');
+    if (await mayMissRecords()) return withGap(found, 'share-outdated');
     // Only an otherwise complete search says `not-shared`, so that a caller who expects that can ignore it.
     return !found.complete ||
       isAllShared(

@@ -12,8 +12,14 @@ import {
   type Generation,
   type SealKeyPair,
 } from '#crypto';
-import { EMERGENCY_READER, KEY_REQUEST_ITEMS_MAX, type LockedBox } from '#consensus/ledger';
-import { ClientError, isLedgerRefusal } from '#node/api';
+import {
+  EMERGENCY_READER,
+  KEY_REQUEST_ITEMS_MAX,
+  readFormerKeys,
+  stateKeys,
+  type LockedBox,
+} from '#consensus/ledger';
+import { ClientError, errorFor, isLedgerRefusal } from '#node/api';
 import { chunks } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
@@ -61,8 +67,8 @@ export class BoxUnlocker {
   }
 
   /**
-   * The secret in the box at `position` of a generation's locked boxes. Undefined if the box is false, or this client lacks
-   * the key of its first lock. The node's error if a box that it needs is unavailable.
+   * The secret in the box at `position` of a generation's locked boxes. Undefined if the box is false, or is for a card
+   * that is not here. An error if a box that it needs is unavailable, or this member lacks the team's key.
    * @throws ClientError when the ledger refuses, or too few nodes answer
    */
   async open(
@@ -159,12 +165,21 @@ export class BoxUnlocker {
     return new Map<Opening, Outcome>([...asked.map((one, i) => [one, secrets[i]] as const), ...outages]);
   }
 
+  /** This person's key of that number, see `personalLockOf`. She may have replaced it since her reinstatement. */
+  async #ownKey(keyNumber: number, options: CallOptions): Promise<SealKeyPair | undefined> {
+    const { id, seal } = this.#connection.keys;
+    const { get } = await this.#connection.state.read([stateKeys.keyHistory(id)], options);
+    return [seal, ...(seal.former ?? [])][readFormerKeys(get, id).length + 1 - keyNumber];
+  }
+
   async #firstKey(
     { reader, keyNumber }: LockedBox,
     options: CallOptions,
   ): Promise<SealKeyPair | ClientError | undefined> {
+    if (keyNumber > 0 && equalBytes(reader, this.#connection.keys.id))
+      return await this.#ownKey(keyNumber, options);
     if (keyNumber === 0) return [...this.#cards].find(({ id }) => equalBytes(id, reader))?.seal;
     const key = await this.teamKeys.open(reader, keyNumber, options);
-    return key instanceof ClientError ? key : key?.keys;
+    return key instanceof ClientError ? key : (key?.keys ?? errorFor('team-key'));
   }
 }

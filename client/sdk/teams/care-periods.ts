@@ -16,6 +16,7 @@ import { ClientError, errorFor } from '#node/api';
 import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { EmergencySummaryUpdater } from '../emergency/summary-updater.ts';
+import type { Departure, DepartureOptions } from '../keyring/departure.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
@@ -190,9 +191,14 @@ export class CarePeriods {
     return await this.#connection.submission.submit('care.extend', { patient, team }, options);
   }
 
-  /** Discharges a patient. The nodes unlock nothing more for the team, and the next writer replaces keys that are a day old. */
-  async end(patient: Uint8Array, team: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    return await this.#connection.submission.submit('care.end', { patient, team, bar: false }, options);
+  /**
+   * Discharges a patient. The nodes unlock nothing more for the team, and the next writer replaces keys that are a day old.
+   * @throws ClientError `last-key-holder` if only this team has some of her keys, see `allowKeyLoss`
+   */
+  async end(patient: Uint8Array, team: Uint8Array, options: DepartureOptions = {}): Promise<Departure> {
+    const submit = (given: CallOptions): Promise<Submitted> =>
+      this.#connection.submission.submit('care.end', { patient, team, bar: false }, given);
+    return await this.#keyrings.depart(patient, team, submit, options);
   }
 
   /** Ends a team's care and its referrals, changes the keys at once, and refuses the team until the patient opens care again. */

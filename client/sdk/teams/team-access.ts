@@ -1,17 +1,11 @@
 /** How a person stands to a patient who has teams, a card or emergency access. */
-import { equalBytes, type Scope } from '#crypto';
+import type { Scope } from '#crypto';
 import {
-  findReceptionist,
-  inChargeOf,
-  isEnrolling,
-  isFullCarer,
-  periodsOfCarer,
-  readCare,
-  runningPeriods,
+  standing,
   stateKeys,
   unlockRights,
-  wasGivenKeys,
   type Get,
+  type Moment,
   type UnlockRight,
 } from '#consensus/ledger';
 
@@ -33,22 +27,18 @@ export function readTeamAccess(
   get: Get,
   patient: Uint8Array,
   id: Uint8Array,
-  timeMs: number,
+  moment: Moment,
 ): TeamAccess | undefined {
   if (get(stateKeys.care(patient)) === undefined) return undefined;
-  const isNamed =
-    inChargeOf(get, patient, timeMs).some((one) => equalBytes(one, id)) &&
-    wasGivenKeys(get, patient, id, timeMs);
-  const all = unlockRights(get, patient, id, timeMs);
-  const scope = isNamed || all.some((right) => right.scope === 'full') ? 'full' : all[0]?.scope;
-  const isReader =
-    isNamed || periodsOfCarer(get, patient, id, timeMs).length > 0 || all.some(({ team }) => team === null);
-  const periods = isReader ? [] : runningPeriods(readCare(get, patient), timeMs);
+  const { grounds, hasKeys, scope: own } = standing(get, patient, id, moment);
+  const all = unlockRights(get, patient, id, moment.timeMs);
+  // A card also opens for a claimant and for a receptionist, who have no scope of their own.
+  const scope = own ?? (all.find((right) => right.scope === 'full') ?? all[0])?.scope;
   return {
-    isReceptionist: periods.filter(({ team }) => findReceptionist(get, team, id)).length > 0,
     rights: all.filter((right) => right.scope === scope),
     scope,
-    isCarer: !isNamed && isFullCarer(get, patient, id, timeMs),
-    isDesk: scope === undefined && isEnrolling(get, patient, id, timeMs),
+    isCarer: own === 'full' && !hasKeys,
+    isDesk: own === null && grounds.includes('enrolment'),
+    isReceptionist: own === null && grounds.includes('reception'),
   };
 }

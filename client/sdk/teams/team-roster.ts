@@ -1,14 +1,18 @@
 /** A team's members and newest key as the ledger has them, and whether that key must be renewed. */
 import { equalBytes } from '#crypto';
 import {
+  isPresent,
   presentMembers,
   readFormerKeys,
   readNetworkRestarts,
   readPerson,
   readTeam,
   readTeamKey,
+  RULES,
+  rulesAt,
   TEAM_BOXES_MAX,
   type Get,
+  type Moment,
   type Person,
   type Team,
 } from '#consensus/ledger';
@@ -51,4 +55,22 @@ export function readTeamRoster(
     restarts.some(({ height }) => key.height <= height) ||
     people.some((one) => one.hasBox && (one.keysChanged >= key.height || one.status !== 'active'));
   return { team, members, people, needsNewKey };
+}
+
+/**
+ * The members who can give the team's key to a member who lacks it, or renew it after a departure. Undefined if neither is
+ * due. Unlike `readTeamRoster` it reads no member's account in that case, so it is cheap enough for every write.
+ */
+export function teamKeyRepairers(get: Get, id: Uint8Array, { height }: Moment): Uint8Array[] | undefined {
+  const team = readTeam(get, id);
+  const key = team && readTeamKey(get, id, team.keyNumber);
+  if (team === undefined || key === undefined) return undefined;
+  const active = (hasBox: boolean): Team['members'] =>
+    team.members
+      .filter(({ person }) => key.boxes.some((box) => equalBytes(box.person, person)) === hasBox)
+      .filter((member) => isPresent(get, member) && readPerson(get, member.person)?.status === 'active');
+  const isLacking = active(false).length > 0;
+  if (!isLacking && !team.isKeyOutdated) return undefined;
+  const mayAnyMember = isLacking && rulesAt(get, height + 1) >= RULES.teamJobs;
+  return active(true).flatMap(({ person, isLead }) => (isLead || mayAnyMember ? [person] : []));
 }

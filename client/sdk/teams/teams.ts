@@ -1,16 +1,12 @@
 import {
   decode,
-  deriveTeamKeys,
   encode,
   equalBytes,
   expectMap,
   expectText,
   CryptoError,
-  linkOf,
-  sealTeamSecret,
   teamIdOf,
   toHex,
-  toggleTeamBackLink,
   type CID,
   type Scope,
 } from '#crypto';
@@ -28,21 +24,20 @@ import {
   type TeamJob,
   type TeamMember,
 } from '#consensus/ledger';
-import { ClientError, errorFor, hasReason, isLedgerRefusal } from '#node/api';
+import { ClientError, hasReason } from '#node/api';
 import { uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
+import { refuseKeyLoss, type Departure, type DepartureOptions } from '../keyring/departure.ts';
 import { fetchIfStored, isUnavailable } from '../keyring/stored-block.ts';
 import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { jobOf, presentReceptionists, TeamJobs } from './jobs.ts';
-import type { TeamKeys } from './team-keys.ts';
-import { readTeamRoster, type TeamRoster } from './team-roster.ts';
+import { jobOf, presentReceptionists } from './jobs.ts';
+import type { TeamKeyKeeper, TeamKeyStatus } from './team-key-keeper.ts';
 
 const NAME_LENGTH_MAX = 120;
 const PROFILE_BYTES_MAX = 1024;
-const ATTEMPTS_MAX = 3;
 /** How many of the newest joint acts of an institution are looked at. */
 const JOINT_ACTS_MAX = 512;
 
@@ -78,15 +73,13 @@ export type PendingAct = { [K in JointKind]: { readonly kind: K; readonly body: 
 /** Care teams and their members. `client.carePeriods` has their patients. */
 export class Teams {
   readonly #connection: Connection;
-  readonly #keys: TeamKeys;
-  readonly #jobs: TeamJobs;
+  readonly #keeper: TeamKeyKeeper;
   /** By institution: how much of its list was read, and which acts were open. An act that opens again is listed again. */
   readonly #seenActs = new Map<string, { count: number; open: Uint8Array[] }>();
 
-  constructor(connection: Connection, keys: TeamKeys) {
+  constructor(connection: Connection, keeper: TeamKeyKeeper) {
     this.#connection = connection;
-    this.#keys = keys;
-    this.#jobs = new TeamJobs(connection, keys);
+    this.#keeper = keeper;
   }
 
   /**
@@ -224,57 +217,62 @@ export class Teams {
    *
    * @example
    * await lead.teams.addMembers(practice, [rosa], { job: 'receptionist' });
-   * @throws ClientError as `renewKey` does; `input-invalid` for a job before version 5 of the rules
+   * @throws ClientError as `renewKey` and `removeMember` do, but from version 5 of the rules a lead who was never given the
+   * current key can add members; `input-invalid` for a job before that version
    */
   async addMembers(
     team: Uint8Array,
     people: readonly Uint8Array[],
-    { isLead, job, ...options }: CallOptions & { readonly isLead?: boolean; readonly job?: TeamJob } = {},
+    {
+      isLead,
+      job,
+      allowKeyLoss,
+      ...options
+    }: DepartureOptions & { readonly isLead?: boolean; readonly job?: TeamJob } = {},
   ): Promise<void> {
     const added = uniqueIds(people);
+    const keeper = this.#keeper;
     if (job !== undefined) {
-      await this.#jobs.check(team, added, { job, isLead }, options);
-      await this.#giveKey(team, { added: [] }, options);
+      await keeper.jobs.check(team, added, { job, isLead }, options);
+      await keeper.change(team, { added: [] }, options).catch((error: unknown) => {
+        if (job === 'receptionist' || !hasReason(error, 'team-key')) throw error;
+      });
+      for (const person of job === 'receptionist' ? added : [])
+        refuseKeyLoss(await keeper.prepareRemoval(team, person, options), allowKeyLoss);
       // The job comes first, so that nobody has wider rights in between.
-      await this.#jobs.assign(team, added, job, options);
+      await keeper.jobs.assign(team, added, job, options);
     }
-    await this.#giveKey(team, { added: job === 'receptionist' ? [] : added, isLead }, options);
+    await keeper.change(team, { added: job === 'receptionist' ? [] : added, isLead }, options);
     // Another lead's assignment in between drops the job of somebody who is not a member yet.
-    if (job !== undefined) await this.#jobs.assign(team, added, job, options);
-    await this.#jobs.giveRosterKeys(team, options);
-  }
-
-  async #giveKey(
-    team: Uint8Array,
-    change: { added: readonly Uint8Array[]; isLead?: boolean | undefined },
-    options: CallOptions,
-  ): Promise<void> {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await this.#change(team, change, options);
-      } catch (error) {
-        if (attempt === ATTEMPTS_MAX || !isLedgerRefusal(error, 'readers-changed')) throw error;
-      }
-    }
+    if (job !== undefined) await keeper.jobs.assign(team, added, job, options);
   }
 
   /**
-   * Removes a member or receptionist, as a lead, an administrator or that person. The nodes refuse her from this block on, however many
-   * patients the team has. A lead who stays also renews the team's key if she can open it; `keyStatus` says whether
-   * that is still due.
+   * Removes a member or receptionist, as a lead, an administrator or that person. The nodes refuse her from this block
+   * on, however many patients the team has. A lead who stays also renews the team's key if she can open it; `keyStatus` says
+   * whether that is still due.
+   * @throws ClientError `last-key-holder` if only this member holds an earlier key that a patient's record needs, and her
+   * `renewKey` could still pass it on. See `allowKeyLoss`.
    */
-  async removeMember(team: Uint8Array, person: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+  async removeMember(
+    team: Uint8Array,
+    person: Uint8Array,
+    { allowKeyLoss, ...options }: DepartureOptions = {},
+  ): Promise<Departure> {
+    const risk = await this.#keeper.prepareRemoval(team, person, options);
+    refuseKeyLoss(risk, allowKeyLoss);
     const submitted = await this.#connection.submission.submit('team.remove', { team, person }, options);
     await this.renewKey(team, options).catch((error: unknown) => {
       const lacksKey = hasReason(error, 'team-key');
       if (!lacksKey && !isUnavailable(error)) throw error;
     });
-    return submitted;
+    return { ...submitted, wasLastKeyHolder: risk.isLastHolder };
   }
 
   /**
-   * Makes the team's next key if somebody has left or changed keys, or the network has restarted. It also gives the key to
-   * members who lack it. It does nothing for anybody but a lead.
+   * Repairs a team's keys as far as the signed-in member can. A lead makes the next key if somebody has left or changed keys,
+   * or the network has restarted, and gives the key to members who lack it. From rules version 5 every member does the
+   * latter, and links the earlier keys that she holds to the newest.
    * @throws ClientError `no-access` if this lead lacks the current key; `refused` while her box of it is unavailable
    */
   async renewKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
@@ -282,107 +280,18 @@ export class Teams {
   }
 
   /**
-   * Says whether `renewKey` is due, and which active members were given the current key. Only a lead among those holders
-   * can renew it. If there is none, two administrators make a holder a lead with `propose`.
+   * Says whether `renewKey` is due, and which active members were given the current key. Only a lead who has it can renew
+   * it. Before rules version 5 no other member can give it to her, so two administrators make a holder a lead with `propose`.
    */
-  async keyStatus(
-    team: Uint8Array,
-    options: CallOptions = {},
-  ): Promise<{ isDue: boolean; holders: Uint8Array[] }> {
-    const {
-      team: { keyNumber },
-      people,
-      needsNewKey,
-    } = await this.#roster(team, [], options);
-    const active = people.filter(({ status }) => status === 'active');
-    const holders = active.filter(({ hasBox }) => hasBox).map(({ id }) => id);
-    const isDue = needsNewKey || holders.length < active.length;
-    // The caller's box may be false, or sealed to keys that she no longer has.
-    const others = holders.filter((id) => !equalBytes(id, this.#connection.keys.id));
-    const isShutOut =
-      isDue &&
-      others.length < holders.length &&
-      (await this.#keys.open(team, keyNumber, options)) === undefined;
-    return { isDue, holders: isShutOut ? others : holders };
+  async keyStatus(team: Uint8Array, options: CallOptions = {}): Promise<TeamKeyStatus> {
+    return await this.#keeper.status(team, options);
   }
 
   /**
    * Makes a new key even if this lead cannot open the current one. Use it only when no member can. Later members then open
-   * a patient only after somebody who still has her keys has written to her record or called `care.renewKeys`.
+   * a patient only after a member has linked the earlier key, or somebody who has the patient's keys has renewed them.
    */
   async resetKey(team: Uint8Array, options: CallOptions = {}): Promise<void> {
-    await this.#change(team, { added: [this.#connection.keys.id], isReset: true }, options);
-    await this.#jobs.giveRosterKeys(team, options);
-  }
-
-  async #roster(id: Uint8Array, added: readonly Uint8Array[], options: CallOptions): Promise<TeamRoster> {
-    const roster = await followState(
-      this.#connection.state,
-      (get) => readTeamRoster(get, id, added),
-      options,
-    );
-    if (roster === undefined) throw new ClientError('not-found', { what: 'team' });
-    return roster;
-  }
-
-  /** The secret of the newest key. Later members reach all earlier keys only through the next key's link to it. */
-  async #currentSecret({ id, keyNumber }: Team, isReset: boolean, options: CallOptions): Promise<Uint8Array> {
-    const key = await this.#keys.open(id, keyNumber, options);
-    if (key !== undefined && !(key instanceof ClientError)) return key.secret;
-    if (keyNumber === 0 || isReset) return this.#connection.backend.random(32);
-    throw key ?? errorFor('team-key');
-  }
-
-  async #change(
-    id: Uint8Array,
-    change: { added: readonly Uint8Array[]; isLead?: boolean | undefined; isReset?: boolean },
-    options: CallOptions,
-  ): Promise<void> {
-    const { backend, blocks, keys, submission } = this.#connection;
-    const { added, isLead, isReset = false } = change;
-    const { team, members, people, needsNewKey } = await this.#roster(id, added, options);
-    const memberOf = (one: Uint8Array): Team['members'][number] | undefined =>
-      members.find(({ person }) => equalBytes(person, one));
-    const isAdded = (one: Uint8Array): boolean => added.some((other) => equalBytes(other, one));
-    if (people.filter((one) => isAdded(one.id)).length < added.length)
-      throw new ClientError('not-found', { what: 'person' });
-    if (memberOf(keys.id)?.isLead !== true) {
-      if (added.length === 0) return;
-      throw new ClientError('no-access', { what: 'not a lead' });
-    }
-    const isRenewed = needsNewKey || isReset;
-    const recipients = people.filter(
-      (one) => isAdded(one.id) || (one.status === 'active' && (isRenewed || !one.hasBox)),
-    );
-    if (recipients.length === 0) return;
-
-    const current = await this.#currentSecret(team, isReset, options);
-    const secret = isRenewed ? backend.random(32) : current;
-    const name = { team: id, number: team.keyNumber + Number(isRenewed) };
-    const seal = deriveTeamKeys(name, secret).publicKey;
-    const sealed = recipients.map((person) => ({
-      person,
-      bytes: sealTeamSecret(backend, { ...name, seal }, secret, { id: person.id, seal: person.keys.seal }),
-    }));
-    await blocks.put(
-      sealed.map(({ bytes }) => ({ codec: 'raw', bytes })),
-      options,
-    );
-    await submission.submit(
-      'team.change',
-      {
-        team: id,
-        revision: team.revision,
-        keyNumber: name.number,
-        key: isRenewed ? { seal, backLink: toggleTeamBackLink(name, secret, current) } : null,
-        members: sealed.map(({ person, bytes }) => ({
-          person: person.id,
-          signKey: person.keys.sign,
-          isLead: (isAdded(person.id) ? isLead : undefined) ?? memberOf(person.id)?.isLead ?? false,
-          box: linkOf('raw', bytes),
-        })),
-      },
-      options,
-    );
+    await this.#keeper.change(team, { added: [this.#connection.keys.id], isReset: true }, options);
   }
 }

@@ -1,7 +1,7 @@
 /** Boxes with two locks: adding them, and the request without which no node unlocks one. */
 import { boxLabel, equalBytes, toHex, verifyLockCapsule } from '#crypto';
 import { LOCKED_BOXES_MAX, READER_BOXES_MAX, REQUESTERS_MAX } from '../bounds.ts';
-import { coversBox, isBoxFor, lockedReaders, runningPeriods, unlockRights, worksFor } from '../carers.ts';
+import { coversBox, isBoxFor, runningPeriods, unlockRights, worksFor } from '../carers.ts';
 import {
   readCare,
   readGeneration,
@@ -12,6 +12,7 @@ import {
   STATE,
   type Bodies,
 } from '../schema/index.ts';
+import { allUnlockRights, lockedRecipients } from '../suspended-readers.ts';
 import { may } from './rights.ts';
 import { refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
@@ -25,7 +26,7 @@ export function storeLockedBoxes(
   const entry = readGeneration(state.get, patient, kitSerial);
   require(entry !== undefined && kitSerial === current, 'kit-serial-wrong', { current, given: kitSerial });
   const generation = { ...entry, chainId: context.chainId, patient, serial: kitSerial };
-  const readers = lockedReaders(state.get, patient, context.timeMs);
+  const readers = lockedRecipients(state.get, patient, { ...context, height: context.height - 1 });
   const stored = readLockedBoxes(state.get, patient, kitSerial);
   const boxes = [...stored.boxes];
   for (const { capsule, ...box } of locked) {
@@ -76,14 +77,16 @@ const requestKeys: Rule<'key.request'> = (run, { body: { networkKey, items: name
   const { height, timeMs } = context;
   const lines = new Map<string, { patient: Uint8Array; subject: Uint8Array | null }>();
   const items = named.map(({ patient, serial, position }) => {
-    const rights = unlockRights(state.get, patient, sender.id, timeMs);
+    const rights = allUnlockRights(state.get, patient, sender.id, { timeMs, height: height - 1 });
     require(rights.length > 0 && readPerson(state.get, patient)?.status !== 'revoked', 'not-in-care');
     const found = readLockedBoxes(state.get, patient, serial).boxes[position];
     const isSinceRestart =
       (readGeneration(state.get, patient, serial)?.height ?? 0) >= readRestartHeight(state.get, patient);
     require(found?.networkKey === networkKey && isSinceRestart, 'box-unknown');
     const right = rights.find((one) => coversBox(one, found)) ?? refuse('not-in-care');
-    lines.set(toHex(patient), { patient, subject: right.team });
+    // A line without a subject is read as an emergency, so a person who opens her own box is its subject.
+    const subject = equalBytes(right.reader, sender.id) && found.keyNumber > 0 ? sender.id : right.team;
+    lines.set(toHex(patient), { patient, subject });
     noteRequester(run, patient, serial);
     const { reader, scope, label, box, E } = found;
     return { patient, serial, reader, scope, label, box, E };

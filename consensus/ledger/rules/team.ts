@@ -23,6 +23,7 @@ import {
   RULES,
   STATE,
   TEAM_ROLES,
+  type Bodies,
   type Team,
   type TeamMember,
 } from '../schema/index.ts';
@@ -75,7 +76,9 @@ const changeTeam: Rule<'team.change'> = (run, { body }) => {
   const { state, sender, context } = run;
   const { key, keyNumber } = body;
   const team = teamOf(run, body.team);
-  require(findMember(state.get, team.id, sender.id)?.isLead === true, 'not-a-lead');
+  const self = findMember(state.get, team.id, sender.id);
+  if (self?.isLead === false && run.rules >= RULES.teamJobs) return passKeyOn(run, team, body);
+  require(self?.isLead === true, 'not-a-lead');
   require(body.revision === team.revision, 'readers-changed');
   const named = body.members.map(({ person }) => person);
   require(allDistinct(named), 'duplicate', { field: 'members' });
@@ -107,6 +110,30 @@ const changeTeam: Rule<'team.change'> = (run, { body }) => {
   STATE.teamKey.write(state, team.id, keyNumber, { ...present, boxes });
   return putTeam(run, { ...team, members, keyNumber, isKeyOutdated: false });
 };
+
+/** A member who has the newest key gives it to members who lack it, such as a reinstated lead. Nothing else changes. */
+function passKeyOn(run: Run, team: Team, body: Bodies['team.change']): Outcome {
+  const { state, sender } = run;
+  const present = readTeamKey(state.get, team.id, team.keyNumber);
+  const hasBox = (id: Uint8Array): boolean =>
+    present?.boxes.some(({ person }) => equalBytes(person, id)) === true;
+  const isMember = ({ person, isLead }: Pick<TeamMember, 'person' | 'isLead'>): boolean =>
+    findMember(state.get, team.id, person)?.isLead === isLead;
+  require(present !== undefined && body.key === null && hasBox(sender.id), 'not-a-lead');
+  require(body.revision === team.revision, 'readers-changed');
+  require(body.members.every((one) => isMember(one) && !hasBox(one.person)), 'not-a-lead');
+  require(allDistinct(body.members.map(({ person }) => person)), 'duplicate', { field: 'members' });
+  const boxes = [...present.boxes, ...body.members.map(({ person, box }) => ({ person, box }))];
+  require(body.keyNumber === team.keyNumber && boxes.length <= TEAM_BOXES_MAX, 'team-key-outdated');
+  for (const { person, signKey } of body.members) {
+    const { status, keys } =
+      readPerson(state.get, person) ?? refuse('person-unknown', { person: toHex(person) });
+    require(status === 'active', 'person-not-active', { status });
+    require(equalBytes(keys.sign, signKey), 'readers-changed');
+  }
+  STATE.teamKey.write(state, team.id, team.keyNumber, { ...present, boxes });
+  return putTeam(run, team);
+}
 
 /** Two members always stay, or one administrator could make a practice's records unreadable for good. */
 const removeMember: Rule<'team.remove'> = (run, { body }) => {

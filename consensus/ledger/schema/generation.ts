@@ -1,6 +1,6 @@
 /** A patient's key generations as committed secrets (SCHEME 11), and the supplements that go with them. */
 import { LOCK_CAPSULE_BYTES } from '#crypto';
-import { BACK_LINKS_MAX, CARE_PERIODS_MAX, GENERATION_BOXES_MAX, SUPPLEMENTS_MAX } from '../bounds.ts';
+import { BACK_LINKS_MAX, GENERATION_BOXES_MAX, LOCKED_READERS_MAX, SUPPLEMENTS_MAX } from '../bounds.ts';
 import { bytesShape, idShape, linkShape, listShape, objectShape, orNull } from '../shape.ts';
 import { at, type EntryOf, type Get } from './entry.ts';
 import { countShape, heightShape, scopeShape, SMALL, timeShape, type Id } from './field.ts';
@@ -18,18 +18,17 @@ const generationFields = {
 /** `after` is the number of supplements that the sender knew of, so that nobody replaces one unseen. */
 const supplementShape = objectShape({ block: linkShape, after: countShape });
 
-/** Whose box with two locks it is, and the numbers of its two keys. Only a team's keys are numbered; others have 0. */
+/** Whose box with two locks it is, and the numbers of its two keys. A card and the emergency service have the number 0. */
 export const lockedReaderFields = {
   reader: idShape,
   scope: scopeShape,
   keyNumber: countShape,
   networkKey: countShape,
 };
-/** Enough for every team, the card's two scopes and the emergency service. */
 export const lockedBoxesShape = listShape(
   objectShape({ ...lockedReaderFields, box: linkShape, capsule: bytesShape(LOCK_CAPSULE_BYTES) }),
   0,
-  CARE_PERIODS_MAX + 3,
+  LOCKED_READERS_MAX,
 );
 
 export const GENERATION_KINDS = {

@@ -57,6 +57,8 @@ export const RULES = {
   oneModelOfCare: 5,
   /** A patient's suspension stops only her own signature. */
   suspendedPatients: 5,
+  /** A suspended reader gets boxes with two locks, which nodes unlock after her reinstatement. */
+  suspendedReaders: 5,
   /** Receptionists, programs, the roster and repairs of a team's key chain. */
   teamJobs: 5,
   /** A card that an administrator has handled waits for objections, and clinical staff record a card's consent. */

@@ -4,7 +4,6 @@
  */
 import { equalBytes, type SealKeyPair, type WriterKit } from '#crypto';
 import {
-  inChargeKeys,
   inChargeOf,
   KEYRING_PLACES,
   readGenerations,
@@ -13,59 +12,25 @@ import {
   readPerson,
   readRestartHeight,
   readSignKeysAt,
-  recoveredKeys,
   STATE,
   stateKeys,
-  trustedSince,
   type KeyringEntry,
   type KeyringPlace,
 } from '#consensus/ledger';
-import type { VaultKeyring } from '../account/vault.ts';
+import type { VaultKeyring } from '../../account/vault.ts';
 import { ClientError } from '#node/api';
-import { uniqueBy } from '../collections.ts';
-import type { Connection } from '../connection.ts';
-import type { ProvenValues } from '../ledger/proven-state.ts';
-import type { CallOptions } from '../transport/call-options.ts';
-import { openKeyring } from './open-keyring.ts';
-import type { GenerationSeed } from './contents.ts';
-import { assertSeedCapacity, FOREIGN_GENERATIONS_MAX, hasNewestSeeds, mergeSeeds } from './merge-seeds.ts';
-import { findFirstKeyringBox, isIdentityUnconfirmed } from './recipients.ts';
-
-/** How the keys that a client holds stand to the ledger. */
-export interface KeyringStatus {
-  /** The newest serial whose keys this client has. */
-  readonly serial: number;
-  /** The serial on the ledger. If it is higher, a generation has begun that this client was not given. */
-  readonly ledgerSerial: number;
-  /** The newest keys may be known to somebody who is no longer in charge. They still open what they sealed. */
-  readonly isSuspect: boolean;
-  /** The patient's own box lacks a generation that somebody else started. */
-  readonly isOwnBoxBehind: boolean;
-  /** See `isIdentityUnconfirmed`. */
-  readonly isUnconfirmed: boolean;
-  /** This client holds only the summary scope. */
-  readonly isSummaryOnly?: boolean;
-  /** This person is a member of a team that cares for the patient. */
-  readonly isInTeam?: boolean;
-  /** It writes under the newest generation, and leaves renewing it to a full custodian. */
-  readonly cannotRenew?: boolean;
-  /** It lacks a committed generation. */
-  readonly hasGap?: boolean;
-  /** The error for a box or supplement that no node could supply. A later load may find more keys. */
-  readonly outage?: ClientError | undefined;
-}
-
-/** The state keys that loading a keyring reads first. */
-export const keyringKeys = (patient: Uint8Array, holder: Uint8Array): Uint8Array[] => [
-  ...KEYRING_PLACES.map((place) => stateKeys.keyring(patient, holder, place)),
-  stateKeys.kits(patient),
-  stateKeys.generations(patient),
-  stateKeys.care(patient),
-  stateKeys.rules(),
-  stateKeys.keyringRestart(patient),
-  ...recoveredKeys(patient),
-  ...inChargeKeys(patient),
-];
+import { uniqueBy } from '../../collections.ts';
+import type { Connection } from '../../connection.ts';
+import { followState } from '../../ledger/follow-state.ts';
+import type { ProvenValues } from '../../ledger/proven-state.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import { openKeyring } from '../open-keyring.ts';
+import type { GenerationSeed } from '../contents.ts';
+import type { KeyringStatus } from '../key-store.ts';
+import { isIdentityUnconfirmed } from '../recipients.ts';
+import { FOREIGN_GENERATIONS_MAX } from '../seeds.ts';
+import { findFirstKeyringBox } from './first-box.ts';
+import { assertSeedCapacity, hasNewestSeeds, mergeSeeds } from './merge-seeds.ts';
 
 interface BoxSource extends ProvenValues {
   readonly entriesIn: (place: KeyringPlace) => (KeyringEntry | undefined)[];
@@ -82,7 +47,7 @@ const linkOf = ({ box }: KeyringEntry): string => box.toString();
 const serialOf = (accepted: readonly AcceptedBox[]): number =>
   Math.max(0, ...accepted.map(({ entry }) => entry.kitSerial ?? 0));
 
-export class KeyringLoader {
+export class SeedListLoader {
   readonly #connection: Connection;
   /** Kits that a device found in each box, by its link. */
   readonly #kits = new Map<string, WriterKit[]>();
@@ -127,14 +92,18 @@ export class KeyringLoader {
 
   async #load(
     mine: VaultKeyring,
-    { get, header, entriesIn }: BoxSource,
+    { entriesIn, ...proven }: BoxSource,
     seal: SealKeyPair,
     options: CallOptions,
   ): Promise<KeyringStatus> {
-    const { keys, genesis } = this.#connection;
+    const { keys, state } = this.#connection;
+    const { get } = proven;
     const { patient } = mine;
     const isPatient = equalBytes(patient, keys.id);
-    const inCharge = inChargeOf(get, patient, header?.time ?? genesis.timeMs);
+    const inCharge = await followState(state, (more, { timeMs }) => inChargeOf(more, patient, timeMs), {
+      ...options,
+      from: proven,
+    });
     const isByInCharge = ({ by }: KeyringEntry): boolean => inCharge.some((id) => equalBytes(id, by));
     const [ledgerSerial, restartHeight] = [readKitSerial(get, patient), readRestartHeight(get, patient)];
     const boxes = KEYRING_PLACES.flatMap((place) =>
@@ -168,16 +137,11 @@ export class KeyringLoader {
 
     const newestFirst = accepted.toSorted((a, b) => b.entry.height - a.entry.height);
     const [newest] = newestFirst;
-    const own = boxes.find(({ place }) => place === 'own')?.entry;
-    // Keys that are handed back to her stem from a restart that somebody else may have made.
-    const isInherited = isPatient && (own?.height ?? 0) < trustedSince(get, patient);
-    const isSuspect =
-      newest !== undefined &&
-      (isInherited || !(isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest)));
+    const isSound = newest === undefined || (isByInCharge(newest.entry) && this.#hasAllNewest(mine, newest));
     const isInState = ({ entry }: AcceptedBox): boolean => boxes.some((box) => box.entry === entry);
-    // A suspect box is not remembered, so that it is judged again until a newer generation is there.
+    // An unsound box is not remembered, so that it is judged again until a newer generation is there.
     mine.boxes = accepted
-      .filter((one) => isInState(one) && !(isSuspect && one === newest && one.opened !== undefined))
+      .filter((one) => isInState(one) && (isSound || one !== newest || one.opened === undefined))
       .map(({ entry }) => linkOf(entry));
     const serial = serialOf(accepted);
     // Anchors name this serial, and people who have left hold the older keys, so a device never goes back to those.
@@ -191,8 +155,7 @@ export class KeyringLoader {
     return {
       serial,
       ledgerSerial,
-      isSuspect,
-      isOwnBoxBehind: isPatient && (own?.kitSerial ?? 0) < serial,
+      isSound,
       isUnconfirmed: mine.seeds.length > 0 && isIdentityUnconfirmed(get, patient, keys.id),
     };
   }

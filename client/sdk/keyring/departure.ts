@@ -1,0 +1,56 @@
+/** The last holder of a key must not leave unwarned. */
+import { equalBytes } from '#crypto';
+import { findMember, readCovers, readPerson, standing, type Get, type Moment } from '#consensus/ledger';
+import { errorFor } from '#node/api';
+import type { Submitted } from '../ledger/submission.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { entitledHolders, reachOf, type Holder } from './holders.ts';
+
+export interface DepartureOptions extends CallOptions {
+  /**
+   * Whether to go on if the person or team that leaves is the last to hold some keys. With `false` the call then throws
+   * `last-key-holder`. By default it throws only for the holder and her team, and only while the keys can still be passed
+   * on. So an administrator's or a patient's call always takes effect at once.
+   */
+  readonly allowKeyLoss?: boolean | undefined;
+}
+
+export interface Departure extends Submitted {
+  /** If true, a part of a record opens for nobody who is left, until the former holder is given access again. */
+  readonly wasLastKeyHolder: boolean;
+}
+
+export interface KeyLossRisk {
+  readonly isLastHolder: boolean;
+  /** The caller is on the holder's side, and the keys can still be passed on. */
+  readonly canHandOver: boolean;
+}
+
+export function refuseKeyLoss({ isLastHolder, canHandOver }: KeyLossRisk, allowKeyLoss = !canHandOver): void {
+  if (isLastHolder && !allowKeyLoss) throw errorFor('last-key-holder');
+}
+
+/** The risk of ending the access of `leaver`, a person or a team, to one patient. Use it with `followState`. */
+export function readKeyLossRisk(
+  get: Get,
+  moment: Moment,
+  { patient, leaver, self }: Record<'patient' | 'leaver' | 'self', Uint8Array>,
+): KeyLossRisk & { readonly canRepair: boolean } {
+  const holders = entitledHolders(get, patient, moment);
+  // Cover ends with the person who named it.
+  const hasOtherGround = (id: Uint8Array): boolean =>
+    standing(get, patient, id, moment).grounds.some((one) =>
+      ['patient', 'doctor', 'guardian'].includes(one),
+    ) || readCovers(get, patient).some(({ doctor, by }) => equalBytes(doctor, id) && !equalBytes(by, leaver));
+  const stays = ({ kind, id }: Holder): boolean =>
+    !equalBytes(id, leaver) && (kind !== 'person' || hasOtherGround(id));
+  const isLastHolder =
+    reachOf(get, patient, holders.filter(stays)).size < reachOf(get, patient, holders).size;
+  if (!isLastHolder) return { isLastHolder, canHandOver: false, canRepair: false };
+  const isHolder = equalBytes(self, leaver) || findMember(get, leaver, self) !== undefined;
+  return {
+    isLastHolder,
+    canHandOver: isHolder && readPerson(get, patient)?.status === 'active',
+    canRepair: standing(get, patient, self, moment).acts.has('read'),
+  };
+}

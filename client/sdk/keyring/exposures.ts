@@ -1,0 +1,190 @@
+/** Finds those who hold a patient's newest keys and have no right to what is written next. It is part of `compareKeys`. */
+import { equalBytes } from '#crypto';
+import {
+  coversBox,
+  emergencyPhase,
+  findMember,
+  findReceptionist,
+  GENERATION_AGE_MS,
+  inChargeOf,
+  isBoxFor,
+  isSameId,
+  lockedReaders,
+  personalLockOf,
+  readCare,
+  readCovers,
+  readEmergency,
+  readFormerKeys,
+  readGrant,
+  readGuardianships,
+  readInstitution,
+  readKeyringEntries,
+  readLockedBoxes,
+  readNetworkRestarts,
+  readPerson,
+  readTeamKey,
+  REQUESTERS_MAX,
+  standing,
+  type Get,
+  type LockedBox,
+  type LockedBoxes,
+  type Moment,
+} from '#consensus/ledger';
+import { uniqueIds } from '../collections.ts';
+import type { HeldGeneration } from './generation-chain.ts';
+import { linesOfKind, type GenerationLog } from './generation-log.ts';
+
+interface Subject {
+  readonly patient: Uint8Array;
+  /** Undefined for seed lists, which have no locked boxes. */
+  readonly newest: HeldGeneration | undefined;
+  readonly log: GenerationLog;
+  readonly hasNetworkRestarted: boolean;
+}
+
+interface Scene extends Subject, LockedBoxes {
+  readonly get: Get;
+  readonly moment: Moment;
+  /** Ordinary departures from teams count only then, because each generation costs an extension of every running share. */
+  readonly isDayOld: boolean;
+}
+
+const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
+  ids.some((one) => equalBytes(one, id));
+
+/** The ids of people, devices, teams and cards, and null for holders whom the ledger cannot name. */
+export function findExposures(get: Get, moment: Moment, subject: Subject): (Uint8Array | null)[] {
+  const { patient, newest } = subject;
+  const scene = {
+    ...subject,
+    ...(newest ? readLockedBoxes(get, patient, newest.serial) : { boxes: [], requesters: [] }),
+    get,
+    moment,
+    isDayOld: newest !== undefined && newest.timeMs + GENERATION_AGE_MS <= moment.timeMs,
+  };
+  const named = [
+    ...exposedPeople(scene),
+    ...exposedRequesters(scene),
+    ...exposedLocks(scene),
+    ...exposedDelegates(scene),
+  ];
+  return [...uniqueIds(named), ...(hasUnknownHolders(scene) ? [null] : [])];
+}
+
+function hasUnknownHolders({ get, log, requesters, hasNetworkRestarted }: Scene): boolean {
+  // A patient's first generation has no `sinceHeight`, so the first sealing dates it.
+  const begun = linesOfKind(log, 'sealing').at(-1)?.height ?? Infinity;
+  return (
+    !log.isWhole ||
+    linesOfKind(log, 'unknown').length > 0 ||
+    requesters.length === REQUESTERS_MAX ||
+    // A restart from a backup forgets who got the keys in the lost blocks.
+    (hasNetworkRestarted && readNetworkRestarts(get).some(({ height }) => begun <= height))
+  );
+}
+
+/** Whether the account may be in other hands since the block `sinceHeight`, or is no longer served. */
+function hasFallen({ get, moment }: Scene, id: Uint8Array, sinceHeight: number): boolean {
+  const keysChanged = readFormerKeys(get, id).at(-1)?.untilHeight ?? -1;
+  const person = readPerson(get, id);
+  if (person === undefined) return false;
+  // Patients and guardians go on when their institution leaves.
+  const leftHeight = person.role === 'patient' ? null : readInstitution(get, person.home)?.untilHeight;
+  return (
+    (person.status !== 'active' && (person.decidedHeight ?? 0) >= sinceHeight) ||
+    keysChanged >= sinceHeight ||
+    (sinceHeight <= (leftHeight ?? -1) && (leftHeight ?? -1) <= moment.height)
+  );
+}
+
+/** People and devices with a box of their own, and those who sealed boxes without being listed as requesters. */
+function exposedPeople(scene: Scene): Uint8Array[] {
+  const { get, moment, patient, log, boxes, requesters } = scene;
+  const unlockers = requesters.map(({ person }) => person);
+  const sealers = linesOfKind(log, 'sealing').flatMap(({ actor }) =>
+    includes(unlockers, actor) ? [] : [actor],
+  );
+  const candidates = [
+    ...inChargeOf(get, patient, moment.timeMs),
+    ...readCovers(get, patient).map(({ doctor }) => doctor),
+    ...readGuardianships(get, patient).flatMap(({ guardian, status }) =>
+      status === 'active' ? [guardian] : [],
+    ),
+    ...linesOfKind(log, 'holder').flatMap(({ subject }) => (subject ? [subject] : [])),
+    ...sealers,
+  ];
+  return uniqueIds(candidates).filter((id) => {
+    // All of it is read before any of it decides, so that one request proves it.
+    const hasBox = readKeyringEntries(get, patient, id).some(({ height }) => height >= log.sinceHeight);
+    const isFallen = hasFallen(scene, id, log.sinceHeight);
+    const isEntitled = standing(get, patient, id, moment).scope === 'full';
+    const hasUnlockedOwn = includes(unlockers, id) && boxes.some(({ reader }) => equalBytes(reader, id));
+    return (hasBox || hasUnlockedOwn || includes(sealers, id)) && (isFallen || !isEntitled);
+  });
+}
+
+/** People who had the nodes unlock a box, or who sealed boxes as members of a team. */
+function exposedRequesters(scene: Scene): Uint8Array[] {
+  const { get, moment, patient, log, requesters, isDayOld } = scene;
+  const requests = linesOfKind(log, 'unlocking');
+  const exposed = requesters.filter(({ person, height }) => {
+    const teams = uniqueIds(
+      requests.flatMap(({ actor, subject }) => (subject && equalBytes(actor, person) ? [subject] : [])),
+    );
+    const isReceptionist = teams.some((team) => findReceptionist(get, team, person) !== undefined);
+    const scope = isDayOld || isReceptionist ? standing(get, patient, person, moment).scope : 'full';
+    const hasLostRight =
+      scope === null || (scope === 'summary' && (isReceptionist || mayHoldFullScope(scene, person, teams)));
+    return hasFallen(scene, person, height) || hasLostRight;
+  });
+  return exposed.map(({ person }) => person);
+}
+
+/** The ledger does not record the scope that a requester got, so any way to the full one counts. */
+function mayHoldFullScope({ get, log, boxes }: Scene, id: Uint8Array, teams: readonly Uint8Array[]): boolean {
+  const hasFirstLock = ({ reader, scope, keyNumber }: LockedBox): boolean =>
+    scope === 'full' &&
+    readTeamKey(get, reader, keyNumber)?.boxes.some(({ person }) => equalBytes(person, id)) === true;
+  return (
+    boxes.filter(hasFirstLock).length > 0 ||
+    teams.some((team) => findMember(get, team, id) === undefined) ||
+    linesOfKind(log, 'sealing').some(({ actor }) => equalBytes(actor, id))
+  );
+}
+
+/** Teams, cards, the emergency service and suspended readers whose box is for a reader or a key that counts no more. */
+function exposedLocks({ get, moment, patient, boxes, isDayOld }: Scene): Uint8Array[] {
+  if (boxes.length === 0) return [];
+  const readers = lockedReaders(get, patient, moment.timeMs);
+  const { barred } = readCare(get, patient);
+  const inCharge = inChargeOf(get, patient, moment.timeMs);
+  const isShutOut = (box: LockedBox): boolean =>
+    box.keyNumber > 0
+      ? barred.some((team) => isSameId(team, box.reader))
+      : !readers.some(({ id, scope }) => coversBox({ reader: id, scope }, box));
+  const isCurrent = (box: LockedBox): boolean => {
+    const personal = includes(inCharge, box.reader) ? personalLockOf(get, box.reader) : undefined;
+    return (personal ? [personal] : readers).some((reader) => isBoxFor(reader, box));
+  };
+  return boxes.filter((box) => isShutOut(box) || (isDayOld && !isCurrent(box))).map(({ reader }) => reader);
+}
+
+/** Delegates keep a share's index keys, and the doctor of an emergency the keys that a deposit gave her. */
+function exposedDelegates(scene: Scene): Uint8Array[] {
+  const { get, moment, log } = scene;
+  const grants = linesOfKind(log, 'grant').flatMap(({ grant }) => (grant && readGrant(get, grant)) ?? []);
+  const emergencies = linesOfKind(log, 'emergency').flatMap(
+    ({ request }) => (request && readEmergency(get, request)) ?? [],
+  );
+  return [
+    ...grants
+      .filter(
+        ({ delegate, revokedHeight, expiresAtMs }) =>
+          revokedHeight !== null ||
+          expiresAtMs <= moment.timeMs ||
+          hasFallen(scene, delegate, log.sinceHeight),
+      )
+      .map(({ delegate }) => delegate),
+    ...emergencies.filter((one) => emergencyPhase(one, moment.timeMs) === 'over').map(({ doctor }) => doctor),
+  ];
+}

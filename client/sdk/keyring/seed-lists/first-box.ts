@@ -1,0 +1,34 @@
+import { equalBytes } from '#crypto';
+import {
+  decodeTransaction,
+  readKitSince,
+  stateKeys,
+  type DecodedTransaction,
+  type KeyringEntry,
+} from '#consensus/ledger';
+import type { Connection } from '../../connection.ts';
+import { fetchInclusionProof } from '../../ledger/inclusion-proof.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+
+/**
+ * The box that was sealed to this person when the generation of this serial began. The ledger takes a second update under one
+ * serial, so of two clients that start a generation at the same time the order of the blocks says whose it is.
+ */
+export async function findFirstKeyringBox(
+  connection: Connection,
+  patient: Uint8Array,
+  kitSerial: number,
+  options: CallOptions,
+): Promise<KeyringEntry | undefined> {
+  const { state, keys } = connection;
+  const { get } = await state.read([stateKeys.kitSince(patient, kitSerial)], options);
+  const height = readKitSince(get, patient, kitSerial);
+  if (height === undefined) return undefined;
+  const began = ({ transaction: { kind, body } }: DecodedTransaction): boolean =>
+    kind === 'keyring.update' && equalBytes(body.patient, patient) && body.kitSerial === kitSerial;
+  const { transaction } = await fetchInclusionProof(connection, height, began, options);
+  const { sender: by, kind, body } = decodeTransaction(transaction).transaction;
+  const entries = kind === 'keyring.update' ? body.entries : [];
+  const mine = entries.find(({ recipient }) => equalBytes(recipient, keys.id));
+  return mine && { box: mine.box, by, kitSerial, height };
+}

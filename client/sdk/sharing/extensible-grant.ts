@@ -1,0 +1,36 @@
+/** Whether the ledger would let a reader extend a running grant. */
+import { equalBytes } from '#crypto';
+import {
+  GRANT_EXTENSIONS_MAX,
+  isForFormerKeys,
+  readGrant,
+  readPerson,
+  readRunningGrant,
+  standing,
+  trustedSince,
+  type Get,
+  type Grant,
+  type Moment,
+  type Person,
+  type RunningGrant,
+} from '#consensus/ledger';
+
+export interface ExtensibleGrant {
+  readonly grant: Grant;
+  readonly running: RunningGrant;
+  readonly delegate: Person;
+}
+
+/** Clients check this as well as the ledger, because the terms are stored on a node first. Use it with `followState`. */
+export function readExtensibleGrant(get: Get, id: Uint8Array, moment: Moment): ExtensibleGrant | undefined {
+  const [grant, running] = [readGrant(get, id), readRunningGrant(get, id)];
+  if (grant === undefined || running === undefined || grant.revokedHeight !== null) return undefined;
+  if (running.extensions.length >= GRANT_EXTENSIONS_MAX || grant.expiresAtMs <= moment.timeMs)
+    return undefined;
+  const { patient, issuer } = grant;
+  const delegate = readPerson(get, grant.delegate);
+  const isServed = !isForFormerKeys(get, grant) && delegate?.status === 'active';
+  const isTrusted = grant.height >= trustedSince(get, patient);
+  const isBacked = equalBytes(issuer, patient) || standing(get, patient, issuer, moment).scope === 'full';
+  return isServed && isTrusted && isBacked ? { grant, running, delegate } : undefined;
+}

@@ -1,0 +1,67 @@
+/**
+ * A suspended reader gets no box of new keys, because somebody else may have her account keys. She gets a box with two locks
+ * instead: her own key and the network's. Nodes unlock it once she is reinstated, so she need not wait for another holder.
+ */
+import { equalBytes } from '#crypto';
+import { LOCKED_READERS_MAX } from './bounds.ts';
+import { lockedReaders, unlockRights, type LockedReader, type UnlockRight } from './carers.ts';
+import { inChargeOf } from './readers.ts';
+import {
+  readFormerKeys,
+  readNewestNetworkKey,
+  readPerson,
+  RULES,
+  rulesAt,
+  type Get,
+} from './schema/index.ts';
+import { standing, type Moment } from './standing.ts';
+
+const isInForce = (get: Get, { height }: Moment): boolean =>
+  rulesAt(get, height + 1) >= RULES.suspendedReaders;
+
+/** A person as a reader with two locks. Her keys count from 1, like a team's. Undefined without a network key. */
+export function personalLockOf(get: Get, id: Uint8Array): LockedReader | undefined {
+  const network = readNewestNetworkKey(get);
+  const keyNumber = readFormerKeys(get, id).length + 1;
+  const seal = readPerson(get, id)?.keys.seal;
+  return (
+    network &&
+    seal && {
+      id,
+      scope: 'full',
+      seal,
+      keyNumber,
+      networkKey: network.publicKey,
+      networkKeyNumber: network.number,
+    }
+  );
+}
+
+/** `lockedReaders`, and then as many suspended readers as one transaction has room for. */
+export function lockedRecipients(get: Get, patient: Uint8Array, moment: Moment): LockedReader[] {
+  const readers = lockedReaders(get, patient, moment.timeMs);
+  if (!isInForce(get, moment)) return readers;
+  const suspended = inChargeOf(get, patient, moment.timeMs)
+    .filter((id, i, all) => all.findIndex((one) => equalBytes(one, id)) === i)
+    .filter((id) => readPerson(get, id)?.status === 'suspended' && standing(get, patient, id, moment).hasKeys)
+    .flatMap((id) => personalLockOf(get, id) ?? []);
+  return [...readers, ...suspended.slice(0, Math.max(0, LOCKED_READERS_MAX - readers.length))];
+}
+
+/** Whether nodes unlock the boxes that were made for this person while she was suspended. A recovery ends that right. */
+export function mayUnlockOwnBox(get: Get, patient: Uint8Array, id: Uint8Array, moment: Moment): boolean {
+  if (!isInForce(get, moment)) return false;
+  const { hasKeys, isActive } = standing(get, patient, id, moment);
+  return hasKeys && isActive;
+}
+
+/** `unlockRights`, and the right to one's own boxes. */
+export const allUnlockRights = (
+  get: Get,
+  patient: Uint8Array,
+  id: Uint8Array,
+  moment: Moment,
+): UnlockRight[] => [
+  ...unlockRights(get, patient, id, moment.timeMs),
+  ...(mayUnlockOwnBox(get, patient, id, moment) ? [{ reader: id, scope: 'full', team: null } as const] : []),
+];
