@@ -125,6 +125,9 @@ export type { ErasedPerson, ErasePersonOptions, MergedDuplicate } from './sdk/re
 export type { EmergencyOpening } from './sdk/emergency/compartment.ts';
 export type { SummaryStatus } from './sdk/emergency/summary-status.ts';
 
+// Rights
+export type { Act, Ground, Standing } from '#consensus/ledger';
+
 // Devices
 export type { EnrolDeviceInit } from './sdk/care/care.ts';
 export {

@@ -18,7 +18,7 @@ export async function inviteGateway(args: CommandArgs): Promise<ExitCode> {
   const nodeUrl = parseNodeOrigin(args.options.requiredText('node'));
   const nodeId = await fetchNodeIdAt(nodeUrl, args.io.signal);
   const code = inviteDevice(await loadNativeBackend(), {
-    patient: client.keys.id,
+    patient: args.options.id('patient') ?? client.keys.id,
     chainId: client.chainId,
     nodeId: fromHex(nodeId),
     nodeUrl,
@@ -43,7 +43,7 @@ export async function admitGateway(args: CommandArgs): Promise<ExitCode> {
   const categories = categoriesOf(options);
   // What has no date, such as who a laboratory is, comes with the records of a system and never with readings.
   const months = [...monthsAround(nowMs, count), ...(categories === READINGS ? [] : [PERIOD_ALL])];
-  const enrolled = await client.care.enrolDevice({ ...device, categories, months });
+  const enrolled = await client.care.enrolDevice({ ...device, patient: code.patient, categories, months });
   rmSync(codeFile);
   io.out(jsonLine({ device: toHex(enrolled.device), height: enrolled.height, months: months.length }));
   return EXIT.ok;

@@ -15,6 +15,7 @@ import { obtainPassphrase } from '../passphrase.ts';
 import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
 import { loadNativeBackend } from '../native-backend.ts';
 import { whenAborted } from '../wait.ts';
+import { PATIENT_OPTION } from '../filter-options.ts';
 
 const PORT_DEFAULT = 7_480;
 const NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
@@ -248,8 +249,8 @@ A running gateway picks up new and withdrawn enrolments within seconds.`,
   subcommands: [
     {
       name: 'invite',
-      summary: 'step 1, as the patient: create a one-time code',
-      options: { '--code <file>': required('where to write the code'), ...PERSON_OPTIONS },
+      summary: 'step 1, as the patient, her guardian or her doctor: create a one-time code',
+      options: { '--code <file>': required('where to write the code'), ...PATIENT_OPTION, ...PERSON_OPTIONS },
       run: inviteGateway,
     },
     {
@@ -265,7 +266,7 @@ A running gateway picks up new and withdrawn enrolments within seconds.`,
     },
     {
       name: 'admit',
-      summary: 'step 3, as the patient: accept the answer',
+      summary: 'step 3, as in step 1: accept the answer',
       options: {
         '--code <file>': required('the code from "invite"; deleted afterwards'),
         '--answer <file>': required('the answer from "enrol"'),

@@ -71,6 +71,7 @@ export {
   readEnrolmentCode,
   type EnrolmentCode,
 } from './care/device-enrolment.ts';
+export { listGuardianships, type ListedGuardianship } from './care/guardians.ts';
 export type { Chart } from './chart/chart.ts';
 export { findErased } from './records/find-erased.ts';
 export { RECORD_VIEW_NAMES } from './chart/erase/cached-views.ts';

@@ -122,7 +122,8 @@ function allowanceFor(
   if (maySearchPatientsAt(get, about, institution)) return { owner: about, isDaily: true };
   if (!isApplicantAt(get, about, institution)) return undefined;
   const person = readPerson(get, about);
-  const isCorrection = person?.status === 'active' && equalBytes(person.home, institution);
+  const isCorrection =
+    person !== undefined && person.status !== 'pending' && equalBytes(person.home, institution);
   return isCorrection ? { owner: institution, isDaily: true } : { owner: about, isDaily: false };
 }
 
@@ -131,6 +132,8 @@ export function isApplicantAt(get: Get, applicant: Uint8Array, institution: Uint
   const person = readPerson(get, applicant);
   if (person?.role !== 'patient') return false;
   if (person.status === 'pending') return equalBytes(person.home, institution);
+  // Her details can be corrected during a suspension, but she cannot move.
+  if (person.status === 'suspended') return equalBytes(person.home, institution);
   const homes = [person.home, readMove(get, applicant)?.home];
   return (
     person.status === 'active' && homes.some((home) => home !== undefined && equalBytes(home, institution))

@@ -1,5 +1,4 @@
-import { equalBytes } from '#crypto';
-import { inChargeOf, readPerson, RULES, rulesAt, STATE, stateKeys, unlockRights } from '#consensus/ledger';
+import { isInCharge, readPerson, RULES, rulesAt, standing, STATE, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -43,17 +42,15 @@ export class ReportQueue {
     const patients = uniqueIds(reports.map(({ patient }) => patient));
     return await followState(
       state,
-      (get, { timeMs }) => {
-        const isActive = (id: Uint8Array): boolean => readPerson(get, id)?.status === 'active';
+      (get, { timeMs, height }) => {
         // Block time stands still without a quorum, but a cover, a guardianship or a care period still runs out.
-        const nowMs = Math.max(clock.now(), timeMs);
-        const entitled = patients.filter(
-          (patient) =>
-            readPerson(get, patient)?.status !== 'revoked' &&
-            (inChargeOf(get, patient, nowMs, isActive).some((id) => equalBytes(id, keys.id)) ||
-              unlockRights(get, patient, keys.id, nowMs).length > 0),
-        );
-        return isActive(keys.id) && entitled.length === patients.length;
+        const now = { timeMs: Math.max(clock.now(), timeMs), height };
+        const entitled = patients.filter((patient) => {
+          const mine = standing(get, patient, keys.id, now);
+          const isErased = readPerson(get, patient)?.status === 'revoked';
+          return !isErased && mine.isActive && (mine.scope !== null || isInCharge(mine));
+        });
+        return entitled.length === patients.length;
       },
       options,
     );

@@ -5,16 +5,19 @@ import {
   readKeyringEntries,
   readRecoveredHeight,
   recoveredKeys,
+  readerKeys,
+  standing,
   STATE,
   stateKeys,
   type Assignment,
   type AssignmentRequest,
   type Person,
+  type Standing,
 } from '#consensus/ledger';
 import { CATEGORIES } from '#client/clinical';
 import { ClientError } from '#node/api';
 import type { LimitsStore } from '../alerts/limits-store.ts';
-import { enrolOwnDevice, type DeviceAnswer } from './device-enrolment.ts';
+import { registerDevice, type DeviceAnswer } from './device-enrolment.ts';
 import type { Connection } from '../connection.ts';
 import { readCountedList, readListedEntries } from '../ledger/counted-list.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -25,9 +28,12 @@ import { readKeyringRecipients } from '../keyring/recipients.ts';
 import type { EntryKind } from '../ledger/proven-state.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { uniqueBy } from '../collections.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 /** The argument of `care.enrolDevice`: the device's answer, and what it may write. */
 export interface EnrolDeviceInit extends DeviceAnswer {
+  /** Default: the caller. Enrolling for somebody else needs version 5 of the ledger's rules. */
+  readonly patient?: Uint8Array;
   readonly categories: readonly string[];
   /** The months for which the device may write. Include some future months. */
   readonly months: readonly string[];
@@ -39,6 +45,9 @@ export interface KeyringReader {
   /** False until the patient or another reader has called `giveKeys` for this person. */
   readonly hasKeys: boolean;
 }
+
+/** The number of recent questions for which `standing` remembers the state keys, to answer again with one request. */
+const HINTED_STANDINGS_MAX = 32;
 
 type Pair = Pick<Assignment, 'patient' | 'doctor'>;
 
@@ -55,6 +64,7 @@ export class Care {
   readonly #keyrings: Keyrings;
   readonly #writeName: (options: CallOptions) => Promise<void>;
   readonly #limits: LimitsStore;
+  readonly #standingHints = new Map<string, Set<string>>();
 
   constructor(
     connection: Connection,
@@ -66,6 +76,29 @@ export class Care {
     this.#writeName = writeName;
     this.#connection = connection;
     this.#keyrings = keyrings;
+  }
+
+  /**
+   * Returns why the caller, or another `person`, has access to a patient's record, and what she may do. The ledger's rules
+   * use the same table of rights. A share gives no standing.
+   *
+   * @example
+   * const { acts } = await doctor.care.standing(patient);
+   * if (acts.has('refer')) await doctor.carePeriods.open({ patient, team });
+   */
+  async standing(
+    patient: Uint8Array,
+    { person = this.#connection.keys.id, ...options }: CallOptions & { readonly person?: Uint8Array } = {},
+  ): Promise<Standing> {
+    const name = pairOf({ patient, doctor: person });
+    if (this.#standingHints.size > HINTED_STANDINGS_MAX) this.#standingHints.clear();
+    const hints =
+      this.#standingHints.get(name) ?? new Set(readerKeys(patient, person).map((key) => toHex(key)));
+    this.#standingHints.set(name, hints);
+    return await followState(this.#connection.state, (get, block) => standing(get, patient, person, block), {
+      ...options,
+      hints,
+    });
   }
 
   /** Asks the patient's institution to assign a doctor. The doctor, the patient or a guardian can ask. */
@@ -252,16 +285,17 @@ export class Care {
   }
 
   /**
-   * Enrols a device of the patient and seals writer kits to it: it can write, and neither open nor search. It also gets her
-   * urgent limits.
+   * Enrols a device and seals writer kits to it: it can write, and neither open nor search. It also gets the patient's urgent
+   * limits. A guardian, a doctor in charge, cover or a doctor of a caring team passes `patient`.
    */
   async enrolDevice(
     init: EnrolDeviceInit,
     options: CallOptions = {},
   ): Promise<{ device: Uint8Array; height: number }> {
-    const device = await enrolOwnDevice(this.#connection, init, options);
-    const { height } = await this.giveKits(this.#connection.keys.id, { ...init, device }, options);
-    await this.#limits.sendToDevices(this.#connection.keys.id, options);
+    const { patient = this.#connection.keys.id } = init;
+    const device = await registerDevice(this.#connection, patient, init, options);
+    const { height } = await this.giveKits(patient, { ...init, device }, options);
+    await this.#limits.sendToDevices(patient, options);
     return { device, height };
   }
 
@@ -282,13 +316,14 @@ export class Care {
     return await this.#keyrings.publish(patient, { renewed: false }, options);
   }
 
-  /** Revokes a device permanently. Its kits do not work for the next generation of keys. */
+  /** Revokes a device permanently, as anybody who could enrol it. Its kits do not work for the next generation of keys. */
   async revokeDevice(device: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
     const { keys, submission } = this.#connection;
     await submission.submit('device.revoke', { device }, options);
-    await this.#keyrings.load(keys.id, options);
-    this.#keyrings.planDevice(keys.id, { device, categories: [], months: [] });
-    return await this.startGeneration(keys.id, undefined, options);
+    const patient = (await this.#keyrings.person(device, options)).owner ?? keys.id;
+    await this.#keyrings.load(patient, options);
+    this.#keyrings.planDevice(patient, { device, categories: [], months: [] });
+    return await this.startGeneration(patient, undefined, options);
   }
 
   /** Lists a patient's devices. */

@@ -175,17 +175,21 @@ function parseOrThrow<T>(what: string, read: () => T): T {
   }
 }
 
-/** Enrols a device of the signed-in patient, once. @returns its id @throws ClientError `input-invalid` */
-export async function enrolOwnDevice(
+/** Puts a patient's device on the ledger, once. @returns its id @throws ClientError `input-invalid` */
+export async function registerDevice(
   { keys, submission, backend, state, chainId }: Connection,
+  patient: Uint8Array,
   { keys: publicKeys, signature }: DeviceAnswer,
   options: CallOptions,
 ): Promise<Uint8Array> {
-  const isConsent = verifyDeviceConsent(backend, chainId, keys.id, publicKeys, signature);
+  const isConsent = verifyDeviceConsent(backend, chainId, patient, publicKeys, signature);
   if (!isConsent || !verifyPublicKeys(backend, publicKeys))
     throw new ClientError('input-invalid', { what: 'keys of the device' });
   const device = personIdOf(publicKeys);
-  if ((await state.entry(STATE.person, device, options)) === undefined)
-    await submission.submit('device.enrol', { keys: publicKeys, signature }, options);
+  if ((await state.entry(STATE.person, device, options)) !== undefined) return device;
+  const body = { keys: publicKeys, signature };
+  await (equalBytes(patient, keys.id)
+    ? submission.submit('device.enrol', body, options)
+    : submission.submit('device.enrol-for', { ...body, patient }, options));
   return device;
 }

@@ -6,8 +6,10 @@ import {
   readPerson,
   RULES,
   rulesAt,
+  STATE,
   stateKeys,
   type Cover,
+  type Get,
   type Guardianship,
   type GuardianshipAt,
 } from '#consensus/ledger';
@@ -20,6 +22,17 @@ import { readCountedList } from '../ledger/counted-list.ts';
 import { openGuardianshipName, storeGuardianshipNames } from './guardian-names.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readStandingCovers, type CoveredPatient } from './standing-cover.ts';
+import { followState } from '../ledger/follow-state.ts';
+
+/** A guardianship, with the later end that administrators have proposed for it. */
+export interface ListedGuardianship extends GuardianshipAt {
+  /** It takes effect when it is confirmed (`confirmedHeight`), and then accepted or vouched for. */
+  readonly renewal?: {
+    readonly untilMs: number;
+    readonly createdBy: Uint8Array;
+    readonly confirmedHeight: number | null;
+  };
+}
 
 /** Who acts in whose place: guardians for patients, doctors for doctors. */
 export class Guardians {
@@ -34,6 +47,8 @@ export class Guardians {
   /**
    * Proposes a guardian for up to two years, as an administrator of the patient's institution. A second one must
    * `confirm`. Patient and guardian learn each other's name; see `otherName`.
+   *
+   * For a running guardianship this proposes a renewal (rules version 5), which must also be accepted or vouched for.
    */
   async propose(
     init: { readonly patient: Uint8Array; readonly guardian: Uint8Array; readonly untilMs: number },
@@ -63,7 +78,7 @@ export class Guardians {
   }
 
   /**
-   * Accepts a confirmed guardianship, as the patient. This starts it at once and gives the guardian the keys of her whole
+   * Accepts a confirmed guardianship or renewal, as the patient. This starts it at once and gives the guardian the keys of her whole
    * record. Repeating it after an interruption only gives the keys again.
    */
   async accept(guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
@@ -71,26 +86,31 @@ export class Guardians {
   }
 
   /**
-   * Like `accept`, but called by a doctor in charge for a patient who cannot decide. The doctor must have checked who holds
+   * Like `accept`, but called by a doctor in charge or of the home team for a patient who cannot decide. The doctor must have checked who holds
    * the guardian's account. The patient cannot end a guardianship that a doctor vouched for.
    * @throws ClientError `not-found` without a confirmed guardianship
    */
   async vouch(patient: Uint8Array, guardian: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
-    const { state, submission, genesis } = this.#connection;
-    const { get, height, header } = await state.read(
-      [stateKeys.rules(), stateKeys.person(guardian), ...guardianKeys(patient)],
+    const { state, submission } = this.#connection;
+    const { found, guardianKey, rules } = await followState(
+      state,
+      (get, { timeMs, height }) => ({
+        found: listGuardianships(get, patient, timeMs).find((one) => equalBytes(one.guardian, guardian)),
+        guardianKey: readPerson(get, guardian)?.keys.sign,
+        rules: rulesAt(get, height + 1),
+      }),
       options,
     );
-    const found = readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs).find((one) =>
-      equalBytes(one.guardian, guardian),
-    );
-    const guardianKey = readPerson(get, guardian)?.keys.sign;
     if (guardianKey === undefined || (found?.status !== 'waiting' && found?.status !== 'active'))
       throw new ClientError('not-found', { what: 'guardianship' });
-    if (found.agreedBy === null && rulesAt(get, height + 1) >= RULES.objections) {
-      const body = { patient, guardian, guardianKey, confirmedHeight: found.changedHeight };
-      await submission.submit('guardianship.accept', body, options);
-    }
+    const isOpen = found.agreedBy === null && rules >= RULES.objections;
+    const confirmedHeight = found.renewal?.confirmedHeight ?? (isOpen ? found.changedHeight : null);
+    if (confirmedHeight !== null)
+      await submission.submit(
+        'guardianship.accept',
+        { patient, guardian, guardianKey, confirmedHeight },
+        options,
+      );
     return await this.#keyrings.give(patient, [guardian], options);
   }
 
@@ -105,10 +125,12 @@ export class Guardians {
   }
 
   /** Lists a patient's guardianships, including proposed and past ones, with their status at the time of the newest block. */
-  async of(patient: Uint8Array, options: CallOptions = {}): Promise<GuardianshipAt[]> {
-    const { state, genesis } = this.#connection;
-    const { get, header } = await state.read(guardianKeys(patient), options);
-    return readGuardianshipsAt(get, patient, header?.time ?? genesis.timeMs);
+  async of(patient: Uint8Array, options: CallOptions = {}): Promise<ListedGuardianship[]> {
+    const { state } = this.#connection;
+    return await followState(state, (get, { timeMs }) => listGuardianships(get, patient, timeMs), {
+      ...options,
+      from: await state.read(guardianKeys(patient), options),
+    });
   }
 
   /** Lists the patients for whom this person has ever been proposed as guardian. */
@@ -161,4 +183,13 @@ export class Guardians {
     const proven = await this.#connection.state.read([stateKeys.covers(patient)], options);
     return readCovers(proven.get, patient);
   }
+}
+
+/** Reads a patient's guardianships with their pending renewals. Use it with `followState`. */
+export function listGuardianships(get: Get, patient: Uint8Array, timeMs: number): ListedGuardianship[] {
+  return readGuardianshipsAt(get, patient, timeMs).map((one) => {
+    const mayHaveOne = one.status === 'active' || one.status === 'waiting';
+    const renewal = mayHaveOne ? STATE.guardianRenewal.read(get, patient, one.guardian) : undefined;
+    return renewal && timeMs < renewal.untilMs ? { ...one, renewal } : one;
+  });
 }

@@ -1,17 +1,8 @@
 import { equalBytes } from '#crypto';
-import {
-  inChargeKeys,
-  inChargeOf,
-  readCovers,
-  readerKeys,
-  readPerson,
-  stateKeys,
-  wasGivenKeys,
-  type Cover,
-  type Get,
-} from '#consensus/ledger';
+import { readCovers, standing, stateKeys, type Cover, type Get } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 /** A patient for whom the caller covers now. */
 export interface CoveredPatient extends Cover {
@@ -35,18 +26,14 @@ export async function readStandingCovers(
   const first = await state.read(patients.map(stateKeys.covers), once);
   const named = patients.filter((patient) => running(first.get, patient).length > 0);
   if (named.length === 0) return [];
-  const wanted = named.flatMap((patient) => [
-    ...inChargeKeys(patient),
-    ...readerKeys(patient, keys.id),
-    ...readCovers(first.get, patient).map(({ by }) => stateKeys.person(by)),
-  ]);
-  const { get } = await state.read(wanted, once);
-  const isActive = (id: Uint8Array): boolean => readPerson(get, id)?.status === 'active';
-  return named
-    .filter((patient) => inChargeOf(get, patient, nowMs, isActive).some((id) => equalBytes(id, keys.id)))
-    .map((patient) => ({
-      ...running(get, patient).reduce((a, b) => (b.untilMs > a.untilMs ? b : a)),
-      patient,
-      hasKeys: wasGivenKeys(get, patient, keys.id, nowMs),
-    }));
+  return await followState(
+    state,
+    (get, { height }) =>
+      named.flatMap((patient) => {
+        const { grounds, hasKeys } = standing(get, patient, keys.id, { timeMs: nowMs, height });
+        const [longest] = running(get, patient).toSorted((a, b) => b.untilMs - a.untilMs);
+        return longest && grounds.includes('cover') ? { ...longest, patient, hasKeys } : [];
+      }),
+    { ...once, from: first },
+  );
 }

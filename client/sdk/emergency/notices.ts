@@ -2,11 +2,14 @@ import { equalBytes, toHex } from '#crypto';
 import {
   CONSORTIUM,
   emergencyPhase,
+  positionsOf,
   readPerson,
+  rightOf,
   STATE,
   stateKeys,
   type Emergency,
   type EmergencyPhase,
+  type Ground,
   type Person,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
@@ -18,6 +21,7 @@ import {
   type NewestOptions,
   type OwnedList,
 } from '../ledger/counted-list.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 /** An emergency access that concerns the signed-in person, and what she should do about it. */
 export interface EmergencyNotice {
@@ -32,11 +36,13 @@ export interface EmergencyNotice {
 export interface EmergencyNoticeOptions extends NewestOptions {
   /** Those of all institutions, for an auditor. */
   readonly isEverywhere?: boolean;
+  /** Only those that the reader asked for, as a doctor. */
+  readonly isOwn?: boolean;
 }
 
 /**
- * Emergencies that concern the reader, newest first: of the patient herself, of the patients that a doctor is in
- * charge of and his own, and at an institution those of its doctors, of its patients, and those of a doctor and patient
+ * Emergencies that concern the reader, newest first: of the patient herself, of a doctor's own patients
+ * and those that he asked for, and at an institution those of its doctors, of its patients, and those of a doctor and patient
  * of one institution, which others review. Everything is proven, and so is that nothing is left out; `limit` counts for each
  * of these lists.
  */
@@ -51,12 +57,18 @@ export async function emergencyNotices(
   const lists = await listsFor(connection, reader, options);
   const { entries: ids, older } = await readNewest(connection, lists, options);
   const all = await connection.state.entries(STATE.emergency, ids, options);
-  const wards = new Set(
-    lists.flatMap(({ list, owner }) => (list === 'emergencies-of' ? [toHex(owner)] : [])),
+  const found = await followState(
+    state,
+    (get, { timeMs }) =>
+      all.filter(({ doctor, patient }) => {
+        if (reader.role !== 'doctor' || equalBytes(doctor, reader.id)) return true;
+        return (
+          !options.isOwn &&
+          positionsOf(get, patient, { timeMs, person: reader.id, isWanted: isTold }).length > 0
+        );
+      }),
+    { ...options, from: proven },
   );
-  const isHis = ({ doctor, patient }: Emergency): boolean =>
-    reader.role !== 'doctor' || equalBytes(doctor, reader.id) || wards.has(toHex(patient));
-  const found = all.filter(isHis);
   const timeMs = proven.header?.time ?? genesis.timeMs;
   const people = await state.read(
     found.map(({ doctor }) => stateKeys.person(doctor)),
@@ -69,15 +81,19 @@ export async function emergencyNotices(
   return { entries: notices.toSorted((a, b) => b.emergency.height - a.emergency.height), older };
 }
 
+const isTold = (ground: Ground): boolean => rightOf(ground, 'emergency-reason') !== undefined;
+
 async function listsFor(
   connection: Connection,
   { id, home, role }: Person,
   options: EmergencyNoticeOptions,
 ): Promise<OwnedList[]> {
-  if (options.isEverywhere === true) {
+  const ofEveryInstitution = async (): Promise<OwnedList[]> => {
     const institutions = await readCountedList(connection, 'institutions', CONSORTIUM, options);
     return institutions.map((owner) => ({ list: 'emergencies-at', owner }));
-  }
+  };
+  if (options.isOwn === true) return role === 'doctor' ? [{ list: 'emergencies-at', owner: home }] : [];
+  if (options.isEverywhere === true) return await ofEveryInstitution();
   switch (role) {
     case 'patient':
       return [{ list: 'emergencies-of', owner: id }];
@@ -89,9 +105,14 @@ async function listsFor(
         { list: 'emergencies-about', owner: CONSORTIUM },
       ];
     case 'doctor': {
-      const patients = await readCountedList(connection, 'patients-of', id, options);
-      const wards = patients.map((owner): OwnedList => ({ list: 'emergencies-of', owner }));
-      return [{ list: 'emergencies-at', owner: home }, ...wards];
+      const [patients, teams] = await Promise.all([
+        readCountedList(connection, 'patients-of', id, options),
+        readCountedList(connection, 'teams-of', id, options),
+      ]);
+      const assigned = patients.map((owner): OwnedList => ({ list: 'emergencies-of', owner }));
+      // A practice has thousands of patients, and the network has far fewer emergencies.
+      if (teams.length > 0) return [...(await ofEveryInstitution()), ...assigned];
+      return [{ list: 'emergencies-at', owner: home }, ...assigned];
     }
     default:
       return [];

@@ -4,42 +4,30 @@ import {
   equalBytes,
   expectBytes,
   expectInteger,
-  expectList,
   expectMap,
   expectText,
   personIdOf,
   type CID,
 } from '#crypto';
-import {
-  guardianKeys,
-  readCovers,
-  readCustodians,
-  readGuardians,
-  readPerson,
-  STATE,
-  stateKeys,
-  type Emergency,
-  type Person,
-} from '#consensus/ledger';
+import { peopleWith, readPerson, STATE, type Emergency, type Person } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { readRoster } from '../consortium/roster.ts';
 import {
+  findBox,
   findNoteSender,
-  messageContext,
+  NOTE_READERS_MAX,
   openNote,
   purposeCommitment,
-  sealTo,
+  sealToEach,
 } from '../sharing/sealed-note.ts';
 import { uniqueIds } from '../collections.ts';
+import { followState } from '../ledger/follow-state.ts';
 
 /** Letters of a reason. */
 const REASON_LENGTH_MAX = 2000;
-/** Boxes in one block: patient, doctor, guardians, doctors in charge, and who reviews at two institutions. */
-const READERS_MAX = 64;
 const REASON_BYTES_MAX = 16 * 1024;
-const BLOCK_READ_BYTES_MAX = 1024 * 1024;
 
 /** `sealed`: there is a reason, and it was not sealed to keys that the reader has. `none`: the request named no text. */
 export type EmergencyReasonText =
@@ -49,7 +37,7 @@ export type EmergencyReasonText =
 
 /**
  * Seals a doctor's reason to everybody who may judge it, and stores the block that the request links: patient and
- * guardians, her doctors in charge and who covers for them, the doctor himself, the first administrators of both
+ * guardians, her own doctors and their cover, the doctor himself, the first administrators of both
  * institutions, and `readers`. Each box holds the salt of the commitment on the ledger, so all of them are shown to have
  * read the same text (SCHEME 7).
  * @throws ClientError `input-invalid` when the text is too long
@@ -66,14 +54,9 @@ export async function storeSealedReason(
 ): Promise<CID> {
   const { text, salt, patient } = init;
   if (text.length > REASON_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
-  const { keys, blocks } = connection;
   const readers = await readersOf(connection, patient, init.readers, options);
   const plaintext = encode({ version: 1, text, salt });
-  const boxes = readers.map((reader) => ({
-    to: reader.id,
-    box: sealTo(connection, reader.keys, messageContext(connection, keys.id, reader.id), plaintext),
-  }));
-  return await blocks.putRaw(encode({ version: 1, boxes }), options);
+  return await connection.blocks.putRaw(sealToEach(connection, readers, plaintext), options);
 }
 
 /** People who are active now, each once, in the order in which they must not be left out. */
@@ -84,31 +67,20 @@ async function readersOf(
   options: CallOptions,
 ): Promise<Person[]> {
   const { keys, state } = connection;
-  const proven = await state.read(
-    [
-      stateKeys.custodians(patient.id),
-      ...guardianKeys(patient.id),
-      stateKeys.covers(patient.id),
-      stateKeys.person(keys.id),
-    ],
+  const { homes, entitled } = await followState(
+    state,
+    (get, block) => ({
+      homes: [readPerson(get, keys.id)?.home, patient.home],
+      entitled: peopleWith(get, patient.id, 'emergency-reason', block),
+    }),
     options,
   );
-  const nowMs = proven.header?.time ?? 0;
-  const homes = [readPerson(proven.get, keys.id)?.home, patient.home];
   // Of the roster, not of the genesis: one of the two may have joined later.
   const administrators = (await readRoster(connection, options))
     .filter(({ id }) => homes.some((home) => home !== undefined && equalBytes(home, id)))
     .flatMap((institution) => institution.administrators.map(personIdOf));
-  const ids = [
-    keys.id,
-    patient.id,
-    ...readGuardians(proven.get, patient.id, nowMs),
-    ...readCustodians(proven.get, patient.id),
-    ...administrators,
-    ...named,
-    ...readCovers(proven.get, patient.id).map(({ doctor }) => doctor),
-  ];
-  const distinct = uniqueIds(ids).slice(0, READERS_MAX);
+  const ids = [keys.id, patient.id, ...administrators, ...entitled, ...named];
+  const distinct = uniqueIds(ids).slice(0, NOTE_READERS_MAX);
   const people = await state.entries(STATE.person, distinct, options);
   return people.filter(({ id, status }) => status === 'active' || equalBytes(id, patient.id));
 }
@@ -145,18 +117,8 @@ function parseReason(plaintext: Uint8Array): { text: string; salt: Uint8Array } 
 /** @throws ClientError `record-invalid` */
 function boxIn(block: Uint8Array, reader: Uint8Array): Uint8Array | undefined {
   try {
-    return boxesOf(block).find(({ to }) => equalBytes(to, reader))?.box;
+    return findBox(block, reader);
   } catch (cause) {
     throw new ClientError('record-invalid', { what: 'reason' }, { cause });
   }
-}
-
-function boxesOf(block: Uint8Array): { to: Uint8Array; box: Uint8Array }[] {
-  const map = expectMap(decode(block, BLOCK_READ_BYTES_MAX), ['version', 'boxes'], 'reason');
-  expectInteger(map.version, 1, 1, 'version');
-  return expectList(map.boxes, 1, READERS_MAX, 'boxes').map((value) => {
-    const entry = expectMap(value, ['to', 'box'], 'box');
-    if (!(entry.box instanceof Uint8Array)) throw new ClientError('record-invalid', { what: 'reason' });
-    return { to: expectBytes(entry.to, 32, 'to'), box: entry.box };
-  });
 }

@@ -79,6 +79,16 @@ export class TransactionSubmitter {
     await this.#acknowledge('record.anchor', { patient }, found, journalRecords(recordId, record));
   }
 
+  /** Enters in the write journal something that a transaction ended along with it, as if it had been sent by itself. */
+  async acknowledgeEffect<K extends TransactionKind>(
+    cause: Submitted,
+    ended: Uint8Array,
+    kind: K,
+    body: Bodies[K],
+  ): Promise<void> {
+    await this.#acknowledge(kind, body, { ...cause, hash: ended });
+  }
+
   /** Enters a committed transaction in the write journal, before its sender hears of it. */
   async #acknowledge(
     kind: TransactionKind,

@@ -105,21 +105,27 @@ export class People {
   /**
    * Requests a move to another institution, with a profile for its administrators. Naming the current institution
    * cancels the request. It can be accepted after three days, or at once if the current institution has left the
-   * network.
+   * network. A guardian passes `patient` to move her ward.
    */
   async move(
-    init: { readonly home: Uint8Array; readonly profile?: Profile },
+    init: { readonly home: Uint8Array; readonly profile?: Profile; readonly patient?: Uint8Array },
     options: CallOptions = {},
   ): Promise<Submitted> {
     const { keys, submission, blocks } = this.#connection;
-    const { home, profile } = init;
+    const { home, profile, patient = keys.id } = init;
     let link: CID | null = null;
     if (profile !== undefined) {
       const administrators = await this.#administratorsOf(home, options);
-      const bytes = profileBlock(this.#connection, { role: 'patient', administrators, profile });
+      const about = equalBytes(patient, keys.id) ? undefined : await this.find(patient, options);
+      const bytes = profileBlock(this.#connection, {
+        role: 'patient',
+        administrators,
+        profile,
+        ...(about && { about }),
+      });
       link = await blocks.putRaw(bytes, options);
     }
-    return await submission.submit('person.move', { patient: keys.id, home, profile: link }, options);
+    return await submission.submit('person.move', { patient, home, profile: link }, options);
   }
 
   /** Returns a patient's open request to move, or undefined if the ledger proves that there is none. */
@@ -206,7 +212,10 @@ export class People {
     return await this.#decide('person.refuse', person, reason, options);
   }
 
-  /** Suspends an account, as an administrator of its institution. Only its owner can read the reason. */
+  /**
+   * Suspends an account, as an administrator of its institution. Only its owner can read the reason. From rules version 5 on,
+   * a suspended patient's care goes on. Before that, nobody can write to her record or open it in an emergency.
+   */
   async suspend(person: Uint8Array, reason?: string, options: CallOptions = {}): Promise<Submitted> {
     return await this.#decide('person.suspend', person, reason, options);
   }

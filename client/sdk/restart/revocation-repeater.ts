@@ -110,11 +110,12 @@ async function send(
 
 /** The patient, if any, whose keys and emergency summary depend on this revocation. */
 async function patientsOf(
-  { connection: { keys, state } }: ClientCore,
-  { kind, body: { patient, grant } }: JournalEntry,
+  { connection: { state } }: ClientCore,
+  { body: { patient, grant, device } }: JournalEntry,
   options: CallOptions,
 ): Promise<Uint8Array[]> {
-  if (kind === 'device.revoke') return [keys.id];
+  if (device instanceof Uint8Array)
+    return (await state.entries(STATE.person, [device], options)).flatMap(({ owner }) => owner ?? []);
   if (grant instanceof Uint8Array)
     return (await state.entries(STATE.grant, [grant], options)).map((found) => found.patient);
   return patient instanceof Uint8Array ? [patient] : [];

@@ -6,11 +6,13 @@ import {
   decode,
   DOMAIN,
   encode,
+  equalBytes,
+  expectBytes,
   expectInteger,
+  expectList,
   expectMap,
   expectText,
   hash,
-  equalBytes,
   personIdOf,
   sealBox,
   unsealBox,
@@ -26,6 +28,14 @@ import type { CallOptions } from '../transport/call-options.ts';
 /** Messages, reasons and profiles: short texts that only one person may read; the ledger has their links. */
 export const SEALED_NOTE_LENGTH_MAX = 4000;
 const NOTE_BYTES_MAX = 32 * 1024;
+/** The limits of a block that holds one box for each of several readers. */
+export const NOTE_READERS_MAX = 64;
+const BOXES_BYTES_MAX = 1024 * 1024;
+
+interface NoteReader {
+  readonly id: Uint8Array;
+  readonly keys: PublicKeys;
+}
 
 /** Binds a box to the chain, its sender and its recipient. */
 export const messageContext = ({ chainId }: Connection, from: Uint8Array, to: Uint8Array): Uint8Array =>
@@ -40,6 +50,31 @@ export function sealTo(
 ): Uint8Array {
   const sender = { id: keys.id, secretKey: keys.sign.secretKey };
   return sealBox(backend, { sender, recipientSeal: recipient.seal, context, plaintext });
+}
+
+/** Seals the same plaintext to each reader, and returns one block with all the boxes. */
+export function sealToEach(
+  connection: Connection,
+  readers: readonly NoteReader[],
+  plaintext: Uint8Array,
+): Uint8Array {
+  const boxes = readers.map(({ id, keys }) => ({
+    to: id,
+    box: sealTo(connection, keys, messageContext(connection, connection.keys.id, id), plaintext),
+  }));
+  return encode({ version: 1, boxes });
+}
+
+/** Finds a reader's box in a block of `sealToEach`. @throws if the block is of another kind */
+export function findBox(block: Uint8Array, reader: Uint8Array): Uint8Array | undefined {
+  const map = expectMap(decode(block, BOXES_BYTES_MAX), ['version', 'boxes'], 'note');
+  expectInteger(map.version, 1, 1, 'version');
+  const boxes = expectList(map.boxes, 1, NOTE_READERS_MAX, 'boxes').map((value) => {
+    const { to, box } = expectMap(value, ['to', 'box'], 'box');
+    if (!(box instanceof Uint8Array)) throw new ClientError('record-invalid', { what: 'note' });
+    return { to: expectBytes(to, 32, 'to'), box };
+  });
+  return boxes.find(({ to }) => equalBytes(to, reader))?.box;
 }
 
 /** The blocks in which a note can have been written. A bound that is not known is left out. */
@@ -118,18 +153,23 @@ export function openNote<T>(
   }
 }
 
-/** Seals a text to one person and stores it. @throws ClientError `input-invalid` when it is too long. */
+/**
+ * Seals a text and stores it. Releases up to 0.3.0 can open it only if it is for one person.
+ * @throws ClientError `input-invalid` when it is too long
+ */
 export async function storeSealedNote(
   connection: Connection,
   text: string,
-  to: { readonly id: Uint8Array; readonly keys: PublicKeys },
+  to: NoteReader | NoteReader[],
   options: CallOptions,
 ): Promise<CID> {
   if (text.length > SEALED_NOTE_LENGTH_MAX) throw new ClientError('input-invalid', { what: 'text too long' });
   const { backend, keys, blocks } = connection;
   const plaintext = encode({ version: 1, text, salt: backend.random(16) });
-  const box = sealTo(connection, to.keys, messageContext(connection, keys.id, to.id), plaintext);
-  return await blocks.putRaw(box, options);
+  const block = Array.isArray(to)
+    ? sealToEach(connection, to, plaintext)
+    : sealTo(connection, to.keys, messageContext(connection, keys.id, to.id), plaintext);
+  return await blocks.putRaw(block, options);
 }
 
 /** Opens a text that one of `senders` stored with `storeSealedNote`. Undefined if it does not open, or no node has it. */
@@ -139,7 +179,8 @@ export async function openSealedNote(
   { senders, ...time }: NoteTime & { readonly senders: readonly Uint8Array[] },
   options: CallOptions,
 ): Promise<string | undefined> {
-  const box = await fetchNoteBlock(connection, link, options);
+  const block = await fetchNoteBlock(connection, link, options);
+  const box = block && boxOfNote(block, connection.keys.id);
   if (box === undefined) return undefined;
   const { get } = await connection.state.read(senders.flatMap(noteSenderKeys), options);
   for (const id of senders) {
@@ -159,6 +200,15 @@ export async function fetchNoteBlock(
     if (error instanceof ClientError && error.api?.code === 'block-unavailable') return undefined;
     throw error;
   });
+}
+
+function boxOfNote(block: Uint8Array, reader: Uint8Array): Uint8Array | undefined {
+  try {
+    return findBox(block, reader);
+  } catch {
+    // A note for one person is the box itself.
+    return block;
+  }
 }
 
 function parseText(plaintext: Uint8Array): string {

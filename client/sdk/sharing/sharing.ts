@@ -1,17 +1,21 @@
-import { toHex, type CID } from '#crypto';
+import { equalBytes, toHex, type CID } from '#crypto';
 import {
   ACCESS_ITEMS_MAX,
+  peopleWith,
+  positionsOf,
   readGuardianships,
+  standing,
   STATE,
-  stateKeys,
   type Grant,
   type GrantRequest,
+  type Person,
 } from '#consensus/ledger';
 import { LIST_CATEGORIES } from '#client/clinical';
 import { isLedgerRefusal, ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { WritePrefetcher } from '../records/write-prefetcher.ts';
 import {
+  readCountedList,
   readListedEntries,
   readNewest,
   type NewestItems,
@@ -25,7 +29,7 @@ import { search, SEARCH_WINDOW_MS, type Hit, type SearchInit, type SearchResult 
 import type { CoveringLetter } from './covering-letter.ts';
 import { openSharedEach, openSharedHits, type SharedHits, type SharedOpening } from './open-shared.ts';
 import type { Submitted } from '../ledger/submission.ts';
-import { openSealedNote, storeSealedNote } from './sealed-note.ts';
+import { NOTE_READERS_MAX, openSealedNote, storeSealedNote } from './sealed-note.ts';
 import { withGap } from '../search/search-gaps.ts';
 import { GivenShares, type GivenShare } from './given-shares.ts';
 import { isAllShared, scopeOf } from './scope.ts';
@@ -34,6 +38,8 @@ import { GrantIssuer, monthsUntil, TREATMENT } from './grant-issuer.ts';
 import { ReceivedGrants, type GrantPart, type ReceivedGrant } from './received-grant.ts';
 import { checkCategories } from '../records/resources.ts';
 import { compartmentText } from '../search/search-compartments.ts';
+import { followState } from '../ledger/follow-state.ts';
+import { uniqueIds } from '../collections.ts';
 
 /** The terms of a new grant. `sharing.grant` has defaults for `months` and `purpose`. */
 export interface GrantInit extends RecordSelection {
@@ -86,8 +92,9 @@ export class Sharing {
   }
 
   /**
-   * Asks the patient or a doctor in charge (`to`) for access. Only that person can read the message. To agree, she
-   * passes the returned `request` to `grant`.
+   * Asks the patient, a guardian or one of her doctors (`to`) for access. Only that person can read the message. To agree,
+   * she passes the returned `request` to `grant`. A request to a patient who has no keys also goes to her home team's
+   * doctors, who can read and answer it (rules version 5).
    */
   async requestAccess(
     init: { patient: Uint8Array; to: Uint8Array; message?: string },
@@ -96,12 +103,29 @@ export class Sharing {
     const { patient, to, message } = init;
     let link: CID | null = null;
     if (message !== undefined) {
-      const recipient = await this.#keyrings.person(to, options);
-      link = await storeSealedNote(this.#connection, message, recipient, options);
+      const [recipient, standIns] = await Promise.all([
+        this.#keyrings.person(to, options),
+        equalBytes(to, patient) ? this.#answerersFor(patient, options) : [],
+      ]);
+      const readers = standIns.length === 0 ? recipient : [recipient, ...standIns];
+      link = await storeSealedNote(this.#connection, message, readers, options);
     }
     const body = { patient, to, message: link };
     const submitted = await this.#connection.submission.submit('grant.request', body, options);
     return { ...submitted, request: submitted.hash };
+  }
+
+  /** The people who answer for a patient while she has no keys of her own. */
+  async #answerersFor(patient: Uint8Array, options: CallOptions): Promise<Person[]> {
+    const { state } = this.#connection;
+    const ids = await followState(
+      state,
+      (get, block) =>
+        standing(get, patient, patient, block).hasKeys ? [] : peopleWith(get, patient, 'answer', block),
+      options,
+    );
+    const others = ids.filter((id) => !equalBytes(id, patient)).slice(0, NOTE_READERS_MAX - 1);
+    return others.length === 0 ? [] : await state.entries(STATE.person, others, options);
   }
 
   /** Lists the requests that the caller received, including answered ones. */
@@ -122,25 +146,66 @@ export class Sharing {
 
   /**
    * Lists the newest requests that the caller received or sent, including answered ones. A guardian passes `person` for her
-   * ward's.
+   * ward's. A home team's doctor also receives the requests to the team's patients who have no keys.
    */
   async newestRequests(
     direction: RequestDirection,
     { person, ...options }: NewestOptions & { readonly person?: Uint8Array } = {},
   ): Promise<NewestItems<GrantRequest>> {
-    const { keys, state } = this.#connection;
-    const lists = [{ list: LISTS[direction], owner: person ?? keys.id }];
+    const { id } = this.#connection.keys;
+    const owner = person ?? id;
+    const [own, ofTeams] = await Promise.all([
+      this.#newestOf(direction, [owner], options),
+      direction === 'received' && equalBytes(owner, id) ? this.#requestsToTeams(options) : undefined,
+    ]);
+    if (ofTeams === undefined) return own;
+    const all = [...own.entries, ...ofTeams.entries].toSorted((a, b) => b.height - a.height);
+    const entries = all.slice(0, options.limit);
+    return { entries, older: own.older + ofTeams.older + all.length - entries.length };
+  }
+
+  async #newestOf(
+    direction: RequestDirection,
+    owners: readonly Uint8Array[],
+    options: NewestOptions,
+  ): Promise<NewestItems<GrantRequest>> {
+    const lists = owners.map((owner) => ({ list: LISTS[direction], owner }));
     const { entries: ids, older } = await readNewest(this.#connection, lists, options);
-    return { entries: await state.entries(STATE.request, ids, options), older };
+    return { entries: await this.#connection.state.entries(STATE.request, ids, options), older };
+  }
+
+  /** The requests in the lists of the caller's teams that she may answer. Undefined if she was never in a team. */
+  async #requestsToTeams(options: NewestOptions): Promise<NewestItems<GrantRequest> | undefined> {
+    const { keys, state } = this.#connection;
+    const teams = uniqueIds(await readCountedList(this.#connection, 'teams-of', keys.id, options));
+    if (teams.length === 0) return undefined;
+    const { entries, older } = await this.#newestOf('received', teams, options);
+    const mine = await followState(
+      state,
+      (get, block) =>
+        entries.filter(({ patient }) => standing(get, patient, keys.id, block).acts.has('answer')),
+      options,
+    );
+    return { entries: mine, older };
   }
 
   /** Returns the reason why the caller's request was refused. Undefined if none was given, or if it cannot be opened. */
   async refusal(request: GrantRequest, options: CallOptions = {}): Promise<string | undefined> {
     const { reason, to, patient, height } = request;
     if (!reason) return undefined;
-    // The patient and her guardians can refuse too, and the request does not say who did.
-    const { get } = await this.#connection.state.read([stateKeys.guardians(patient)], options);
-    const senders = [to, patient, ...readGuardianships(get, patient).map(({ guardian }) => guardian)];
+    // The patient, her guardians and her home doctors can refuse too, and the request does not say who did.
+    const others = await followState(
+      this.#connection.state,
+      (get, { timeMs }) => [
+        ...readGuardianships(get, patient).map(({ guardian }) => guardian),
+        ...positionsOf(get, patient, {
+          timeMs,
+          isWanted: (ground) => ground === 'home-doctor' || ground === 'former-doctor',
+        }).map(({ person }) => person),
+      ],
+      options,
+    );
+    const senders = uniqueIds([to, patient, ...others]);
     return await openSealedNote(this.#connection, reason, { senders, fromHeight: height }, options);
   }
 
@@ -165,8 +230,8 @@ export class Sharing {
   }
 
   /**
-   * Shares categories of a patient's record with another person until `expiresAtMs`. The patient, a guardian or a doctor in
-   * charge can call it. The ledger sees neither the categories nor the months. `chart.share` is simpler, and has no size limit.
+   * Shares categories of a patient's record with another person until `expiresAtMs`. The patient, a guardian or one of
+   * her doctors can call it. The ledger sees neither the categories nor the months. `chart.share` is simpler, and has no size limit.
    *
    * Without `months`, the grant covers the current month and every month in which those categories have records. The default
    * `purpose` is `TREAT`. The delegate learns the patient's name only from `letter.patient` or the category `demographics`.

@@ -2,7 +2,6 @@ import { equalBytes, type Scope } from '#crypto';
 import {
   CARE_LIFETIME_MS_MAX,
   findReceptionist,
-  inChargeOf,
   openEmergencyOf,
   periodsOfCarer,
   readCare,
@@ -27,6 +26,7 @@ import { readCardStatus } from './card-status.ts';
 import { passKeysToTeam } from './reception.ts';
 import type { RosterEntries } from './roster-entries.ts';
 import { scanCard, withConsent } from './scanned-card.ts';
+import { finishBar } from './barred-shares.ts';
 
 export interface CareTerms {
   readonly team: Uint8Array;
@@ -201,13 +201,18 @@ export class CarePeriods {
     return await this.#keyrings.depart(patient, team, submit, options);
   }
 
-  /** Ends a team's care and its referrals, changes the keys at once, and refuses the team until the patient opens care again. */
+  /**
+   * Ends a team's care, its referrals and the shares that their doctors gave, changes the keys at once, and refuses the team
+   * until the patient opens care again. The call is safe to repeat after an interruption.
+   */
   async bar(patient: Uint8Array, team: Uint8Array, options: CallOptions = {}): Promise<Submitted> {
+    const { periods } = await this.of(patient, options);
     const submitted = await this.#connection.submission.submit(
       'care.end',
       { patient, team, bar: true },
       options,
     );
+    await finishBar(this.#connection, { patient, team, periods, submitted }, options);
     // The teams that it had referred her to may hold the newest keys even if it does not.
     if ((await this.#keyrings.load(patient, options)).seeds.length > 0)
       await this.#keyrings.startGeneration(patient, [], options);
@@ -223,16 +228,18 @@ export class CarePeriods {
     const { state, keys } = this.#connection;
     const { scope, untilMs } = await followState(
       state,
-      (get, { timeMs }) => {
+      (get, block) => {
+        const { timeMs } = block;
         const fresh = { scope: readTeam(get, init.team)?.scope, untilMs: timeMs + CARE_LIFETIME_MS_MAX };
-        if (patient === undefined || inChargeOf(get, patient, timeMs).some((id) => equalBytes(id, keys.id)))
-          return fresh;
+        if (patient === undefined) return fresh;
+        const { acts, grounds, hasKeys } = standing(get, patient, keys.id, block);
+        if (acts.has('choose-care') || (hasKeys && grounds.includes('doctor'))) return fresh;
         const consents = periodsOfCarer(get, patient, keys.id, timeMs)
           .filter((period) => period.scope === 'full')
           .map((period) => (period.untilMs === null ? timeMs : period.consentedAtMs));
         if (consents.length > 0) return { ...fresh, untilMs: Math.max(...consents) + CARE_LIFETIME_MS_MAX };
         const endMs = openEmergencyOf(get, patient, keys.id, timeMs)?.expiresAtMs;
-        return endMs ? { scope: 'summary' as const, untilMs: endMs } : fresh;
+        return endMs && !acts.has('refer') ? { scope: 'summary' as const, untilMs: endMs } : fresh;
       },
       options,
     );

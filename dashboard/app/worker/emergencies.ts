@@ -61,7 +61,7 @@ interface Concern {
 /** The newest emergencies that concern the reader, or of all institutions; `older` were not looked at. */
 export async function findEmergencies(
   client: PhrClient,
-  init: { isEverywhere?: boolean; limit: number },
+  init: { isEverywhere?: boolean; isOwn?: boolean; limit: number },
   options: CallOptions,
 ): Promise<{ concerns: Concern[]; older: number }> {
   const reader = await ownPerson(client, options);

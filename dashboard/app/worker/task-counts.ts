@@ -3,7 +3,7 @@ import { ownInstitution } from './administrator/people.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
 import { countOpenRequests } from './sharing/incoming-requests.ts';
-import { patientsInCharge } from './record/chart-access.ts';
+import { patientsWith } from './record/chart-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts';
 import { newShares } from './doctor/new-shares.ts';
@@ -43,8 +43,12 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
 async function underShares(context: WorkerContext): Promise<Record<string, number>> {
   const [threads, fresh] = await Promise.all([listConsultThreads(context), newShares(context)]);
   const answered = threads.filter(({ isIssuer, unread }) => isIssuer && unread > 0);
-  // Her list has the shares of those of whom she is in charge now: another could never be read.
-  const ownPatients = answered.length === 0 ? new Set<string>() : await patientsInCharge(context);
+  // Her list has only the shares of her present patients, so a reply under another could never be read.
+  const ownPatients = await patientsWith(
+    context,
+    'share',
+    answered.map(({ patient }) => toHex(patient)),
+  );
   return {
     '/doctor/shared': fresh + countUnreadConsults(threads.filter(({ isIssuer }) => !isIssuer)),
     '/doctor/delegations': countUnreadConsults(

@@ -7,15 +7,14 @@ import {
   OBJECTION_WINDOW_MS,
   readCare,
   readErasureRequests,
-  readGuardians,
   readPerson,
   readRecord,
   readRecoveredHeight,
   readRestartHeight,
   RULES,
   rulesAt,
+  standing,
   UNCLAIMED_ERASURE_WINDOW_MS,
-  wasGivenKeys,
   type Get,
 } from '#consensus/ledger';
 import type { PhrClient } from '../../client.ts';
@@ -39,14 +38,9 @@ export async function isPatientOrGuardian(
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<boolean> {
-  const isCaller = (id: Uint8Array): boolean => equalBytes(id, client.keys.id);
   return (
-    isCaller(patient) ||
-    (await followState(
-      client,
-      (get, { timeMs }) => readGuardians(get, patient, timeMs).some(isCaller),
-      options,
-    ))
+    equalBytes(patient, client.keys.id) ||
+    (await client.care.standing(patient, options)).grounds.includes('guardian')
   );
 }
 
@@ -72,7 +66,7 @@ export async function withRights<T extends { readonly id: Uint8Array }>(
           .flatMap((request) => (request.records ?? []).map((id) => [toHex(id), request.timeMs])),
       );
       const hasObjections = rulesAt(get, height + 1) >= RULES.objections;
-      const isReader = wasGivenKeys(get, patient, caller, timeMs);
+      const isReader = standing(get, patient, caller, { timeMs, height }).hasKeys;
       const keysFrom = readRecoveredHeight(get, patient) === 0 ? 0 : readRestartHeight(get, patient);
       return records.flatMap((one) => {
         const record = readRecord(get, one.id);

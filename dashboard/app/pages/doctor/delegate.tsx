@@ -24,33 +24,67 @@ import { ShareForm } from '../sharing/share-form.tsx';
 
 export function Page() {
   const recipients = useCall('doctor.recipients', undefined);
-  const patients = useCall('doctor.patients', undefined);
+  const patient = new URLSearchParams(currentQuery.value).get('patient');
   return (
     <PageLayout title={t('doctor.delegate.title')} isWide>
       <CallResult state={recipients}>
-        {(others) => (
-          <CallResult state={patients}>
-            {(all) => {
-              const own = all.filter(({ state }) => state === 'in-charge');
-              return own.length === 0 ? (
-                <EmptyState {...titleAndText('doctor.patients.none')} />
-              ) : (
-                <DelegateForm recipients={others} patients={own} />
-              );
-            }}
-          </CallResult>
-        )}
+        {(others) =>
+          patient === null ? (
+            <ChoosePatient recipients={others} />
+          ) : (
+            <NamedPatient recipients={others} id={patient} />
+          )
+        }
       </CallResult>
     </PageLayout>
   );
 }
 
-function DelegateForm(props: { recipients: readonly ShareRecipient[]; patients: readonly PatientRow[] }) {
-  const { recipients, patients } = props;
+interface FormProps {
+  recipients: readonly ShareRecipient[];
+  /** The patient whose chart or request led here. */
+  named?: { id: string; name: string };
+  /** Otherwise, the patients to choose from. */
+  patients?: readonly PatientRow[];
+}
+
+function NamedPatient({ recipients, id }: FormProps & { id: string }) {
+  const state = useCall('doctor.whose', { patient: id });
+  return (
+    <CallResult state={state}>
+      {({ name, acts }) =>
+        acts.includes('share') ? (
+          <DelegateForm recipients={recipients} named={{ id, name }} />
+        ) : (
+          <EmptyState title={t('doctor.delegate.not-allowed')} />
+        )
+      }
+    </CallResult>
+  );
+}
+
+function ChoosePatient({ recipients }: FormProps) {
+  const patients = useCall('doctor.patients', undefined);
+  return (
+    <CallResult state={patients}>
+      {(all) => {
+        const own = all.filter(({ state }) => state === 'in-charge');
+        return own.length === 0 ? (
+          <EmptyState {...titleAndText('doctor.delegate.from-chart')}>
+            <Link to="/doctor/ward">{t('team.list.title')}</Link>
+          </EmptyState>
+        ) : (
+          <DelegateForm recipients={recipients} patients={own} />
+        );
+      }}
+    </CallResult>
+  );
+}
+
+function DelegateForm({ recipients, named, patients = [] }: FormProps) {
   const delegate = useAction('doctor.delegate');
   const [done, setDone] = useState<SharedProps>();
   const [chosen, setChosen] = useState('');
-  const named = patients.find(({ id }) => id === new URLSearchParams(currentQuery.value).get('patient'));
   const patient = named?.id ?? chosen;
   if (done !== undefined) return <Shared {...done} />;
   const share = async (input: ShareInput): Promise<void> => {
@@ -84,7 +118,7 @@ function DelegateForm(props: { recipients: readonly ShareRecipient[]; patients: 
         />
       ) : (
         <h2>
-          <Literal>{patientNameText(named.person, named.id)}</Literal>
+          <Literal>{personNameText(named.name, named.id)}</Literal>
         </h2>
       )}
     </ShareForm>

@@ -1,3 +1,4 @@
+import type { Act } from '#consensus/ledger';
 import { Link, MenuButton, Notice } from '../../design/index.ts';
 import type { PageProps } from '../../router/route.ts';
 import { useCall } from '../../state/use-call.ts';
@@ -16,12 +17,11 @@ export function Page({ parameters }: PageProps) {
   const { patient } = chart.chartRef;
   // Who she is stands at once, however long her record is. What fails here fails there too, and is said there.
   const banner = useCall('doctor.whose', { patient });
-  const isCovering = banner.kind === 'ready' && banner.value.isCovering;
+  const may = (act: Act): boolean => banner.kind === 'ready' && banner.value.acts.includes(act);
   const care = useCall('team.care', { patient });
   const isSummary = banner.kind === 'ready' && banner.value.isSummary;
-  const isFullDoctor = !isStaff() && !isSummary;
+  const isFullDoctor = !isStaff() && may('read');
   const limits = { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` } as const;
-  const isCarer = banner.kind === 'ready' && banner.value.isCarer;
   const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
   const reload = (): void => {
     banner.reload();
@@ -32,7 +32,7 @@ export function Page({ parameters }: PageProps) {
       <Link to={`${chart.base}/search`} kind="secondary" icon="search">
         {t('doctor.patient.search')}
       </Link>
-      {isStaff() || isCarer ? null : (
+      {!may('share') ? null : (
         <Link to={`/doctor/delegations/new?patient=${patient}`} kind="secondary" icon="share">
           {t('doctor.patient.delegate')}
         </Link>
@@ -40,14 +40,14 @@ export function Page({ parameters }: PageProps) {
       <MenuButton
         kind="secondary"
         items={[
-          ...(isCovering || isCarer ? [] : [message]),
+          ...(may('message') ? [message] : []),
           ...(isFullDoctor ? [limits] : []),
           { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
         ]}
       >
         {t('record.more')}
       </MenuButton>
-      {isSummary ? (
+      {!may('write') ? null : isSummary ? (
         <Link to={`${chart.base}/note`} kind="primary" icon="note">
           {t('doctor.note.title')}
         </Link>

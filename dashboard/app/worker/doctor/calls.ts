@@ -32,7 +32,7 @@ export const doctorCalls = {
   'doctor.delegate': async (
     context: WorkerContext,
     { patient, ...input }: ShareInput & { patient: string },
-  ) => giveShare(await requireInCharge(context, patient), input),
+  ) => giveShare(await requireInCharge(context, patient, 'share'), input),
   'doctor.revoke': async (context: WorkerContext, input: { patient: string; grant: string }) =>
     revokeShare(patientChartAccess(context, input.patient), input.grant),
   'doctor.known-patients': knownPatients.listKnownPatients,

@@ -12,7 +12,6 @@ import { listKnownPatients, namesOfPatients, searchedPatient } from './known-pat
 import { proxyFaults, type OpeningReceipts } from './shared-with-me.ts';
 import { encodeEmergencyReason } from '../emergency-reason.ts';
 import type { PatientIdentityView } from '../record/patient-identity.ts';
-import { patientsInCharge } from '../record/chart-access.ts';
 import { readEmergencySetting } from '../emergency-setting.ts';
 
 const DIRECTORY_MS = 2_000;
@@ -31,19 +30,15 @@ export async function listDoctorEmergencies(
   context: WorkerContext,
   { limit }: { limit: number },
 ): Promise<EmergencyRows> {
-  const { client, person } = context.signedIn();
+  const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const [{ rows, older }, ownPatients] = await Promise.all([
-    emergencyRows(client, { limit }, options),
-    patientsInCharge(context),
-  ]);
-  const mine = rows.filter(({ doctor, patient }) => doctor === person.id || ownPatients.has(patient));
+  const { rows, older } = await emergencyRows(client, { limit }, options);
   const names = await namesOfPatients(
     context,
-    mine.map(({ patient }) => patient),
+    rows.map(({ patient }) => patient),
   );
   return {
-    rows: mine.map((row) => ({
+    rows: rows.map((row) => ({
       ...row,
       patientName: names.get(row.patient)?.name ?? (row.patientName || (row.about?.name ?? '')),
     })),

@@ -1,4 +1,3 @@
-import { equalBytes } from '#crypto';
 import { usableGrants } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
@@ -42,15 +41,14 @@ async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'wor
   const [requests, received, emergencies, head] = await Promise.all([
     countOpenRequests(client, options),
     client.sharing.received(options),
-    findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
+    findEmergencies(client, { isOwn: true, limit: EMERGENCY_SCAN_LIMIT }, options),
     client.head(options),
   ]);
   return {
     requests,
     shared: (await usableGrants(client, received, { signal: context.signal })).length,
     emergencies: emergencies.concerns.filter(
-      ({ emergency: { doctor, phase } }) =>
-        equalBytes(doctor, client.keys.id) && (phase === 'open' || phase === 'waiting'),
+      ({ emergency: { phase } }) => phase === 'open' || phase === 'waiting',
     ).length,
     proof: await proofAtHeight(client, head.height, options),
   };

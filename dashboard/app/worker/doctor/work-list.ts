@@ -93,12 +93,8 @@ export async function getPatientBanner(
 ): Promise<BannerView & ClinicianRights> {
   const chart = await requireInCharge(context, input.patient);
   const person = (await cachedPatientIdentity(chart)) ?? (await loadPatientIdentity(chart));
-  return {
-    ...identityBanner(person),
-    isCovering: chart.isCovering,
-    isCarer: chart.isCarer,
-    isSummary: chart.isSummary,
-  };
+  const { grounds, acts, isSummary } = chart;
+  return { ...identityBanner(person), grounds, acts, isSummary };
 }
 
 const byNews = (rows: readonly WorkListRow[]): WorkListRow[] =>

@@ -59,9 +59,7 @@ async function conversationContext(
   ward?: string,
 ): Promise<ConversationContext> {
   if (isClinician(context)) {
-    const chart = await requireInCharge(context, person);
-    // The patient has conversations only with her own doctors, and would never see the message.
-    if (chart.isCovering || chart.isCarer) throw new ClientError('no-access', { what: 'not in charge' });
+    const chart = await requireInCharge(context, person, 'message');
     return { chart, doctor: chart.client.keys.id, isOpen: true };
   }
   const chart = await requireWriteAccess(context, ward);

@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import type { ShareReader } from '../sharing/share-reader.ts';
-import { unlockRights, type Assignment } from '#consensus/ledger';
+import { standing, type Act, type Assignment, type Ground } from '#consensus/ledger';
 import {
   ClientError,
   followState,
@@ -86,44 +86,39 @@ export async function doctorAssignments(context: WorkerContext): Promise<DoctorA
   return [...all.values()];
 }
 
-/** Hex ids of the patients of whom the signed-in doctor is in charge now. */
-export async function patientsInCharge(context: WorkerContext): Promise<Set<string>> {
-  const active = (await doctorAssignments(context)).filter(({ status }) => status === 'active');
-  return new Set(active.map(({ patient }) => toHex(patient)));
+/** Those of these patients (hex) for whom the signed-in person may do an act. */
+export async function patientsWith(
+  { signedIn, signal }: WorkerContext,
+  act: Act,
+  patients: readonly string[],
+): Promise<Set<string>> {
+  const { client } = signedIn();
+  const entitled = await followState(
+    client,
+    (get, block) =>
+      patients.filter((id) => standing(get, parseHexId(id), client.keys.id, block).acts.has(act)),
+    { signal },
+  );
+  return new Set(entitled);
 }
 
-/** How a clinician comes to read a chart. */
+/** A clinician's standing towards a patient. The chart offers an action exactly when `acts` has it. */
 export interface ClinicianRights {
-  isCovering: boolean;
-  /** Through a care team or an open emergency, not as a named doctor. */
-  isCarer: boolean;
+  grounds: Ground[];
+  acts: Act[];
   isSummary: boolean;
 }
 
-/** @throws ClientError `no-access` unless the clinician is in charge, covers, is in a caring team or has an open emergency */
+/** @throws ClientError `no-access` unless the clinician may read the chart, and do `act` if one is named */
 export async function requireInCharge(
   context: WorkerContext,
   patient: string,
+  act?: Act,
 ): Promise<ChartAccess & ClinicianRights> {
   const chart = patientChartAccess(context, patient);
-  const { client, options } = chart;
-  const assignment = await client.care.assignment(chart.patient, client.keys.id, options);
-  if (assignment?.status === 'active')
-    return { ...chart, isCovering: false, isCarer: false, isSummary: false };
-  const [[cover], rights] = await Promise.all([
-    client.guardians.covering({ ...options, patient: chart.patient }),
-    followState(
-      client,
-      (get, { timeMs }) => unlockRights(get, chart.patient, client.keys.id, timeMs),
-      options,
-    ),
-  ]);
-  if (cover?.hasKeys === true) return { ...chart, isCovering: true, isCarer: false, isSummary: false };
-  if (rights.length === 0) throw new ClientError('no-access', { what: 'not in charge' });
-  return {
-    ...chart,
-    isCovering: false,
-    isCarer: true,
-    isSummary: rights.every(({ scope }) => scope === 'summary'),
-  };
+  const { grounds, acts, scope } = await chart.client.care.standing(chart.patient, chart.options);
+  // A doctor in charge who lacks the keys gets as far as the page that explains this.
+  const isAllowed = act === undefined ? scope !== null || grounds.includes('doctor') : acts.has(act);
+  if (!isAllowed) throw new ClientError('no-access', { what: 'not in charge' });
+  return { ...chart, grounds: [...grounds], acts: [...acts], isSummary: scope === 'summary' };
 }

@@ -1,6 +1,5 @@
 /** Checks how the signed-in person may use a chart: as its patient, a guardian, a doctor in charge or through a share. */
 
-import { equalBytes } from '#crypto';
 import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, patientChartAccess, requireInCharge, type ChartAccess } from './chart-access.ts';
@@ -35,7 +34,7 @@ export async function requireReadAccess(
   return sharedChartAccess(context, grant);
 }
 
-/** @throws ClientError `no-access` unless the reader is the patient, a guardian or a doctor in charge */
+/** @throws ClientError `no-access` unless the reader is the patient, a guardian or one of her clinicians */
 export async function requireWriteAccess(context: WorkerContext, patient = ''): Promise<ChartAccess> {
   if (isClinician(context)) return requireInCharge(context, patient);
   return patient === '' ? ownChartAccess(context) : requireGuardian(context, patient);
@@ -44,10 +43,7 @@ export async function requireWriteAccess(context: WorkerContext, patient = ''): 
 /** @throws ClientError `no-access` unless two administrators made the reader her guardian, until later than now */
 async function requireGuardian(context: WorkerContext, patient: string): Promise<ChartAccess> {
   const chart = patientChartAccess(context, patient);
-  const { client, options } = chart;
-  const [all, head] = await Promise.all([client.guardians.of(chart.patient, options), client.head(options)]);
-  const mine = all.find(({ guardian }) => equalBytes(guardian, client.keys.id));
-  if (mine?.status !== 'active' || head.time >= mine.untilMs)
-    throw new ClientError('no-access', { what: 'not the guardian' });
+  const { grounds } = await chart.client.care.standing(chart.patient, chart.options);
+  if (!grounds.includes('guardian')) throw new ClientError('no-access', { what: 'not the guardian' });
   return chart;
 }

@@ -13,7 +13,10 @@ export const isEndingSoon = ({ untilMs }: CarePeriod): boolean =>
   untilMs !== null && untilMs - Date.now() < END_WARNING_MS;
 
 export async function getCare(context: WorkerContext, input: { patient: string }) {
-  const { client, patient, options, isSummary } = await requireInCharge(context, input.patient);
+  const { client, patient, options, isSummary, grounds, acts } = await requireInCharge(
+    context,
+    input.patient,
+  );
   const [care, notices, emergency] = await Promise.all([
     client.carePeriods.of(patient, options),
     client.alerts.notices(patient, options),
@@ -29,16 +32,15 @@ export async function getCare(context: WorkerContext, input: { patient: string }
     return team ? { ...teamRow(client, team), scope, untilMs, isEnding: isEndingSoon(period) } : [];
   });
   const { closure } = care;
-  const isDoctor = context.signedIn().person.role === 'doctor';
-  const isHomeDoctor = isDoctor && periods.some(({ isMine, untilMs }) => isMine && untilMs === null);
   const ownTeams = emergency && isSummary ? await listOwnTeams(context) : [];
   return {
     patient: input.patient,
     periods,
     closure: closure && { reason: closure.reason, survivor: closure.survivor && toHex(closure.survivor) },
-    isHomeDoctor,
-    canRefer: isDoctor && !isSummary && closure === null,
-    canConsent: isHomeDoctor && care.enrolment !== null,
+    isHomeDoctor: grounds.includes('home-doctor'),
+    canRefer: acts.includes('refer') && closure === null,
+    canConsent: acts.includes('consent'),
+    canEndAccess: acts.includes('end-access'),
     hasNotices: notices.isOn,
     /** The teams to which the doctor of an open emergency can admit her. */
     emergencyTeams: ownTeams.filter((team) => !periods.some(({ id }) => id === team.id)),

@@ -1,0 +1,101 @@
+/** The parts of a bar that the ledger's rule cannot do by itself. */
+import { equalBytes } from '#crypto';
+import {
+  hasBoxSince,
+  readAssignment,
+  readCare,
+  readEndedWith,
+  RULES,
+  rulesAt,
+  standing,
+  STATE,
+  type CarePeriod,
+  type Get,
+  type Grant,
+  type Moment,
+} from '#consensus/ledger';
+import { isLedgerRefusal } from '#node/api';
+import type { Connection } from '../connection.ts';
+import { readCountedList, readListedEntries } from '../ledger/counted-list.ts';
+import { followState } from '../ledger/follow-state.ts';
+import type { Submitted } from '../ledger/submission.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+
+interface Bar {
+  readonly patient: Uint8Array;
+  readonly team: Uint8Array;
+  /** The patient's periods before the bar. */
+  readonly periods: readonly CarePeriod[];
+  readonly submitted: Submitted;
+}
+
+/** Call this when a bar is committed. */
+export async function finishBar(connection: Connection, bar: Bar, options: CallOptions): Promise<void> {
+  const { state, submission } = connection;
+  const { patient, team, periods, submitted } = bar;
+  const { revoked, unreferred } = await followState(
+    state,
+    (get) => {
+      const caring = readCare(get, patient).periods.map((period) => period.team);
+      return {
+        revoked: readEndedWith(get, submitted.hash).grants,
+        unreferred: periods.flatMap((period) =>
+          includes(period.referrers, team) && !includes([team, ...caring], period.team) ? [period.team] : [],
+        ),
+      };
+    },
+    options,
+  );
+  // A restart does not repeat a bar that the patient has lifted since, but what the bar ended must stay ended.
+  for (const grant of revoked)
+    await submission.acknowledgeEffect(submitted, grant, 'grant.revoke', { grant });
+  for (const id of unreferred)
+    await submission.acknowledgeEffect(submitted, id, 'care.end', { patient, team: id, bar: false });
+  for (const grant of await findUnrecordedShares(connection, patient, [team, ...unreferred], options))
+    await submission.submit('grant.revoke', { grant }, options).catch((error: unknown) => {
+      if (!isLedgerRefusal(error, 'grant-revoked')) throw error;
+    });
+}
+
+const includes = (ids: readonly Uint8Array[], id: Uint8Array): boolean =>
+  ids.some((one) => equalBytes(one, id));
+
+/** Live shares that present or former members of these teams gave before the ledger recorded on whose care a share rests. */
+async function findUnrecordedShares(
+  connection: Connection,
+  patient: Uint8Array,
+  teams: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<Uint8Array[]> {
+  const grants = await readListedEntries(connection, STATE.grant, 'grants-of', patient, options);
+  const candidates = await followState(
+    connection.state,
+    (get, block) =>
+      grants.filter(
+        (grant) =>
+          grant.revokedHeight === null &&
+          block.timeMs < grant.expiresAtMs &&
+          rulesAt(get, grant.height) < RULES.oneModelOfCare &&
+          !restsOnOwnGround(get, grant, block),
+      ),
+    options,
+  );
+  const found: Uint8Array[] = [];
+  for (const { id, issuer } of candidates) {
+    const joined = await readCountedList(connection, 'teams-of', issuer, options);
+    if (joined.some((team) => includes(teams, team))) found.push(id);
+  }
+  return found;
+}
+
+/** Whether the issuer shared as one of the patient's own doctors, now or at that time, and not as a member of a ward. */
+function restsOnOwnGround(get: Get, { patient, issuer, height }: Grant, block: Moment): boolean {
+  const { grounds, hasKeys } = standing(get, patient, issuer, block);
+  if (hasKeys || grounds.includes('home-doctor')) return true;
+  const assignment = readAssignment(get, patient, issuer);
+  return (
+    assignment?.status === 'ended' &&
+    assignment.changedHeight > height &&
+    hasBoxSince(get, patient, issuer, 0)
+  );
+}
