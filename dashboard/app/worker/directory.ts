@@ -106,3 +106,7 @@ export function parseHexId(text: string): Uint8Array {
   if (!/^[0-9a-f]{64}$/.test(text)) throw new ClientError('input-invalid', { what: 'id' });
   return fromHex(text);
 }
+
+/** Whether this is a patient whom others can care for. A suspension stops only her own acts. */
+export const isPresentPatient = (person: Person | undefined): person is Person =>
+  person?.role === 'patient' && (person.status === 'active' || person.status === 'suspended');

@@ -1,5 +1,9 @@
 import { toHex } from '#crypto';
 import type { GuardianshipAt } from '#consensus/ledger';
+import type { ListedGuardianship } from '#client/sdk';
+
+/** How long before the end of a guardianship the pages suggest renewing it. */
+const RENEWAL_REMINDER_MS = 30 * 86_400_000;
 
 /** `over`: its time is up, and nobody ended it. */
 export type GuardianshipState = GuardianshipAt['status'] | 'over';
@@ -13,22 +17,35 @@ export interface GuardianshipRow {
   fromMs: number;
   untilMs: number;
   changedHeight: number;
+  isEnding: boolean;
+  /** A later end that waits for a second administrator, or then for the patient or her doctor. */
+  renewal: { state: 'proposed' | 'confirmed'; untilMs: number } | null;
 }
+
+export const isRenewalDue = ({ status, untilMs }: GuardianshipAt, nowMs: number): boolean =>
+  status === 'active' && nowMs < untilMs && untilMs - nowMs < RENEWAL_REMINDER_MS;
 
 /** Newest change first; `nowMs` is block time. */
 export function guardianshipRows(
   patient: Uint8Array,
-  guardianships: readonly GuardianshipAt[],
+  guardianships: readonly ListedGuardianship[],
   nowMs: number,
 ): GuardianshipRow[] {
   return guardianships
-    .map(({ guardian, status, fromMs, untilMs, changedHeight }) => ({
-      patient: toHex(patient),
-      guardian: toHex(guardian),
-      state: status !== 'ended' && nowMs >= untilMs ? ('over' as const) : status,
-      fromMs,
-      untilMs,
-      changedHeight,
-    }))
+    .map((one): GuardianshipRow => {
+      const { guardian, status, fromMs, untilMs, changedHeight, renewal } = one;
+      return {
+        patient: toHex(patient),
+        guardian: toHex(guardian),
+        state: status !== 'ended' && nowMs >= untilMs ? 'over' : status,
+        fromMs,
+        untilMs,
+        changedHeight,
+        isEnding: isRenewalDue(one, nowMs),
+        renewal: renewal
+          ? { state: renewal.confirmedHeight === null ? 'proposed' : 'confirmed', untilMs: renewal.untilMs }
+          : null,
+      };
+    })
     .toSorted((a, b) => b.changedHeight - a.changedHeight);
 }

@@ -1,7 +1,7 @@
 /** Work phone numbers: one's own, and those that a doctor needs in an emergency. */
 import { equalBytes } from '#crypto';
-import { inChargeKeys, inChargeOf, type Person } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#client/sdk';
+import { peopleWith, readPerson, type Person } from '#consensus/ledger';
+import { ClientError, followState, mapConcurrently } from '#client/sdk';
 import { peopleAt } from './administrator/person-rows.ts';
 import { describeProfessional, ownPerson, parseHexId, type Professional } from './directory.ts';
 import { callerOf, transaction, type WorkerContext } from './rpc/context.ts';
@@ -11,18 +11,20 @@ export interface PhoneRow extends Professional {
   phone: string;
 }
 
-/** The patient's other doctors: those in charge, then those who cover. */
+/** The patient's own doctors and their cover, other than the caller. */
 async function listDoctorPhones(context: WorkerContext, input: { patient: string }): Promise<PhoneRow[]> {
   const { client, options } = callerOf(context);
   const patient = parseHexId(input.patient);
-  const { get } = await client.read(inChargeKeys(patient), options);
-  const others = inChargeOf(get, patient, Date.now()).filter((id) => !equalBytes(id, client.keys.id));
-  const people = await mapConcurrently(others, (id) => client.people.find(id, options));
-  const rows = await phoneRows(
-    context,
-    people.flatMap((person) => (person?.role === 'doctor' ? person : [])),
+  const people = await followState(
+    client,
+    (get, block) =>
+      peopleWith(get, patient, 'emergency-reason', block).flatMap((id) => readPerson(get, id) ?? []),
+    options,
   );
-  return [...new Map(rows.map((row) => [row.id, row])).values()];
+  return await phoneRows(
+    context,
+    people.filter(({ id, role }) => role === 'doctor' && !equalBytes(id, client.keys.id)),
+  );
 }
 
 /** The administrators who can approve this doctor's emergency access and have published a number. */

@@ -10,6 +10,7 @@ import { t, titleAndText } from '../../i18n/translate.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { dateText } from '../../i18n/format.ts';
 
 interface Props<Kind extends Alert['kind'] = Alert['kind']> {
   alert: Extract<Alert, { kind: Kind }>;
@@ -61,6 +62,8 @@ function AlertNotice({ alert, ...props }: Props) {
       return <Recovery alert={alert} {...props} />;
     case 'guardianship':
       return <Guardianship alert={alert} {...props} />;
+    case 'renewal':
+      return <Renewal alert={alert} {...props} />;
     case 'erasure':
       return <Erasure alert={alert} {...props} />;
     case 'suspension':
@@ -133,6 +136,22 @@ function Guardianship({ alert, isOwn, nameOf, onAsk }: Props<'guardianship'>) {
       <p>{t(`alerts.guardianship.${state}`)}</p>
       {state === 'waiting' ? <Deadline label={t('alerts.guardianship.from')} atMs={alert.fromMs} /> : null}
     </Choice>
+  );
+}
+
+function Renewal({ alert, isOwn, nameOf, onAsk }: Props<'renewal'>) {
+  const { person, guardian, state, mayAccept } = alert;
+  const name = nameOf(isOwn ? guardian : person);
+  const decision = { act: isOwn ? 'accept-renewal' : 'vouch-renewal', person, guardian } as const;
+  return (
+    <Notice tone="wait" title={t(isOwn ? 'alerts.renewal.own' : 'alerts.renewal', { name })}>
+      <p>{t(`alerts.renewal.${state}`, { date: dateText(alert.untilMs) })}</p>
+      {mayAccept ? (
+        <div class="actions">
+          <DecisionButton {...{ decision, name, onAsk }} />
+        </div>
+      ) : null}
+    </Notice>
   );
 }
 

@@ -1,11 +1,12 @@
-import { Button, CommitNotice, PageLayout, Panel, Table } from '../../design/index.ts';
+import { useState } from 'preact/hooks';
+import { Button, CommitNotice, DateField, PageLayout, Panel, Table } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { GuardianshipTag } from '../common/guardianship-tag.tsx';
+import { GuardianshipTag, RenewalTag } from '../common/guardianship-tag.tsx';
 import { CallResult } from '../common/call-result.tsx';
-import { ProposeGuardian } from './propose-guardian.tsx';
+import { dayAfter, DAYS_MAX, ProposeGuardian } from './propose-guardian.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
 import { BlockTime } from '../common/block-time.tsx';
@@ -13,7 +14,7 @@ import { actorLabel, ActorName } from './actor-name.tsx';
 
 type Row = OutputOf<'administrator.guardianships'>['rows'][number];
 interface PendingAction {
-  act: 'confirm' | 'end';
+  act: 'confirm' | 'renew' | 'end';
   row: Row;
 }
 
@@ -25,10 +26,13 @@ export function Page() {
     <PageLayout isWide title={t('ties.guardian.office.title')} lead={t('ties.guardian.office.lead')}>
       <CommitNotice height={height} />
       <CallResult state={view} what={t('administrator.reading')}>
-        {({ rows, patients }) => (
+        {({ rows, patients, canRenew }) => (
           <>
             <Panel title={t('ties.guardian.office.list')}>
-              <Guardianships rows={rows} onAsk={ask} />
+              <Guardianships rows={rows} canRenew={canRenew} onAsk={ask} />
+              {!canRenew && rows.some(({ isEnding }) => isEnding) ? (
+                <p>{t('ties.guardian.office.renew.off')}</p>
+              ) : null}
             </Panel>
             <ProposeGuardian patients={patients} onDone={answer.onDone} />
           </>
@@ -39,7 +43,12 @@ export function Page() {
   );
 }
 
-function Guardianships({ rows, onAsk }: { rows: readonly Row[]; onAsk: (asked: PendingAction) => void }) {
+interface ActionProps {
+  canRenew: boolean;
+  onAsk: (asked: PendingAction) => void;
+}
+
+function Guardianships({ rows, ...actions }: ActionProps & { rows: readonly Row[] }) {
   if (rows.length === 0) return <p class="soft">{t('ties.guardian.office.none')}</p>;
   return (
     <Table
@@ -61,7 +70,11 @@ function Guardianships({ rows, onAsk }: { rows: readonly Row[]; onAsk: (asked: P
         },
         {
           label: t('ties.guardian.office.state'),
-          cell: ({ state, fromMs }) => <GuardianshipTag state={state} fromMs={fromMs} />,
+          cell: (row) => (
+            <>
+              <GuardianshipTag {...row} /> <RenewalTag {...row} />
+            </>
+          ),
         },
         {
           label: t('ties.guardian.office.until'),
@@ -75,7 +88,7 @@ function Guardianships({ rows, onAsk }: { rows: readonly Row[]; onAsk: (asked: P
         },
         {
           label: t('ties.guardian.office.action'),
-          cell: (row) => <GuardianshipActions row={row} onAsk={onAsk} />,
+          cell: (row) => <GuardianshipActions row={row} {...actions} />,
         },
       ]}
     />
@@ -84,19 +97,28 @@ function Guardianships({ rows, onAsk }: { rows: readonly Row[]; onAsk: (asked: P
 
 const called = (name: string, id: string): string => actorLabel({ id, name, role: 'patient' });
 
-function GuardianshipActions({ row, onAsk }: { row: Row; onAsk: (asked: PendingAction) => void }) {
-  const { state, isProposedByMe } = row;
+function GuardianshipActions({ row, canRenew, onAsk }: ActionProps & { row: Row }) {
+  const { state, renewal, isProposedByMe } = row;
   if (state === 'ended' || state === 'over') return null;
   const who = called(row.patientName, row.patient);
   return (
     <>
-      {state === 'proposed' && !isProposedByMe ? (
+      {(renewal?.state ?? state) === 'proposed' && !isProposedByMe ? (
         <Button
           kind="secondary"
           label={`${t('ties.guardian.office.confirm')}: ${who}`}
           onClick={() => onAsk({ act: 'confirm', row })}
         >
           {t('ties.guardian.office.confirm')}
+        </Button>
+      ) : null}
+      {canRenew && state === 'active' && renewal === null ? (
+        <Button
+          kind="secondary"
+          label={`${t('ties.guardian.office.renew')}: ${who}`}
+          onClick={() => onAsk({ act: 'renew', row })}
+        >
+          {t('ties.guardian.office.renew')}
         </Button>
       ) : null}
       <Button
@@ -115,20 +137,37 @@ function Confirm({
   ...answer
 }: Pick<ConfirmationState<PendingAction>, 'onClose' | 'onDone'> & { asked: PendingAction }) {
   const { act, row } = asked;
+  const [until, setUntil] = useState(dayAfter(DAYS_MAX));
+  const pair = { patient: row.patient, guardian: row.guardian };
+  const words = act === 'confirm' && row.renewal !== null ? 'confirm-renewal' : act;
   const facts = {
     guardian: called(row.guardianName, row.guardian),
     patient: called(row.patientName, row.patient),
+    date: dateText(row.renewal?.untilMs ?? row.untilMs),
   };
   return (
     <ConfirmDialog
-      title={t(`ties.guardian.office.${act}.title`)}
+      title={t(`ties.guardian.office.${words}.title`)}
       call="administrator.guardian-act"
-      input={{ act, patient: row.patient, guardian: row.guardian }}
+      input={
+        act === 'renew' ? { act: 'propose', ...pair, untilMs: Date.parse(until) || 0 } : { act, ...pair }
+      }
       action={t('ties.guardian.office.sign')}
       kind={act === 'end' ? 'danger' : 'primary'}
       {...answer}
     >
-      <p>{t(`ties.guardian.office.${act}.text`, facts)}</p>
+      <p>{t(`ties.guardian.office.${words}.text`, facts)}</p>
+      {act === 'renew' ? (
+        <DateField
+          name="renew-until"
+          label={t('ties.guardian.office.until')}
+          hint={t('ties.guardian.office.until.hint')}
+          value={until}
+          onInput={setUntil}
+          min={new Date(row.untilMs).toISOString().slice(0, 10)}
+          max={dayAfter(DAYS_MAX)}
+        />
+      ) : null}
     </ConfirmDialog>
   );
 }

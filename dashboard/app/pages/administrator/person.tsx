@@ -138,9 +138,9 @@ function AccountStatusActions({ detail, onDone }: { detail: Detail; onDone: OnCo
 }
 
 function Care({ detail, onDone }: { detail: Detail; onDone: OnCommitted }) {
-  const { id, role, state, isOurs, care, devices } = detail;
+  const { id, role, isInCare, isOurs, care, devices } = detail;
   if (role !== 'patient' && role !== 'doctor') return null;
-  const canAssign = role === 'patient' && state === 'active' && isOurs;
+  const canAssign = isInCare && isOurs;
   return (
     <Panel
       title={t(role === 'patient' ? 'administrator.care.patient' : 'administrator.care.doctor')}
@@ -235,6 +235,13 @@ function SuspensionDialog(props: {
       onDone={onDone}
     >
       <p>{t(`administrator.standing.${asked}.text`)}</p>
+      {isSuspending && detail.role === 'patient' ? (
+        detail.suspensionStopsCare ? (
+          <Notice tone="halt" text={t('administrator.standing.suspend.care-stops')} />
+        ) : (
+          <p>{t('administrator.standing.suspend.care-goes-on')}</p>
+        )
+      ) : null}
       {!isSuspending && detail.needed > 1 ? <p>{t('administrator.standing.reinstate.dual')}</p> : null}
     </ConfirmDialog>
   );

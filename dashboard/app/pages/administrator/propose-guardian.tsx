@@ -22,9 +22,10 @@ type Patients = OutputOf<'administrator.guardianships'>['patients'];
 
 const DAY_MS = 24 * 3_600_000;
 /** What the ledger allows. */
-const DAYS_MAX = 730;
+export const DAYS_MAX = 730;
 const ELSEWHERE = 'elsewhere';
-const dayAfter = (days: number): string => new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);
+export const dayAfter = (days: number): string =>
+  new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);
 
 interface Proposal {
   patient: string;

@@ -16,6 +16,8 @@ export interface Proposal {
 const CONSENTS: ReadonlySet<Decision['act']> = new Set([
   'accept-guardian',
   'vouch-guardian',
+  'accept-renewal',
+  'vouch-renewal',
   'endorse-recovery',
 ]);
 

@@ -1,5 +1,5 @@
 import { Tag, type Tone } from '../../design/index.ts';
-import type { GuardianshipState } from '../../worker/guardianships.ts';
+import type { GuardianshipRow, GuardianshipState } from '../../worker/guardianships.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 
@@ -17,3 +17,11 @@ export function GuardianshipTag({ state, fromMs }: { state: GuardianshipState; f
 
 export const guardianshipEndText = (untilMs: number): string =>
   t('ties.guardian.until', { date: dateText(untilMs) });
+
+/** Says that a guardianship ends soon, or how far its renewal has come. */
+export function RenewalTag({ isEnding, renewal }: Pick<GuardianshipRow, 'isEnding' | 'renewal'>) {
+  if (renewal === null) return isEnding ? <Tag tone="wait">{t('ties.guardian.ending')}</Tag> : null;
+  return (
+    <Tag tone="wait">{t(`ties.guardian.renewal.${renewal.state}`, { date: dateText(renewal.untilMs) })}</Tag>
+  );
+}

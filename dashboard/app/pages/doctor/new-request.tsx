@@ -21,7 +21,7 @@ import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { PatientPicker } from './patient-picker.tsx';
 
-/** Asks a patient, or a doctor in charge of her, to share something. */
+/** Asks a patient, or one of her doctors, to share something. */
 export function Page() {
   const [patient, setPatient] = useState(() => new URLSearchParams(currentQuery.value).get('patient') ?? '');
   const [name, setName] = useState('');
@@ -96,8 +96,8 @@ function AskForm(props: About & { asked: RequestRecipient[] }) {
         choices={props.asked.map(({ id, name, kind, home, speciality }) => ({
           value: id,
           label:
-            kind === 'patient'
-              ? t('doctor.request.to.patient', { home })
+            kind === 'patient' || kind === 'home-team'
+              ? t(`doctor.request.to.${kind}`, { home })
               : kind === 'guardian'
                 ? t('ward.request.to', { id: id.slice(0, 8) })
                 : t('doctor.request.to.doctor', { name: personNameText(name, id), home }),

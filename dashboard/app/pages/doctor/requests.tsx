@@ -138,6 +138,7 @@ function RequestItem({
           <Literal>{message}</Literal>
         </p>
       )}
+      {request.isSealed ? <p class="soft">{t('doctor.requests.sealed')}</p> : null}
       {reason === '' ? null : (
         <p class="said">
           {t('doctor.requests.reason')} <Literal>{reason}</Literal>

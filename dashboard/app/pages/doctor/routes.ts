@@ -31,6 +31,7 @@ export const doctorRoutes: PageRoute[] = [
   page('/patients/:patient/refer', 'team.refer.title', () => import('../team/refer.tsx')),
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
   page('/patients/:patient/limits', 'urgent.limits.title', () => import('../alerts/limits.tsx')),
+  page('/patients/:patient/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
   page('/messages', 'doctor.messages.title', loadMessagesPage),
   page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
   page('/requests', 'doctor.requests.title', () => import('./requests.tsx')),

@@ -1,38 +1,68 @@
 import '../record/record.css';
-import { Button, CommitNotice, EmptyState, Literal, PageLayout, Panel, Tag } from '../../design/index.ts';
+import {
+  Button,
+  CommitNotice,
+  EmptyState,
+  Literal,
+  Notice,
+  PageLayout,
+  Panel,
+  Tag,
+} from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { DeviceRow } from '../../worker/patient/devices.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { dateText } from '../../i18n/format.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { EnrolDevice } from './enrol-device.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { monthRangeText } from '../sharing/share-period.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import type { PageProps } from '../../router/route.ts';
+import { backToChart, chartLocation } from '../record/chart-location.ts';
+import { RecordBanner } from '../record/record-banner.tsx';
+import { WardBar } from './ward-bar.tsx';
+import { textFor } from './ward-text.ts';
 
-export function Page() {
-  const state = useCall('patient.devices', undefined);
+/** A patient's wearables, for herself, her guardian or her doctor. */
+export function Page({ parameters }: PageProps) {
+  const chart = chartLocation(parameters);
+  const { patient } = chart.chartRef;
+  const state = useCall('patient.devices', { patient });
   const { asked, ask, height, ...answer } = useConfirmation<string>(state.reload);
+  const isDoctor = chart.reader === 'doctor';
   return (
-    <PageLayout title={t('patient.devices.title')} lead={t('patient.devices.lead')}>
+    <PageLayout
+      title={t('patient.devices.title')}
+      lead={textFor(patient, 'patient.devices.lead')}
+      {...(isDoctor && { back: backToChart(chart) })}
+    >
+      {isDoctor ? <RecordBanner patient={patient} /> : <WardBar chart={chart} />}
       <CommitNotice height={height} />
-      <CallResult state={state}>
-        {(devices) => (
-          <Panel title={t('patient.devices.list')}>
-            {devices.length === 0 ? (
-              <EmptyState {...titleAndText('patient.devices.empty')} />
-            ) : (
-              <ul class="lines">
-                {devices.map((device) => (
-                  <Device key={device.id} device={device} onRevoke={() => ask(device.id)} />
-                ))}
-              </ul>
-            )}
-          </Panel>
-        )}
-      </CallResult>
-      <EnrolDevice onDone={state.reload} />
+      {patient !== '' && state.kind === 'failed' && state.error.code === 'no-access' ? (
+        <Notice text={t('patient.devices.not-allowed')} />
+      ) : (
+        <CallResult state={state}>
+          {(devices) => (
+            <Panel title={textFor(patient, 'patient.devices.list')}>
+              {devices.length === 0 ? (
+                <EmptyState
+                  title={t('patient.devices.empty')}
+                  text={textFor(patient, 'patient.devices.empty.text')}
+                />
+              ) : (
+                <ul class="lines">
+                  {devices.map((device) => (
+                    <Device key={device.id} device={device} onRevoke={() => ask(device.id)} />
+                  ))}
+                </ul>
+              )}
+            </Panel>
+          )}
+        </CallResult>
+      )}
+      {state.kind === 'failed' ? null : <EnrolDevice key={patient} patient={patient} onDone={state.reload} />}
       {asked === undefined ? null : (
         <ConfirmDialog
           title={t('patient.devices.revoke.title')}
@@ -41,7 +71,7 @@ export function Page() {
           action={t('patient.devices.revoke')}
           {...answer}
         >
-          <p>{t('patient.devices.revoke.does')}</p>
+          <p>{textFor(patient, 'patient.devices.revoke.does')}</p>
         </ConfirmDialog>
       )}
     </PageLayout>

@@ -24,6 +24,7 @@ const GROUPS = [
   ['requested', 'patient.doctors.requested'],
   ['proposed', 'patient.doctors.proposed'],
   ['active', 'patient.doctors.active'],
+  ['other', 'patient.doctors.other'],
   ['ended', 'patient.doctors.former'],
 ] as const;
 
@@ -96,7 +97,7 @@ function Doctor({ doctor, onAsk }: { doctor: DoctorRow; onAsk: (asked: Asked) =>
         )}
       </span>
       {doctor.isOutdated ? <p>{t('patient.doctors.outdated')}</p> : null}
-      {status === 'ended' ? null : (
+      {status === 'ended' || status === 'other' ? null : (
         <span class="actions">
           {status === 'proposed' || doctor.isOutdated ? (
             <Button onClick={() => onAsk({ act: 'accept', doctor })} label={`${acceptText(doctor)}: ${name}`}>

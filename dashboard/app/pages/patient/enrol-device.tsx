@@ -18,18 +18,19 @@ import { minuteText } from '../../i18n/format.ts';
 import { categoryName } from '../../i18n/clinical-names.ts';
 import { t } from '../../i18n/translate.ts';
 import { ActionStatus } from '../common/action-status.tsx';
+import { textFor } from './ward-text.ts';
 
 const WRITABLE = ['vital-signs', 'laboratory', 'device', 'other'];
 const AHEAD = ['1', '3', '6', '12'] as const;
 
 /** A code for the device, its answer back, and what it may write. Two texts cross by hand or by camera. */
-export function EnrolDevice({ onDone }: { onDone: () => void }) {
+export function EnrolDevice({ patient, onDone }: { patient: string; onDone: () => void }) {
   const invite = useAction('patient.invite');
   const [code, setCode] = useState<{ code: string; expiresAtMs: number }>();
   const [height, setHeight] = useState<number>();
   const ask = async (): Promise<void> => {
     setHeight(undefined);
-    setCode(await invite.run(undefined));
+    setCode(await invite.run({ patient }));
   };
   const done = (at: number): void => {
     setCode(undefined);
@@ -38,8 +39,12 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
   };
   return (
     <Panel title={t('patient.devices.enrol')}>
-      <CommitNotice height={height} what={t('patient.devices.added')} />
-      {code === undefined ? <p>{t('patient.devices.intro')}</p> : <h3>{t('patient.devices.step.1')}</h3>}
+      <CommitNotice height={height} what={textFor(patient, 'patient.devices.added')} />
+      {code === undefined ? (
+        <p>{textFor(patient, 'patient.devices.intro')}</p>
+      ) : (
+        <h3>{t('patient.devices.step.1')}</h3>
+      )}
       {code === undefined ? (
         <Button kind="secondary" isBusy={invite.isRunning} onClick={() => void ask()}>
           {t('patient.devices.invite')}
@@ -49,7 +54,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
           <QrCode text={code.code} />
           <CopyCode code={code.code} label={t('patient.devices.code')} />
           <p class="soft">{t('patient.devices.code.until', { time: minuteText(code.expiresAtMs) })}</p>
-          <Answer onDone={done} />
+          <Answer patient={patient} onDone={done} />
         </div>
       )}
       <ActionStatus of={invite} />
@@ -57,7 +62,7 @@ export function EnrolDevice({ onDone }: { onDone: () => void }) {
   );
 }
 
-function Answer({ onDone }: { onDone: (height: number) => void }) {
+function Answer({ patient, onDone }: { patient: string; onDone: (height: number) => void }) {
   const enrol = useAction('patient.enrol');
   const [answer, setAnswer] = useState('');
   const [categories, setCategories] = useState(['vital-signs']);
@@ -71,7 +76,7 @@ function Answer({ onDone }: { onDone: (height: number) => void }) {
     ];
     setProblems(found);
     if (found.length > 0) return;
-    const done = await enrol.run({ answer, categories, monthsAhead: Number(ahead) });
+    const done = await enrol.run({ patient, answer, categories, monthsAhead: Number(ahead) });
     if (done !== undefined) onDone(done.height);
   };
   return (

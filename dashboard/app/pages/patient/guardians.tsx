@@ -5,7 +5,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
-import { guardianshipEndText, GuardianshipTag } from '../common/guardianship-tag.tsx';
+import { guardianshipEndText, GuardianshipTag, RenewalTag } from '../common/guardianship-tag.tsx';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { type OnCommitted, useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
@@ -85,6 +85,9 @@ function GuardianActions({ row, onAsk }: { row: Guardian; onAsk: (asked: Pending
   return (
     <span class="actions">
       {lacksKeys(row) ? <DecisionButton decision={{ act: 'accept-guardian', ...pair }} {...shared} /> : null}
+      {row.renewal?.state === 'confirmed' ? (
+        <DecisionButton decision={{ act: 'accept-renewal', ...pair }} {...shared} />
+      ) : null}
       {row.mayEnd ? <DecisionButton decision={{ act: 'end-guardian', ...pair }} {...shared} /> : null}
     </span>
   );
@@ -103,6 +106,7 @@ function Facts({ row }: { row: Guardian | Dependant }) {
     <span class="line-facts">
       <GuardianshipTag state={row.state} fromMs={row.fromMs} />
       <span>{guardianshipEndText(row.untilMs)}</span>
+      <RenewalTag {...row} />
       {row.changedMs === 0 ? null : (
         <span>{t('ties.guardian.since', { date: dateText(row.changedMs) })}</span>
       )}

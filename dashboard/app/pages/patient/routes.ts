@@ -48,5 +48,6 @@ export const patientRoutes: PageRoute[] = [
   page('/teams', 'team.care.title', () => import('../team/patient-teams.tsx')),
   page('/wards/:patient/teams', 'team.care.title', () => import('../team/patient-teams.tsx')),
   page('/devices', 'patient.devices.title', () => import('./devices.tsx')),
+  page('/wards/:patient/devices', 'patient.devices.title', () => import('./devices.tsx')),
   page('/download', 'patient.download.title', () => import('./download-record.tsx')),
 ];

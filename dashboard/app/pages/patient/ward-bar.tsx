@@ -14,6 +14,7 @@ export const WARD_SECTIONS = [
   ['/requests', 'patient.requests.title'],
   ['/accesses', 'ward.patient.accesses.title'],
   ['/emergency', 'patient.emergency.title'],
+  ['/devices', 'patient.devices.title'],
   ['/messages', 'ties.guardian.section.messages'],
 ] as const;
 

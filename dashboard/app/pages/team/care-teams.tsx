@@ -7,6 +7,7 @@ import { navigate } from '../../router/location.ts';
 import { isStaff } from '../../state/session.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { ConfirmButton } from './confirm-button.tsx';
+import { CoverPanel } from './cover.tsx';
 
 type Care = OutputOf<'team.care'>;
 
@@ -15,7 +16,17 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
   const { patient, periods, hasNotices } = care;
   const [isExtensionRequested, setExtensionRequested] = useState(false);
   const actions = (team: Care['periods'][number]) =>
-    !team.isMine || team.untilMs === null ? null : (
+    team.untilMs === null ? null : !team.isMine ? (
+      care.canBar && (
+        <ConfirmButton
+          action="bar"
+          subject={team}
+          call="team.bar"
+          input={{ patient, team: team.id }}
+          onDone={reload}
+        />
+      )
+    ) : (
       <div class="actions">
         <ConfirmButton
           action="discharge"
@@ -83,6 +94,7 @@ export function CareTeams({ care, reload }: { care: Care; reload: () => void }) 
           />
         ))}
       </div>
+      <CoverPanel patient={patient} />
     </div>
   );
 }

@@ -20,6 +20,8 @@ const BUTTON_KINDS = {
   'give-full': 'primary',
   'give-summary': 'primary',
   'give-home': 'primary',
+  'name-cover': 'primary',
+  'end-cover': 'danger',
   'new-card': 'primary',
   'cancel-card': 'danger',
 } as const;

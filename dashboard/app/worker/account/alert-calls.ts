@@ -13,6 +13,7 @@ export type Decision = { person: string } & (
   | { act: 'request-erasure' | 'erase-without-duplicates' }
   | { act: 'endorse-recovery'; key: string }
   | { act: 'accept-guardian' | 'vouch-guardian' | 'end-guardian'; guardian: string }
+  | { act: 'accept-renewal' | 'vouch-renewal'; guardian: string }
   | { act: 'complete-erasure'; records: string[] | null }
 );
 
@@ -71,6 +72,8 @@ async function decide({ client, options }: Caller, decision: Decision): Promise<
       await writeOwnerOnce(client, client.keys.id, options);
       return await client.guardians.accept(parseHexId(decision.guardian), options);
     case 'vouch-guardian':
+    case 'accept-renewal':
+    case 'vouch-renewal':
       return await client.guardians.vouch(person, parseHexId(decision.guardian), options);
     case 'end-guardian':
       return await client.guardians.end(person, parseHexId(decision.guardian), options);

@@ -1,31 +1,32 @@
 /** Alerts: recoveries, guardianships, erasure requests and suspensions that concern the user or somebody in their care. */
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
-  homeTeamDoctors,
   inChargeKeys,
+  isCaredFor,
+  listCountKey,
   OBJECTION_WINDOW_MS,
-  objectorsOf,
-  readCustodians,
-  readDismissed,
+  readCount,
   readErasureRequests,
   readerKeys,
   readGuardianships,
-  readGuardianshipsAt,
   readPerson,
   readRecoveredHeight,
   readRecovery,
   readRecoveryDispute,
   RULES,
   rulesAt,
+  standing,
   stateKeys,
-  wasGivenKeys,
+  type Act,
   type Get,
+  type Moment,
 } from '#consensus/ledger';
 import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { erasureWindowMs, followState } from '#client/sdk';
+import { erasureWindowMs, followState, listGuardianships } from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
+import { isRenewalDue } from '../guardianships.ts';
 
 /** Ids and keys are hex. `person` is whom the alert is about. */
 export type Alert = { person: string } & (
@@ -50,6 +51,15 @@ export type Alert = { person: string } & (
       mayAccept: boolean;
     }
   | {
+      kind: 'renewal';
+      guardian: string;
+      /** `due`: the guardianship ends soon, and administrators have not confirmed a renewal. */
+      state: 'due' | 'confirmed';
+      /** The present end if it is due, and otherwise the new one. */
+      untilMs: number;
+      mayAccept: boolean;
+    }
+  | {
       kind: 'erasure';
       by: string;
       /** Null for the whole account. */
@@ -63,25 +73,18 @@ export type Alert = { person: string } & (
 /** The proven state about one person, and what the user is to that person. */
 interface Subject {
   get: Get;
-  nowMs: number;
+  now: Moment;
   id: Uint8Array;
   me: Uint8Array;
   isSelf: boolean;
   amActive: boolean;
-  /** The user is active, assigned to the person and a reader. */
-  amTrustedDoctor: boolean;
-  hasObjections: boolean;
+  amGuardian: boolean;
+  acts: ReadonlySet<Act>;
+  rules: number;
 }
 
-const has = (ids: readonly Uint8Array[], id: Uint8Array): boolean => ids.some((one) => equalBytes(one, id));
-
 export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
-  const alerts = (await subjectsOf(context)).flatMap((subject) => [
-    ...recoveryAlert(subject),
-    ...erasureAlerts(subject),
-    ...guardianshipAlerts(subject),
-    ...suspensionAlert(subject),
-  ]);
+  const alerts = await findAlerts(context);
   const heights = alerts.flatMap((alert) => (alert.kind === 'suspension' ? alert.height : []));
   const timeOf = await blockTimesAt(context.signedIn().client, heights, { signal: context.signal });
   // A suspension can last for years; it is urgent only while it is new.
@@ -105,11 +108,12 @@ async function peopleAround({ signedIn, signal }: WorkerContext): Promise<Uint8A
   const { id } = client.keys;
   if (person.role === 'patient') return [id, ...(await client.guardians.wards(id, { signal }))];
   if (person.role !== 'doctor') return [id];
-  const [assigned, teams] = await Promise.all([
+  const [assigned, { get }] = await Promise.all([
     client.care.patientIds(id, { signal }),
-    client.teams.mine({ signal }),
+    client.read([listCountKey('teams-of', id)], { signal }),
   ]);
-  if (teams.length === 0) return [id, ...assigned];
+  // Former teams count too, because a doctor whom an administrator removed can still object.
+  if (readCount(get, 'teams-of', id) === 0) return [id, ...assigned];
   // A practice has thousands of patients, so look only at people for whom a recovery or a guardianship was begun.
   const homes = currentInstitutions(client).map((home) => home.id);
   const { entries } = await client.people.listed(homes, ['recovery', 'guardianship'], { signal });
@@ -117,7 +121,7 @@ async function peopleAround({ signedIn, signal }: WorkerContext): Promise<Uint8A
 }
 
 /** A doctor has hundreds of patients and this runs after every block, so a first, small read sorts out the quiet ones. */
-async function subjectsOf(context: WorkerContext): Promise<Subject[]> {
+async function findAlerts(context: WorkerContext): Promise<Alert[]> {
   const { client } = context.signedIn();
   const [me, options] = [client.keys.id, { signal: context.signal }];
   const people = [...new Map((await peopleAround(context)).map((id) => [toHex(id), id])).values()];
@@ -149,39 +153,30 @@ async function subjectsOf(context: WorkerContext): Promise<Subject[]> {
     ...[id, me, ...guardiansOf(id)].flatMap((holder) => readerKeys(id, holder)),
   ]);
   const from = await client.read([stateKeys.rules(), stateKeys.person(me), ...details], options);
-  const { height, header } = from;
   // An idle network makes no blocks, and the next one will carry the time of the clocks.
-  const nowMs = Math.max(header?.time ?? 0, Date.now());
-  const amActive = readPerson(from.get, me)?.status === 'active';
-  const hasObjections = rulesAt(from.get, height + 1) >= RULES.objections;
-  const subjects = (get: Get): Subject[] =>
-    flagged
-      .filter((id) => readPerson(get, id)?.status !== 'revoked' && has(objectorsOf(get, id, nowMs), me))
-      .map((id) => ({
-        get: from.get,
-        nowMs,
-        id,
-        me,
-        amActive,
-        hasObjections,
-        isSelf: equalBytes(id, me),
-        amTrustedDoctor:
-          amActive &&
-          (has(homeTeamDoctors(get, id, nowMs), me) ||
-            (has(readCustodians(get, id), me) && wasGivenKeys(get, id, me, nowMs))),
-      }));
-  return await followState(client, subjects, { ...options, from });
+  const now = { timeMs: Math.max(from.header?.time ?? 0, Date.now()), height: from.height };
+  const rules = rulesAt(from.get, now.height + 1);
+  const alertsAbout = (get: Get, id: Uint8Array): Alert[] => {
+    const { acts, grounds, isActive: amActive } = standing(get, id, me, now);
+    if (readPerson(get, id)?.status === 'revoked' || !acts.has('object')) return [];
+    const [isSelf, amGuardian] = [equalBytes(id, me), grounds.includes('guardian')];
+    const subject = { get, now, id, me, isSelf, amActive, amGuardian, acts, rules };
+    return [recoveryAlert, erasureAlerts, guardianshipAlerts, renewalAlerts, suspensionAlert].flatMap(
+      (find) => find(subject),
+    );
+  };
+  return await followState(client, (get) => flagged.flatMap((id) => alertsAbout(get, id)), {
+    ...options,
+    from,
+  });
 }
 
-function recoveryAlert({ get, nowMs, id, me, amActive, amTrustedDoctor, hasObjections }: Subject): Alert[] {
+function recoveryAlert({ get, id, acts, rules }: Subject): Alert[] {
   const recovery = readRecovery(get, id);
   if (recovery?.status !== 'open') return [];
   const dispute = readRecoveryDispute(get, id);
   const state = dispute === undefined ? 'open' : dispute.endorsedBy === null ? 'disputed' : 'endorsed';
-  const amDismissed =
-    !has(readCustodians(get, id), me) &&
-    readDismissed(get, id, nowMs).some(({ doctor }) => equalBytes(doctor, me));
-  const mayHold = hasObjections && state === 'open';
+  const mayHold = rules >= RULES.objections && state === 'open';
   return [
     {
       kind: 'recovery',
@@ -190,26 +185,31 @@ function recoveryAlert({ get, nowMs, id, me, amActive, amTrustedDoctor, hasObjec
       fingerprint: recoveryKeyFingerprint(personIdOf(recovery.keys)),
       fromMs: recovery.finishFromMs,
       state,
-      objection: amActive && !amDismissed ? 'stop' : mayHold ? 'hold' : 'none',
-      mayEndorse: state === 'disputed' && amTrustedDoctor,
+      objection: acts.has('veto') ? 'stop' : mayHold ? 'hold' : 'none',
+      mayEndorse: state === 'disputed' && acts.has('vouch'),
     },
   ];
 }
 
+/** Whether the user can accept a guardian for herself, or vouch for one. */
+function mayAgree({ get, id, isSelf, acts, rules }: Subject): boolean {
+  const person = readPerson(get, id);
+  return person !== undefined && isCaredFor(person, rules) && acts.has(isSelf ? 'read' : 'vouch');
+}
+
 function guardianshipAlerts(subject: Subject): Alert[] {
-  const { get, nowMs, id, me, isSelf, amActive, amTrustedDoctor, hasObjections } = subject;
-  const mayGive =
-    readPerson(get, id)?.status === 'active' && (isSelf ? wasGivenKeys(get, id, id, nowMs) : amTrustedDoctor);
-  return readGuardianshipsAt(get, id, nowMs).flatMap(({ guardian, status, fromMs, untilMs, agreedBy }) => {
-    if (status === 'ended' || nowMs >= untilMs || equalBytes(guardian, me)) return [];
-    if (status === 'active' && wasGivenKeys(get, id, guardian, nowMs)) return [];
+  const { get, now, id, me, isSelf, amActive, acts, rules } = subject;
+  return listGuardianships(get, id, now.timeMs).flatMap(({ guardian, status, fromMs, untilMs, agreedBy }) => {
+    if (status === 'ended' || now.timeMs >= untilMs || equalBytes(guardian, me)) return [];
+    if (status === 'active' && standing(get, id, guardian, now).hasKeys) return [];
     // As `mayObject` in the ledger's rules.
     const isHerChoice = agreedBy !== null && equalBytes(agreedBy, id);
-    const mayEnd = isSelf ? agreedBy === null || (isHerChoice && amActive) : !isHerChoice && amTrustedDoctor;
-    const mayObject = hasObjections
-      ? status !== 'active' || mayEnd
-      : isSelf && amActive && status === 'proposed';
-    const mayAccept = mayGive && status !== 'proposed';
+    const mayEnd = isSelf
+      ? agreedBy === null || (isHerChoice && amActive)
+      : !isHerChoice && acts.has('vouch');
+    const mayObject =
+      rules >= RULES.objections ? status !== 'active' || mayEnd : isSelf && amActive && status === 'proposed';
+    const mayAccept = mayAgree(subject) && status !== 'proposed';
     if (status === 'active' && !isSelf && !mayObject && !mayAccept) return [];
     return {
       kind: 'guardianship',
@@ -223,7 +223,25 @@ function guardianshipAlerts(subject: Subject): Alert[] {
   });
 }
 
-function erasureAlerts({ get, nowMs, id, me, amActive }: Subject): Alert[] {
+/** The family is reminded before a guardianship ends. A doctor is told once there is a renewal to approve. */
+function renewalAlerts(subject: Subject): Alert[] {
+  const { get, now, id, me, isSelf, amGuardian, rules } = subject;
+  if (rules < RULES.oneModelOfCare) return [];
+  return listGuardianships(get, id, now.timeMs).flatMap((one): Alert[] => {
+    const about = { kind: 'renewal', person: toHex(id), guardian: toHex(one.guardian) } as const;
+    const isConcerned = isSelf || (amGuardian && equalBytes(one.guardian, me));
+    const mayAccept = mayAgree(subject);
+    if (typeof one.renewal?.confirmedHeight === 'number')
+      return isConcerned || mayAccept
+        ? [{ ...about, state: 'confirmed', untilMs: one.renewal.untilMs, mayAccept }]
+        : [];
+    return isConcerned && isRenewalDue(one, now.timeMs)
+      ? [{ ...about, state: 'due', untilMs: one.untilMs, mayAccept: false }]
+      : [];
+  });
+}
+
+function erasureAlerts({ get, now: { timeMs: nowMs }, id, me, amActive }: Subject): Alert[] {
   return readErasureRequests(get, id, nowMs).map(({ by, records, height, timeMs }) => {
     const fromMs = timeMs + erasureWindowMs(get, id);
     const isMine = equalBytes(by, me) && height > readRecoveredHeight(get, me);

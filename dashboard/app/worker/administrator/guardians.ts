@@ -1,7 +1,13 @@
 import { equalBytes, toHex } from '#crypto';
-import { guardianKeys, readGuardianshipsAt, type GuardianshipAt } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#client/sdk';
-import { displayName, lookUpPeople, parseHexId } from '../directory.ts';
+import { RULES, rulesAt } from '#consensus/ledger';
+import {
+  ClientError,
+  followState,
+  listGuardianships as guardianshipsOf,
+  mapConcurrently,
+  type ListedGuardianship,
+} from '#client/sdk';
+import { displayName, isPresentPatient, lookUpPeople, parseHexId } from '../directory.ts';
 import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { peopleAt, peopleWithEvent } from './person-rows.ts';
 import { ownInstitution } from './people.ts';
@@ -18,7 +24,9 @@ export interface InstitutionGuardianshipRow extends GuardianshipRow {
 
 export interface InstitutionGuardianshipsView {
   rows: InstitutionGuardianshipRow[];
-  /** Active patients of the institution, who may be wards and guardians; of other institutions by number alone. */
+  /** Whether the rules in force renew a guardianship while it runs. */
+  canRenew: boolean;
+  /** Patients of the institution, who may be wards and guardians; of other institutions by number alone. */
   patients: { id: string; name: string }[];
 }
 
@@ -30,20 +38,25 @@ export async function listGuardianships(context: WorkerContext): Promise<Institu
     peopleWithEvent(client, home.id, 'guardianship', options),
     peopleAt(client, [home.id], ['patient'], options),
   ]);
-  const proven = await client.read(
-    wards.flatMap(({ id }) => guardianKeys(id)),
+  const isMine = (all: readonly ListedGuardianship[], row: GuardianshipRow): boolean =>
+    all.some(
+      (one) =>
+        toHex(one.guardian) === row.guardian && equalBytes((one.renewal ?? one).createdBy, client.keys.id),
+    );
+  const { rows, canRenew } = await followState(
+    client,
+    (get) => ({
+      canRenew: rulesAt(get, head.height + 1) >= RULES.oneModelOfCare,
+      rows: wards.flatMap(({ id }) => {
+        const all = guardianshipsOf(get, id, head.time);
+        return guardianshipRows(id, all, head.time).map((row) => ({
+          ...row,
+          isProposedByMe: isMine(all, row),
+        }));
+      }),
+    }),
     options,
   );
-  const isMine = (all: readonly GuardianshipAt[], row: GuardianshipRow): boolean =>
-    all.some((one) => toHex(one.guardian) === row.guardian && equalBytes(one.createdBy, client.keys.id));
-  const rows = wards.flatMap(({ id }) => {
-    const all = readGuardianshipsAt(proven.get, id, head.time);
-    return guardianshipRows(id, all, head.time).map((row) => ({
-      ...row,
-      isProposedByMe: isMine(all, row),
-    }));
-  });
-  const active = ours.filter(({ status }) => status === 'active');
   const timeOf = await blockTimesAt(
     client,
     rows.map(({ changedHeight }) => changedHeight),
@@ -61,8 +74,9 @@ export async function listGuardianships(context: WorkerContext): Promise<Institu
     guardianName: who(row.guardian).name,
   }));
   return {
+    canRenew,
     rows: named.toSorted((a, b) => b.changedHeight - a.changedHeight),
-    patients: await mapConcurrently(active, async (one) => ({
+    patients: await mapConcurrently(ours.filter(isPresentPatient), async (one) => ({
       id: toHex(one.id),
       name: await displayName(client, one, options),
     })),

@@ -1,9 +1,12 @@
 import { equalBytes, personIdOf, toHex } from '#crypto';
 import {
+  isCaredFor,
   PERSON_ROLES,
   readEpoch,
   readFormerNodeKeys,
   readIdentifiers,
+  RULES,
+  rulesAt,
   stateKeys,
   type Get,
   type PersonRole,
@@ -69,6 +72,10 @@ export interface PersonDetail extends ApplicantRow {
   isOurs: boolean;
   /** An active patient of the reader's institution, or the reader as a founding administrator. */
   mayCorrect: boolean;
+  /** A patient for whom others can act now. */
+  isInCare: boolean;
+  /** Under rules before version 5, nobody can write to a suspended patient's record or open it in an emergency. */
+  suspensionStopsCare: boolean;
   care: AssignmentRow[];
   devices: number;
   /** A patient without identity tags, or with tags of a lost node key: only her card finds her. */
@@ -160,11 +167,13 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
     appliedAtMs(client, found, options),
     client.people.acts(id, options),
   ]);
-  const [recovery, { get }] = await Promise.all([
+  const [recovery, { get, height: headHeight }] = await Promise.all([
     client.recoveries.find(id, options),
-    client.read([stateKeys.identifiersOf(id), stateKeys.formerNodeKeys()], options),
+    client.read([stateKeys.identifiersOf(id), stateKeys.formerNodeKeys(), stateKeys.rules()], options),
   ]);
   const taggedHeight = entries.find(({ kind }) => kind !== 'unknown' && TAGGING_KINDS.has(kind))?.height ?? 0;
+  const rules = rulesAt(get, headHeight + 1);
+  const isInCare = found.role === 'patient' && isCaredFor(found, rules);
   const senders = entries.map(({ sender }) => sender);
   const who = await lookUpPeople(client, senders, options);
   return {
@@ -173,12 +182,13 @@ export async function getPerson(context: WorkerContext, { id: text }: { id: stri
     isOurs: equalBytes(found.home, home.id),
     mayCorrect: equalBytes(id, client.keys.id)
       ? found.approvals.length === 0
-      : found.role === 'patient' && found.status === 'active' && equalBytes(found.home, home.id),
+      : isInCare && equalBytes(found.home, home.id),
+    isInCare,
+    suspensionStopsCare: rules < RULES.suspendedPatients,
     care: await careOf(client, id, found.role, options),
     devices: found.role === 'patient' ? (await client.care.devices(id, options)).length : 0,
     isUnfindable:
-      found.role === 'patient' &&
-      found.status === 'active' &&
+      isInCare &&
       (readIdentifiers(get, id).length === 0 ||
         taggedHeight < (await keyLossHeight(client, get, found.home, options))),
     history: entries.map(({ kind, height, timeMs: atMs, transaction, sender }) => ({

@@ -1,9 +1,11 @@
 import { toHex } from '#crypto';
+import { listCountKey, readCount } from '#consensus/ledger';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
 import { chartOf, doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
+import { teamPatients } from '../team/team-patients.ts';
 
 /** A grant that this doctor gave for one of her patients. */
 export interface Delegation extends ShareRow {
@@ -14,9 +16,8 @@ export interface Delegation extends ShareRow {
 export async function listDelegations(context: WorkerContext): Promise<Delegation[]> {
   const { client } = context.signedIn();
   const own = toHex(client.keys.id);
-  const assignments = (await doctorAssignments(context)).filter(({ status }) => status === 'active');
   const perPatient = await Promise.all(
-    assignments.map(async ({ patient, hasKeys }): Promise<Delegation[]> => {
+    (await patientsWithShares(context)).map(async ({ patient, hasKeys }): Promise<Delegation[]> => {
       const chart = patientChartAccess(context, toHex(patient));
       const grants = (await client.sharing.grantsOf(patient, chart.options)).filter(
         ({ issuer }) => toHex(issuer) === own,
@@ -38,4 +39,22 @@ export async function listDelegations(context: WorkerContext): Promise<Delegatio
     }),
   );
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);
+}
+
+/** The doctor's patients, and those of her teams, of whom anything was ever shared. */
+async function patientsWithShares(
+  context: WorkerContext,
+): Promise<{ patient: Uint8Array; hasKeys: boolean }[]> {
+  const [assignments, periods] = await Promise.all([doctorAssignments(context), teamPatients(context)]);
+  const all = new Map(
+    [
+      ...assignments.filter(({ status }) => status === 'active'),
+      ...periods.map(({ patient }) => ({ patient, hasKeys: true })),
+    ].map((one) => [toHex(one.patient), one]),
+  );
+  const { get } = await context.signedIn().client.read(
+    [...all.values()].map(({ patient }) => listCountKey('grants-of', patient)),
+    { signal: context.signal },
+  );
+  return [...all.values()].filter(({ patient }) => readCount(get, 'grants-of', patient) > 0);
 }

@@ -1,10 +1,10 @@
 import { toHex } from '#crypto';
 import { mapConcurrently, receivedShares, type PhrClient } from '#client/sdk';
-import { institutionDisplayName, institutionNames, listedName } from '../directory.ts';
+import { institutionDisplayName, institutionNames, isPresentPatient, listedName } from '../directory.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { doctorAssignments, listChartAccess } from '../record/chart-access.ts';
+import { doctorAssignments, listChartAccess, patientsWith } from '../record/chart-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** Somebody whom this doctor may have to ask about, by name. */
@@ -24,7 +24,13 @@ export async function patientsByName(
       .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
       .map(({ patient }) => toHex(patient)),
   );
-  const mine = [...new Set(ids)].filter((id) => ownPatients.has(id));
+  const distinct = [...new Set(ids)];
+  const ofTeams = await patientsWith(
+    context,
+    'read',
+    distinct.filter((id) => !ownPatients.has(id)),
+  );
+  const mine = distinct.filter((id) => ownPatients.has(id) || ofTeams.has(id));
   const named = await Promise.all(
     mine.map(async (id) => [id, await tryLoadPatientIdentity(listChartAccess(context, id))] as const),
   );
@@ -84,7 +90,7 @@ export async function findPatient(
   const { matches, unchecked } = await client.identities.find(identity, { signal });
   const found = await mapConcurrently(matches, async ({ person: id }) => {
     const person = await client.people.find(id, { signal });
-    const isThere = person?.role === 'patient' && person.status === 'active';
+    const isThere = isPresentPatient(person);
     return isThere ? [{ id: toHex(id), home: institutionDisplayName(client, person.home) }] : [];
   });
   const institutions = unchecked.map(({ institution }) => institution);

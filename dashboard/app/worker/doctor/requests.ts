@@ -1,10 +1,18 @@
 import { equalBytes, toHex } from '#crypto';
-import type { GrantRequest, PersonRole } from '#consensus/ledger';
-import { ClientError, mapConcurrently } from '#client/sdk';
+import {
+  peopleWith,
+  readPerson,
+  standing,
+  type GrantRequest,
+  type Ground,
+  type Person,
+} from '#consensus/ledger';
+import { ClientError, followState, mapConcurrently } from '#client/sdk';
 import type { Study } from '#client/clinical';
 import {
   describeProfessional,
   institutionDisplayName,
+  isPresentPatient,
   lookUpPerson,
   parseHexId,
   type Professional,
@@ -12,6 +20,7 @@ import {
 import type { WorkerContext } from '../rpc/context.ts';
 import { splitStudyMessage } from '../sharing/study-request.ts';
 import { namesOfPatients, rememberRequestedPatient } from './known-patients.ts';
+import { readRequestMessage } from '../sharing/incoming-requests.ts';
 
 /** A request to see something, as either side sees it. Ids are hex. */
 export interface DoctorRequest {
@@ -29,6 +38,8 @@ export interface DoctorRequest {
   height: number;
   grant: string;
   message: string;
+  /** There is a message, and the reader cannot open it. */
+  isSealed: boolean;
   study: Study | null;
   /** Why it was refused, when it was one of ours. */
   reason: string;
@@ -67,6 +78,7 @@ async function requestRow(
   const { client } = context.signedIn();
   const options = { signal: context.signal };
   const other = await lookUpPerson(client, direction === 'to-me' ? request.from : request.to, options);
+  const message = direction === 'to-me' ? await readRequestMessage(client, request, options) : '';
   return {
     id: toHex(request.id),
     direction,
@@ -79,16 +91,15 @@ async function requestRow(
     timeMs: request.timeMs,
     height: request.height,
     grant: request.grant === null ? '' : toHex(request.grant),
-    ...splitStudyMessage(
-      direction === 'to-me' ? ((await client.sharing.message(request, options)) ?? '') : '',
-    ),
+    ...splitStudyMessage(message ?? ''),
+    isSealed: message === null,
     reason: direction === 'from-me' ? ((await client.sharing.refusal(request, options)) ?? '') : '',
   };
 }
 
-/** Who can be asked about a patient: her guardians, herself, and the doctors in charge of her. */
+/** Who can answer a request about a patient. `home-team`: she has no keys, so her home doctors answer what is sent to her. */
 export interface RequestRecipient extends Professional {
-  kind: 'patient' | 'guardian' | 'doctor';
+  kind: 'patient' | 'home-team' | 'guardian' | 'doctor';
 }
 
 export async function listRequestRecipients(
@@ -98,38 +109,39 @@ export async function listRequestRecipients(
   const { client } = context.signedIn();
   const options = { signal: context.signal };
   const patient = parseHexId(input.patient);
-  const person = await client.people.find(patient, options);
-  const isPatient = person?.role === ('patient' satisfies PersonRole) && person.status === 'active';
-  if (!isPatient) throw new ClientError('not-found', { what: 'patient' });
-  const [assignments, guardianships] = await Promise.all([
-    client.care.assignments(patient, options),
-    client.guardians.of(patient, options),
-  ]);
-  // A guardian without the keys has nothing to share.
-  const readers = guardianships.length === 0 ? [] : await client.care.readers(patient, options);
-  const guardians = guardianships
-    .filter(({ guardian }) => readers.some(({ id, hasKeys }) => hasKeys && equalBytes(id, guardian)))
-    .map(({ guardian }): RequestRecipient => ({
-      id: toHex(guardian),
-      name: '',
-      kind: 'guardian',
-      home: '',
-      speciality: '',
-    }));
-  const doctors = await Promise.all(
-    assignments
-      .filter(({ status, doctor }) => status === 'active' && toHex(doctor) !== toHex(client.keys.id))
-      .map(async ({ doctor }): Promise<RequestRecipient[]> => {
-        const found = await client.people.find(doctor, options);
-        if (found?.status !== 'active') return [];
-        return [{ ...(await describeProfessional(client, found, options)), kind: 'doctor' }];
-      }),
+  const { person, guardians, doctors, herself } = await followState(
+    client,
+    (get, block) => {
+      const sharers = peopleWith(get, patient, 'share', block)
+        .filter((id) => !equalBytes(id, client.keys.id))
+        .map((id) => ({ found: readPerson(get, id), ...standing(get, patient, id, block) }))
+        // Somebody without the keys has nothing to share.
+        .filter(({ scope }) => scope === 'full');
+      const holding = (...wanted: Ground[]): Person[] =>
+        sharers.flatMap(({ found, grounds }) =>
+          found && grounds.some((one) => wanted.includes(one)) ? found : [],
+        );
+      const isRepresented = sharers.some(
+        ({ grounds, acts }) => grounds.includes('home-doctor') && acts.has('answer'),
+      );
+      return {
+        person: readPerson(get, patient),
+        guardians: holding('guardian'),
+        doctors: holding('doctor', 'cover', 'home-doctor'),
+        herself: isRepresented ? (['home-team'] as const) : holding('patient').map(() => 'patient' as const),
+      };
+    },
+    options,
   );
-  const home = institutionDisplayName(client, person.home);
+  if (!isPresentPatient(person)) throw new ClientError('not-found', { what: 'patient' });
+  const [unnamed, home] = [{ name: '', speciality: '' }, institutionDisplayName(client, person.home)];
   return [
-    ...guardians,
-    { id: input.patient, name: '', kind: 'patient', home, speciality: '' },
-    ...doctors.flat(),
+    ...guardians.map(({ id }) => ({ ...unnamed, id: toHex(id), kind: 'guardian' as const, home: '' })),
+    ...herself.map((kind) => ({ ...unnamed, id: input.patient, kind, home })),
+    ...(await mapConcurrently(doctors, async (doctor) => ({
+      ...(await describeProfessional(client, doctor, options)),
+      kind: 'doctor' as const,
+    }))),
   ];
 }
 

@@ -19,6 +19,7 @@ import { openHits } from '../record/find-and-open.ts';
 import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import { isClinician, requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { findMessages, readMarkKey, UNREAD_WINDOW_MS } from './unread.ts';
+import { pairsOfPatient } from './pairs.ts';
 
 export interface MessageView {
   /** Of the record, hex. */
@@ -35,7 +36,7 @@ export interface MessageView {
 export interface ConversationView {
   /** Of the other; empty when it is not known. */
   name: string;
-  /** The doctor is in charge: both may write. */
+  /** Both may write. */
   isOpen: boolean;
   /** The oldest first. */
   messages: MessageView[];
@@ -64,10 +65,9 @@ async function conversationContext(
   }
   const chart = await requireWriteAccess(context, ward);
   const doctor = parseHexId(person);
-  const assignment = await chart.client.care.assignment(chart.patient, doctor, chart.options);
-  if (assignment?.status !== 'active' && assignment?.status !== 'ended')
-    throw new ClientError('no-access', { what: 'not in charge' });
-  return { chart, doctor, isOpen: assignment.status === 'active' };
+  const pair = (await pairsOfPatient(context, chart.patient)).find(({ other }) => other === toHex(doctor));
+  if (pair === undefined) throw new ClientError('no-access', { what: 'not in charge' });
+  return { chart, doctor, isOpen: pair.isOpen };
 }
 
 export async function getConversation(

@@ -1,59 +1,30 @@
 import { equalBytes, toHex } from '#crypto';
-import {
-  readGuardianships,
-  readNextSequence,
-  readPerson,
-  stateKeys,
-  type Assignment,
-} from '#consensus/ledger';
+import { readGuardianships, readNextSequence, readPerson, stateKeys } from '#consensus/ledger';
 import { ClientError, isReplaced, type CallOptions, type Hit, type PhrClient } from '#client/sdk';
 import { CATEGORIES, messageKeyword } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { doctorAssignments } from '../record/chart-access.ts';
 import { loadReadMarks, saveReadMarks, type ReadMark } from '../browser-store/read-marks.ts';
+import { pairsOfDoctor, pairsOfPatient, type ConversationPair } from './pairs.ts';
 
 /** A doctor looks through many patients, of whose records the newest part is here for the list of her home. */
 export const UNREAD_WINDOW_MS = 62 * 86_400_000;
 
-/** A patient and a doctor who is, or was, in charge of her. */
-export interface ConversationPair extends Pick<Assignment, 'patient' | 'doctor'> {
-  /** Hex: the one of the two who is not signed in. */
-  readonly other: string;
-  readonly isOpen: boolean;
-}
-
 export type UnreadCount = ConversationPair & Pick<ReadMark, 'unread' | 'newestMs'>;
-
-/** With whom this person may write, or did; a doctor has no keys of those who ended it. */
-export async function conversationPairs(
-  context: WorkerContext,
-  ward?: Uint8Array,
-): Promise<ConversationPair[]> {
-  const { client, person } = context.signedIn();
-  const isDoctors = person.role === 'doctor';
-  const all = isDoctors
-    ? (await doctorAssignments(context)).filter(
-        ({ status, hasKeys, isCovering }) => status === 'active' && hasKeys && !isCovering,
-      )
-    : await client.care.assignments(ward ?? client.keys.id, { signal: context.signal });
-  return all
-    .filter(({ status }) => status === 'active' || status === 'ended')
-    .map(({ patient, doctor, status }) => ({
-      patient,
-      doctor,
-      other: toHex(isDoctors ? patient : doctor),
-      isOpen: status === 'active',
-    }));
-}
 
 /** A guardian may share a doctor with the patient, so their conversations need read marks of their own. */
 export const readMarkKey = (other: string, ward = ''): string => (ward === '' ? other : `${ward}/${other}`);
 
 /** How much the other side wrote since this person last looked. Nothing is opened for it. */
-export async function countUnread(context: WorkerContext, ward?: Uint8Array): Promise<UnreadCount[]> {
-  const { client } = context.signedIn();
+export async function countUnread(
+  context: WorkerContext,
+  ward?: Uint8Array,
+  { mayBeLate = false } = {},
+): Promise<UnreadCount[]> {
+  const { client, person } = context.signedIn();
   const options = { signal: context.signal, reports: 'openings' } as const;
-  const pairs = await conversationPairs(context, ward);
+  const pairs = await (person.role === 'doctor'
+    ? pairsOfDoctor(context, mayBeLate)
+    : pairsOfPatient(context, ward ?? client.keys.id));
   const keyOf = (other: string): string => readMarkKey(other, ward && toHex(ward));
   const [marks, lanes] = await Promise.all([
     loadReadMarks(client),
@@ -70,10 +41,12 @@ export async function countUnread(context: WorkerContext, ward?: Uint8Array): Pr
   await Promise.all(
     pairs.map(async (pair) => {
       const { patient, doctor, other } = pair;
-      const records =
-        readNextSequence(lanes.get, patient, patient) +
-        readNextSequence(lanes.get, patient, doctor) +
-        (await countWrittenBy(client, patient, readGuardianships(lanes.get, patient), options));
+      // The patient's side can add nothing to a closed conversation.
+      const byHerSide = pair.isOpen
+        ? readNextSequence(lanes.get, patient, patient) +
+          (await countWrittenBy(client, patient, readGuardianships(lanes.get, patient), options))
+        : 0;
+      const records = byHerSide + readNextSequence(lanes.get, patient, doctor);
       const { height = 0, records: before } = marks.get(keyOf(other)) ?? {};
       if (before === records) return;
       const found = await look(client, pair, height, options);
@@ -103,7 +76,7 @@ async function countWrittenBy(
 
 /** Of all of them together. */
 export const unreadMessages = async (context: WorkerContext): Promise<number> =>
-  (await countUnread(context)).reduce((sum, { unread }) => sum + unread, 0);
+  (await countUnread(context, undefined, { mayBeLate: true })).reduce((sum, { unread }) => sum + unread, 0);
 
 /** Undefined for a record that does not open just now: one hides no other. */
 async function look(

@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import {
   ClientError,
   encodeEnrolmentCode,
@@ -9,8 +9,9 @@ import {
 import { monthsBetween } from '#client/clinical';
 import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
-import { ownChartAccess } from '../record/chart-access.ts';
+import { ownChartAccess, patientChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { parseHexId } from '../directory.ts';
+import type { WriteTarget } from '../record/resolve-access.ts';
 
 export interface DeviceRow {
   id: string;
@@ -24,8 +25,17 @@ export interface DeviceRow {
 /** The code that was shown last: good for one answer, and gone with the worker. */
 let invited: EnrolmentCode | undefined;
 
-export async function listDevices(context: WorkerContext): Promise<DeviceRow[]> {
-  const { client, patient, options } = ownChartAccess(context);
+/** @throws ClientError `no-access` unless the caller may manage this patient's devices */
+async function requireDeviceAccess(context: WorkerContext, whose?: WriteTarget): Promise<ChartAccess> {
+  if (!whose?.patient) return ownChartAccess(context);
+  const chart = patientChartAccess(context, whose.patient);
+  const { acts } = await chart.client.care.standing(chart.patient, chart.options);
+  if (!acts.has('devices')) throw new ClientError('no-access', { what: 'not in charge' });
+  return chart;
+}
+
+export async function listDevices(context: WorkerContext, whose?: WriteTarget): Promise<DeviceRow[]> {
+  const { client, patient, options } = await requireDeviceAccess(context, whose);
   await client.care.fetchKeys(patient, options);
   const plans =
     client.vault.keyrings.find((keyring) => toHex(keyring.patient) === toHex(patient))?.devices ?? [];
@@ -50,8 +60,9 @@ export async function listDevices(context: WorkerContext): Promise<DeviceRow[]> 
 /** A code for the device, by hand or camera; valid for half an hour. */
 export async function createDeviceInvitation(
   context: WorkerContext,
+  whose?: WriteTarget,
 ): Promise<{ code: string; expiresAtMs: number }> {
-  const { client, patient } = ownChartAccess(context);
+  const { client, patient } = await requireDeviceAccess(context, whose);
   const { backend, chainId, nodeId } = client;
   const nodeUrl = globalThis.location.origin;
   invited = inviteDevice(backend, { patient, chainId, nodeId, nodeUrl, nowMs: Date.now() });
@@ -61,10 +72,11 @@ export async function createDeviceInvitation(
 /** Takes the device's answer in: it may write these categories from now on, and can neither open nor search. */
 export async function completeDeviceEnrolment(
   context: WorkerContext,
-  input: { answer: string; categories: string[]; monthsAhead: number },
+  input: WriteTarget & { answer: string; categories: string[]; monthsAhead: number },
 ): Promise<{ device: string; height: number }> {
-  const { client, options } = ownChartAccess(context);
-  if (invited === undefined) throw new ClientError('input-invalid', { what: 'no code was shown' });
+  const { client, patient, options } = await requireDeviceAccess(context, input);
+  if (invited === undefined || !equalBytes(invited.patient, patient))
+    throw new ClientError('input-invalid', { what: 'no code was shown' });
   const nowMs = Date.now();
   const answered = readDeviceAnswer(client.backend, { code: invited, answer: input.answer, nowMs });
   const month = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
@@ -73,7 +85,7 @@ export async function completeDeviceEnrolment(
   const last = Date.UTC(now.getUTCFullYear(), now.getUTCMonth() + ahead, 1);
   const months = monthsBetween(month(nowMs), month(last));
   const { device, height } = await client.care.enrolDevice(
-    { ...answered, categories: input.categories, months },
+    { ...answered, patient, categories: input.categories, months },
     options,
   );
   invited = undefined;

@@ -1,16 +1,15 @@
 import { equalBytes, fromHex, toHex } from '#crypto';
 import {
-  inChargeKeys,
   KEYRING_PLACES,
-  readerKeys,
   readKeyring,
   readKitSerial,
   RULES,
   rulesAt,
+  standing,
   stateKeys,
-  wasGivenKeys,
   type GuardianshipAt,
 } from '#consensus/ledger';
+import { followState } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { blockTimeAt } from '../block-times.ts';
@@ -108,16 +107,20 @@ const isRunning = ({ state }: GuardianshipRow): boolean => state !== 'ended' && 
 /** What somebody holds of a patient's keys: every new generation counts the serial up, and leaves out who is not in charge. */
 async function keysOf({ client, options }: ChartAccess, row: GuardianshipRow): Promise<GuardianRow['keys']> {
   const [patient, holder] = [fromHex(row.patient), fromHex(row.guardian)];
-  const keys = [stateKeys.kits(patient), ...inChargeKeys(patient), ...readerKeys(patient, holder)];
-  const { get, header } = await client.read(keys, options);
-  // Keys from an earlier guardianship do not count for this one.
-  if (isRunning(row) && !wasGivenKeys(get, patient, holder, header?.time ?? 0)) return 'none';
-  const serials = KEYRING_PLACES.flatMap((place) => {
-    const entry = readKeyring(get, patient, holder, place);
-    return entry === undefined ? [] : [entry.kitSerial ?? 0];
-  });
-  if (serials.length === 0) return 'none';
-  return Math.max(...serials) >= readKitSerial(get, patient) ? 'newest' : 'older';
+  return await followState(
+    client,
+    (get, block) => {
+      const serials = KEYRING_PLACES.flatMap((place) => {
+        const entry = readKeyring(get, patient, holder, place);
+        return entry === undefined ? [] : [entry.kitSerial ?? 0];
+      });
+      const isNewest = Math.max(...serials) >= readKitSerial(get, patient);
+      // Keys from an earlier guardianship do not count for this one.
+      const isGiven = !isRunning(row) || standing(get, patient, holder, block).hasKeys;
+      return serials.length === 0 || !isGiven ? 'none' : isNewest ? 'newest' : 'older';
+    },
+    options,
+  );
 }
 
 /** The guardian acts no more. */

@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import { ClientError, mapConcurrently } from '#client/sdk';
 import { EMERGENCY_SCAN_LIMIT } from '../emergencies.ts';
 import { countUnread } from '../messaging/unread.ts';
@@ -16,8 +16,7 @@ export async function countWardTasks(context: WorkerContext): Promise<Record<str
 async function tasksOf(context: WorkerContext, ward: string): Promise<[path: string, count: number][]> {
   try {
     const { client, patient, options } = await requireWriteAccess(context, ward);
-    const readers = await client.care.readers(patient, options);
-    if (!readers.some(({ id, hasKeys }) => hasKeys && equalBytes(id, client.keys.id))) return [];
+    if (!(await client.care.standing(patient, options)).hasKeys) return [];
     const [requests, assignments, conversations, emergencies] = await Promise.all([
       countOpenRequests(client, options, patient),
       client.care.assignments(patient, options),

@@ -1,10 +1,10 @@
 import { equalBytes } from '#crypto';
-import { guardianKeys, readGuardians, readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
+import { readRequest, stateKeys, type GrantRequest } from '#consensus/ledger';
 import { ClientError, type CallOptions, type PhrClient } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { transaction } from '../rpc/context.ts';
 
-/** One request to the reader, or to a patient whose guardian she is. @throws ClientError `not-found` */
+/** One request to the reader, or to a patient for whom she answers. @throws ClientError `not-found` */
 export async function getIncomingRequest(
   client: PhrClient,
   id: string,
@@ -24,9 +24,7 @@ async function mayAnswer(
   options: CallOptions,
 ): Promise<boolean> {
   if (equalBytes(to, client.keys.id)) return true;
-  if (!equalBytes(to, patient)) return false;
-  const { get } = await client.read(guardianKeys(patient), options);
-  return readGuardians(get, patient, Date.now()).some((id) => equalBytes(id, client.keys.id));
+  return equalBytes(to, patient) && (await client.care.standing(patient, options)).acts.has('answer');
 }
 
 /** What the requester wrote. Null if the reader cannot open it: it was sealed to her ward, or to keys that she has lost. */

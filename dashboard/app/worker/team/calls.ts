@@ -1,6 +1,7 @@
 import { parseHexId } from '../directory.ts';
 import { transaction } from '../rpc/context.ts';
 import { admit, getCare, refer } from './care.ts';
+import { endCover, listCover, nameCover } from './cover.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from './history.ts';
 import { barTeam, blockCard, getPatientTeams, issueOwnCard } from './patient-teams.ts';
 import { approveAct, listPendingActs } from './pending-acts.ts';
@@ -25,6 +26,9 @@ export const teamCalls = {
   'team.renew-keys': renewKeys,
   'team.patients': getWardList,
   'team.care': getCare,
+  'team.cover': listCover,
+  'team.name-cover': nameCover,
+  'team.end-cover': endCover,
   'team.admit': admit,
   'team.refer': refer,
   'team.discharge': transaction(({ client, options }, { patient, team }: PeriodInput) =>

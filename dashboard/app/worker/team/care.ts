@@ -40,7 +40,7 @@ export async function getCare(context: WorkerContext, input: { patient: string }
     isHomeDoctor: grounds.includes('home-doctor'),
     canRefer: acts.includes('refer') && closure === null,
     canConsent: acts.includes('consent'),
-    canEndAccess: acts.includes('end-access'),
+    canBar: acts.includes('end-access'),
     hasNotices: notices.isOn,
     /** The teams to which the doctor of an open emergency can admit her. */
     emergencyTeams: ownTeams.filter((team) => !periods.some(({ id }) => id === team.id)),

@@ -52,8 +52,11 @@ it('a doctor who is named as cover finds, opens and acknowledges an urgent value
   });
   expect((await recordCalls['record.open'](pages, { patient, record })).read?.flags).toContain('critical');
   expect(await doctorCalls['doctor.patients'](pages)).toMatchObject([{ id: patient, isCovering: true }]);
-  const message = { person: patient, text: 'She would never see this', answers: '' };
-  expect(await failureCode(messagingCalls['contact.send'](pages, message))).toBe('no-access');
+  const message = { person: patient, text: 'Please call me', answers: '' };
+  await messagingCalls['contact.send'](pages, message);
+  expect(await messagingCalls['contact.people'](fakeWorkerContext(maria))).toContainEqual(
+    expect.objectContaining({ id: toHex(bob.keys.id), isOpen: true, unread: 1 }),
+  );
   await acknowledge(pages, { patient, records: [record] });
   expect((await maria.alerts.notices(id)).open).toEqual([]);
 });

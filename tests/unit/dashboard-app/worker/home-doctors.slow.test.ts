@@ -1,0 +1,199 @@
+/** What the pages let a home team's doctor, a ward's doctor and a guardian do. */
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { toHex } from '#crypto';
+import { encodeDeviceAnswer, readEnrolmentCode } from '#client/sdk';
+import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
+import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
+import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
+import { CAST } from '../../../sim/lifetimes/cast.ts';
+import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
+import { fakeWorkerContext } from './helpers.ts';
+
+const CALLS = {
+  ...alertCalls,
+  ...administratorCalls,
+  ...doctorCalls,
+  ...messagingCalls,
+  ...patientCalls,
+  ...teamCalls,
+};
+
+/** The pages of a person, or with a number those of an administrator of the first institution. */
+async function pagesOf(world: World, who: string | number) {
+  const context =
+    typeof who === 'number'
+      ? fakeWorkerContext(world.administrator(0, who), 'administrator')
+      : fakeWorkerContext(await world.as(who), CAST[who]!.role);
+  return (name: keyof typeof CALLS, input?: object) => (CALLS[name] as Function)(context, input);
+}
+
+const hexOf = async (world: World, name: string) => toHex(await world.id(name));
+
+const shareWith = (world: World, delegate: string) => ({
+  patient: toHex(world.patient),
+  delegate,
+  categories: ['allergy'],
+  months: ['all'],
+  purpose: 'TREAT',
+  expiresAtMs: world.now + DAY_MS,
+  message: '',
+});
+
+it('a practice’s patient and her doctor exchange messages, which stay when he leaves', async () => {
+  using world = await World.open();
+  const [pat, gp] = [await pagesOf(world, 'pat'), await pagesOf(world, 'gp')];
+  const [patient, doctor] = [toHex(world.patient), await hexOf(world, 'gp')];
+  await pat('team.refer', { patient, team: toHex(await world.team('practice')), kind: 'home' });
+  await world.refer('pat', 'ward');
+  expect(await pat('patient.doctors')).toMatchObject([{ status: 'other' }, { status: 'other' }]);
+  expect(await pat('contact.people')).toMatchObject([{ isOpen: true }, { isOpen: true }]);
+  await pat('contact.send', { person: doctor, text: 'May I double the dose?', answers: '' });
+  expect(await gp('doctor.waiting')).toMatchObject({ '/doctor/messages': 1 });
+  expect(await gp('contact.people')).toMatchObject([{ id: patient, name: 'EXAMPLE, pat', unread: 1 }]);
+  expect(await (await pagesOf(world, 'partner'))('contact.people')).toEqual([]);
+  const reply = { person: patient, text: 'No', answers: '' };
+  expect(await outcomeOf((await pagesOf(world, 'chief'))('contact.send', reply))).toMatch(/^no-access/);
+  await gp('contact.send', reply);
+  await world.hire('partner', 'practice', 'locum');
+  await world.dismiss('partner', 'practice', 'gp');
+  expect(await pat('contact.conversation', { person: doctor, count: 50 })).toMatchObject({
+    isOpen: false,
+    messages: [{ author: 'patient' }, { author: 'doctor', text: 'No' }],
+  });
+});
+
+it('a home doctor answers a request to a patient who has only a card, and stops the share', async () => {
+  using world = await World.open();
+  const patient = toHex((await world.enrol()).patient);
+  const [bob, gp] = [await pagesOf(world, 'bob'), await pagesOf(world, 'gp')];
+  const kinds = (await bob('doctor.who-to-ask', { patient })).map(({ kind }) => kind);
+  expect(kinds).toEqual(['home-team', 'doctor', 'doctor']);
+  const { id } = await bob('doctor.request-access', { patient, to: patient, message: 'Before surgery' });
+  expect(await gp('doctor.waiting')).toMatchObject({ '/doctor/requests': 1 });
+  expect((await gp('doctor.requests', { limit: 9 })).rows).toMatchObject([
+    { id, message: 'Before surgery', patientName: 'EXAMPLE, pat' },
+  ]);
+  const { grant } = await gp('doctor.delegate', {
+    ...shareWith(world, await hexOf(world, 'bob')),
+    request: id,
+  });
+  expect(await gp('doctor.delegations')).toMatchObject([{ id: grant, state: 'running' }]);
+  await gp('doctor.revoke', { patient, grant });
+  expect(await gp('doctor.delegations')).toMatchObject([{ id: grant, state: 'revoked' }]);
+});
+
+it('under version 4 nobody is offered a patient who could never answer', async () => {
+  using world = await World.open(4);
+  const patient = toHex((await world.enrol()).patient);
+  const asked = await (await pagesOf(world, 'bob'))('doctor.who-to-ask', { patient });
+  expect(asked.map(({ kind }) => kind)).toEqual(['doctor', 'doctor']);
+});
+
+it('a ward’s doctor shares and its nurse does not, and the home doctor bars the ward', async () => {
+  using world = await World.open();
+  const patient = toHex((await world.enrol()).patient);
+  await world.admit('nurse', 'ward');
+  const [chief, nurse, gp] = [
+    await pagesOf(world, 'chief'),
+    await pagesOf(world, 'nurse'),
+    await pagesOf(world, 'gp'),
+  ];
+  const share = shareWith(world, await hexOf(world, 'bob'));
+  expect((await nurse('doctor.whose', { patient })).acts).not.toContain('share');
+  expect(await outcomeOf(nurse('doctor.delegate', share))).toMatch(/^no-access/);
+  await chief('doctor.delegate', share);
+  expect(await chief('team.care', { patient })).toMatchObject({ canRefer: true, canBar: false });
+  expect(await gp('team.care', { patient })).toMatchObject({ canRefer: true, canBar: true });
+  await gp('team.bar', { patient, team: toHex(await world.team('ward')) });
+  expect(await outcomeOf(chief('doctor.whose', { patient }))).toMatch(/^no-access/);
+});
+
+it('a home doctor connects and disconnects a wearable, and reads the reason of an emergency', async () => {
+  using world = await World.open();
+  const patient = toHex((await world.enrol()).patient);
+  const gp = await pagesOf(world, 'gp');
+  vi.stubGlobal('location', { origin: 'http://node.test' });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const { code } = await gp('patient.invite', { patient });
+  const keys = world.network.person('watch');
+  const answer = encodeDeviceAnswer(world.network.backend, readEnrolmentCode(code), keys);
+  const { device } = await gp('patient.enrol', {
+    patient,
+    answer,
+    categories: ['vital-signs'],
+    monthsAhead: 3,
+  });
+  await world.write(world.clientOf(keys, 0), 'pulse', 'zqpulse');
+  expect((await world.read('partner')).tokens).toEqual(['zqpulse']);
+  const partner = await pagesOf(world, 'partner');
+  expect(await partner('patient.devices', { patient })).toMatchObject([
+    { id: device, categories: ['vital-signs'] },
+  ]);
+  await partner('patient.revoke-device', { device });
+  expect(await gp('patient.devices', { patient })).toMatchObject([{ status: 'revoked' }]);
+  expect(await outcomeOf((await pagesOf(world, 'bob'))('patient.devices', { patient }))).toMatch(
+    /^no-access/,
+  );
+  await world.emergency('erik');
+  expect((await gp('doctor.emergencies', { limit: 9 })).rows).toMatchObject([
+    { text: 'Found unconscious', patientName: 'EXAMPLE, pat' },
+  ]);
+});
+
+it('a doctor whom an administrator removed sees the takeover of his patient, and holds it', async () => {
+  using world = await World.open();
+  const person = toHex((await world.enrol()).patient);
+  await world.hire('gp', 'practice', 'desk', 'locum');
+  await world.administrator(0).teams.removeMember(await world.team('practice'), await world.id('gp'));
+  const [gp, locum] = [await pagesOf(world, 'gp'), await pagesOf(world, 'locum')];
+  const takeover = world.recover('pat', async (subject) => {
+    await world.administrator(0).cards.consent({ patient: world.patient, subject, card: world.card });
+    expect((await gp('account.alerts')).alerts).toMatchObject([{ person, objection: 'hold' }]);
+    expect((await locum('account.alerts')).alerts).toMatchObject([{ person, objection: 'stop' }]);
+    await gp('account.decide', { act: 'hold-recovery', person });
+  });
+  expect(await outcomeOf(takeover)).toBe('recovery-disputed');
+});
+
+it('a guardian is reminded, two administrators renew, and the doctor approves', async () => {
+  using world = await World.open();
+  await world.enrol();
+  await world.appoint('dad', 'gp', 100);
+  const [dad, gp, first, second] = await Promise.all(['dad', 'gp', 0, 1].map((who) => pagesOf(world, who)));
+  const pair = { patient: toHex(world.patient), guardian: await hexOf(world, 'dad') };
+  const alertsOf = async (pages) => (await pages('account.alerts')).alerts;
+  expect(await alertsOf(dad)).toEqual([]);
+  world.wait(80);
+  expect([await alertsOf(dad), await alertsOf(gp)]).toMatchObject([[{ kind: 'renewal', state: 'due' }], []]);
+  const untilMs = world.now + 700 * DAY_MS;
+  await first!('administrator.guardian-act', { act: 'propose', ...pair, untilMs });
+  expect(await second!('administrator.guardianships')).toMatchObject({
+    canRenew: true,
+    rows: [{ state: 'active', renewal: { state: 'proposed', untilMs }, isProposedByMe: false }],
+  });
+  await second!('administrator.guardian-act', { act: 'confirm', ...pair });
+  expect(await alertsOf(gp)).toMatchObject([{ state: 'confirmed', untilMs, mayAccept: true }]);
+  await gp!('account.decide', { act: 'vouch-renewal', person: pair.patient, guardian: pair.guardian });
+  expect([await alertsOf(dad), await alertsOf(gp)]).toEqual([[], []]);
+  expect((await dad!('patient.guardians')).wards).toMatchObject([{ untilMs, hasKeys: true, renewal: null }]);
+});
+
+it.each([
+  [5, false],
+  [4, true],
+])('under version %i the administrator is told whether a suspension stops care', async (rules, stops) => {
+  using world = await World.open(rules);
+  await world.assign('alice');
+  await world.suspend('pat');
+  const id = toHex(world.patient);
+  expect(await (await pagesOf(world, 0))('administrator.person', { id })).toMatchObject({
+    suspensionStopsCare: stops,
+    mayCorrect: !stops,
+  });
+  expect(await outcomeOf(world.write('alice', 'allergy', 'zqegg'))).toBe(stops ? 'person-not-active' : 'ok');
+  const asked = await (await pagesOf(world, 'bob'))('doctor.who-to-ask', { patient: id });
+  expect(asked).toMatchObject([{ kind: 'doctor' }]);
+});
