@@ -37,3 +37,13 @@ export const TEAMS: Readonly<Record<string, { leads: readonly string[]; members:
   ward: { leads: ['chief'], members: ['nurse', 'night'] },
   casualty: { leads: ['erik'], members: ['bob'] },
 };
+
+/** Everybody who may come near the record. */
+export const PEOPLE = Object.keys(CAST).filter(
+  (name) => !['administrator', 'auditor'].includes(CAST[name]!.role),
+);
+export const DOCTORS = PEOPLE.filter((name) => CAST[name]!.role === 'doctor');
+export const STAFF = PEOPLE.filter((name) => CAST[name]!.role === 'staff');
+export const GUARDIANS = ['mum', 'dad'];
+export const FAMILY = ['pat', ...GUARDIANS];
+export const TEAM_NAMES = Object.keys(TEAMS);

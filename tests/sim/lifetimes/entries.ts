@@ -11,6 +11,10 @@ export const CATEGORY_OF = {
 
 export type EntryKind = keyof typeof CATEGORY_OF;
 
+export const ENTRY_KINDS = Object.keys(CATEGORY_OF) as EntryKind[];
+/** What a reader with the summary scope sees. */
+export const SUMMARY_KINDS: readonly EntryKind[] = ['allergy', 'condition'];
+
 /** The tokens that a value quotes anywhere, sorted. */
 export const tokensIn = (value: unknown): string[] =>
   [...new Set(JSON.stringify(value).match(/\bzq[a-z0-9]+/g) ?? [])].toSorted();

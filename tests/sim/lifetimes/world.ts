@@ -10,7 +10,7 @@
  * People (cast.ts) register and teams are founded when they are first needed. `Date.now` follows the network's clock
  * until the world is disposed of.
  */
-import { derivePersonKeys, type Backend, type PersonKeys } from '#crypto';
+import { derivePersonKeys, equalBytes, type Backend, type PersonKeys } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { EMERGENCY_REASONS, RULES, RULES_KNOWN, signKeyChange } from '#consensus/ledger';
 import { monthsBetween } from '#client/clinical';
@@ -24,6 +24,7 @@ import {
   resourceRecord,
   withFormerKeys,
   type PhrClient,
+  type UploadedRecord,
 } from '#client/sdk';
 import { FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
 import { admissionBody, FakeResharing, fifthNode } from '../../unit/sdk/support/membership-changes.ts';
@@ -56,6 +57,8 @@ export interface Person {
   home: number;
   /** The present keys, without the former ones. A patient who has only a card has none. */
   keys?: PersonKeys;
+  /** Every root key that she has had, as on her recovery sheets. */
+  roots?: Uint8Array[];
   /** The same with the former keys that a sign-in finds. */
   signedInKeys?: PersonKeys | undefined;
   /** The client that stays open, with all its caches. */
@@ -66,14 +69,36 @@ const profileOf = (given: string) => ({ ...emptyProfile, given, family: 'Example
 
 let backendLoading: Promise<Backend> | undefined;
 
+type SavedNetwork = ReturnType<FakeNetwork['save']>;
+/** By version of the rules, a network that has just dealt its key, which takes as long as five steps of a lifetime. */
+const foundedNetworks = new Map<number, SavedNetwork>();
+const copyOf = (saved: SavedNetwork): SavedNetwork => ({
+  ...saved,
+  chain: [...saved.chain],
+  heads: [...saved.heads],
+  blocks: new Map(saved.blocks),
+});
+
 export class World {
   readonly network: FakeNetwork;
   readonly wire: Wire;
-  readonly people = new Map<string, Person>();
+  people = new Map<string, Person>();
   readonly teams = new Map<string, Uint8Array>();
   rules: number;
   /** The text of the patient's newest card. */
   card = '';
+  /** The name of her newest wearable. */
+  wearable = '';
+  /** What each write returned, by token. */
+  readonly written = new Map<string, UploadedRecord & { file?: string }>();
+  /** The newest share of each delegate, and the newest emergency of each doctor. */
+  grants = new Map<string, Uint8Array>();
+  emergencies = new Map<string, Uint8Array>();
+  /** The clients that `fresh` has made. */
+  readonly visitors: PhrClient[] = [];
+  /** Wraps every client that a procedure uses, for example to repeat a call that fails. */
+  operate = (client: PhrClient): PhrClient => client;
+  #restore: (() => void) | undefined;
   readonly #administrators = new Map<string, PhrClient>();
   readonly #realNow = Date.now;
   #resharing: FakeResharing | undefined;
@@ -88,7 +113,11 @@ export class World {
 
   static async open(rules = RULES_KNOWN): Promise<World> {
     const world = new World(await (backendLoading ??= createNativeBackend()), rules);
-    if (rules >= 4) await createNetworkKey(world.network);
+    if (rules < 4) return world;
+    const founded = foundedNetworks.get(rules);
+    if (founded) world.network.load(copyOf(founded));
+    else await createNetworkKey(world.network);
+    foundedNetworks.set(rules, founded ?? copyOf(world.network.save()));
     return world;
   }
 
@@ -118,16 +147,16 @@ export class World {
   }
 
   clientOf(keys: PersonKeys, node: number): PhrClient {
-    return this.network.clientOver(keys, this.wire.fetchOf(node, keys.id), node, { members: 'trust-node' });
+    return this.network.clientOver(keys, this.wire.fetchOf(node), node, { members: 'trust-node' });
   }
 
   /** The client that this person keeps open. */
   async as(name: string): Promise<PhrClient> {
-    if (this.people.has(name)) return this.person(name).client!;
+    if (this.people.has(name)) return this.operate(this.person(name).client!);
     const { role, home } = CAST[name]!;
     const keys = this.network.person(name);
     const client = this.clientOf(keys, home);
-    this.people.set(name, { id: keys.id, home, keys, client });
+    this.people.set(name, { id: keys.id, home, keys, roots: [keys.root.slice()], client });
     const profile = role === 'patient' && { profile: profileOf(name) };
     await client.people.register({ role, home: this.network.nodes[home]!.id, ...profile });
     const { remaining } = await this.administrator(home).people.approve(keys.id);
@@ -144,12 +173,19 @@ export class World {
   async fresh(name: string): Promise<PhrClient> {
     await this.as(name);
     const person = this.person(name);
-    const fetch = this.wire.fetchOf(person.home, person.id);
+    const fetch = this.wire.fetchOf(person.home);
     const node = { baseUrl: 'http://node.test', backend: this.network.backend, fetch };
     // A recovered person may get her former keys back at any time.
     if (person.signedInKeys?.former === undefined)
       person.signedInKeys = await withFormerKeys(node, person.keys!);
-    return this.clientOf(person.signedInKeys, person.home);
+    const client = this.clientOf(person.signedInKeys, person.home);
+    this.visitors.push(client);
+    return client;
+  }
+
+  /** The person goes on with a new device, which remembers nothing. */
+  async changeDevice(name: string): Promise<void> {
+    this.person(name).client = await this.fresh(name);
   }
 
   /** What the pages do by themselves after a sign-in, and when a lead opens a team's page. They ignore failures too. */
@@ -168,12 +204,17 @@ export class World {
     const name = `${node}/${which}`;
     if (!this.#administrators.has(name))
       this.#administrators.set(name, this.clientOf(this.network.administrators[node]![which]!, node));
-    return this.#administrators.get(name)!;
+    return this.operate(this.#administrators.get(name)!);
   }
 
   /** One of the two administrators of a person's institution. */
   administratorOf(name: string, which = 0): PhrClient {
     return this.administrator(this.person(name).home, which);
+  }
+
+  /** An administrator of another institution than the patient's. */
+  get outsideAdministrator(): PhrClient {
+    return this.administrator(this.person('pat').home + 1);
   }
 
   /** Gives the second approval to the act that waits for one. */
@@ -204,6 +245,7 @@ export class World {
     const recoveryCode = newRecoveryCode(this.network.backend);
     const { client } = await this.administrator(node, which).rotation.replaceKeys({ recoveryCode });
     this.#administrators.set(`${node}/${which}`, client);
+    this.network.administrators[node]![which] = client.keys;
   }
 
   /** A recovery by two administrators, which takes eight days. `meanwhile` gets the new signing key. */
@@ -231,13 +273,14 @@ export class World {
   #adopt(name: string, client: PhrClient): PhrClient {
     const person = this.person(name);
     person.keys = { ...derivePersonKeys(this.network.backend, client.keys.root.slice()), id: person.id };
+    person.roots = [...(person.roots ?? []), client.keys.root.slice()];
     person.signedInKeys = undefined;
     return (person.client = client);
   }
 
   async #connectAt(name: string, node: number): Promise<void> {
-    const person = Object.assign(this.person(name), { home: node, signedInKeys: undefined });
-    person.client = await this.fresh(name);
+    Object.assign(this.person(name), { home: node, signedInKeys: undefined });
+    await this.changeDevice(name);
   }
 
   // Teams
@@ -267,6 +310,20 @@ export class World {
     await (await this.as(by)).teams.removeMember(await this.team(team), await this.id(name));
   }
 
+  /** Renews a team's key. If no lead holds the present one, administrators make a holder the lead for a moment. */
+  async repairTeamKey(name: string, leads: readonly string[]): Promise<void> {
+    const team = await this.team(name);
+    const { isDue, holders } = await this.administratorOf(leads[0]!).teams.keyStatus(team);
+    if (!isDue) return;
+    const names = [...this.people]
+      .filter(([, { id }]) => holders.some((one) => equalBytes(one, id)))
+      .map(([one]) => one);
+    const lead = leads.find((one) => names.includes(one));
+    if (!lead) await this.setLeads(name, [names[0]!]);
+    await (await this.as(lead ?? names[0]!)).teams.renewKey(team);
+    if (!lead) await this.setLeads(name, leads);
+  }
+
   async #ids(names: readonly string[]): Promise<Uint8Array[]> {
     const ids = [];
     for (const name of names) ids.push(await this.id(name));
@@ -275,12 +332,17 @@ export class World {
 
   // The patient's care
 
-  /** Enrols a patient at the practice's desk, with a card and with emergency access. */
-  async enrol(name = 'pat') {
+  /** Enrols a patient with a card and with emergency access, by default at the practice's desk. */
+  async enrol(name = 'pat', { by = 'desk', team = 'practice', stay = false } = {}) {
     const profile = { given: name, family: 'Example', birthDate: '1941-03-02' };
-    const desk = await this.as('desk');
-    const enrolled = await desk.cards.enrol({ profile, team: await this.team('practice'), emergency: true });
-    this.people.set(name, { id: enrolled.patient, home: 0 });
+    const desk = await this.as(by);
+    const enrolled = await desk.cards.enrol({
+      profile,
+      team: await this.team(team),
+      emergency: true,
+      ...(stay && { stay }),
+    });
+    this.people.set(name, { id: enrolled.patient, home: this.person(by).home });
     if (name === 'pat') this.card = enrolled.card;
     return enrolled;
   }
@@ -295,17 +357,17 @@ export class World {
     await client.cards.activate(patient);
   }
 
-  /** The patient turns her card into an account. Under version 4 only an administrator could scan it, so it stays unused. */
-  async claim(): Promise<PhrClient> {
+  /** The patient turns her card into an account. Somebody of her home team scans it or, under version 4, gives her the keys. */
+  async claim(by?: string): Promise<PhrClient> {
     const { patient, card } = this;
     const isByCard = this.rules >= RULES.cardHolds;
     const client = await this.recover('pat', async (subject) =>
       isByCard
-        ? (await this.as('desk')).cards.consent({ patient, subject, card })
-        : this.administrator(1).cards.consent({ patient, subject }),
+        ? (await this.as(by ?? 'desk')).cards.consent({ patient, subject, card })
+        : this.outsideAdministrator.cards.consent({ patient, subject }),
     );
     if (isByCard) await client.cards.claimKeys(card);
-    else await (await this.as('gp')).care.giveKeys(patient, patient);
+    else await (await this.as(by ?? 'gp')).care.giveKeys(patient, patient);
     return client;
   }
 
@@ -323,7 +385,8 @@ export class World {
       guardian,
       untilMs: this.now + days * DAY_MS,
     });
-    if (!this.person('pat').client) await this.administrator(1).cards.consent({ patient, subject: guardian });
+    if (!this.person('pat').client)
+      await this.outsideAdministrator.cards.consent({ patient, subject: guardian });
     await this.administratorOf('pat', 1).guardians.confirm(patient, guardian);
     await client.guardians.vouch(patient, guardian);
   }
@@ -354,7 +417,7 @@ export class World {
       months: monthsBetween(monthOf(this.now), monthOf(this.now + 365 * DAY_MS)),
     });
     this.people.set(name, { id: keys.id, home: 0, keys, client: this.clientOf(keys, 0) });
-    return name;
+    return (this.wearable = name);
   }
 
   // Writing and reading
@@ -362,7 +425,14 @@ export class World {
   async write(by: string | PhrClient, kind: EntryKind, token: string, options: object = {}) {
     const client = typeof by === 'string' ? await this.as(by) : by;
     const target = { patient: this.people.get('pat')?.id, ...options };
-    if (kind !== 'file') return await client.createResource(resourceOf(kind, token), target);
+    const record = await (kind === 'file'
+      ? this.#uploadFile(client, token, target)
+      : client.createResource(resourceOf(kind, token), target));
+    this.written.set(token, record);
+    return record;
+  }
+
+  async #uploadFile(client: PhrClient, token: string, target: object) {
     const date = new Date(this.now).toISOString();
     return await client.files.upload({
       ...target,
@@ -396,6 +466,7 @@ export class World {
       expiresAtMs: this.now + 60 * DAY_MS,
       ...terms,
     });
+    this.grants.set(to, grant);
     return grant;
   }
 
@@ -406,6 +477,7 @@ export class World {
       await this.as(doctor)
     ).emergencies.request({ patient: this.patient, ...request });
     await this.administratorOf(doctor).emergencies.countersign(emergency);
+    this.emergencies.set(doctor, emergency);
     return emergency;
   }
 
@@ -440,6 +512,27 @@ export class World {
     await this.#decide(await this.administrator(0).consortium.remove(removal));
     await this.#reshare();
     if (this.people.get('mum')?.home === 3) await this.#connectAt('mum', 0);
+  }
+
+  backUp(): void {
+    const restoreNetwork = this.network.backUp();
+    const kept = {
+      people: new Map(this.people),
+      grants: new Map(this.grants),
+      emergencies: new Map(this.emergencies),
+    };
+    this.#restore = () => {
+      restoreNetwork();
+      Object.assign(this, kept);
+    };
+  }
+
+  /** Restarts the network from the backup. Every device then reconnects, and repeats the revocations in its journal. */
+  async restart(): Promise<void> {
+    this.#restore!();
+    const clients = [...this.people.values()].flatMap(({ client }) => client ?? []);
+    for (const client of [...this.#administrators.values(), ...clients])
+      await unlessRefused(client.restarts.check());
   }
 
   /** All members but one vote for a proposal of the first administrator. */

@@ -291,7 +291,10 @@ export class FakeNetwork {
           { ...shared, sender: id, nonce: readNonce(this.#get, id) },
           sign.secretKey,
         );
-      const refused = this.commit(this.administrators.map(([first]) => approve(first!)));
+      const offices = this.members().flatMap(
+        (keys) => this.administrators[this.nodes.indexOf(keys)]?.[0] ?? [],
+      );
+      const refused = this.commit(offices.map(approve));
       if (refused) throw new Error(refused.code);
     };
   }

@@ -1,0 +1,285 @@
+/** How a patient becomes known, her card, the teams that care for her, and the end of her record. */
+import { CONSORTIUM } from '#consensus/ledger';
+import { DOCTORS, FAMILY, PEOPLE, TEAM_NAMES } from '../cast.ts';
+import { CARE_DAYS, isDoctor, type Model, type Period, type Scope } from '../model.ts';
+import type { Acts } from './act.ts';
+
+const SCOPES = ['full', 'full', 'summary'];
+
+function enrol(model: Model, by: string): void {
+  Object.assign(model, { patient: 'card-only', hasCard: true, emergencyAccess: 'box', summaryMayLag: true });
+  model.registered.add(by);
+  // LEDGER.md, "Who can read what": the desk reads the generation in which it wrote her name.
+  model.exposure.follow(by, 'full', model.day);
+}
+
+const takesPatients = (model: Model, team: string): boolean =>
+  !model.isClosed && model.cliniciansOf(team).length >= 2;
+
+const isHomeTeam = (model: Model, team: string): boolean => model.periodOf(team)?.until === Infinity;
+
+/** Her doctors decide for a patient who has no keys or is suspended. */
+const standsIn = (model: Model, name: string): boolean =>
+  model.rules >= 5 && !model.isKeyHolder('pat') && model.isHerDoctor(name);
+
+/** Whether opening this care takes nothing away from the team. */
+const widens = (model: Model, team: string, scope: string): boolean =>
+  takesPatients(model, team) &&
+  !isHomeTeam(model, team) &&
+  (scope === 'full' || model.periodOf(team)?.scope !== 'full');
+
+/** Opens care on a consent that is given now, unless `terms` say otherwise. */
+function openCare(model: Model, team: string, scope: string, terms: Partial<Period> = {}): void {
+  const until = model.day + CARE_DAYS;
+  model.periods.push({ team, scope: scope as Scope, until, consentStep: model.step, via: [], ...terms });
+  // Before version 5 a team has only one ground for its care.
+  const strongest = model.periodOf(team);
+  if (model.rules < 5) endCare(model, (period) => period.team === team && period !== strongest);
+}
+
+function endCare(model: Model, isEnded: (period: Period) => boolean): void {
+  model.periods = model.periods.filter((period) => !isEnded(period));
+}
+
+/** A team doctor's referral rests on her team's period, and inherits its end. Any other counts as a new consent. */
+function referralBy(model: Model, by: string): Partial<Period> {
+  const source = model.periodsOf(by).find(({ scope }) => scope === 'full');
+  if (!source || (model.isKeyHolder(by) && model.roleOf(by) !== 'cover'))
+    return { via: model.teamsBehind(by) };
+  const { team, via, until, consentStep } = source;
+  return { via: [...via, team], ...(until < Infinity && { until, consentStep }) };
+}
+
+export const CARE_ACTS: Acts = {
+  register: {
+    weight: 100,
+    args: [],
+    isGeneral: true,
+    isFaultless: true,
+    when: (model) => model.patient === 'unknown',
+    apply(model) {
+      Object.assign(model, { patient: 'account', patientHasKeys: true }).registered.add('pat');
+    },
+    run: (world) => world.as('pat'),
+  },
+
+  enrol: {
+    weight: 100,
+    args: [],
+    needs: ['found'],
+    isGeneral: true,
+    isFaultless: true,
+    when: (model) =>
+      model.patient === 'unknown' && takesPatients(model, 'practice') && model.isActive('desk'),
+    apply(model) {
+      enrol(model, 'desk');
+      openCare(model, 'practice', 'full', { until: Infinity });
+    },
+    run: (world) => world.enrol(),
+  },
+
+  'enrol-stay': {
+    weight: 100,
+    args: [['chief', 'nurse', 'trainee']],
+    needs: ['found', 'admit'],
+    isGeneral: true,
+    isFaultless: true,
+    when: (model, by) =>
+      model.rules >= 5 &&
+      model.patient === 'unknown' &&
+      takesPatients(model, 'ward') &&
+      model.jobOf(by, 'ward'),
+    apply(model, by) {
+      enrol(model, by);
+      model.dormantTeam = 'ward';
+      openCare(model, 'ward', 'full');
+    },
+    run: (world, _model, by) => world.enrol('pat', { by, team: 'ward', stay: true }),
+  },
+
+  /** Her card is lost, so another institution lets the team that enrolled her read again and print a new one. */
+  wake: {
+    weight: 6,
+    args: [DOCTORS],
+    isFaultless: true,
+    when: (model, by) =>
+      model.dormantTeam &&
+      model.jobOf(by, model.dormantTeam) === 'clinician' &&
+      takesPatients(model, model.dormantTeam) &&
+      !model.periodOf(model.dormantTeam) &&
+      !model.hasCard,
+    apply: (model) => openCare(model, model.dormantTeam!, 'full'),
+    async run(world, _model, by) {
+      await (await world.as(by)).cards.wake(world.patient);
+      await world.approvePending(world.outsideAdministrator, CONSORTIUM);
+    },
+  },
+
+  card: {
+    weight: 3,
+    args: [[...FAMILY, ...DOCTORS]],
+    isFaultless: true,
+    when: (model, by) =>
+      model.rules >= 4 &&
+      !model.isClosed &&
+      !model.isBehind(by) &&
+      (model.isHerSide(by) || (model.patient === 'card-only' && model.isHomeDoctor(by))),
+    apply: (model) => void (model.hasCard = true),
+    async run(world, model, by) {
+      if (!model.isHerSide(by)) await world.replaceCard(by);
+      else world.card = (await (await world.as(by)).cards.issue(world.patient)).card;
+    },
+  },
+
+  'block-card': {
+    weight: 1,
+    args: [],
+    needs: ['card', 'wake'],
+    afterRestart: 'repeated',
+    when: (model) => model.hasCard,
+    apply: (model) => void (model.hasCard = false),
+    run: (world) => world.administratorOf('pat').cards.block(world.patient),
+  },
+
+  admit: {
+    weight: 5,
+    args: [PEOPLE, TEAM_NAMES, SCOPES],
+    needs: ['found', 'card'],
+    afterRestart: 'lost',
+    when: (model, by, team, scope) =>
+      model.hasCard && model.jobOf(by, team) && widens(model, team, scope) && !model.barred.has(team),
+    apply: (model, _by, team, scope) => openCare(model, team, scope),
+    run: (world, _model, by, team, scope) => world.admit(by, team, scope as Scope),
+  },
+
+  refer: {
+    weight: 5,
+    args: [[...FAMILY, ...DOCTORS], TEAM_NAMES, SCOPES],
+    needs: ['found'],
+    afterRestart: 'lost',
+    when: (model, by, team, scope) =>
+      model.readsAll(by) &&
+      widens(model, team, scope) &&
+      !model.jobOf(by, team) &&
+      (model.rules >= 5 || model.roleOf(by) !== 'cover') &&
+      (model.isHerSide(by) || !model.barred.has(team)),
+    apply(model, by, team, scope) {
+      openCare(model, team, scope, referralBy(model, by));
+      model.barred.delete(team);
+    },
+    run: (world, _model, by, team, scope) => world.refer(by, team, scope as Scope),
+  },
+
+  'home-team': {
+    weight: 2,
+    args: [[...FAMILY, ...DOCTORS], TEAM_NAMES],
+    needs: ['found'],
+    when: (model, by, team) =>
+      widens(model, team, 'full') &&
+      !model.barred.has(team) &&
+      (model.isHerSide(by) ||
+        (model.hasCard && (model.dormantTeam ? isDoctor(by) && model.readsAll(by) : model.isHomeDoctor(by)))),
+    apply(model, _by, team) {
+      endCare(model, (period) => period.team === team || isHomeTeam(model, period.team));
+      model.dormantTeam = undefined;
+      openCare(model, team, 'full', { until: Infinity });
+    },
+    async run(world, _model, by, team) {
+      const terms = { team: await world.team(team), ...(isDoctor(by) && { card: world.card }) };
+      await (await world.as(by)).carePeriods.setHomeTeam({ patient: world.patient, ...terms });
+    },
+  },
+
+  discharge: {
+    weight: 3,
+    args: [PEOPLE, TEAM_NAMES],
+    afterRestart: 'repeated',
+    when: (model, by, team) =>
+      model.periodOf(team) &&
+      !isHomeTeam(model, team) &&
+      (model.jobOf(by, team) || model.isHerSide(by) || standsIn(model, by)),
+    apply: (model, _by, team) => endCare(model, (period) => period.team === team),
+    run: async (world, _model, by, team) =>
+      await (await world.as(by)).carePeriods.end(world.patient, await world.team(team)),
+  },
+
+  bar: {
+    weight: 2,
+    args: [[...FAMILY, ...DOCTORS], TEAM_NAMES],
+    when: (model, by, team) =>
+      (model.isHerSide(by) ||
+        (standsIn(model, by) && team !== model.dormantTeam && !model.jobOf(by, team))) &&
+      model.teams.has(team) &&
+      !model.barred.has(team) &&
+      !isHomeTeam(model, team),
+    apply(model, _by, team) {
+      const carers = PEOPLE.filter((name) => model.scopeOf(name));
+      endCare(model, (period) => period.team === team || period.via.includes(team));
+      model.barred.add(team);
+      if (model.dormantTeam === team) model.dormantTeam = undefined;
+      for (const share of model.shares.values()) if (share.via.includes(team)) share.isRevoked = true;
+      for (const name of carers) model.exposure.hasten(name, model.day);
+    },
+    run: async (world, _model, by, team) =>
+      await (await world.as(by)).carePeriods.bar(world.patient, await world.team(team)),
+  },
+
+  merge: {
+    weight: 1,
+    args: [DOCTORS],
+    needs: ['found'],
+    isFaultless: true,
+    when: (model, by) =>
+      takesPatients(model, 'practice') &&
+      model.jobOf(by, 'practice') === 'clinician' &&
+      model.readsAll(by) &&
+      !model.isBehind(by) &&
+      model.isActive('desk'),
+    apply(model, by) {
+      model.registered.add('desk');
+      model.addEntry('allergy', by);
+      model.duplicates.push(model.entries.at(-1)!.token);
+    },
+    async run(world, model, by) {
+      const token = model.nextToken('allergy');
+      const { patient } = await world.enrol(`duplicate ${token}`);
+      await world.write(by, 'allergy', token, { patient });
+      await world.close(by, { reason: 'duplicate', survivor: world.patient }, `duplicate ${token}`);
+      await (await world.as(by)).cards.copyDuplicate(patient);
+      world.written.delete(token);
+    },
+  },
+
+  death: {
+    weight: 0.5,
+    args: [DOCTORS],
+    needs: ['reopen'],
+    isFaultless: true,
+    when: (model, by) => model.rules >= 4 && model.readsAll(by) && !model.isClosed,
+    apply(model) {
+      Object.assign(model, { isClosed: true, hasCard: false });
+      // Before version 5 a deposit outlives the patient (LEDGER.md, "Versions").
+      if (model.rules < 5 && model.emergencyAccess === 'deposit') return;
+      Object.assign(model, { emergencyAccess: 'off', emergency: undefined });
+    },
+    run: (world, _model, by) => world.close(by, { reason: 'death', survivor: null }),
+  },
+
+  reopen: {
+    weight: 6,
+    args: [DOCTORS],
+    isFaultless: true,
+    when: (model, by) => model.isClosed && model.readsAll(by),
+    apply: (model) => void (model.isClosed = false),
+    run: (world, _model, by) => world.close(by, null),
+  },
+
+  'erase-person': {
+    weight: 0.3,
+    args: [],
+    isFaultless: true,
+    when: (model) => model.readsAll('pat') && model.entries.length >= 3,
+    apply: (model) => void (model.patient = 'erased'),
+    run: async (world) => await (await world.as('pat')).erasure.erasePerson(world.patient),
+  },
+};

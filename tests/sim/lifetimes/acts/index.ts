@@ -1,0 +1,30 @@
+import { PEOPLE } from '../cast.ts';
+import { checkPerson } from '../checks/reading.ts';
+import { ACCOUNT_ACTS } from './accounts.ts';
+import type { Acts } from './act.ts';
+import { APPOINTMENT_ACTS } from './appointments.ts';
+import { CARE_ACTS } from './care.ts';
+import { NETWORK_ACTS } from './network.ts';
+import { RECORD_ACTS } from './records.ts';
+import { SHARING_ACTS } from './sharing.ts';
+import { TEAM_ACTS } from './teams.ts';
+
+export const ACTS: Acts = {
+  /** Reading gives a client keys and may repair something, so a check is a step like any other. */
+  check: {
+    weight: 4,
+    args: [PEOPLE, ['warm', 'new']],
+    isFaultless: true,
+    afterRestart: 'lost',
+    when: (model, name) => model.registered.has(name),
+    apply: () => undefined,
+    run: (world, model, name, device) => checkPerson(world, model, name, device),
+  },
+  ...RECORD_ACTS,
+  ...APPOINTMENT_ACTS,
+  ...TEAM_ACTS,
+  ...CARE_ACTS,
+  ...SHARING_ACTS,
+  ...ACCOUNT_ACTS,
+  ...NETWORK_ACTS,
+};

@@ -1,0 +1,114 @@
+/** Writing, correcting and erasing entries, by people and by a wearable. */
+import { DOCTORS, FAMILY, PEOPLE, STAFF } from '../cast.ts';
+import { ENTRY_KINDS, SUMMARY_KINDS, type EntryKind } from '../entries.ts';
+import type { Entry, Model } from '../model.ts';
+import type { World } from '../world.ts';
+import type { Acts } from './act.ts';
+
+const oldest = (model: Model, kind: string): Entry | undefined =>
+  model.currentEntries.find((entry) => entry.kind === kind);
+
+const managesWearables = (model: Model, name: string): boolean =>
+  model.readsAll(name) && (name === 'pat' || model.rules >= 5);
+
+const isProgram = (model: Model, name: string): boolean =>
+  [...model.teams.keys()].some((team) => model.jobOf(name, team) === 'program');
+
+const openAlerts = (model: Model): Entry[] =>
+  model.currentEntries.filter(({ kind, isAcknowledged }) => kind === 'urgent' && !isAcknowledged);
+
+/** The records with this token, as a user finds them. A write that was repeated may have made two. */
+async function recordsOf(world: World, by: string, { token }: Entry) {
+  const client = await world.as(by);
+  const { hits } = await world.read(client, { patient: world.patient, text: token });
+  return hits.filter(({ compartment }) => compartment.category !== 'emergency');
+}
+
+export const RECORD_ACTS: Acts = {
+  write: {
+    weight: 12,
+    args: [PEOPLE, ENTRY_KINDS],
+    afterRestart: 'lost',
+    when: (model, by, kind) =>
+      model.readsAll(by) || (model.scopeOf(by) === 'summary' && SUMMARY_KINDS.includes(kind as EntryKind)),
+    apply: (model, by, kind) => model.addEntry(kind as EntryKind, by),
+    run: (world, model, by, kind) => world.write(by, kind as EntryKind, model.nextToken(kind as EntryKind)),
+  },
+
+  correct: {
+    weight: 2,
+    args: [PEOPLE, ['allergy', 'condition', 'lab']],
+    afterRestart: 'lost',
+    when: (model, by, kind) => model.readsAll(by) && !model.isBehind(by) && oldest(model, kind),
+    apply(model, by, kind) {
+      oldest(model, kind)!.isGone = true;
+      model.addEntry(kind as EntryKind, by);
+    },
+    async run(world, model, by, kind) {
+      const token = model.nextToken(kind as EntryKind);
+      for (const amends of await recordsOf(world, by, oldest(model, kind)!))
+        await world.write(by, kind as EntryKind, token, { amends });
+    },
+  },
+
+  erase: {
+    weight: 2,
+    args: [ENTRY_KINDS],
+    when: (model, kind) => model.readsAll('pat') && !model.isBehind('pat') && oldest(model, kind),
+    apply: (model, kind) => void (oldest(model, kind)!.isGone = true),
+    async run(world, model, kind) {
+      for (const { recordId } of await recordsOf(world, 'pat', oldest(model, kind)!))
+        await (await world.as('pat')).chart().erase(recordId);
+    },
+  },
+
+  acknowledge: {
+    weight: 2,
+    args: [[...DOCTORS, ...STAFF]],
+    when: (model, by) =>
+      model.rules >= 4 &&
+      model.readsAll(by) &&
+      !isProgram(model, by) &&
+      !model.isBehind(by) &&
+      openAlerts(model).length > 0,
+    apply: (model) => openAlerts(model).forEach((entry) => (entry.isAcknowledged = true)),
+    async run(world, _model, by) {
+      const { alerts } = await world.as(by);
+      const listed = (await alerts.list({ patient: world.patient })).alerts;
+      const records = listed.flatMap(({ hits }) => hits.map(({ recordId }) => recordId));
+      await alerts.acknowledge(world.patient, records);
+    },
+  },
+
+  wearable: {
+    weight: 6,
+    args: [[...FAMILY, ...DOCTORS]],
+    needs: ['measure'],
+    isFaultless: true,
+    when: (model, by) => managesWearables(model, by) && !model.isClosed && model.wearableUntil <= model.day,
+    apply: (model) => void (model.wearableUntil = model.day + 360),
+    run: (world, _model, by) => world.device(by),
+  },
+
+  measure: {
+    weight: 8,
+    args: [['pulse', 'urgent']],
+    needs: ['wearable'],
+    afterRestart: 'lost',
+    when: (model) => model.wearableUntil > model.day && !model.isClosed,
+    apply: (model, kind) => model.addEntry(kind as EntryKind),
+    run: (world, model, kind) =>
+      world.write(world.wearable, kind as EntryKind, model.nextToken(kind as EntryKind)),
+  },
+
+  'revoke-wearable': {
+    weight: 1,
+    args: [[...FAMILY, ...DOCTORS]],
+    needs: ['wearable'],
+    afterRestart: 'repeated',
+    when: (model, by) => managesWearables(model, by) && model.wearableUntil > model.day,
+    apply: (model) => void (model.wearableUntil = 0),
+    run: async (world, _model, by) =>
+      await (await world.as(by)).care.revokeDevice(await world.id(world.wearable)),
+  },
+};

@@ -1,0 +1,191 @@
+/** What a person finds through the SDK: everything that she is entitled to, nothing else, and all of it audited. */
+import { equalBytes, toHex } from '#crypto';
+import { readAudit, readAuditCount } from '#consensus/ledger';
+import type { PhrClient } from '#client/sdk';
+import { NETWORK_START_MS } from '../../../unit/sdk/support/fake-network.ts';
+import { CATEGORY_OF, monthOf, tokensIn } from '../entries.ts';
+import type { Entry, Model, Scope, Share } from '../model.ts';
+import { DAY_MS, unlessRefused, type World } from '../world.ts';
+import { must, mustWork } from './failure.ts';
+
+interface Reader {
+  readonly world: World;
+  readonly model: Model;
+  readonly name: string;
+  readonly client: PhrClient;
+  readonly isOnNewDevice: boolean;
+}
+
+interface Found {
+  readonly tokens: readonly string[];
+  readonly complete: boolean;
+  readonly gap?: string;
+}
+
+export const monthOfDay = (day: number): string => monthOf(NETWORK_START_MS + day * DAY_MS);
+
+export async function checkPerson(world: World, model: Model, name: string, device: string): Promise<void> {
+  const isOnNewDevice = device === 'new';
+  const client = await (isOnNewDevice ? world.fresh(name) : world.as(name));
+  const reader = { world, model, name, client, isOnNewDevice };
+  const scope = model.scopeOf(name);
+  await (scope ? checkRecord(reader, scope) : checkOutsider(reader));
+  for (const team of model.teams.keys())
+    if (model.rules >= 5 && model.jobOf(name, team)) await checkRoster(reader, team);
+  if (model.patient === 'erased' && model.rules >= 5) await checkDuplicatesAreErased(reader);
+  const share = model.shares.get(name);
+  if (share) await checkShare(reader, share);
+  if (model.emergencyDoctor === name && model.isActive(name) && model.isLiving) await checkEmergency(reader);
+}
+
+/** `found` has all of `promised` and nothing beyond `allowed`. If it says "complete", it has all of `allowed`. */
+function compare(what: string, found: Found, allowed: readonly Entry[], promised = allowed): void {
+  const extra = found.tokens.filter((token) => !allowed.some((entry) => entry.token === token));
+  must(extra.length === 0, `${what} shows too much`, extra.join());
+  const missing = (entries: readonly Entry[]): string =>
+    entries.flatMap(({ token }) => (found.tokens.includes(token) ? [] : token)).join();
+  must(!found.complete || !missing(allowed), `${what} misses entries and says "complete"`, missing(allowed));
+  must(!missing(promised), `${what} misses entries`, `${missing(promised)} (${found.gap})`);
+}
+
+/** Searches, and requires an audit line by the reader for each record that she gets. */
+async function auditedSearch({ world, name, client }: Reader, query: object, alsoLogged?: string) {
+  const get = (key: Uint8Array) => world.network.state.get(key);
+  const first = readAuditCount(get, world.patient);
+  const found = await world.read(client, query);
+  if ((name === 'pat' && 'patient' in query) || found.hits.length === 0) return found;
+  const lines = Array.from({ length: readAuditCount(get, world.patient) - first }, (_, i) =>
+    readAudit(get, world.patient, first + i)!,
+  ).filter(({ actor }) => equalBytes(actor, client.keys.id));
+  const logged = new Set(lines.flatMap(({ records }) => records.map((id) => toHex(id))));
+  must(
+    found.hits.every(({ recordId }) => logged.has(toHex(recordId))),
+    'a reading has no audit line',
+  );
+  must(!alsoLogged || lines.some(({ kind }) => kind === alsoLogged), `a reading has no ${alsoLogged} line`);
+  return found;
+}
+
+/** Without months, a reader who lacks some keys tries every month since 1900, which takes most of a lifetime's time. */
+const monthsOf = ({ entries }: Model): string[] => [
+  ...new Set(['all', ...entries.map(({ day }) => monthOfDay(day))]),
+];
+
+async function checkRecord(reader: Reader, scope: Scope): Promise<void> {
+  const { world, model, name } = reader;
+  const query = { patient: world.patient, ...(scope === 'summary' && { months: monthsOf(model) }) };
+  // Somebody who was never given a box of her own gets the keys from the nodes, which log that themselves.
+  const asksNodes = reader.isOnNewDevice && name !== 'pat' && !model.everAppointed.has(name);
+  const search = auditedSearch(reader, query, asksNodes ? 'key.request' : undefined);
+  const what = `the ${scope} record`;
+  if (model.isBehind(name)) {
+    const found = await unlessRefused(search);
+    if (found) compare(what, found, model.entriesWithin(scope), []);
+    return;
+  }
+  const found = await mustWork(search, `${what} does not open`);
+  compare(what, found, model.entriesWithin(scope));
+  must(found.complete === (scope === 'full'), `${what} says complete=${found.complete}`, found.gap);
+  if (scope === 'summary') return;
+  await checkSummary(
+    reader,
+    tokensIn(found.resources.filter(({ resourceType }) => resourceType === 'Bundle')),
+  );
+  await checkAlerts(reader);
+  await checkNewestFile(reader);
+}
+
+async function checkSummary({ world, model, client }: Reader, tokens: string[]): Promise<void> {
+  const status = await mustWork(client.emergencies.summaryStatus(world.patient), 'the summary has no status');
+  must((status === 'off') === (model.emergencyAccess === 'off'), 'emergency access is not as chosen', status);
+  if (status === 'current' || status === 'devices')
+    compare('the summary', { tokens, complete: true }, model.entriesWithin('summary'));
+  else must(status === 'off' || model.summaryMayLag || model.rules < 4, `the summary is ${status}`);
+}
+
+async function checkAlerts({ world, model, client }: Reader): Promise<void> {
+  const urgent = model.entries.filter(({ kind }) => kind === 'urgent');
+  if (urgent.length === 0) return;
+  const { alerts } = await mustWork(client.alerts.list({ patient: world.patient }), 'the alerts do not open');
+  const listed = new Set(alerts.flatMap(({ hits }) => hits.map(({ recordId }) => toHex(recordId))));
+  for (const { token, isGone, isAcknowledged } of urgent) {
+    const isListed = listed.has(toHex(world.written.get(token)!.recordId));
+    must(
+      isListed === !(isGone || isAcknowledged),
+      `an alert is ${isListed ? 'still open' : 'missing'}`,
+      token,
+    );
+  }
+}
+
+async function checkNewestFile({ world, model, client }: Reader): Promise<void> {
+  const entry = model.currentEntries.findLast(({ kind }) => kind === 'file');
+  if (!entry) return;
+  const { file } = world.written.get(entry.token)!;
+  const target = { patient: world.patient, file, category: 'document', month: monthOfDay(entry.day) };
+  const stored = await mustWork(client.files.open(target), 'a file does not open');
+  const reading = Array.fromAsync(stored.pieces(), (piece) => new TextDecoder().decode(piece));
+  must(
+    (await mustWork(reading, 'a file does not open')).join('') === entry.token,
+    'a file has other contents',
+  );
+}
+
+async function checkOutsider({ world, model, name, client, isOnNewDevice }: Reader): Promise<void> {
+  const found = await unlessRefused(world.read(client, { patient: world.patient, months: monthsOf(model) }));
+  must(!found?.tokens.length, 'an outsider reads', found?.tokens.join());
+  // Somebody who is appointed and waits for the keys may write as far as the ledger is concerned.
+  if (isOnNewDevice || name === 'pat' || model.roleOf(name)) return;
+  must(!(await unlessRefused(world.write(client, 'allergy', 'zqforbidden'))), 'an outsider writes');
+}
+
+/** A team's roster has the patient exactly while it cares for her, if need be without her name. */
+async function checkRoster({ world, model, client }: Reader, team: string): Promise<void> {
+  const { entries, missing } = await mustWork(
+    client.roster.list(await world.team(team)),
+    'a roster does not open',
+  );
+  const isListed = [...entries, ...missing].some(({ patient }) => equalBytes(patient, world.patient));
+  const isInCare = model.isLiving && model.periodOf(team) !== undefined;
+  must(isListed === isInCare, `a roster ${isListed ? 'still has' : 'lacks'} the patient`, team);
+}
+
+async function checkDuplicatesAreErased({ world, model, client }: Reader): Promise<void> {
+  for (const token of model.duplicates) {
+    const found = await unlessRefused(world.read(client, { patient: world.person(`duplicate ${token}`).id }));
+    must(!found?.tokens.length, "an erased patient's duplicate opens", token);
+  }
+}
+
+async function checkShare(reader: Reader, share: Share): Promise<void> {
+  const { world, model, name } = reader;
+  const search = auditedSearch(reader, { grant: world.grants.get(name) }, 'access.request');
+  if (!model.runningShareOf(name) || !model.isActive(name)) {
+    must(!(await unlessRefused(search))?.tokens.length, 'a share that has ended opens');
+    return;
+  }
+  const found = await (share.isForFormerKeys
+    ? unlessRefused(search)
+    : mustWork(search, 'a share does not open'));
+  if (!found) return;
+  const shared = model.currentEntries.filter(
+    ({ kind, day }) =>
+      ['allergy', 'vital-signs'].includes(CATEGORY_OF[kind]) && monthOfDay(day) <= monthOfDay(share.lastDay),
+  );
+  const mayLag = model.sharesMayLag || share.isForFormerKeys;
+  compare('a share', found, shared, mayLag ? [] : shared.filter(({ number }) => number <= share.promised));
+  must(found.complete || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
+}
+
+async function checkEmergency({ world, model, name, client }: Reader): Promise<void> {
+  const what = `an emergency by ${model.emergencyAccess}`;
+  const found = await mustWork(
+    world.readEmergency(client, world.emergencies.get(name)!),
+    `${what} does not open`,
+  );
+  const current = model.entriesWithin('summary');
+  if (found.complete) return compare(what, found, current);
+  must(model.summaryMayLag || model.rules < 4, `${what} is incomplete`, found.summary);
+  // A summary that is behind may quote what has been corrected since. A box also opens the entries themselves.
+  compare(what, found, model.entries, model.emergencyAccess === 'box' ? current : []);
+}

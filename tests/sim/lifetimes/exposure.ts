@@ -1,0 +1,79 @@
+/**
+ * The other half of the reference model: which entries a person may be able to open with every key that she ever held.
+ *
+ * "Whoever got a secret reads that generation and all earlier ones for good" (LEDGER.md), so for each scope that is all
+ * entries up to some number. When her right ends, the number is fixed by the next write of somebody with the full scope.
+ * Until then "devices and summary teams write under the old keys" (THREAT-MODEL.md).
+ */
+import type { Scope } from './model.ts';
+
+interface Reach {
+  /** The number of the last entry that the holder may open. */
+  last: number;
+  /** Set once the right has ended: the day from which a write must shut the holder out. */
+  due?: number | undefined;
+}
+
+const SCOPES = ['full', 'summary'] as const;
+
+export class Exposure {
+  /** By holder. A holder is a person with one set of her own keys, because a thief may have the former ones. */
+  #reach = new Map<string, Record<Scope, Reach>>();
+  #keyChanges = new Map<string, number>();
+
+  clone(): Exposure {
+    const copy = new Exposure();
+    [copy.#reach, copy.#keyChanges] = structuredClone([this.#reach, this.#keyChanges]);
+    return copy;
+  }
+
+  holderOf(name: string): string {
+    return `${name} with keys ${(this.#keyChanges.get(name) ?? 0) + 1}`;
+  }
+
+  mayOpen(holder: string, scope: Scope, entryNumber: number): boolean {
+    return entryNumber <= (this.#reach.get(holder)?.[scope].last ?? 0);
+  }
+
+  /** Notes a person's present scope. What she has just lost is due on the given day. */
+  follow(name: string, present: Scope | undefined, due: number): void {
+    for (const scope of SCOPES) {
+      const reach = this.#of(name)[scope];
+      if (present === 'full' || present === scope) Object.assign(reach, { last: Infinity, due: undefined });
+      else if (reach.last === Infinity) reach.due ??= due;
+    }
+  }
+
+  /** Allows no delay for a right that has ended. */
+  hasten(name: string, today: number): void {
+    for (const reach of Object.values(this.#of(name))) if (reach.last === Infinity) reach.due = today;
+  }
+
+  changeKeys(name: string, today: number): void {
+    const kept = structuredClone(this.#of(name));
+    this.hasten(name, today);
+    this.#keyChanges.set(name, (this.#keyChanges.get(name) ?? 0) + 1);
+    this.#reach.set(this.holderOf(name), kept);
+  }
+
+  renew(today: number, lastEntry: number): void {
+    for (const reach of [...this.#reach.values()].flatMap((both) => Object.values(both)))
+      if (reach.due !== undefined && reach.due <= today)
+        Object.assign(reach, { last: lastEntry, due: undefined });
+  }
+
+  /** A restart brings back the keys of the backup, and makes nobody forget what she learnt since. */
+  restart(backup: Exposure, today: number): void {
+    for (const [holder, both] of this.#reach)
+      for (const scope of SCOPES) {
+        const last = Math.max(both[scope].last, backup.#reach.get(holder)?.[scope].last ?? 0);
+        both[scope] = { last, due: last === Infinity ? today : undefined };
+      }
+  }
+
+  #of(name: string): Record<Scope, Reach> {
+    const holder = this.holderOf(name);
+    if (!this.#reach.has(holder)) this.#reach.set(holder, { full: { last: 0 }, summary: { last: 0 } });
+    return this.#reach.get(holder)!;
+  }
+}

@@ -1,0 +1,95 @@
+/** Plays a script in a new world, beside the model. */
+import { ClientError } from '#client/sdk';
+import { ACTS } from './acts/index.ts';
+import { Failure, mustWork } from './checks/failure.ts';
+import { Hoards } from './checks/secrecy.ts';
+import { withFault } from './faults.ts';
+import { Model } from './model.ts';
+import { advance, participantsOf, type Script, type Step } from './script.ts';
+import { World } from './world.ts';
+
+export interface Outcome {
+  /** The steps that were played, up to the one that failed. */
+  readonly script: Script;
+  readonly days: number;
+  readonly failure?: Failure;
+}
+
+export interface PlayOptions {
+  /** Whether to go on with `closingSteps`. */
+  readonly isClosing?: boolean;
+  readonly onStep?: (step: Step, model: Model) => void;
+  /** Gets the world before the first step, so that a test can plant a fault in it. */
+  readonly tamper?: (world: World) => void;
+}
+
+export async function play(
+  script: Script,
+  { isClosing = true, onStep, tamper }: PlayOptions = {},
+): Promise<Outcome> {
+  using world = await World.open(script.rules);
+  tamper?.(world);
+  const hoards = new Hoards(world);
+  const steps: Step[] = [];
+  let model = new Model(script.rules);
+
+  async function take(step: Step): Promise<void> {
+    const [before, after] = [model, advance(model, step)];
+    if (!after) return;
+    steps.push(step);
+    onStep?.(step, before);
+    await mustWork(perform(world, before, after, step), `${step.name} is refused`);
+    model = after;
+    hoards.collect(model);
+    hoards.check(model);
+  }
+
+  try {
+    for (const step of script.steps) await take(step);
+    if (isClosing) for (const step of closingSteps(() => model)) await take(step);
+    if (model.isLiving) await hoards.pryBoxes(model);
+    hoards.check(model);
+    return { script: { ...script, steps }, days: model.day };
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return { script: { ...script, steps }, days: model.day, failure: error };
+  }
+}
+
+async function perform(world: World, before: Model, after: Model, step: Step): Promise<void> {
+  const run = async (): Promise<unknown> => await ACTS[step.name]!.run(world, before, ...step.args);
+  const participants = participantsOf(step);
+  for (const name of participants) await world.as(name);
+  try {
+    await (step.fault ? withFault(world, { before, after, step }, run) : run());
+  } catch (error) {
+    // Somebody who lacks keys may be refused. She asks her colleagues for help, and tries again.
+    if (!(error instanceof ClientError) || !participants.some((name) => before.isBehind(name))) throw error;
+    await askForKeys(world, before);
+    await run();
+  }
+}
+
+async function askForKeys(world: World, model: Model): Promise<void> {
+  for (const [team, { leads }] of model.teams) await world.repairTeamKey(team, [...leads]);
+  for (const name of model.registered)
+    if (model.readsAll(name) && !model.isBehind(name))
+      await (await world.as(name)).care.renewKeys(world.patient);
+}
+
+/** Everybody is checked. If somebody may still lack keys, the key holders act and she is checked again. */
+function* closingSteps(current: () => Model): Generator<Step> {
+  const check = (name: string, device: string): Step => ({ name: 'check', args: [name, device] });
+  const people = [...current().registered];
+  for (const name of people) yield check(name, 'new');
+  // An outsider's search with outdated keys tries every month since 1900, so only scripts ask for it.
+  for (const name of people)
+    if (current().scopeOf(name) || current().shares.has(name)) yield check(name, 'warm');
+  const behind = people.filter((name) => current().scopeOf(name) && current().isBehind(name));
+  if (behind.length === 0) return;
+  for (const name of people) yield { name: 'sign-in', args: [name] };
+  const writer = people.find((name) => current().readsAll(name) && !current().isBehind(name));
+  if (writer && behind.some((name) => current().behind.has(name)))
+    yield { name: 'write', args: [writer, 'lab'] };
+  for (const name of behind) yield check(name, 'new');
+}

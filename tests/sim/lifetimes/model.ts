@@ -1,0 +1,342 @@
+/**
+ * The reference model: who must be able to read what, as the manual promises it. It imports nothing of the product and
+ * knows nothing of generations or boxes. It is plain data, so a script can be drawn and checked without a network.
+ *
+ * Time is counted in whole days. A lifetime's blocks add up to less than a day, so whatever ends on day n is over at
+ * every step of day n.
+ */
+import { CAST, PEOPLE } from './cast.ts';
+import { SUMMARY_KINDS, type EntryKind } from './entries.ts';
+import { Exposure } from './exposure.ts';
+
+export const NEWEST_RULES = 5;
+export const CARE_DAYS = 92;
+
+export type Scope = 'full' | 'summary';
+
+export interface Entry {
+  /** Counts all entries ever written, including those that a restart has lost. */
+  readonly number: number;
+  readonly kind: EntryKind;
+  readonly token: string;
+  readonly day: number;
+  readonly writer: string | undefined;
+  isGone?: boolean;
+  isAcknowledged?: boolean;
+}
+
+/** A doctor in charge, a covering doctor or a guardian. */
+export interface Appointment {
+  readonly role: 'doctor' | 'cover' | 'guardian';
+  until: number;
+  hasKeys: boolean;
+  /** Cover lasts only while the person who named it could name it again. */
+  readonly namedBy?: string;
+}
+
+export type Job = 'clinician' | 'program' | 'receptionist';
+
+export interface Team {
+  readonly leads: Set<string>;
+  readonly members: Map<string, Job>;
+  /** Members who may lack the team's newest key, because it was made while they were suspended. */
+  readonly behind: Set<string>;
+}
+
+/** One reason why a team cares for the patient. The home team's has no end. */
+export interface Period {
+  readonly team: string;
+  readonly scope: Scope;
+  readonly until: number;
+  /** Orders periods that end on the same day. */
+  readonly consentStep: number;
+  /** The teams whose referrals led here. */
+  readonly via: readonly string[];
+}
+
+export interface Share {
+  readonly by: string;
+  readonly until: number;
+  /** Entries of later months are outside the share. */
+  readonly lastDay: number;
+  /** The teams whose bar ends it. */
+  readonly via: readonly string[];
+  /** It must reach the entries up to this number, and may miss later ones if it says so. */
+  promised: number;
+  isRevoked?: boolean;
+  /** ACCOUNT.md: after a change of keys, "shares that you received must be given again". */
+  isForFormerKeys?: boolean;
+}
+
+export class Model {
+  rules: number;
+  day = 0;
+  step = 0;
+  entriesWritten = 0;
+  /** Institutions in the network: the fifth joins, and later one leaves. */
+  consortium: 'founders' | 'joined' | 'left' = 'founders';
+  /** What a restart will go back to, and the one revocation since then that a device will repeat. */
+  backup: { model: Model; revocation?: string } | undefined;
+
+  readonly registered = new Set<string>();
+  readonly suspended = new Set<string>();
+  readonly teams = new Map<string, Team>();
+
+  patient: 'unknown' | 'card-only' | 'account' | 'erased' = 'unknown';
+  patientHasKeys = false;
+  hasCard = false;
+  hasRecoveryDeposit = false;
+  hasMoved = false;
+  isClosed = false;
+  readonly entries: Entry[] = [];
+  /** The records that were merged into hers, by the token of the entry that each brought. */
+  readonly duplicates: string[] = [];
+  readonly appointments = new Map<string, Appointment>();
+  readonly everAppointed = new Set<string>();
+  periods: Period[] = [];
+  /** The team that enrolled her for one stay. It keeps a box, and no right to open it. */
+  dormantTeam: string | undefined;
+  readonly barred = new Set<string>();
+  /** The newest share of each delegate. */
+  readonly shares = new Map<string, Share>();
+  emergencyAccess: 'off' | 'deposit' | 'box' = 'off';
+  emergency: { doctor: string; until: number } | undefined;
+  wearableUntil = 0;
+
+  /** People who may lack some of her keys until a key holder next acts. What they read must not say "complete" falsely. */
+  readonly behind = new Set<string>();
+  /** SDK.md, "The emergency summary": it may lag after an interruption, or a write by somebody who cannot update it. */
+  summaryMayLag = false;
+  /** SDK.md, "Running shares": after an interruption, "the next of them who writes finishes the job". */
+  sharesMayLag = false;
+  exposure = new Exposure();
+
+  constructor(rules: number) {
+    this.rules = rules;
+  }
+
+  clone(): Model {
+    const { backup, exposure, ...data } = this;
+    return Object.assign(new Model(this.rules), structuredClone(data), {
+      backup: backup && { ...backup },
+      exposure: exposure.clone(),
+    });
+  }
+
+  // People
+
+  isActive(name: string): boolean {
+    return !this.suspended.has(name) && (name !== 'pat' || this.patient === 'account');
+  }
+
+  /** A person's role by appointment, whether or not she is suspended or has the keys. */
+  roleOf(name: string): Appointment['role'] | undefined {
+    const appointment = this.appointments.get(name);
+    if (!appointment || appointment.until <= this.day) return undefined;
+    const { role, namedBy } = appointment;
+    return namedBy === undefined || this.#backsCover(namedBy) ? role : undefined;
+  }
+
+  #backsCover(name: string): boolean {
+    if (name === 'pat') return this.isActive(name) || this.rules >= 5;
+    const isHomeDoctor = this.rules >= 5 && this.isHomeDoctor(name);
+    const role = this.appointments.get(name)?.role === 'cover' ? undefined : this.roleOf(name);
+    return isHomeDoctor || (this.isActive(name) && role !== undefined);
+  }
+
+  /** The patient or an appointed person, active and with the keys. */
+  isKeyHolder(name: string): boolean {
+    if (!this.isActive(name)) return false;
+    if (name === 'pat') return this.patientHasKeys;
+    return this.roleOf(name) !== undefined && this.appointments.get(name)!.hasKeys;
+  }
+
+  /** The patient or her guardian, able to decide. */
+  isHerSide(name: string): boolean {
+    return this.isKeyHolder(name) && (name === 'pat' || this.roleOf(name) === 'guardian');
+  }
+
+  /** While she has no home team, the team that enrolled her for a stay stands in, as long as it cares for her. */
+  isInHomeTeam(name: string): boolean {
+    return this.periodsOf(name).some(
+      ({ team, scope, until }) => until === Infinity || (team === this.dormantTeam && scope === 'full'),
+    );
+  }
+
+  isHomeDoctor(name: string): boolean {
+    return isDoctor(name) && this.isInHomeTeam(name);
+  }
+
+  /** A doctor in charge or of the home team. */
+  isHerDoctor(name: string): boolean {
+    return (this.roleOf(name) === 'doctor' && this.isKeyHolder(name)) || this.isHomeDoctor(name);
+  }
+
+  // Teams
+
+  jobOf(name: string, team: string): Job | undefined {
+    return this.isActive(name) ? this.teams.get(team)?.members.get(name) : undefined;
+  }
+
+  /** The members who hold a team's key: all but receptionists. */
+  cliniciansOf(team: string): string[] {
+    const members = [...(this.teams.get(team)?.members ?? [])];
+    return members.filter(([, job]) => job !== 'receptionist').map(([name]) => name);
+  }
+
+  /** The period that counts for a team: the widest, and of those the longest. The others end with it. */
+  periodOf(team: string): Period | undefined {
+    const [period] = this.periods
+      .filter((one) => one.team === team)
+      .toSorted(
+        (a, b) => a.scope.localeCompare(b.scope) || b.until - a.until || b.consentStep - a.consentStep,
+      );
+    return period && period.until > this.day ? period : undefined;
+  }
+
+  /** The teams whose bar ends what this person gives: none if her right is her own. */
+  teamsBehind(name: string): string[] {
+    const namedBy = this.roleOf(name) === 'cover' ? this.appointments.get(name)!.namedBy! : name;
+    if (
+      this.isKeyHolder(name) &&
+      (namedBy === 'pat' || ['doctor', 'guardian'].includes(this.roleOf(namedBy)!))
+    )
+      return [];
+    const periods = [name, namedBy]
+      .flatMap((one) => this.periodsOf(one))
+      .filter(({ scope }) => scope === 'full');
+    return periods.flatMap(({ team, via }) => [team, ...via]);
+  }
+
+  /** The periods through which a person cares for the patient. */
+  periodsOf(name: string): Period[] {
+    return [...this.teams.keys()]
+      .filter((team) => ![undefined, 'receptionist'].includes(this.jobOf(name, team)))
+      .flatMap((team) => this.periodOf(team) ?? []);
+  }
+
+  // Reading
+
+  get isLiving(): boolean {
+    return this.patient === 'card-only' || this.patient === 'account';
+  }
+
+  get currentEntries(): Entry[] {
+    return this.entries.filter(({ isGone }) => !isGone);
+  }
+
+  get emergencyDoctor(): string | undefined {
+    return this.emergency && this.emergency.until > this.day ? this.emergency.doctor : undefined;
+  }
+
+  scopeOf(name: string): Scope | undefined {
+    if (!this.isLiving || !this.isActive(name)) return undefined;
+    const periods = this.periodsOf(name);
+    if (this.isKeyHolder(name) || periods.some(({ scope }) => scope === 'full')) return 'full';
+    const isInEmergency = this.emergencyDoctor === name && this.emergencyAccess === 'box';
+    return periods.length > 0 || isInEmergency ? 'summary' : undefined;
+  }
+
+  readsAll(name: string): boolean {
+    return this.scopeOf(name) === 'full';
+  }
+
+  entriesWithin(scope: Scope): Entry[] {
+    return this.currentEntries.filter(({ kind }) => scope === 'full' || SUMMARY_KINDS.includes(kind));
+  }
+
+  isBehind(name: string): boolean {
+    return this.behind.has(name) || [...this.teams.values()].some(({ behind }) => behind.has(name));
+  }
+
+  runningShareOf(delegate: string): Share | undefined {
+    const share = this.shares.get(delegate);
+    return share && this.isLiving && !share.isRevoked && share.until > this.day ? share : undefined;
+  }
+
+  /** Whether every team and the record still have somebody who holds all their keys. Honest people keep it so. */
+  get isViable(): boolean {
+    const isKept = ([team, { leads, behind }]: [string, Team]): boolean =>
+      leads.size > 0 && this.cliniciansOf(team).some((name) => this.isActive(name) && !behind.has(name));
+    const holds = (name: string): boolean =>
+      !this.isBehind(name) && (this.readsAll(name) || (name === 'pat' && this.patientHasKeys));
+    return (
+      [...this.teams].every(isKept) &&
+      (!this.isLiving || PEOPLE.some(holds) || this.dormantTeam !== undefined)
+    );
+  }
+
+  // Changes that several acts share
+
+  /** The token of the entry that is written next. */
+  nextToken(kind: EntryKind): string {
+    return `zq${kind}${this.entriesWritten + 1}`;
+  }
+
+  /** @param writer undefined for a wearable */
+  addEntry(kind: EntryKind, writer?: string): void {
+    if (writer !== undefined && this.readsAll(writer)) this.keysRenewedBy(writer);
+    this.entries.push({
+      token: this.nextToken(kind),
+      number: ++this.entriesWritten,
+      kind,
+      day: this.day,
+      writer,
+    });
+    if (writer !== undefined) this.summaryMayLag = !this.readsAll(writer) || this.isBehind(writer);
+  }
+
+  /** Somebody with the full scope has checked the keys, as every client does before it writes. */
+  keysRenewedBy(name: string): void {
+    this.exposure.renew(this.day, this.entriesWritten);
+    if (this.isBehind(name)) return;
+    for (const other of this.behind) if (this.scopeOf(other)) this.behind.delete(other);
+    this.sharesMayLag = false;
+  }
+
+  /** Somebody has signed in or changed the team. A lead then renews its key, and from version 5 on any holder passes it on. */
+  teamKeyCheckedBy(member: string, team: string): void {
+    const { leads, behind } = this.teams.get(team)!;
+    const isHolder = this.cliniciansOf(team).includes(member) && !behind.has(member);
+    if (isHolder && (leads.has(member) || this.rules >= 5))
+      for (const name of behind) if (this.isActive(name)) behind.delete(name);
+    if (!leads.has(member)) return;
+    for (const name of this.cliniciansOf(team)) if (!this.isActive(name)) behind.add(name);
+  }
+
+  personalKeysChanged(name: string): void {
+    this.exposure.changeKeys(name, this.day);
+    const share = this.shares.get(name);
+    if (share) share.isForFormerKeys = true;
+  }
+
+  /** Draws the consequences of a step in which these people took part. */
+  settle(before: Model, participants: readonly string[]): void {
+    this.step += 1;
+    this.periods = this.periods.filter(({ team, until }) => until > this.day && this.periodOf(team));
+    const isGapPassedOn = participants.some((name) => before.isBehind(name));
+    for (const name of this.appointments.keys()) this.everAppointed.add(name);
+    const isWrittenOn = PEOPLE.some((name) => this.readsAll(name));
+    for (const name of PEOPLE) {
+      const [was, is] = [before.scopeOf(name), this.scopeOf(name)];
+      const isAppointed = name === 'pat' || (this.appointments.get(name)?.until ?? 0) > this.day;
+      // From version 5 on, a suspended reader gets boxes that open once she is reinstated.
+      const isShutOut = this.suspended.has(name) && this.rules < 5;
+      const isPaused = isAppointed && (isShutOut || (name !== 'pat' && !this.roleOf(name)));
+      if ((isPaused && isWrittenOn) || (isGapPassedOn && is && is !== was && !this.isBehind(name)))
+        this.behind.add(name);
+      // THREAT-MODEL.md, "Care teams and cards": who leaves a team's care in the ordinary way reads up to a day longer.
+      const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
+      this.exposure.follow(name, is, before.day + Number(wasCarer));
+      if (this.suspended.has(name)) this.exposure.hasten(name, this.day);
+    }
+    // THREAT-MODEL.md: "a share stops following the keys when its issuer is no longer in charge".
+    for (const [delegate, share] of this.shares)
+      if ((share.by !== 'pat' && !this.readsAll(share.by)) || !this.isActive(delegate))
+        share.promised = Math.min(share.promised, this.entriesWritten);
+    // SDK.md: the summary is behind if "the keys changed during an emergency", which holds a deposit fast.
+    if (this.emergencyAccess === 'deposit' && this.emergencyDoctor) this.summaryMayLag = true;
+  }
+}
+
+export const isDoctor = (name: string): boolean => CAST[name]?.role === 'doctor';

@@ -1,0 +1,40 @@
+/** Removes steps and faults from a failing script for as long as it fails in the same way (delta debugging). */
+import { play, type Outcome, type PlayOptions } from './lifetime.ts';
+import { NEWEST_RULES } from './model.ts';
+import { allowedPart, formatScript, type Script } from './script.ts';
+
+export async function shrink(failed: Outcome, options: PlayOptions = {}): Promise<Outcome> {
+  let best = failed;
+  const tried = new Set<string>();
+
+  async function attempt(change: Partial<Script>): Promise<boolean> {
+    const script = allowedPart({ ...best.script, ...change });
+    const text = formatScript(script);
+    // The model alone rules out most candidates: those in which the failing step can no longer happen.
+    if (tried.has(text) || script.steps.at(-1)?.name !== best.script.steps.at(-1)!.name) return false;
+    tried.add(text);
+    const outcome = await play(script, { ...options, isClosing: false });
+    if (outcome.failure?.kind !== failed.failure!.kind) return false;
+    best = outcome;
+    return true;
+  }
+
+  const steps = () => best.script.steps;
+  await attempt({ steps: steps().filter(({ name }, i) => name !== 'check' || i === steps().length - 1) });
+  await attempt({ steps: steps().map((step) => ({ ...step, fault: undefined })) });
+  for (
+    let size = Math.ceil(steps().length / 4), isShorter = true;
+    size > 1 || isShorter;
+    size = Math.ceil(size / 2)
+  ) {
+    isShorter = size > 1;
+    for (let end = steps().length - 1; end > 0; end = Math.min(end - size, steps().length - 1)) {
+      const start = Math.max(0, end - size);
+      if (await attempt({ steps: steps().toSpliced(start, end - start) })) isShorter = true;
+    }
+  }
+  for (let i = 0; i < steps().length; i++)
+    if (steps()[i]!.fault) await attempt({ steps: steps().with(i, { ...steps()[i]!, fault: undefined }) });
+  if (best.script.rules < NEWEST_RULES) await attempt({ rules: NEWEST_RULES });
+  return best;
+}

@@ -1,0 +1,106 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it, vi } from 'vitest';
+import { RULES_KNOWN } from '#consensus/ledger';
+import { byTier } from '../../tier.ts';
+import { play } from './lifetime.ts';
+import { NEWEST_RULES } from './model.ts';
+import { allowedPart, formatScript, parseScript } from './script.ts';
+import { shrink } from './shrink.ts';
+import { drawScript, FEATURES } from './swarm.ts';
+import type { World } from './world.ts';
+
+const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
+
+async function failureOf(text: string, tamper?: (world: World) => void): Promise<string | undefined> {
+  const script = parseScript(text);
+  expect(formatScript(allowedPart(script))).toBe(formatScript(script));
+  return (await play(script, { ...(tamper && { tamper }) })).failure?.kind;
+}
+
+describe('random lifetimes', () => {
+  it.each(seeds(byTier(6, 60)))('seed %i keeps every promise of the model', async (seed) => {
+    const { script, failure } = await play(drawScript(seed));
+    expect(failure, `npm run lifetimes -- shrink '${formatScript(script)}'`).toBeUndefined();
+  });
+});
+
+describe('scripts', () => {
+  it('are fixed by their seed, and survive being printed', () => {
+    const text = formatScript(drawScript(7));
+    expect(formatScript(drawScript(7))).toBe(text);
+    expect(formatScript(drawScript(8))).not.toBe(text);
+    expect(formatScript(allowedPart(parseScript(text)))).toBe(text);
+  });
+
+  it('reach every act and fault', () => {
+    const unused = new Set(FEATURES);
+    for (let seed = 1; seed < 1000 && unused.size > 0; seed++)
+      for (const { name, fault } of drawScript(seed).steps)
+        [name, fault?.name].forEach((one) => unused.delete(one!));
+    expect([...unused]).toEqual([]);
+  });
+
+  it('name what is wrong with them', () => {
+    expect(() => parseScript('register; fly')).toThrow('"fly" is none of');
+    expect(() => parseScript('measure loudly')).toThrow('should be: measure pulse|urgent');
+  });
+});
+
+describe('the model', () => {
+  it('knows the newest rules', () => expect(NEWEST_RULES).toBe(RULES_KNOWN));
+
+  it.each(['model', 'exposure', 'cast', 'entries'])('shares no code with the product in %s.ts', (name) => {
+    const source = readFileSync(new URL(`${name}.ts`, import.meta.url), 'utf8');
+    expect(source).not.toMatch(/from '(?!\.\/(?:model|exposure|cast|entries)\.ts')/);
+  });
+});
+
+/** Makes one person's clients get these search results, whatever the network holds. */
+const distortSearches =
+  (name: string, distort: (found: Awaited<ReturnType<World['read']>>) => object) => (world: World) => {
+    const read = world.read.bind(world);
+    vi.spyOn(world, 'read').mockImplementation(async (by, query) => {
+      const found = await read(by, query);
+      return typeof by !== 'string' && String(by.keys.id) === String(world.people.get(name)?.id)
+        ? { ...found, ...distort(found) }
+        : found;
+    });
+  };
+
+describe('the controls', () => {
+  const CARE = 'register; assign pat alice; write alice allergy';
+  const loseEntries = distortSearches('alice', () => ({ tokens: [] }));
+
+  it('pass when nothing is wrong', async () => {
+    expect(await failureOf(`${CARE}; unassign office alice; write pat lab`)).toBeUndefined();
+  });
+
+  it('notice a search that misses an entry and says "complete"', async () => {
+    expect(await failureOf(CARE, loseEntries)).toBe('the full record misses entries and says "complete"');
+  });
+
+  it('notice a reading without an audit line', async () => {
+    const addHit = distortSearches('alice', ({ hits }) => ({
+      hits: [...hits, { recordId: new Uint8Array(32) }],
+    }));
+    expect(await failureOf(CARE, addHit)).toBe('a reading has no audit line');
+  });
+
+  it('notice that a dismissed doctor can decrypt a new entry', async () => {
+    const ignoreDismissal = (world: World): void =>
+      void vi.spyOn(world.administrator(0).care, 'endAssignment').mockResolvedValue(undefined!);
+    const script = `${CARE}; unassign office alice; write pat lab; sign-in alice`;
+    expect(await failureOf(script, ignoreDismissal)).toBe('kept keys open a new entry');
+  });
+
+  it('shrink a failure to the steps that matter', async () => {
+    const script = parseScript(
+      'register; write pat lab; wait 20; assign pat alice ! lose-answer 1; assign pat carl',
+    );
+    const options = { tamper: loseEntries };
+    const { script: shortest } = await shrink(await play(script, options), options);
+    expect(formatScript(shortest)).toBe(
+      `rules ${NEWEST_RULES}; register; write pat lab; assign pat alice; check alice new`,
+    );
+  });
+});

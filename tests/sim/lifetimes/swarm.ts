@@ -1,0 +1,133 @@
+/**
+ * Draws a script from a seed, with the model alone.
+ *
+ * This is swarm testing (Groce et al., ISSTA 2012): each lifetime uses only some of the acts, faults and people. With all
+ * of them, some act nearly always repairs a fault before another can show it, and the same people seldom meet twice.
+ */
+import { Random } from '../consensus/random.ts';
+import { ACTS } from './acts/index.ts';
+import { PEOPLE, TEAM_NAMES, TEAMS } from './cast.ts';
+import { FAULTS } from './faults.ts';
+import { Model, NEWEST_RULES } from './model.ts';
+import { advance, isInSeason, participantsOf, type Script, type Step } from './script.ts';
+
+export const FEATURES = [...Object.keys(ACTS), ...Object.keys(FAULTS)];
+/** Without these a lifetime shows nothing. */
+const ESSENTIAL = ['check', 'write'];
+const BEGINNINGS = ['register', 'register', 'enrol', 'enrol', 'enrol-stay'];
+const ATTEMPTS_MAX = 50;
+
+interface Swarm {
+  readonly acts: readonly { name: string; weight: number; choices: string[][] }[];
+  readonly beginsUnderRules: number;
+  readonly faults: readonly string[];
+  readonly faultChance: number;
+  /** The chance that somebody whom a step concerns is checked right after it. */
+  readonly checkChance: number;
+}
+
+export interface DrawOptions {
+  /** The acts and faults to use. By default each seed chooses its own. */
+  readonly features?: readonly string[] | undefined;
+  readonly without?: readonly string[] | undefined;
+  readonly steps?: number | undefined;
+}
+
+export function drawScript(
+  seed: number,
+  { features, without = [], steps: length = 30 }: DrawOptions = {},
+): Script {
+  const random = new Random(seed);
+  const swarm = drawSwarm(random, features, without);
+  const canVote = swarm.acts.some(({ name }) => name === 'vote');
+  const isOld = random.chance(canVote ? 0.9 : features ? 0 : 0.2);
+  const rules = isOld ? random.between(3, NEWEST_RULES - 1) : NEWEST_RULES;
+  const steps: Step[] = [];
+  let model = new Model(rules);
+  const take = (step: Step): boolean => {
+    const after = advance(model, step);
+    if (after) steps.push(step);
+    model = after ?? model;
+    return after !== undefined;
+  };
+  for (let attempt = 0; steps.length < length && attempt < length * ATTEMPTS_MAX; attempt++) {
+    const step = drawStep(random, swarm, model);
+    if (!step || model.patient === 'erased') break;
+    const before = model;
+    if (!take(step) || step.name === 'check' || !random.chance(swarm.checkChance)) continue;
+    const concerned = PEOPLE.filter(
+      (name) => step.args.includes(name) || before.scopeOf(name) !== model.scopeOf(name),
+    );
+    take({ name: 'check', args: [random.pick(concerned) ?? 'pat', random.pick(['warm', 'new'])!] });
+  }
+  return { rules, steps };
+}
+
+function drawSwarm(
+  random: Random,
+  features: readonly string[] | undefined,
+  without: readonly string[],
+): Swarm {
+  const share = 0.15 + 0.35 * random.fraction();
+  const names = new Set([...ESSENTIAL, ...(features ?? FEATURES.filter(() => random.chance(share)))]);
+  if (!features || !BEGINNINGS.some((name) => names.has(name))) {
+    for (const name of BEGINNINGS) names.delete(name);
+    names.add(random.pick(BEGINNINGS)!);
+  }
+  if (!features && random.chance(0.6)) names.add('wait');
+  // A set's iterator also visits what is added meanwhile.
+  for (const name of names) for (const needed of ACTS[name]?.needs ?? []) names.add(needed);
+  for (const name of without) names.delete(name);
+
+  const enrolling = [names.has('enrol') && 'practice', names.has('enrol-stay') && 'ward'];
+  const teams = TEAM_NAMES.filter((team) => enrolling.includes(team) || random.chance(0.6));
+  const founders = teams.flatMap((team) => [...TEAMS[team]!.leads, ...TEAMS[team]!.members]);
+  const absent = new Set([
+    ...TEAM_NAMES.filter((team) => !teams.includes(team)),
+    ...PEOPLE.filter((name) => name !== 'pat' && !founders.includes(name) && random.chance(0.35)),
+  ]);
+  const acts = Object.entries(ACTS)
+    .filter(([name]) => names.has(name))
+    .map(([name, { weight, args }]) => ({
+      name,
+      weight: weight * random.pick([0.5, 1, 1, 3])!,
+      choices: combinations(args.map((values) => values.filter((value) => !absent.has(value)))),
+    }));
+  return {
+    acts,
+    beginsUnderRules: names.has('enrol') ? 4 : names.has('enrol-stay') ? 5 : 0,
+    faults: Object.keys(FAULTS).filter((name) => names.has(name)),
+    faultChance: random.pick([0.1, 0.25, 0.5])!,
+    checkChance: random.pick([0, 0.15, 0.4])!,
+  };
+}
+
+function drawStep(random: Random, swarm: Swarm, model: Model): Step | undefined {
+  const possible = swarm.acts
+    .filter(({ name }) => isInSeason(model, name))
+    .map((act) => ({ ...act, choices: act.choices.filter((args) => ACTS[act.name]!.when(model, ...args)) }))
+    .filter(({ choices }) => choices.length > 0);
+  // Older rules may lack the swarm's way to begin.
+  if (model.patient === 'unknown' && model.rules < swarm.beginsUnderRules)
+    return { name: 'register', args: [] };
+  let point = random.fraction() * possible.reduce((sum, { weight }) => sum + weight, 0);
+  const act = possible.find(({ weight }) => (point -= weight) < 0);
+  if (!act) return undefined;
+  // People who have just come back or lack keys are the interesting ones.
+  const behind = act.choices.filter((args) =>
+    participantsOf({ name: '', args }).some((one) => model.isBehind(one)),
+  );
+  const args = random.pick(behind.length > 0 && random.chance(0.5) ? behind : act.choices)!;
+  const fault = random.chance(swarm.faultChance) && !ACTS[act.name]!.isFaultless && random.pick(swarm.faults);
+  if (!fault) return { name: act.name, args };
+  const writers = PEOPLE.filter((name) => model.scopeOf(name));
+  const choose = (values: readonly string[]): string =>
+    random.pick(values === PEOPLE ? writers : values) ?? 'pat';
+  return { name: act.name, args, fault: { name: fault, args: FAULTS[fault]!.args.map(choose) } };
+}
+
+const combinations = (lists: readonly (readonly string[])[]): string[][] =>
+  lists.reduce<string[][]>(
+    (all, values) => all.flatMap((some) => values.map((value) => [...some, value])),
+    [[]],
+  );
