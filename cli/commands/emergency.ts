@@ -178,7 +178,7 @@ const printStep = (args: CommandContext, id: Uint8Array, height: number, text: s
   printResult(args, { emergency: toHex(id), height }, `${text}\nemergency  ${toHex(id)}\n`);
 
 /** The subcommands, for a client that is already connected. */
-export const EMERGENCY_ACTIONS = { list, ask, countersign, open, end, review, renew };
+export const EMERGENCY_ACTIONS = { list, unusual, ask, countersign, open, end, review, renew };
 
 const COMMON_OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
 const EMERGENCY_OPTION = { '--emergency <id>': required('the id that "phr emergency list" shows') };

@@ -34,6 +34,7 @@ const TEAM_PAGES = [
   page('/doctor/admit', 'team.admit.title'),
   page('/doctor/enrol', 'desk.enrol.title'),
   page('/doctor/lost-card', 'desk.lost.title'),
+  page('/doctor/confirm', 'desk.confirm.title'),
   page('/doctor/team', 'team.members.title'),
 ] as const;
 
@@ -88,6 +89,7 @@ const SECTIONS: Record<PersonRole, readonly MenuSection[]> = {
         page('/doctor/delegations', 'doctor.delegations.title'),
         page('/doctor/requests', 'doctor.requests.title'),
         page('/doctor/pending', 'team.pending.title'),
+        page('/doctor/card-patients', 'desk.watch.title'),
       ],
     },
   ],

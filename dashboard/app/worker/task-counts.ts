@@ -7,6 +7,7 @@ import { patientsWith } from './record/chart-access.ts';
 import { unreadMessages } from './messaging/unread.ts';
 import { countUnreadConsults, listConsultThreads } from './messaging/consult.ts';
 import { newShares } from './doctor/new-shares.ts';
+import { countHomeNotices } from './desk/home-notices.ts';
 import { countPendingActs } from './team/pending-acts.ts';
 
 /** How much waits for who is no patient, by the page where it is. */
@@ -25,17 +26,19 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
   const { signedIn, signal } = context;
-  const [requests, unread, shares, acts] = await Promise.all([
+  const [requests, unread, shares, acts, notices] = await Promise.all([
     countOpenRequests(signedIn().client, { signal }),
     unreadMessages(context),
     underShares(context),
     countPendingActs(context),
+    countHomeNotices(context),
   ]);
   return {
     ...shares,
     '/doctor/messages': unread,
     '/doctor/requests': requests,
     '/doctor/pending': acts,
+    '/doctor/card-patients': notices,
   };
 }
 

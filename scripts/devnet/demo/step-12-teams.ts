@@ -68,7 +68,7 @@ export const teamsStep: DemoStep = {
     const [office] = region.administrators('north');
     const signature = signKeyChange(backend, office.chainId, patient, keys.publicKeys, keys.sign.secretKey);
     await office.recoveries.start({ person: patient, keys: keys.publicKeys, signature }, options);
-    await office.cards.consent({ patient, subject: keys.sign.publicKey, card }, options);
+    await desk.cards.consent({ patient, subject: keys.sign.publicKey, card }, options);
 
     await signalNode(demo.dataDir, 'west', 'SIGKILL');
     const { emergency } = await onCall.emergencies.request(

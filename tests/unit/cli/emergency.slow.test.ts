@@ -118,6 +118,32 @@ describe('phr emergency', () => {
     expect(texts.filter((text) => text.includes('Latex') && text.includes('Penicillin'))).toHaveLength(1);
   });
 
+  it('lists an unusual number of emergencies for a member that has no part in them', async () => {
+    const { maria, bob, network } = await openClinic();
+    const [own, other] = [1, 2].map((node) => network.client(network.administrators[node]![0]!, { node }));
+    const patient = maria.keys.id;
+    await maria.emergencies.optIn({ patient });
+    expect((await step(other!, 'unusual')).out).toBe('no unusual numbers in the last 30 days (proven)\n');
+    for (let i = 0; i < 5; i += 1) {
+      await maria.emergencies.refresh(patient);
+      const { emergency } = await bob.emergencies.request({
+        patient,
+        reason: 'BTG',
+        text: 'why',
+        lifetimeMs: 60_000,
+      });
+      await own!.emergencies.countersign(emergency);
+      await bob.emergencies.end(emergency);
+    }
+    expect((await step(other!, 'unusual')).out).toContain(
+      `doctor ${toHex(bob.keys.id)}\n  5 emergencies from`,
+    );
+    expect((await step(other!, 'unusual', { json: true })).json).toMatchObject([
+      { institution: toHex(bob.nodeId), doctor: null, usual: 0 },
+      { doctor: toHex(bob.keys.id) },
+    ]);
+  });
+
   it('says which word is wrong before it asks a node', async () => {
     const { bob } = clinic;
     const patient = toHex(clinic.maria.keys.id);

@@ -3,6 +3,7 @@ import { PageLayout } from '../../design/index.ts';
 import { currentPath } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
+import { UnusualEmergencies } from '../auditor/unusual-emergencies.tsx';
 import { EmergencyList } from '../common/emergency-list.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
@@ -15,6 +16,7 @@ export function Page() {
   const action = role === 'auditor' ? 'auditor.review' : 'administrator.emergency-act';
   return (
     <PageLayout isWide title={t(`${role}.emergencies.title`)} lead={t(`${role}.emergencies.lead`)}>
+      {role === 'auditor' ? <UnusualEmergencies /> : null}
       <CallResult state={emergencies} what={t('administrator.reading')}>
         {({ rows, older }) => (
           <>

@@ -1,15 +1,16 @@
 import { useState } from 'preact/hooks';
-import { CommitNotice, Panel, TextField } from '../../design/index.ts';
+import { CommitNotice, Literal, Panel, TextField } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useConfirmation, type OnCommitted } from '../../state/use-confirmation.ts';
 import { t } from '../../i18n/translate.ts';
 import { parseAccountNumber, SCANNED_LENGTH_MAX } from '../common/account-number.ts';
 import { DecisionButton, DecisionQuestion, type Proposal } from '../common/decision.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { shortId } from '../common/person-name.tsx';
 import { DeskAction } from '../desk/desk-action.tsx';
 import { actorLabel } from './actor-name.tsx';
 
-/** Decides a disputed recovery, or a claim without a card, for somebody of another institution. */
+/** Decides a disputed recovery, or a claim or guardian without a card, for somebody of another institution. */
 export function EndorseRecovery() {
   const [text, setText] = useState('');
   const { asked, ask, height, onClose, onDone } = useConfirmation<Proposal>(() => setText(''));
@@ -41,30 +42,54 @@ function Found({
   onAsk: (proposal: Proposal) => void;
 }) {
   const state = useCall('administrator.disputed-recovery', { person });
+  const awaited = useCall('desk.awaited', { patient: person });
+  const isOutsider = awaited.kind === 'ready' && !awaited.value.isOurs;
+  const guardians = isOutsider ? awaited.value.rows.filter(({ kind }) => kind === 'guardian') : [];
   return (
-    <CallResult state={state}>
-      {(found) =>
-        found === null ? (
-          <p class="soft">{t('administrator.recovery.endorse.none')}</p>
-        ) : found.needsConsent ? (
+    <div class="stack">
+      <CallResult state={state}>
+        {(found) =>
+          found === null ? (
+            guardians.length === 0 && (
+              <CallResult state={awaited}>
+                {() => <p class="soft">{t('administrator.recovery.endorse.none')}</p>}
+              </CallResult>
+            )
+          ) : found.needsConsent ? (
+            <DeskAction
+              action="endorse"
+              name={actorLabel(found.person)}
+              call="desk.consent"
+              input={{ patient: person, key: found.key }}
+              onDone={onDone}
+            >
+              <p>{t('card.letters', { letters: found.fingerprint })}</p>
+            </DeskAction>
+          ) : (
+            <DecisionButton
+              decision={{ act: 'endorse-recovery', person, key: found.key }}
+              name={actorLabel(found.person)}
+              fingerprint={found.fingerprint}
+              onAsk={onAsk}
+            />
+          )
+        }
+      </CallResult>
+      {guardians.map(({ key }) => (
+        <div class="actions" key={key}>
           <DeskAction
-            action="endorse"
-            name={actorLabel(found.person)}
+            action="endorse-guardian"
+            name={shortId(key)}
             call="desk.consent"
-            input={{ patient: person, key: found.key }}
+            input={{ patient: person, key }}
             onDone={onDone}
           >
-            <p>{t('card.letters', { letters: found.fingerprint })}</p>
+            <p>
+              {t('alerts.guardian-number')}: <Literal isCode>{key}</Literal>
+            </p>
           </DeskAction>
-        ) : (
-          <DecisionButton
-            decision={{ act: 'endorse-recovery', person, key: found.key }}
-            name={actorLabel(found.person)}
-            fingerprint={found.fingerprint}
-            onAsk={onAsk}
-          />
-        )
-      }
-    </CallResult>
+        </div>
+      ))}
+    </div>
   );
 }

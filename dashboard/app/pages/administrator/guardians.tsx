@@ -6,6 +6,7 @@ import { dateText } from '../../i18n/format.ts';
 import { t } from '../../i18n/translate.ts';
 import { GuardianshipTag, RenewalTag } from '../common/guardianship-tag.tsx';
 import { CallResult } from '../common/call-result.tsx';
+import { ConsentNeeded } from './consent-needed.tsx';
 import { dayAfter, DAYS_MAX, ProposeGuardian } from './propose-guardian.tsx';
 import { useConfirmation, type ConfirmationState } from '../../state/use-confirmation.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
@@ -73,6 +74,11 @@ function Guardianships({ rows, ...actions }: ActionProps & { rows: readonly Row[
           cell: (row) => (
             <>
               <GuardianshipTag {...row} /> <RenewalTag {...row} />
+              {row.needsConsent ? (
+                <div class="soft small">
+                  <ConsentNeeded />
+                </div>
+              ) : null}
             </>
           ),
         },
@@ -103,7 +109,7 @@ function GuardianshipActions({ row, canRenew, onAsk }: ActionProps & { row: Row 
   const who = called(row.patientName, row.patient);
   return (
     <>
-      {(renewal?.state ?? state) === 'proposed' && !isProposedByMe ? (
+      {(renewal?.state ?? state) === 'proposed' && !isProposedByMe && !row.needsConsent ? (
         <Button
           kind="secondary"
           label={`${t('ties.guardian.office.confirm')}: ${who}`}

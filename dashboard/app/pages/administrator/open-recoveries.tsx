@@ -2,8 +2,8 @@ import { Button, CommitNotice, ErrorMessage, Literal, Table, Time } from '../../
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { t } from '../../i18n/translate.ts';
-import { ClaimConsent } from '../desk/claim-consent.tsx';
 import { ActorName } from './actor-name.tsx';
+import { ConsentNeeded } from './consent-needed.tsx';
 import { useCommit } from '../../state/use-confirmation.ts';
 
 type Row = OutputOf<'administrator.recoveries'>[number];
@@ -45,7 +45,7 @@ export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone:
             label: t('administrator.recovery.from'),
             cell: ({ finishFromMs, isDisputed, needsConsent }) =>
               needsConsent ? (
-                t('desk.consent.needed')
+                <ConsentNeeded />
               ) : isDisputed ? (
                 t('administrator.recovery.disputed')
               ) : (
@@ -54,11 +54,8 @@ export function OpenRecoveries({ rows, onDone }: { rows: readonly Row[]; onDone:
           },
           {
             label: t('administrator.column.action'),
-            cell: ({ person, finishFromMs, isStartedByMe, isDisputed, needsConsent, key, fingerprint }) => (
+            cell: ({ person, finishFromMs, isStartedByMe, isDisputed, needsConsent }) => (
               <>
-                {needsConsent ? (
-                  <ClaimConsent claim={{ person, key, fingerprint }} onDone={onCommitted} />
-                ) : null}
                 {!isStartedByMe && !isDisputed && !needsConsent && Date.now() >= finishFromMs ? (
                   <Button kind="secondary" isBusy={act.isRunning} onClick={() => run('finish', person.id)}>
                     {t('administrator.recovery.finish')}

@@ -16,6 +16,7 @@ import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { filterFormFromQuery, stashFilterForm, toEventFilter, type FilterForm } from './filter.ts';
 import { FilterFields } from './filter-fields.tsx';
+import { UnusualEmergenciesNotice } from './unusual-emergencies.tsx';
 import { EventCount } from './event-count.tsx';
 import { ActorName } from '../administrator/actor-name.tsx';
 import { currentQuery, navigate } from '../../router/location.ts';
@@ -55,6 +56,7 @@ export function Page() {
         </Button>
       }
     >
+      <UnusualEmergenciesNotice />
       <FilterFields
         form={form}
         onChange={(next) => {

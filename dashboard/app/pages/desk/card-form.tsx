@@ -13,7 +13,7 @@ export function CardForm<N extends CallName>(props: {
   action: string;
   call: N;
   input: (text: string) => InputOf<N>;
-  onDone: (output: OutputOf<N>) => void;
+  onDone: (output: OutputOf<N>, text: string) => void;
 }) {
   const { label = t('desk.code'), hint = t('desk.code.hint') } = props;
   const action = useAction(props.call);
@@ -23,7 +23,7 @@ export function CardForm<N extends CallName>(props: {
     const found = fieldErrorIf(text.trim() === '', 'card', t('desk.code.missing'));
     setProblems(found);
     const output = found.length === 0 ? await action.run(props.input(text)) : undefined;
-    if (output !== undefined) props.onDone(output);
+    if (output !== undefined) props.onDone(output, text);
   };
   return (
     <Form onSubmit={submit} problems={problems}>

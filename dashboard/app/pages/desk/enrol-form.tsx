@@ -15,6 +15,7 @@ import {
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
 import type { DuplicateFindings, Enrolment } from '../../worker/desk/enrolment.ts';
 import type { TeamRow } from '../../worker/team/teams.ts';
 import { ActionStatus } from '../common/action-status.tsx';
@@ -46,26 +47,41 @@ export function EnrolForm({
   const [teamId, setTeamId] = useState(
     (initial?.team ?? (likely.length === 1 ? likely[0] : undefined))?.id ?? '',
   );
-  const [emergency, setEmergency] = useState(initial?.emergency ?? true);
+  const [emergency, setEmergency] = useState(initial?.emergency);
+  const [stay, setStay] = useState(initial && initial.stay === true);
   const [problems, setProblems] = useState<FieldError[]>([]);
   const [warning, setWarning] = useState<DuplicateFindings>();
   const check = useAction('desk.duplicates');
-  const values = JSON.stringify([profile, teamId, emergency]);
+  const values = JSON.stringify([profile, teamId, stay, emergency]);
   const latest = useRef(values);
   latest.current = values;
   const change = (part: Partial<Details>): void => setProfile((before) => ({ ...before, ...part }));
   const bind = bindFields(profile, change);
   const submit = async (accepted?: DuplicateFindings): Promise<void> => {
     const team = teams.find(({ id }) => id === teamId);
-    const errors = [...identityErrors(profile), ...fieldErrorIf(!team, 'team', t('team.refer.missing'))];
+    const errors = [
+      ...identityErrors(profile),
+      ...fieldErrorIf(stay === undefined, 'purpose', t('desk.enrol.purpose.missing')),
+      ...fieldErrorIf(!team, 'team', t('team.refer.missing')),
+      ...fieldErrorIf(emergency === undefined, 'emergency', t('desk.emergency.missing')),
+    ];
     setProblems(errors);
-    if (!team || errors.length > 0) return;
+    if (!team || stay === undefined || emergency === undefined || errors.length > 0) return;
     const found = accepted ?? (await check.run(profile));
     // An answer that was changed during the check must not be lost.
     if (found === undefined || latest.current !== values) return;
     const { matches, unchecked, failure, identifiers } = found;
     if (!accepted && (matches.length + unchecked.length > 0 || failure !== null)) setWarning(found);
-    else onSubmit({ cardRoot: randomRoot(), profile, team, emergency, identifiers, startedAtMs: Date.now() });
+    else
+      onSubmit({
+        cardRoot: randomRoot(),
+        profile,
+        team,
+        stay,
+        emergency,
+        identifiers,
+        startedAtMs: Date.now(),
+      });
   };
   return (
     <Form onSubmit={() => submit()} problems={problems}>
@@ -87,10 +103,10 @@ export function EnrolForm({
       />
       <TextField {...bind('number')} label={t('administrator.profile.number')} isOptional lengthMax={60} />
       <TextField {...bind('contact')} label={t('administrator.profile.contact')} isOptional lengthMax={120} />
+      <PurposeField isStay={stay} onChange={setStay} />
       <SelectField
         name="team"
-        label={t('team.home')}
-        hint={t('desk.enrol.team')}
+        label={t('team.name')}
         value={teamId}
         onChange={setTeamId}
         options={[
@@ -102,7 +118,7 @@ export function EnrolForm({
         name="emergency"
         label={t('desk.emergency')}
         hint={t('desk.emergency.hint')}
-        value={emergency ? 'yes' : 'no'}
+        value={emergency === undefined ? undefined : emergency ? 'yes' : 'no'}
         onChange={(answer) => setEmergency(answer === 'yes')}
         choices={[
           { value: 'yes', label: t('desk.emergency.yes'), hint: t('desk.emergency-on.text') },
@@ -113,6 +129,34 @@ export function EnrolForm({
       <ActionStatus of={check} working={t('doctor.find.looking')} />
       <SubmitRow label={t(warning ? 'desk.enrol.again' : 'desk.enrol.action')} isBusy={check.isRunning} />
     </Form>
+  );
+}
+
+function PurposeField({
+  isStay,
+  onChange,
+}: {
+  isStay: boolean | undefined;
+  onChange: (isStay: boolean) => void;
+}) {
+  const features = useCall('desk.features', undefined);
+  const isUnavailable = features.kind === 'ready' && !features.value.hasStays;
+  return (
+    <RadiosField
+      name="purpose"
+      label={t('desk.enrol.purpose')}
+      value={isStay === undefined ? undefined : isStay ? 'stay' : 'home'}
+      onChange={(purpose) => onChange(purpose === 'stay')}
+      choices={[
+        { value: 'home', label: t('desk.enrol.purpose.home'), hint: t('desk.enrol.purpose.home.hint') },
+        {
+          value: 'stay',
+          label: t('desk.enrol.purpose.stay'),
+          hint: t(isUnavailable ? 'desk.enrol.purpose.stay.unavailable' : 'desk.enrol.purpose.stay.hint'),
+          disabled: isUnavailable,
+        },
+      ]}
+    />
   );
 }
 

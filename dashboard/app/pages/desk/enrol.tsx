@@ -17,6 +17,7 @@ import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import type { Enrolment } from '../../worker/desk/enrolment.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { teamText } from '../team/team-fields.tsx';
 import { DeskAction } from './desk-action.tsx';
 import { EnrolForm } from './enrol-form.tsx';
 import { PrintableCard } from './printable-card.tsx';
@@ -80,6 +81,9 @@ function HandOver({ enrolment, onLeave }: { enrolment: Enrolment; onLeave: (hasF
       </div>
     );
   const name = nameOf(enrolment);
+  const { team, stay = false } = enrolment;
+  // After a stay, a ward's name alone would not tell her where to turn.
+  const contact = stay ? teamText({ home: '', ...team }) : team.name;
   return (
     <div class="stack">
       <Notice
@@ -87,8 +91,9 @@ function HandOver({ enrolment, onLeave }: { enrolment: Enrolment; onLeave: (hasF
         title={t('desk.enrol.done', { name })}
         text={t(done.isKept ? 'desk.enrol.kept' : 'desk.enrol.not-kept')}
       />
+      {stay ? <Notice tone="wait" {...titleAndText('desk.enrol.stay')} /> : null}
       {done.isNamed ? null : <Notice tone="halt" {...titleAndText('desk.enrol.unnamed')} />}
-      <PrintableCard card={done.card} name={name} home={enrolment.team.name} isUnclaimed />
+      <PrintableCard card={done.card} name={name} home={contact} isForStay={stay} isUnclaimed />
       <ErrorMessage error={forget.error} />
       <div class="actions">
         <Button kind="secondary" isBusy={forget.isRunning} onClick={() => void finish()}>

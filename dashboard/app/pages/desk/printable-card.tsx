@@ -12,10 +12,12 @@ export function PrintableCard(props: {
   home: string;
   /** Adds how to claim the account. */
   isUnclaimed?: boolean;
-  /** The check letters of a card that a doctor has yet to approve. */
+  /** Adds what the card means for a patient who has no home team. */
+  isForStay?: boolean;
+  /** The check letters of a card that an administrator has yet to approve. */
   letters?: string;
 }) {
-  const { card, name, home, isUnclaimed, letters } = props;
+  const { card, name, home, isUnclaimed, isForStay, letters } = props;
   return (
     <>
       <div class="card-sheet">
@@ -45,7 +47,8 @@ export function PrintableCard(props: {
         <ul>
           <li>{t('card.show')}</li>
           <li>{t('card.keep')}</li>
-          <li>{t('card.lost', { home })}</li>
+          {isForStay ? <li>{t('card.stay')}</li> : null}
+          <li>{t(isForStay ? 'card.lost.stay' : 'card.lost', { home })}</li>
           {isUnclaimed ? <li>{t('card.claim', { address: `${location.origin}/claim` })}</li> : null}
         </ul>
       </div>

@@ -1,16 +1,26 @@
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { CommitNotice, FocusOnMount, Literal, Notice, Panel } from '../../design/index.ts';
 import { dateText } from '../../i18n/format.ts';
 import { listText } from '../../i18n/locale.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
+import { recentBlocks } from '../../state/network.ts';
 import { useCall } from '../../state/use-call.ts';
 import { useCommit } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
+import { teamText } from '../team/team-fields.tsx';
 import { ChartName } from './chart-name.tsx';
 import { CloseRecord, type RegistrationProps } from './close-record.tsx';
 import { DeskAction } from './desk-action.tsx';
 import { PrintableCard } from './printable-card.tsx';
+import { Stay } from './stay.tsx';
+
+type IssuedCard = OutputOf<'desk.issue-card'>;
+
+interface IssuedCardProps {
+  issued: IssuedCard | undefined;
+  onIssued: (card: IssuedCard | undefined) => void;
+}
 
 /** A patient's card and account, with the actions that the user may take. `canClose` is for a doctor with the full record. */
 export function Registration({
@@ -29,12 +39,25 @@ export function Registration({
     state.reload();
     onChange?.();
   });
+  // The card is shown only once, so it is kept here, where a failed reload does not lose it.
+  const [printed, setPrinted] = useState<{ patient: string; card: IssuedCard }>();
+  const issued = printed?.patient === patient ? printed.card : undefined;
+  const onIssued = (card: IssuedCard | undefined): void => {
+    setPrinted(card && { patient, card });
+    state.reload();
+  };
+  const isWaiting =
+    state.kind === 'ready' &&
+    !state.isReloading &&
+    (state.value.isCardPending || state.value.card.state === 'unsealed' || state.value.stay?.isWakePending);
+  useEffect(() => (isWaiting ? state.reload() : undefined), [recentBlocks.value]);
   return (
     <CallResult state={state}>
       {(view) => (
         <div class="stack" key={view.patient}>
           <CommitNotice height={height} />
-          <Card view={view} name={name} onDone={onDone} />
+          <Card view={view} name={name} onDone={onDone} issued={issued} onIssued={onIssued} />
+          <Stay view={view} name={name} onDone={onDone} onWake={state.reload} />
           {view.speaksForHer || view.canGiveKeys ? <Account view={view} name={name} onDone={onDone} /> : null}
           {canClose ? <CloseRecord view={view} name={name} onDone={onDone} /> : null}
         </div>
@@ -43,28 +66,34 @@ export function Registration({
   );
 }
 
-function Card({ view, name, onDone }: RegistrationProps) {
-  const { patient, home, hasCard, closure, admissions } = view;
-  const [issued, setIssued] = useState<OutputOf<'desk.issue-card'>>();
-  const status = hasCard
-    ? 'active'
-    : view.isCardPending
-      ? 'pending'
-      : view.account === 'own'
-        ? 'own'
-        : 'none';
+function Card({ view, name, onDone, issued, onIssued }: RegistrationProps & IssuedCardProps) {
+  const { patient, home, card, stay, admissions } = view;
+  const hasCard = card.state !== 'none';
   return (
     <Panel title={t('card.title')}>
       <div class="stack">
         {issued === undefined ? (
-          <p>{closure === null ? t(`desk.card.${status}`, { home }) : t(`team.closed.${closure}`)}</p>
+          <p>{cardText(view)}</p>
         ) : (
           <FocusOnMount>
             <div class="stack">
-              <Notice tone="wait" {...titleAndText('desk.issued')} />
-              <PrintableCard {...issued} name={name} home={home} isUnclaimed={view.account === 'unclaimed'} />
+              <IssuedNotice view={view} letters={issued.letters} />
+              <PrintableCard
+                {...issued}
+                name={name}
+                home={home}
+                isUnclaimed={view.account === 'unclaimed'}
+                isForStay={stay !== null}
+              />
             </div>
           </FocusOnMount>
+        )}
+        {card.heldUntilMs === null ? null : (
+          <Notice
+            tone="wait"
+            title={t('desk.card.hold')}
+            text={t('desk.card.held', { date: dateText(card.heldUntilMs) })}
+          />
         )}
         {hasCard && view.canBlock ? (
           <div class="actions">
@@ -73,18 +102,21 @@ function Card({ view, name, onDone }: RegistrationProps) {
               name={name}
               call="desk.block-card"
               input={{ patient }}
-              onDone={onDone}
+              onDone={(done) => {
+                onIssued(undefined);
+                onDone(done);
+              }}
             />
           </div>
         ) : null}
-        {!hasCard && view.canIssue && issued === undefined ? (
+        {!hasCard && view.speaksForHer && issued === undefined ? (
           <div class="actions">
             <DeskAction
               action="issue"
               name={name}
               call="desk.issue-card"
               input={{ patient }}
-              onDone={setIssued}
+              onDone={onIssued}
             />
           </div>
         ) : null}
@@ -96,15 +128,35 @@ function Card({ view, name, onDone }: RegistrationProps) {
   );
 }
 
-function Admissions({ view: { patient, admissions, speaksForHer }, onDone }: RegistrationProps) {
+function cardText({ card, home, closure, stay, account, isCardPending }: RegistrationProps['view']): string {
+  if (closure !== null) return t(`team.closed.${closure}`);
+  if (card.state === 'held') return t('desk.card.waits');
+  if (card.state !== 'none') return t(`desk.card.${card.state}`, { home });
+  if (isCardPending) return t('desk.card.pending');
+  if (stay?.isDormant) return t('desk.card.dormant', { team: teamText(stay.team) });
+  return t(account === 'own' ? 'desk.card.own' : 'desk.card.none', { home });
+}
+
+/** Whether the card that was just printed works yet. */
+function IssuedNotice({
+  view: { card, home },
+  letters,
+}: Pick<RegistrationProps, 'view'> & { letters: string }) {
+  const state = card.letters === letters ? card.state : 'none';
+  if (state === 'active') return <Notice tone="good" title={t('desk.issued.active')} />;
+  const text = state === 'unsealed' ? t('desk.card.unsealed') : t('desk.issued.text', { home });
+  return <Notice tone="wait" title={t('desk.issued')} text={text} />;
+}
+
+function Admissions({ view: { patient, admissions }, onDone }: RegistrationProps) {
   return (
     <>
       <h3>{t('desk.admissions')}</h3>
       <p>{t('desk.admissions.text')}</p>
-      {admissions.map(({ id, name, home, consentedAtMs }) => (
+      {admissions.map(({ id, name, home, consentedAtMs, canBar }) => (
         <div class="actions" key={id}>
           <Literal>{listText([name, home, dateText(consentedAtMs)])}</Literal>
-          {speaksForHer ? (
+          {canBar ? (
             <DeskAction
               action="bar"
               name={name}

@@ -104,6 +104,12 @@ function Tasks({ view }: { view: DoctorHome }) {
     // These counts arrive later, so they come last: no link moves while somebody is about to click it.
     { to: ALERTS_PATH, icon: 'warning', text: 'alerts.title', count: counted(ALERTS_PATH) },
     {
+      to: '/doctor/card-patients',
+      icon: 'key',
+      text: 'desk.watch.count',
+      count: counted('/doctor/card-patients'),
+    },
+    {
       to: '/doctor/pending',
       icon: 'administrative',
       text: 'team.pending.count',

@@ -22,6 +22,7 @@ const clinicianRoutes = [
   page('/ward', 'team.list.title', () => import('../team/ward-list.tsx')),
   page('/enrol', 'desk.enrol.title', () => import('../desk/enrol.tsx')),
   page('/lost-card', 'desk.lost.title', () => import('../desk/lost-card.tsx')),
+  page('/confirm', 'desk.confirm.title', () => import('../desk/confirm.tsx')),
   page('/admit', 'team.admit.title', () => import('../team/admit.tsx')),
   page('/team', 'team.members.title', () => import('../team/members.tsx')),
 ];
@@ -42,6 +43,7 @@ export const doctorRoutes: PageRoute[] = [
   page('/shared/:grant', 'doctor.granted.title', () => import('./shared-record.tsx')),
   page('/shared/:grant/records/:id', 'doctor.record.title', loadRecordPage),
   page('/shared/:grant/series/:code', 'doctor.series.title', loadSeriesPage),
+  page('/card-patients', 'desk.watch.title', () => import('../desk/home-notices.tsx')),
   page('/pending', 'team.pending.title', () => import('../team/pending-acts.tsx')),
   page('/emergency', 'doctor.emergency.title', () => import('./emergency.tsx')),
 ];

@@ -30,10 +30,10 @@ type TeamChange = Extract<Act, { proposed: object }>;
 export function Page() {
   const state = useCall('team.queue', undefined);
   const { asked, ask, height, onClose, onDone } = useConfirmation<Act>(state.reload);
-  const [isComplete, setComplete] = useState(true);
+  const [outcome, setOutcome] = useState<OutputOf<'team.approve'>>();
   return (
     <PageLayout title={t('team.pending.title')} lead={t('team.pending.lead')}>
-      <CommitNotice height={height} what={t(isComplete ? 'team.pending.done' : 'team.pending.again')} />
+      <CommitNotice height={height} what={outcomeText(outcome)} />
       <CallResult state={state}>
         {(acts) =>
           acts.length === 0 ? (
@@ -50,6 +50,14 @@ export function Page() {
                 />
                 {act.kind === 'extend' && act.needsOutsideApproval ? (
                   <p>{t('team.pending.outside')}</p>
+                ) : null}
+                {act.kind === 'wake' ? <p>{t('team.pending.wake.why')}</p> : null}
+                {act.kind === 'card' && act.by.role === 'administrator' ? (
+                  <Notice
+                    tone="wait"
+                    title={t('team.pending.office-card')}
+                    text={t(`team.pending.office-card.${act.hasCardRules ? 'held' : 'unheld'}`)}
+                  />
                 ) : null}
                 {act.canApprove ? (
                   <div class="actions">
@@ -72,19 +80,32 @@ export function Page() {
           kind="primary"
           onClose={onClose}
           onDone={(done) => {
-            setComplete(done.isComplete);
+            setOutcome(done);
             onDone(done);
           }}
         >
           <SummaryList rows={detailsOf(asked)} />
-          <p>{t(`team.pending.${asked.kind}.text`)}</p>
+          <p>
+            {t(
+              asked.kind === 'card' && asked.by.role === 'administrator'
+                ? 'team.pending.office-card.text'
+                : `team.pending.${asked.kind}.text`,
+            )}
+          </p>
         </ConfirmDialog>
       )}
     </PageLayout>
   );
 }
 
+function outcomeText(outcome: OutputOf<'team.approve'> | undefined): string {
+  if (outcome?.isComplete === false) return t('team.pending.again');
+  const card = outcome?.card;
+  return t(card === 'unsealed' || card === 'held' ? `team.pending.done.${card}` : 'team.pending.done');
+}
+
 function awaitedRole(act: Act) {
+  if (act.kind === 'wake' && act.by.role === 'doctor') return 'outsider';
   if ('proposed' in act) return 'colleague';
   return act.by.role === 'doctor' ? 'administrator' : 'doctor';
 }
@@ -94,6 +115,8 @@ function detailsOf(act: Act): (SummaryRow | false)[] {
   const patient = { label: t('doctor.column.patient'), value: <Patient {...act.patient} /> };
   if (act.kind === 'card')
     return [patient, { label: t('team.pending.letters'), value: <Literal isCode>{act.letters}</Literal> }];
+  if (act.kind === 'wake')
+    return [patient, { label: t('team.name'), value: <Literal>{teamText(act.team)}</Literal> }];
   if (act.kind === 'extend')
     return [
       patient,

@@ -20,6 +20,8 @@ export interface InstitutionGuardianshipRow extends GuardianshipRow {
   guardianName: string;
   /** The proposer cannot cast the second vote. */
   isProposedByMe: boolean;
+  /** The patient is unclaimed, and neither her card nor another institution has consented. */
+  needsConsent: boolean;
 }
 
 export interface InstitutionGuardianshipsView {
@@ -67,8 +69,13 @@ export async function listGuardianships(context: WorkerContext): Promise<Institu
     rows.flatMap(({ patient, guardian }) => [patient, guardian]),
     options,
   );
-  const named = rows.map((row) => ({
+  const named = await mapConcurrently(rows, async (row) => ({
     ...row,
+    needsConsent:
+      row.state === 'proposed' &&
+      (await client.cards.awaitedConsents(parseHexId(row.patient), options)).some(
+        ({ subject }) => toHex(subject) === row.guardian,
+      ),
     changedMs: timeOf(row.changedHeight),
     patientName: who(row.patient).name,
     guardianName: who(row.guardian).name,

@@ -4,6 +4,7 @@ import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { getReaderActivity } from './activity.ts';
 import { getEventPage } from './events.ts';
 import { exportAuditorFile } from './export.ts';
+import { listUnusualEmergencies } from './unusual-emergencies.ts';
 import { replayAndReport } from './verify-chain.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
 
@@ -16,6 +17,7 @@ export const auditorCalls = {
   'auditor.activity': getReaderActivity,
   'auditor.emergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
     emergencyRows(context.signedIn().client, { isEverywhere: true, limit }, callOptions(context)),
+  'auditor.unusual': listUnusualEmergencies,
   'auditor.review': applyEmergencyAction,
   /** What the proxy of this node refused since it started: its own word. */
   'auditor.refusals': async (context: WorkerContext) => {

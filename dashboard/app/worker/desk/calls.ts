@@ -2,6 +2,8 @@ import { toHex } from '#crypto';
 import { parseHexId } from '../directory.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
 import { getClaimStep, requestClaim } from './claim.ts';
+import { deskFeatures, listAwaitedConsents } from './consents.ts';
+import { listHomeNotices, markHomeNoticesSeen } from './home-notices.ts';
 import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
 import { compareRecords, getRegistration, issueCard, setChartName } from './registration.ts';
 
@@ -11,6 +13,7 @@ interface PatientInput {
 
 /** Enrolment, cards, claims and closed records. */
 export const deskCalls = {
+  'desk.features': (context: WorkerContext) => deskFeatures(callerOf(context)),
   'desk.teams': listHomeTeams,
   'desk.duplicates': findDuplicates,
   'desk.enrol': enrol,
@@ -22,6 +25,15 @@ export const deskCalls = {
   'desk.issue-card': issueCard,
   'desk.block-card': transaction(({ client, options }, { patient }: PatientInput) =>
     client.cards.block(parseHexId(patient), options),
+  ),
+  'desk.wake': async (context: WorkerContext, { patient }: PatientInput) => {
+    const { client, options } = callerOf(context);
+    return (await client.cards.wake(parseHexId(patient), options)).isDormant;
+  },
+  'desk.home-notices': listHomeNotices,
+  'desk.mark-seen': markHomeNoticesSeen,
+  'desk.end-emergency': transaction(({ client, options }, { emergency }: { emergency: string }) =>
+    client.emergencies.end(parseHexId(emergency), options),
   ),
   'desk.bar': transaction(({ client, options }, { patient, team }: PatientInput & { team: string }) =>
     client.carePeriods.bar(parseHexId(patient), parseHexId(team), options),
@@ -53,7 +65,8 @@ export const deskCalls = {
     return client.cards.copyDuplicate(parseHexId(patient), options);
   },
   'desk.request-claim': requestClaim,
-  /** `key` is the signing key of the recovery that the administrator was shown. */
+  'desk.awaited': listAwaitedConsents,
+  /** `key` is the signing key of the recovery, or the id of the guardian, that the user was shown. */
   'desk.consent': transaction(
     ({ client, options }, { patient, key, ...card }: PatientInput & { key: string; card?: string }) =>
       client.cards.consent({ patient: parseHexId(patient), subject: parseHexId(key), ...card }, options),

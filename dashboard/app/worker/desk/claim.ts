@@ -6,6 +6,7 @@ import {
   readCare,
   readerKeys,
   readKeyringEntries,
+  STATE,
   stateKeys,
   wasGivenKeys,
   type Get,
@@ -41,7 +42,7 @@ export async function getClaimStep(context: WorkerContext): Promise<ClaimStep> {
   const { client, options } = callerOf(context);
   const { id } = client.keys;
   const { get } = await client.read(
-    [stateKeys.person(id), stateKeys.care(id), ...readerKeys(id, id)],
+    [stateKeys.person(id), stateKeys.care(id), STATE.dormantTeam.key(id), ...readerKeys(id, id)],
     options,
   );
   const { periods, consent, card } = readCare(get, id);
@@ -49,6 +50,7 @@ export async function getClaimStep(context: WorkerContext): Promise<ClaimStep> {
     return consent !== null && (consent.isByCard || card === null || equalBytes(card, id))
       ? 'new-card'
       : null;
-  if (periods.length === 0 || readKeyringEntries(get, id, id).length > 0) return null;
+  const hasTeam = periods.length > 0 || STATE.dormantTeam.read(get, id) !== undefined;
+  if (!hasTeam || readKeyringEntries(get, id, id).length > 0) return null;
   return isClaimedByCard(get, id) ? 'show-card' : 'ask-doctor';
 }

@@ -15,13 +15,15 @@ const KEPT_MS = 7 * 86_400_000;
 export interface Enrolment {
   cardRoot: string;
   profile: Pick<Profile, 'family' | 'given' | 'birthDate' | 'sex' | 'number' | 'contact'>;
-  team: { id: string; name: string };
+  team: { id: string; name: string; home?: string };
+  /** For one stay, rather than with a home team. */
+  stay?: boolean;
   emergency: boolean;
   identifiers: string[];
   startedAtMs: number;
 }
 
-/** The teams of the user's institution that can be a home team. */
+/** The teams of the user's institution that can enrol a patient. */
 export async function listHomeTeams(context: WorkerContext) {
   const { client, options } = callerOf(context);
   const { home } = await ownPerson(client, options);
@@ -79,7 +81,7 @@ export async function enrol(
   enrolment: Enrolment,
 ): Promise<{ card: string; isKept: boolean; isNamed: boolean }> {
   const { client, options } = callerOf(context);
-  const { cardRoot, profile, team, emergency, identifiers } = enrolment;
+  const { cardRoot, profile, team, stay = false, emergency, identifiers } = enrolment;
   const { isKept } = await updateKept(context, (kept) => [
     ...kept.filter((one) => one.cardRoot !== cardRoot),
     enrolment,
@@ -87,6 +89,7 @@ export async function enrol(
   const root = parseHexId(cardRoot);
   const init = {
     profile,
+    stay,
     emergency,
     team: parseHexId(team.id),
     identifiers: identifiers.map(parseHexId),

@@ -1,77 +1,109 @@
 /** A patient's card, account and closure, and what the signed-in member of staff may do about them. */
-import { cardIdOf, decodeCard, deriveCardKeys, equalBytes, toHex } from '#crypto';
-import {
-  homeTeamDoctors,
-  objectorsOf,
-  readCare,
-  readPerson,
-  runningPeriods,
-  standing,
-  wasGivenKeys,
-} from '#consensus/ledger';
+import { decodeCard, deriveCardKeys, equalBytes, toHex } from '#crypto';
+import { CONSORTIUM, readCare, readPerson, runningPeriods, standing, wasGivenKeys } from '#consensus/ledger';
 import { objectsOf } from '#client/clinical';
 import { ClientError, errorFor, followState, isOwner } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
 import { requireInCharge } from '../record/chart-access.ts';
 import { loadPatientIdentity } from '../record/patient-identity.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
-import { teamRow } from '../team/teams.ts';
+import { listOwnTeams, lookUpTeams, teamRow } from '../team/teams.ts';
+import { tryActivateCard } from './home-notices.ts';
 
 export async function getRegistration(context: WorkerContext, input: { patient: string }) {
   const { client, options } = callerOf(context);
   const patient = parseHexId(input.patient);
   const me = await ownPerson(client, options);
-  const isMe = (id: Uint8Array): boolean => equalBytes(id, me.id);
-  const { person, care, periods, hasKeys, isHomeDoctor, isObjector, mayRestore } = await followState(
+  const { person, care, periods, hasKeys, mine } = await followState(
     client,
-    (get, { timeMs, height }) => ({
-      mayRestore: standing(get, patient, me.id, { timeMs, height }).acts.has('restore-keys'),
+    (get, block) => ({
       person: readPerson(get, patient),
       care: readCare(get, patient),
-      periods: runningPeriods(readCare(get, patient), timeMs),
-      hasKeys: wasGivenKeys(get, patient, patient, timeMs),
-      isHomeDoctor: homeTeamDoctors(get, patient, timeMs).some(isMe),
-      isObjector: objectorsOf(get, patient, timeMs).some(isMe),
+      periods: runningPeriods(readCare(get, patient), block.timeMs),
+      hasKeys: wasGivenKeys(get, patient, patient, block.timeMs),
+      mine: standing(get, patient, me.id, block),
     }),
     options,
   );
   if (person?.role !== 'patient') throw new ClientError('not-found', { what: 'person' });
   const admissions = periods.filter(({ card, untilMs }) => card !== null && untilMs !== null);
-  const [teams, acts] = await Promise.all([
+  const [teams, acts, card, stay] = await Promise.all([
     client.teams.find(
       admissions.map(({ team }) => team),
       options,
     ),
     client.teams.pending(person.home, options),
+    mine.acts.has('read')
+      ? tryActivateCard({ client, options }, patient)
+      : client.cards.status(patient, options),
+    describeStay(context, patient, { hasCard: care.card !== null, mayRefer: mine.acts.has('refer') }),
   ]);
   const pending = acts.filter(({ body }) => 'patient' in body && equalBytes(body.patient, patient));
-  const isOurs = equalBytes(person.home, me.home);
-  const isRepresented = !hasKeys && care.closure === null && periods.some(({ untilMs }) => untilMs === null);
+  const isOpen = care.closure === null;
   return {
     patient: input.patient,
     home: institutionDisplayName(client, person.home),
     account: hasKeys ? ('own' as const) : care.enrolment ? ('unclaimed' as const) : ('locked' as const),
-    hasCard: care.card !== null,
+    card: { ...card, letters: care.card && lettersOf(care.card) },
+    stay,
     hasEmergencyAccess: care.emergency !== null,
     closure: care.closure?.reason ?? null,
     /** Running care that one of her cards opened. */
     admissions: admissions.flatMap(({ team, consentedAtMs }) =>
       teams
         .filter(({ id }) => equalBytes(id, team))
-        .map((one) => ({ ...teamRow(client, one), consentedAtMs })),
+        .map((one) => ({
+          ...teamRow(client, one),
+          consentedAtMs,
+          canBar: isOpen && mine.acts.has('end-access') && toHex(team) !== stay?.team.id,
+        })),
     ),
     isCardPending: care.card === null && pending.some(({ kind }) => kind === 'card.set'),
     isClosurePending: pending.some(({ kind }) => kind === 'person.close'),
-    canBlock: isOurs || isObjector,
-    canIssue: isRepresented && isOurs && me.role === 'administrator',
-    /** Her recovered or claimed account waits for the keys, and the reader can give them. */
-    canGiveKeys: !hasKeys && care.enrolment === null && mayRestore,
+    canBlock: equalBytes(person.home, me.home) || mine.acts.has('object'),
     /** A doctor of her home team speaks for her while she has no keys. */
-    speaksForHer: isRepresented && isHomeDoctor,
+    speaksForHer: isOpen && !hasKeys && mine.grounds.includes('home-doctor'),
+    canGiveKeys: !hasKeys && care.enrolment === null && mine.acts.has('restore-keys'),
   };
 }
 
-/** Makes a replacement card, with the check letters that the approving doctor will see. */
+/** Null unless she was enrolled for one stay and still has no home team. */
+async function describeStay(
+  context: WorkerContext,
+  patient: Uint8Array,
+  { hasCard, mayRefer }: { hasCard: boolean; mayRefer: boolean },
+) {
+  const { client, options } = callerOf(context);
+  const stay = await client.cards.stay(patient, options);
+  if (stay === undefined) return null;
+  const isDoctor = context.signedIn().person.role === 'doctor';
+  const [teamOf, acts, own] = await Promise.all([
+    lookUpTeams(client, [stay.team], options),
+    client.teams.pending(CONSORTIUM, options),
+    isDoctor ? listOwnTeams(context) : [],
+  ]);
+  const team = teamOf(stay.team);
+  const needsWaking = stay.isDormant && !hasCard;
+  const isWakePending =
+    needsWaking &&
+    acts.some(
+      ({ kind, body }) =>
+        kind === 'care.extend' && equalBytes(body.patient, patient) && equalBytes(body.team, stay.team),
+    );
+  return {
+    team,
+    isDormant: stay.isDormant,
+    isWakePending,
+    canWake: needsWaking && !isWakePending && own.some(({ id }) => id === team.id),
+    /** The user's teams that she can make the home team. The ward of the stay is not offered. */
+    homeTeams: hasCard && mayRefer ? own.filter(({ id, scope }) => scope === 'full' && id !== team.id) : [],
+  };
+}
+
+/** The check letters by which a doctor and an administrator tell that they mean the same card. */
+export const lettersOf = (card: Uint8Array): string => toHex(card).slice(0, 8);
+
+/** Makes a replacement card, with the check letters that the approving administrator will see. */
 export async function issueCard(context: WorkerContext, { patient }: { patient: string }) {
   const { client, options } = callerOf(context);
   const { card } = await client.cards.issue(parseHexId(patient), options);
@@ -79,7 +111,7 @@ export async function issueCard(context: WorkerContext, { patient }: { patient: 
   if (typeof decoded === 'string') throw errorFor('card-unreadable');
   return {
     card,
-    letters: toHex(cardIdOf(deriveCardKeys(client.backend, decoded.root).publicKeys)).slice(0, 8),
+    letters: lettersOf(deriveCardKeys(client.backend, decoded.root).id),
   };
 }
 

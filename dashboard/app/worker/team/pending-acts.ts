@@ -18,6 +18,8 @@ import {
   type Person,
 } from '#consensus/ledger';
 import { errorFor, followState, mapConcurrently, readableProfile, type PendingAct } from '#client/sdk';
+import { deskFeatures } from '../desk/consents.ts';
+import { lettersOf } from '../desk/registration.ts';
 import { listedName, lookUpPeople, lookUpPerson, ownPerson } from '../directory.ts';
 import { currentInstitutions } from '../institutions.ts';
 import { listChartAccess } from '../record/chart-access.ts';
@@ -43,7 +45,7 @@ export async function countPendingActs(context: WorkerContext): Promise<number> 
   return (await findActs(context, { isHomeOnly: true })).filter(({ canApprove }) => canApprove).length;
 }
 
-/** `isComplete` is false if the first person lost her right meanwhile, so that the act waits again. */
+/** `isComplete` is false if the first person lost her right meanwhile, so that the act waits again. `card` is an approved card's state. */
 export async function approveAct(context: WorkerContext, input: { id: string }) {
   const { client, options } = callerOf(context);
   // Sending an act that a colleague has just approved would propose it again.
@@ -53,7 +55,8 @@ export async function approveAct(context: WorkerContext, input: { id: string }) 
     ? client.cards.approve(act.body, options)
     : client.teams.approve(act, options));
   const waiting = await followState(client, (get) => STATE.jointAct.read(get, act.id), options);
-  return { height, isComplete: waiting === undefined };
+  const card = act.kind === 'card.set' ? (await client.cards.status(act.body.patient, options)).state : null;
+  return { height, isComplete: waiting === undefined, card };
 }
 
 /** The acts to which the signed-in person is a party, newest first. */
@@ -95,9 +98,11 @@ function isParty(get: Get, act: ListedAct, person: Person, timeMs: number): bool
     const isRunning = runningPeriods(care, timeMs).some(
       (one) => one.untilMs !== null && equalBytes(one.team, team),
     );
-    if (!isRunning || care.needsOutsideApproval !== equalBytes(act.listedAt, CONSORTIUM)) return false;
+    const isWaking = !isRunning && care.card === null && isSameId(STATE.dormantTeam.read(get, patient), team);
+    const isOutside = isWaking || care.needsOutsideApproval;
+    if (!(isRunning || isWaking) || isOutside !== equalBytes(act.listedAt, CONSORTIUM)) return false;
     return isAdministrator
-      ? isSameId(readTeam(get, team)?.home, person.home) !== care.needsOutsideApproval
+      ? isSameId(readTeam(get, team)?.home, person.home) !== isOutside
       : findMember(get, team, person.id) !== undefined;
   }
   if (isAdministrator) return isSameId(readPerson(get, patient)?.home, person.home);
@@ -111,8 +116,10 @@ async function describeAct(context: WorkerContext, act: ListedAct) {
   const { client, options } = callerOf(context);
   if (act.kind === 'team.set') return await describeTeamChange(context, act.listedAt, act.body);
   const patient = await identify(context, act.body.patient);
-  if (act.kind === 'card.set')
-    return { kind: 'card' as const, patient, letters: toHex(cardIdOf(act.body.card)).slice(0, 8) };
+  if (act.kind === 'card.set') {
+    const { hasCardRules } = await deskFeatures({ client, options });
+    return { kind: 'card' as const, patient, letters: lettersOf(cardIdOf(act.body.card)), hasCardRules };
+  }
   if (act.kind === 'person.close') {
     const { closure } = act.body;
     const survivor = closure?.survivor ? await identify(context, closure.survivor) : null;
@@ -123,11 +130,13 @@ async function describeAct(context: WorkerContext, act: ListedAct) {
     lookUpTeams(client, [team], options),
     client.carePeriods.of(act.body.patient, options),
   ]);
+  const period = periods.find((one) => equalBytes(one.team, team));
+  if (period === undefined) return { kind: 'wake' as const, patient, team: teamOf(team) };
   return {
     kind: 'extend' as const,
     patient,
     team: teamOf(team),
-    untilMs: periods.find((one) => equalBytes(one.team, team))?.untilMs ?? null,
+    untilMs: period.untilMs,
     needsOutsideApproval: equalBytes(act.listedAt, CONSORTIUM),
   };
 }

@@ -78,6 +78,8 @@ it('lets the receptionist enrol her in one form, and print the card after closin
   await click(first, uiText('desk.enrol.action'));
   await see(first, uiText('doctor.find.missing'));
   await fillIdentity(first);
+  await first.locator('#purpose').check();
+  await first.locator('#emergency').check();
   await click(first, uiText('desk.enrol.action'));
   card = await shownCard(first);
   await first.close();
@@ -222,11 +224,14 @@ it('shows her all of it, and who had her keys, when she claims her account a yea
   fixture.nodes.pass(365 * DAY_MS);
   const office = await signIn(first, 'north', 'administrator');
   const code = await startClaim(await fixture.window('north'), office, card.toLowerCase());
-  await click(office, uiText('desk.consent'));
-  await inspect(office, 'consent');
-  await scan(office, card);
-  await office.getByRole('dialog').waitFor({ state: 'hidden' });
   await office.close();
+  const desk = await signIn('rosa', 'north');
+  await navigateAndWait(desk, '/doctor/confirm');
+  await scan(desk, card);
+  await see(desk, uiText('desk.confirm.claim'));
+  await inspect(desk, 'consent');
+  await confirm(desk, uiText('desk.consent-claim'));
+  await desk.close();
   fixture.nodes.pass(8 * DAY_MS);
   const page = await fixture.window('north');
   await finishClaim(page, await signIn(second, 'north', 'administrator'), code);

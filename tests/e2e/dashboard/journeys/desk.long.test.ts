@@ -66,6 +66,7 @@ it('warns of a duplicate, and copies its entries once two people have closed it'
   await navigateAndWait(desk, '/doctor/enrol');
   const enrol = async (warning: 'desk.unchecked' | 'desk.match'): Promise<string> => {
     await fillIdentity(desk);
+    await desk.locator('#purpose').check();
     await desk.locator('#team').selectOption({ label: 'Elm Street' });
     await desk.locator('#emergency-no').check();
     await click(desk, uiText('desk.enrol.action'));
@@ -126,13 +127,20 @@ it('cancels a lost card, ends the care that it opened, and replaces it', async (
   expect(await gp.carePeriods.of(patient)).toMatchObject({ barred: [ward] });
 
   await navigateAndWait(office, `/administrator/people/${toHex(patient)}`);
-  await confirm(office, uiText('desk.issue'));
-  card = await shownCard(office);
-  await inspect(office, 'issued');
-  const letters = (await office.getByText(uiText('card.letters', { letters: '' })).innerText()).slice(-8);
-  await navigateAndWait(doctor, '/doctor/pending');
-  await see(doctor, letters);
-  await approve(doctor, 'doctor');
+  await see(office, /A doctor of their home team prints a new one/);
+  expect(await office.getByRole('button', { name: uiText('desk.issue') }).count()).toBe(0);
+  await confirm(doctor, uiText('desk.issue'));
+  card = await shownCard(doctor);
+  await inspect(doctor, 'issued');
+  const letters = (await doctor.getByText(uiText('card.letters', { letters: '' })).innerText()).slice(-8);
+  await navigateAndWait(doctor, '/account');
+  await navigateAndWait(office, '/administrator/pending');
+  await see(office, letters);
+  await confirm(office, uiText('team.approve'));
+  // The doctor has moved on to another page, which activates the card.
+  await expect
+    .poll(() => nurse.cards.status(patient), { timeout: 60_000 })
+    .toMatchObject({ state: 'active' });
   expect(await admit(doctor, card)).toContain(toHex(patient));
   await navigateAndWait(doctor, '/doctor/requests/new');
   await doctor.locator('#patient').fill(card);

@@ -58,12 +58,18 @@ async function inspect(page: Page, name: string): Promise<void> {
 }
 
 /** Approves the one pending act, which must show `detail`. */
-async function approve(page: Page, role: string, detail: string | RegExp, name: string): Promise<void> {
+async function approve(
+  page: Page,
+  role: string,
+  detail: string | RegExp,
+  name: string,
+  done = uiText('team.pending.done'),
+): Promise<void> {
   await navigateAndWait(page, `/${role}/pending`);
   await see(page, detail);
   await inspect(page, name);
   await confirm(page, uiText('team.approve'));
-  await see(page, uiText('team.pending.done'));
+  await see(page, done);
   await see(page, uiText('team.pending.none'));
   await navigateAndWait(page, '/account');
 }
@@ -139,13 +145,16 @@ describe('an institution', () => {
     await colleague.close();
   });
 
-  it('asks a doctor about a replacement card, and an administrator about a death', async () => {
+  it('asks a doctor about an administrator’s card, which is then on hold, and an administrator about a death', async () => {
     const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02' };
     const { patient } = await gp.cards.enrol({ profile, team: practice, emergency: false });
     const issued = await fixture.nodes.administrators('north')[1].cards.issue(patient);
     const gpPage = await signIn('greta', 'doctor');
     await see(gpPage, /need your approval: \D?1/);
-    await approve(gpPage, 'doctor', 'VOGEL, Erna', 'approve-card');
+    await approve(gpPage, 'doctor', 'VOGEL, Erna', 'approve-card', uiText('team.pending.done.held'));
+    await navigateAndWait(gpPage, '/doctor/card-patients');
+    await see(gpPage, /admits nobody until/);
+    await inspect(gpPage, 'card-on-hold');
     expect(await gp.cards.patientOf(issued.card)).toEqual(patient);
     await gp.cards.close(patient, { reason: 'death', survivor: null });
     await approve(office, 'administrator', 'VOGEL, Erna', 'approve-death');

@@ -31,7 +31,7 @@ export class ClockFixture {
   /** Somebody with an account at her home, admitted. */
   async admit(
     name: string,
-    init: { role: 'patient' | 'doctor' | 'staff'; family: string; given: string; at: NodeName },
+    init: { role: 'patient' | 'doctor' | 'staff' | 'auditor'; family: string; given: string; at: NodeName },
   ): Promise<PhrClient> {
     const { nodes } = this;
     const client = nodes.client(nodes.person(name), init.at);

@@ -101,6 +101,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['ada', 'auditor.events', { filter: { ...EVENTS, concerning: '$olga' }, shown: 50 }, 30, 1_500],
   ['ada', 'auditor.activity', NONE, 590, 7_500],
   ['ada', 'auditor.emergencies', PAGE, 30, 220],
+  ['ada', 'auditor.unusual', NONE, 30, 220],
 ];
 
 /** Who signs in, or `node` for the configuration of a node, or nobody. Later lines read what earlier ones wrote. */
@@ -114,6 +115,7 @@ export const COMMAND_BUDGETS: readonly Command[] = [
   ['', 'audit verify audit.cbor --genesis genesis.cbor', 0, 0, 32],
   ['', 'audit export audit.cbor --genesis genesis.cbor --out audit.ndjson', 0, 0, 32],
   ['administrator 1 0', 'emergency list --limit 50', 30, 210, 32],
+  ['ada', 'emergency unusual', 30, 220, 32],
   ['administrator 1 0', 'member list', 20, 90, 32],
   ['administrator 1 0', 'move list', 20, 70, 32],
   // It asks the running node for the records that other members hold.
@@ -173,9 +175,12 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['nina', 'team.mine', NONE, 20, 70],
   ['then', 'team.all', NONE, 20, 70],
   ['then', 'desk.teams', NONE, 10, 70],
+  ['then', 'desk.features', NONE, 10, 70],
+  ['then', 'desk.awaited', { card: '$card' }, 20, 70],
   ['then', 'desk.card-holder', { card: '$card' }, 10, 70],
   ['then', 'desk.registration', { patient: '$erna' }, 20, 70],
   ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
+  ['walter', 'desk.home-notices', NONE, 40, 1_000],
   ['walter', 'team.patients', { ...TEAM, page: 1 }, 70, 5_500],
   ['then', 'team.care', HERS, 20, 110],
   ['then', 'team.members', TEAM, 20, 110],
@@ -217,7 +222,7 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
     administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import
-    restart.* lost desk.kept desk.forget team.acknowledge-card`,
+    restart.* lost desk.kept desk.forget desk.mark-seen team.acknowledge-card`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file
     desk.duplicates desk.compare`,
@@ -233,7 +238,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
   'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
-    desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
+    desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
   'copies a whole record, which is what it is for': 'desk.copy',
   'opens every record that may be a copy of one entry': 'patient.erase',
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',

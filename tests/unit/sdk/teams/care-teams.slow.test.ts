@@ -104,6 +104,8 @@ describe('a card', () => {
     for (const text of [card, issued.card])
       expect(await failureCode(dayNurse.carePeriods.admit({ card: text, team: ward }))).toBe('no-access');
     await approvePending(gp);
+    // An administrator printed it, so it is on hold for a week.
+    wait(network, 8 * DAY_MS);
     await dayNurse.carePeriods.admit({ card: issued.card, team: ward });
     expect([issued.isActive, await read(nightNurse)]).toEqual([false, ['Berg']]);
   });

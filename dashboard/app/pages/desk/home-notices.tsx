@@ -1,0 +1,151 @@
+import {
+  Button,
+  CommitNotice,
+  EmptyState,
+  Link,
+  Literal,
+  PageLayout,
+  Panel,
+  Time,
+} from '../../design/index.ts';
+import { dateText } from '../../i18n/format.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import { useAction } from '../../state/use-action.ts';
+import { useCall } from '../../state/use-call.ts';
+import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
+import { refreshTaskCounts } from '../../state/watch-tasks.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { ActorName } from '../administrator/actor-name.tsx';
+import { ActionStatus } from '../common/action-status.tsx';
+import { CallResult } from '../common/call-result.tsx';
+import { patientNameText } from '../common/name-text.ts';
+import { teamText } from '../team/team-fields.tsx';
+import { DeskAction } from './desk-action.tsx';
+
+type Row = OutputOf<'desk.home-notices'>[number];
+
+interface Props<Kind extends Row['kind']> {
+  row: Extract<Row, { kind: Kind }>;
+  name: string;
+  onDone: OnCommitted;
+}
+
+/** Admissions, emergencies and cards of the home patients who cannot check their own access history. */
+export function Page() {
+  const state = useCall('desk.home-notices', undefined);
+  const seen = useAction('desk.mark-seen');
+  const reload = (): void => {
+    state.reload();
+    void refreshTaskCounts();
+  };
+  const { height, onDone } = useCommit(reload);
+  return (
+    <PageLayout title={t('desk.watch.title')} lead={t('desk.watch.lead')}>
+      <CommitNotice height={height} />
+      <CallResult state={state}>
+        {(rows) => {
+          if (rows.length === 0) return <EmptyState {...titleAndText('desk.watch.none')} />;
+          const newest = rows.find((row) => row.kind !== 'card');
+          return (
+            <>
+              {rows.map((row, i) => (
+                <Entry key={keyOf(row)} row={row} number={i + 1} onDone={onDone} />
+              ))}
+              {newest === undefined ? null : (
+                <div class="actions">
+                  <Button
+                    kind="secondary"
+                    isBusy={seen.isRunning}
+                    onClick={() => void seen.run({ height: newest.height }).then(reload)}
+                  >
+                    {t('team.card-use.seen')}
+                  </Button>
+                </div>
+              )}
+              <ActionStatus of={seen} />
+            </>
+          );
+        }}
+      </CallResult>
+    </PageLayout>
+  );
+}
+
+const keyOf = (row: Row): string =>
+  row.kind === 'emergency'
+    ? row.emergency
+    : `${row.patient.id}/${row.kind === 'admission' ? row.team.id : ''}`;
+
+function Entry({ row, number, onDone }: { row: Row; number: number; onDone: OnCommitted }) {
+  const name = patientNameText(row.patient, row.patient.id);
+  const shared = { name, onDone };
+  return (
+    <Panel title={`${number}. ${t(`desk.watch.${row.kind}`, { name })}`}>
+      <div class="stack">
+        {row.kind === 'card' ? <Card row={row} {...shared} /> : null}
+        {row.kind === 'admission' ? <Admission row={row} {...shared} /> : null}
+        {row.kind === 'emergency' ? <Emergency row={row} {...shared} /> : null}
+        <p>
+          <Link to={`/doctor/patients/${row.patient.id}`}>{t('desk.watch.chart', { name })}</Link>
+        </p>
+      </div>
+    </Panel>
+  );
+}
+
+function Card({ row: { patient, state, heldUntilMs }, ...action }: Props<'card'>) {
+  return (
+    <>
+      {state === 'unsealed' ? <p>{t('desk.card.unsealed')}</p> : null}
+      {heldUntilMs === null ? null : <p>{t('desk.card.held', { date: dateText(heldUntilMs) })}</p>}
+      <div class="actions">
+        <DeskAction action="cancel" call="desk.block-card" input={{ patient: patient.id }} {...action} />
+      </div>
+    </>
+  );
+}
+
+function Admission({ row: { patient, team, isByCard, access, timeMs }, name, onDone }: Props<'admission'>) {
+  const action = { name: `${name} (${team.name})`, input: { patient: patient.id, team: team.id }, onDone };
+  return (
+    <>
+      <p>
+        {t(isByCard ? 'desk.watch.by-card' : 'desk.watch.referred', { team: teamText(team) })}{' '}
+        {t(`desk.watch.${access}`)}
+      </p>
+      <p class="soft">
+        <Time atMs={timeMs} />
+      </p>
+      {access === 'barred' ? null : (
+        <div class="actions">
+          {access === 'running' ? <DeskAction action="end" call="team.discharge" {...action} /> : null}
+          <DeskAction action="bar" call="desk.bar" {...action} />
+        </div>
+      )}
+    </>
+  );
+}
+
+function Emergency({ row: { emergency, doctor, phase, text, timeMs }, ...action }: Props<'emergency'>) {
+  return (
+    <>
+      <p>
+        <ActorName {...doctor} withHome />
+      </p>
+      <p>{t(`desk.watch.${phase}`)}</p>
+      {text === null ? null : (
+        <p>
+          <Literal>{text}</Literal>
+        </p>
+      )}
+      <p class="soft">
+        <Time atMs={timeMs} />
+      </p>
+      {phase === 'open' || phase === 'waiting' ? (
+        <div class="actions">
+          <DeskAction action="end-emergency" call="desk.end-emergency" input={{ emergency }} {...action} />
+        </div>
+      ) : null}
+    </>
+  );
+}

@@ -1,0 +1,45 @@
+/** Consent to a claim or a guardian for an unclaimed patient. The desk scans her card, so that no administrator sees it. */
+import { equalBytes, personIdOf, toHex } from '#crypto';
+import { readPerson, RULES, rulesAt } from '#consensus/ledger';
+import { followState, type AwaitedConsent } from '#client/sdk';
+import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
+import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
+import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
+
+/** What the desk can do under the rules in force. */
+export const deskFeatures = ({ client, options }: Caller) =>
+  followState(
+    client,
+    (get, { height }) => ({
+      hasStays: rulesAt(get, height + 1) >= RULES.singleStays,
+      /** Staff record a card's consent, and a card that an administrator has handled is put on hold. */
+      hasCardRules: rulesAt(get, height + 1) >= RULES.cardHolds,
+    }),
+    options,
+  );
+
+const consentRow = (one: AwaitedConsent) =>
+  one.kind === 'claim'
+    ? { kind: one.kind, key: toHex(one.subject), letters: recoveryKeyFingerprint(personIdOf(one.keys)) }
+    : { kind: one.kind, key: toHex(one.subject), untilMs: one.untilMs };
+
+/** What waits for a patient's consent. `isOurs` is false if she belongs to another institution than the user. */
+export async function listAwaitedConsents(
+  context: WorkerContext,
+  input: { card: string } | { patient: string },
+) {
+  const { client, options } = callerOf(context);
+  const patient =
+    'card' in input ? await client.cards.patientOf(input.card, options) : parseHexId(input.patient);
+  const [me, home, awaited] = await Promise.all([
+    ownPerson(client, options),
+    followState(client, (get) => readPerson(get, patient)?.home, options),
+    client.cards.awaitedConsents(patient, options),
+  ]);
+  return {
+    patient: toHex(patient),
+    home: home ? institutionDisplayName(client, home) : '',
+    isOurs: home !== undefined && equalBytes(home, me.home),
+    rows: awaited.map(consentRow),
+  };
+}

@@ -1,0 +1,76 @@
+import { expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { deskCalls } from '../../../../dashboard/app/worker/desk/calls.ts';
+import { countHomeNotices } from '../../../../dashboard/app/worker/desk/home-notices.ts';
+import {
+  administratorsAt,
+  approvePending,
+  DAY_MS,
+  ERNA,
+  openRegion,
+  recover,
+} from '../../sdk/support/region.ts';
+import { fakeWorkerContext } from './helpers.ts';
+
+it('offers a new card to her doctor alone, whose pages activate it without being asked', async () => {
+  const { network, gp, desk, patient } = await openRegion();
+  const [administrator] = administratorsAt(network, 0);
+  const [doctor, office] = [
+    fakeWorkerContext(gp, 'doctor'),
+    fakeWorkerContext(administrator, 'administrator'),
+  ];
+  const input = { patient: toHex(patient) };
+  await desk.cards.block(patient);
+  expect(await deskCalls['desk.registration'](office, input)).toMatchObject({ speaksForHer: false });
+  expect(await deskCalls['desk.registration'](doctor, input)).toMatchObject({ speaksForHer: true });
+  const { letters } = await deskCalls['desk.issue-card'](doctor, input);
+  expect(await countHomeNotices(doctor)).toBe(0);
+  await approvePending(administrator);
+  expect(await deskCalls['desk.registration'](office, input)).toMatchObject({
+    card: { state: 'unsealed', letters },
+  });
+  // The pages count tasks after each block.
+  expect(await countHomeNotices(doctor)).toBe(0);
+  expect(await gp.cards.status(patient)).toMatchObject({ state: 'active' });
+});
+
+it('shows that a guardian lacks consent until another institution has given it', async () => {
+  const { network, join, patient } = await openRegion();
+  const [office, outside] = [0, 2].map((node) =>
+    fakeWorkerContext(administratorsAt(network, node)[0], 'administrator'),
+  );
+  const ids = { patient: toHex(patient), guardian: toHex((await join('dad', 'patient', 0)).keys.id) };
+  await administratorCalls['administrator.guardian-act'](office, {
+    act: 'propose',
+    ...ids,
+    untilMs: network.timeMs + 90 * DAY_MS,
+  });
+  const rows = async () => (await administratorCalls['administrator.guardianships'](office)).rows;
+  expect(await rows()).toMatchObject([{ needsConsent: true }]);
+  expect(await deskCalls['desk.awaited'](outside, ids)).toMatchObject({
+    isOurs: false,
+    rows: [{ kind: 'guardian', key: ids.guardian }],
+  });
+  await deskCalls['desk.consent'](outside, { patient: ids.patient, key: ids.guardian });
+  expect(await rows()).toMatchObject([{ needsConsent: false }]);
+});
+
+it('asks a claimant for her card although her stay is over', async () => {
+  const { network, dayNurse, ward } = await openRegion();
+  const { patient, card } = await dayNurse.cards.enrol({
+    profile: ERNA,
+    team: ward,
+    emergency: false,
+    stay: true,
+  });
+  await dayNurse.carePeriods.end(patient, ward);
+  const erna = await recover(
+    network,
+    patient,
+    'erna',
+    (subject) => dayNurse.cards.consent({ patient, subject, card }),
+    1,
+  );
+  expect(await deskCalls['desk.claim-step'](fakeWorkerContext(erna))).toBe('show-card');
+});
