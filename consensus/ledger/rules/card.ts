@@ -1,7 +1,7 @@
 /** Patients who never sign in: enrolment at a desk, the card, and closing a record after a death or a duplicate. */
 import { areCardKeys, cardIdOf, equalBytes, isSealPublicKey, toHex, type CardPublicKeys } from '#crypto';
 import { CARE_LIFETIME_MS_MAX, DUPLICATES_MAX, OBJECTION_WINDOW_MS, SIGNATURE_BYTES } from '../bounds.ts';
-import { isSameId } from '../carers.ts';
+import { homePeriods, isSameId, worksFor } from '../carers.ts';
 import {
   readCare,
   readGuardians,
@@ -129,7 +129,10 @@ const recordConsent: Rule<'card.consent'> = (run, transaction) => {
   require(readCare(run.state.get, patient).enrolment !== null, 'wrong-status', { status: 'claimed' });
   const isAdministrator = sender.role === 'administrator';
   const isAtHome = equalBytes(home, sender.home);
-  if (!isAdministrator) require(consent !== null && isAtHome, 'not-permitted');
+  const isOfHomeTeam = homePeriods(state.get, patient, run.context.timeMs).some(({ team }) =>
+    worksFor(state.get, team, sender.id),
+  );
+  if (!isAdministrator) require(consent !== null && (isAtHome || isOfHomeTeam), 'not-permitted');
   require(consent !== null || !isAtHome, 'own-case');
   const card = consent && useCardConsent(run, transaction, consent);
   if (card && isAdministrator) holdCard(run, card);

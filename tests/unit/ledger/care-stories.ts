@@ -438,6 +438,11 @@ export const CARE_STORIES = {
     s.ok('gp', 'care.open', consented(chain, 'gp', 'care.open', home, next));
     s.stands('gp', 'home-doctor');
     deepStrictEqual(isReader(), false);
+    s.ok(
+      'gp',
+      'card.consent',
+      consented(chain, 'gp', 'card.consent', { patient, subject: id32('key') }, next),
+    );
     s.step('not-in-care', 'consultant', 'care.extend', { patient, team });
   },
 
