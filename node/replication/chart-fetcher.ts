@@ -1,12 +1,14 @@
 import { equalBytes, toHex, type CID } from '#crypto';
 import {
-  inChargeOf,
+  isInCharge,
+  positionsOf,
   readCare,
   readPerson,
   readRecord,
   readTeam,
   runningPeriods,
   type Get,
+  type Ground,
   type TransactionKind,
 } from '#consensus/ledger';
 import type { CommittedBlock } from '../ledger/ledger-application.ts';
@@ -177,7 +179,9 @@ export class ChartFetcher {
   /** Whether the patient, or one of her doctors, guardians or teams, belongs to this institution. */
   #isCaredFor(patient: Uint8Array): boolean {
     const { clock, get, self } = this.#init;
-    const people = inChargeOf(get, patient, clock.now()).map((id) => readPerson(get, id));
+    const isWanted = (ground: Ground): boolean => isInCharge({ grounds: [ground] });
+    const positions = positionsOf(get, patient, { timeMs: clock.now(), isWanted });
+    const people = positions.map(({ person }) => readPerson(get, person));
     const teams = runningPeriods(readCare(get, patient), clock.now()).map(({ team }) => readTeam(get, team));
     return [...people, ...teams].some((one) => one !== undefined && equalBytes(one.home, self));
   }

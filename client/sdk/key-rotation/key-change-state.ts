@@ -4,17 +4,17 @@ import {
   readCare,
   readCount,
   readFormerKeys,
-  readGuardians,
   readItem,
   readKeyringEntries,
   readPerson,
-  readRecoveredHeight,
   readReceptionists,
+  readRecoveredHeight,
   readRecovery,
   readTeam,
   readTeamKey,
   RULES,
   rulesAt,
+  standing,
   wasGivenKeys,
   worksFor,
   type Get,
@@ -135,8 +135,8 @@ export async function patientsInCharge(
   const wards = role === 'patient' ? await client.guardians.wards(id, options) : [];
   return await followState(
     client,
-    (get, { timeMs }) =>
-      uniqueIds(wards).filter((ward) => readGuardians(get, ward, timeMs).some((one) => equalBytes(one, id))),
+    (get, block) =>
+      uniqueIds(wards).filter((ward) => standing(get, ward, id, block).grounds.includes('guardian')),
     options,
   );
 }

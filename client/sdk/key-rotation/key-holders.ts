@@ -2,13 +2,12 @@
 import { equalBytes } from '#crypto';
 import {
   hasBoxSince,
-  isFullCarer,
   peopleWith,
   readCustodians,
   readFormerKeys,
   readKeyringEntries,
   readPerson,
-  wasGivenKeys,
+  standing,
   type Get,
 } from '#consensus/ledger';
 import { uniqueIds } from '../collections.ts';
@@ -30,9 +29,9 @@ export function readKeyHolders(
     : [];
   // Before version 4 the table of rights does not ask for keys.
   const canOpen = (id: Uint8Array): boolean =>
-    hasPresentBox(get, patient, id) &&
-    (wasGivenKeys(get, patient, id, block.timeMs) || includes(returning, id));
-  const isByTeam = (id: Uint8Array): boolean => isFullCarer(get, patient, id, block.timeMs);
+    hasPresentBox(get, patient, id) && (standing(get, patient, id, block).hasKeys || includes(returning, id));
+  const isByTeam = (id: Uint8Array): boolean =>
+    standing(get, patient, id, block).grounds.some((one) => one === 'home-doctor' || one === 'team-doctor');
   return uniqueIds([...entitled, ...returning]).filter(
     (id) => !equalBytes(id, recipient) && (canOpen(id) || isByTeam(id)),
   );

@@ -9,8 +9,9 @@ import {
   readRestartHeight,
   RULES,
   rulesAt,
-  wasGivenKeys,
+  standing,
   type Get,
+  type Moment,
 } from '#consensus/ledger';
 import { errorFor } from '#node/api';
 import { erasureWindowMs } from '../chart/erase/rights.ts';
@@ -162,15 +163,11 @@ async function readDuplicates(
 }
 
 /** Predicts whether the ledger's rule lets the caller erase the account now. */
-function mayErase(
-  get: Get,
-  patient: Uint8Array,
-  caller: Uint8Array,
-  { timeMs }: { timeMs: number },
-): boolean {
+function mayErase(get: Get, patient: Uint8Array, caller: Uint8Array, block: Moment): boolean {
+  const { timeMs } = block;
   const hasAllKeys =
     equalBytes(patient, caller) &&
-    wasGivenKeys(get, patient, caller, timeMs) &&
+    standing(get, patient, caller, block).hasKeys &&
     (readRecoveredHeight(get, patient) === 0 || readRestartHeight(get, patient) === 0);
   const requestedMs = requestTime(get, patient, caller, timeMs);
   return hasAllKeys || (requestedMs !== undefined && requestedMs + erasureWindowMs(get, patient) <= timeMs);

@@ -13,26 +13,33 @@ import {
 import { useCall } from '../../state/use-call.ts';
 import type { Delegation } from '../../worker/doctor/delegations.ts';
 import { categoryNames, purposeName } from '../../i18n/clinical-names.ts';
-import { t, titleAndText } from '../../i18n/translate.ts';
+import { t } from '../../i18n/translate.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { personNameText } from '../common/name-text.ts';
 import { useConfirmation } from '../../state/use-confirmation.ts';
 import { ShareAgainNotice } from '../sharing/share-again-notice.tsx';
 import { RevokeDialog, splitActiveAndPast } from '../sharing/revoke-dialog.tsx';
 import { ConsultReplies, useUnreadConsults, type UnreadByShare } from '../messaging/consult.tsx';
+import type { PageProps } from '../../router/route.ts';
+import { backToChart, chartLocation } from '../record/chart-location.ts';
 
-/** What this doctor shares of her patients, and the way to end it. */
-export function Page() {
-  const state = useCall('doctor.delegations', undefined);
+/** The shares that this doctor gave or, below a chart, all shares of that patient. She can stop each. */
+export function Page({ parameters: { patient } }: PageProps) {
+  const state = useCall('doctor.delegations', patient === undefined ? undefined : { patient });
+  const words = patient === undefined ? 'doctor.delegations' : 'doctor.shares';
   const unread = useUnreadConsults();
   const { asked, ask, height, changed, ...answer } = useConfirmation<Delegation>(state.reload);
   return (
     <PageLayout
-      title={t('doctor.delegations.title')}
-      lead={t('doctor.delegations.lead')}
+      title={t(`${words}.title`)}
+      lead={t(`${words}.lead`)}
+      {...(patient !== undefined && { back: backToChart(chartLocation({ patient })) })}
       isWide
       actions={
-        <Link to="/doctor/delegations/new" kind="primary">
+        <Link
+          to={`/doctor/delegations/new${patient === undefined ? '' : `?patient=${patient}`}`}
+          kind="primary"
+        >
           {t('doctor.delegate.title')}
         </Link>
       }
@@ -42,7 +49,7 @@ export function Page() {
         {(all) => {
           const [running, past] = splitActiveAndPast(all, changed);
           return all.length === 0 ? (
-            <EmptyState {...titleAndText('doctor.delegations.none')} />
+            <EmptyState title={t(`${words}.none`)} text={t('doctor.delegations.none.text')} />
           ) : (
             <>
               <ShareAgainNotice shares={all} />
@@ -127,13 +134,15 @@ function DelegationItem(props: {
           </Button>
         </div>
       )}
-      <ConsultReplies
-        grant={one.id}
-        name={personNameText(one.delegateName, one.delegate)}
-        isRunning={one.state === 'running'}
-        record={one.patient}
-        unread={unread}
-      />
+      {one.isMine ? (
+        <ConsultReplies
+          grant={one.id}
+          name={personNameText(one.delegateName, one.delegate)}
+          isRunning={one.state === 'running'}
+          record={one.patient}
+          unread={unread}
+        />
+      ) : null}
     </li>
   );
 }

@@ -24,6 +24,7 @@ export function Page({ parameters }: PageProps) {
   const limits = { label: t('urgent.limits.title'), icon: 'urgent', to: `${chart.base}/limits` } as const;
   const message = { label: t('record.message'), icon: 'message', to: `/doctor/messages/${patient}` } as const;
   const devices = { label: t('patient.devices.title'), icon: 'device', to: `${chart.base}/devices` } as const;
+  const shares = { label: t('doctor.shares.title'), icon: 'share', to: `${chart.base}/shares` } as const;
   const reload = (): void => {
     banner.reload();
     care.reload();
@@ -43,6 +44,7 @@ export function Page({ parameters }: PageProps) {
         items={[
           ...(may('message') ? [message] : []),
           ...(isFullDoctor ? [limits] : []),
+          ...(may('share') ? [shares] : []),
           ...(may('devices') ? [devices] : []),
           { label: t('design.print'), icon: 'print', onSelect: () => window.print() },
         ]}

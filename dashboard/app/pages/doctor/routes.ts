@@ -33,6 +33,7 @@ export const doctorRoutes: PageRoute[] = [
   page('/patients', 'doctor.patients.title', () => import('./patients.tsx')),
   page('/patients/:patient/limits', 'urgent.limits.title', () => import('../alerts/limits.tsx')),
   page('/patients/:patient/devices', 'patient.devices.title', () => import('../patient/devices.tsx')),
+  page('/patients/:patient/shares', 'doctor.shares.title', () => import('./delegations.tsx')),
   page('/messages', 'doctor.messages.title', loadMessagesPage),
   page('/messages/:person', 'doctor.messages.title', loadMessagesPage),
   page('/requests', 'doctor.requests.title', () => import('./requests.tsx')),

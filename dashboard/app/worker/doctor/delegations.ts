@@ -3,25 +3,33 @@ import { listCountKey, readCount } from '#consensus/ledger';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
-import { chartOf, doctorAssignments, patientChartAccess } from '../record/chart-access.ts';
+import { chartOf, doctorAssignments, patientChartAccess, requireInCharge } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import { teamPatients } from '../team/team-patients.ts';
 
-/** A grant that this doctor gave for one of her patients. */
+/** A share of the record of one of this doctor's patients. */
 export interface Delegation extends ShareRow {
   patient: string;
   patientName: string;
+  isMine: boolean;
 }
 
-export async function listDelegations(context: WorkerContext): Promise<Delegation[]> {
+/** The shares that this doctor gave or, with `patient`, all shares of that patient. */
+export async function listDelegations(
+  context: WorkerContext,
+  only?: { patient: string },
+): Promise<Delegation[]> {
   const { client } = context.signedIn();
   const own = toHex(client.keys.id);
+  const isListed = ({ issuer }: { issuer: Uint8Array }): boolean =>
+    only !== undefined || toHex(issuer) === own;
+  const patients = only
+    ? [{ ...(await requireInCharge(context, only.patient, 'share')), hasKeys: true }]
+    : await patientsWithShares(context);
   const perPatient = await Promise.all(
-    (await patientsWithShares(context)).map(async ({ patient, hasKeys }): Promise<Delegation[]> => {
+    patients.map(async ({ patient, hasKeys }): Promise<Delegation[]> => {
       const chart = patientChartAccess(context, toHex(patient));
-      const grants = (await client.sharing.grantsOf(patient, chart.options)).filter(
-        ({ issuer }) => toHex(issuer) === own,
-      );
+      const grants = (await client.sharing.grantsOf(patient, chart.options)).filter(isListed);
       if (grants.length === 0) return [];
       const delegates = grants.map(({ delegate }) => delegate);
       const [shares, person, who] = await Promise.all([
@@ -29,13 +37,12 @@ export async function listDelegations(context: WorkerContext): Promise<Delegatio
         hasKeys ? tryLoadPatientIdentity(chart) : UNNAMED_PATIENT,
         lookUpPeople(client, delegates, chart.options),
       ]);
-      return shares
-        .filter(({ issuer }) => toHex(issuer) === own)
-        .map((share) => ({
-          ...shareRow(share, who),
-          patient: toHex(patient),
-          patientName: person.name,
-        }));
+      return shares.filter(isListed).map((share) => ({
+        ...shareRow(share, who),
+        patient: toHex(patient),
+        patientName: person.name,
+        isMine: toHex(share.issuer) === own,
+      }));
     }),
   );
   return perPatient.flat().toSorted((a, b) => b.createdMs - a.createdMs);

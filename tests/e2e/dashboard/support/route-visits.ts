@@ -81,12 +81,20 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ...by(PATIENT, '/patient/download', '/patient/sealed', '/patient/guardians', '/patient/messages'),
     ['/patient/messages/:person', { who: PATIENT, path: `/patient/messages/${id(DOCTOR)}` }],
     ['/patient/wards/:patient', { who: GUARDIAN, path: inCare }],
-    ...['doctors', 'teams', 'sharing', 'sharing/new', 'messages', 'requests', 'accesses', 'emergency'].map(
-      (page): [string, RouteVisit] => [
-        `/patient/wards/:patient/${page}`,
-        { who: GUARDIAN, path: `${inCare}/${page}` },
-      ],
-    ),
+    ...[
+      'doctors',
+      'teams',
+      'sharing',
+      'sharing/new',
+      'messages',
+      'requests',
+      'accesses',
+      'emergency',
+      'devices',
+    ].map((page): [string, RouteVisit] => [
+      `/patient/wards/:patient/${page}`,
+      { who: GUARDIAN, path: `${inCare}/${page}` },
+    ]),
     [
       '/patient/wards/:patient/messages/:person',
       { who: GUARDIAN, path: `${inCare}/messages/${id('elena-petrova')}` },
@@ -114,6 +122,8 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
     ['/doctor/patients/:patient/search', { who: DOCTOR, path: `${ward}/search` }],
     ['/doctor/patients/:patient/note', { who: DOCTOR, path: `${ward}/note` }],
     ['/doctor/patients/:patient/limits', { who: DOCTOR, path: `${ward}/limits` }],
+    ['/doctor/patients/:patient/devices', { who: DOCTOR, path: `${ward}/devices` }],
+    ['/doctor/patients/:patient/shares', { who: DOCTOR, path: `${ward}/shares` }],
     ['/doctor/patients/:patient/records/:id', { who: DOCTOR, path: `${ward}/records/${found.record}` }],
     [
       '/doctor/patients/:patient/records/:id/node',

@@ -4,6 +4,7 @@ import { toHex } from '#crypto';
 import { encodeDeviceAnswer, readEnrolmentCode } from '#client/sdk';
 import { alertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
+import { alertCalls as worklistCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { messagingCalls } from '../../../../dashboard/app/worker/messaging/calls.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
@@ -15,6 +16,7 @@ import { fakeWorkerContext } from './helpers.ts';
 const CALLS = {
   ...alertCalls,
   ...administratorCalls,
+  ...worklistCalls,
   ...doctorCalls,
   ...messagingCalls,
   ...patientCalls,
@@ -105,9 +107,12 @@ it('a ward’s doctor shares and its nurse does not, and the home doctor bars th
   expect((await nurse('doctor.whose', { patient })).acts).not.toContain('share');
   expect(await outcomeOf(nurse('doctor.delegate', share))).toMatch(/^no-access/);
   await chief('doctor.delegate', share);
+  expect(await gp('doctor.delegations')).toEqual([]);
+  expect(await gp('doctor.delegations', { patient })).toMatchObject([{ isMine: false, state: 'running' }]);
   expect(await chief('team.care', { patient })).toMatchObject({ canRefer: true, canBar: false });
   expect(await gp('team.care', { patient })).toMatchObject({ canRefer: true, canBar: true });
   await gp('team.bar', { patient, team: toHex(await world.team('ward')) });
+  expect(await gp('doctor.delegations', { patient })).toMatchObject([{ state: 'revoked' }]);
   expect(await outcomeOf(chief('doctor.whose', { patient }))).toMatch(/^no-access/);
 });
 
@@ -117,6 +122,7 @@ it('a home doctor connects and disconnects a wearable, and reads the reason of a
   const gp = await pagesOf(world, 'gp');
   vi.stubGlobal('location', { origin: 'http://node.test' });
   onTestFinished(() => void vi.unstubAllGlobals());
+  expect(await gp('alerts.worklist')).toMatchObject({ charts: [], unwatched: 1 });
   const { code } = await gp('patient.invite', { patient });
   const keys = world.network.person('watch');
   const answer = encodeDeviceAnswer(world.network.backend, readEnrolmentCode(code), keys);
@@ -126,7 +132,8 @@ it('a home doctor connects and disconnects a wearable, and reads the reason of a
     categories: ['vital-signs'],
     monthsAhead: 3,
   });
-  await world.write(world.clientOf(keys, 0), 'pulse', 'zqpulse');
+  await world.write(world.clientOf(keys, 0), 'urgent', 'zqpulse');
+  expect((await gp('alerts.worklist')).charts).toMatchObject([{ patient, alerts: [{}] }]);
   expect((await world.read('partner')).tokens).toEqual(['zqpulse']);
   const partner = await pagesOf(world, 'partner');
   expect(await partner('patient.devices', { patient })).toMatchObject([

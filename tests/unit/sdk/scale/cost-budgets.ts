@@ -183,6 +183,7 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['walter', 'desk.home-notices', NONE, 40, 1_000],
   ['walter', 'team.patients', { ...TEAM, page: 1 }, 70, 5_500],
   ['then', 'team.care', HERS, 20, 110],
+  ['then', 'team.cover', HERS, 20, 110],
   ['then', 'team.members', TEAM, 20, 110],
   ['then', 'team.renew-keys', NONE, 20, 70],
   ['then', 'doctor.add-note', { ...HERS, title: 'Round', text: 'Slept well.' }, 30, 150],
@@ -236,7 +237,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     doctor.revoke doctor.request-emergency doctor.end-emergency researcher.ask administrator.decide
     administrator.end-assignment administrator.emergency-act administrator.recovery-act administrator.guardian-act
     administrator.proposal-act administrator.move administrator.receive administrator.end-sessions auditor.review replace-keys recover`,
-  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer
+  'writes as one of TEAM_BUDGETS does, or one entry of a team or card': `team.add-member team.remove-member team.refer team.name-cover team.end-cover
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
     desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
   'copies a whole record, which is what it is for': 'desk.copy',
