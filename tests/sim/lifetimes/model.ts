@@ -288,6 +288,8 @@ export class Model {
 
   /** Somebody with the full scope has checked the keys, as every client does before it writes. */
   keysRenewedBy(name: string): void {
+    // THREAT-MODEL.md: "a suspension or a bar changes the keys before the next full custodian writes".
+    for (const other of this.suspended) this.exposure.hasten(other, this.day);
     this.exposure.renew(this.day, this.entriesWritten);
     if (this.isBehind(name)) return;
     for (const other of this.behind) if (this.scopeOf(other)) this.behind.delete(other);
@@ -328,7 +330,7 @@ export class Model {
       // THREAT-MODEL.md, "Care teams and cards": who leaves a team's care in the ordinary way reads up to a day longer.
       const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
       this.exposure.follow(name, is, before.day + Number(wasCarer));
-      if (this.suspended.has(name)) this.exposure.hasten(name, this.day);
+      
     }
     // THREAT-MODEL.md: "a share stops following the keys when its issuer is no longer in charge".
     for (const [delegate, share] of this.shares)

@@ -1,5 +1,6 @@
 /** Writing, correcting and erasing entries, by people and by a wearable. */
 import { DOCTORS, FAMILY, PEOPLE, STAFF } from '../cast.ts';
+import { must } from '../checks/failure.ts';
 import { ENTRY_KINDS, SUMMARY_KINDS, type EntryKind } from '../entries.ts';
 import type { Entry, Model } from '../model.ts';
 import type { World } from '../world.ts';
@@ -21,7 +22,9 @@ const openAlerts = (model: Model): Entry[] =>
 async function recordsOf(world: World, by: string, { token }: Entry) {
   const client = await world.as(by);
   const { hits } = await world.read(client, { patient: world.patient, text: token });
-  return hits.filter(({ compartment }) => compartment.category !== 'emergency');
+  const records = hits.filter(({ compartment }) => compartment.category !== 'emergency');
+  must(records.length > 0, 'a search for a word misses its entry', token);
+  return records;
 }
 
 export const RECORD_ACTS: Acts = {
