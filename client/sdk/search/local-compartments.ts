@@ -1,5 +1,5 @@
 /** Finds, from the record log on the device, the compartments in which each writer has written. */
-import type { CompartmentName } from '#crypto';
+import { equalBytes, type CompartmentName } from '#crypto';
 import { indexKeysOf, keywordKeysOf, LANE_KEY_WORDS, laneIndexKeysOf, searchTagsOf } from '#crypto/words';
 import { CATEGORIES } from '#client/clinical';
 import {
@@ -99,6 +99,11 @@ export class WrittenCompartments {
   constructor(seeds: readonly SearchSeed[]) {
     this.#seeds = seeds;
     this.#hasLabelsAlone = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
+  }
+
+  /** Names do not identify seeds: a search of an empty record uses a draft, and the first generation may be another. */
+  isFor(seeds: readonly SearchSeed[]): boolean {
+    return this.#seeds.every(({ seed }, i) => seeds[i] !== undefined && equalBytes(seed, seeds[i].seed));
   }
 
   of(lane: LaneHistory): SearchLanes {

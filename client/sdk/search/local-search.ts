@@ -233,7 +233,8 @@ function writtenFor(
   const cache = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();
   compartmentCaches.set(connection, cache);
   const name = `${toHex(patient)}/${held.map((seed) => `${generationText(seed)}.${seed.serial}`).join('/')}`;
-  const written = cache.get(name) ?? new WrittenCompartments(held);
+  const known = cache.get(name);
+  const written = known?.isFor(held) ? known : new WrittenCompartments(held);
   cache.set(name, written);
   return written;
 }

@@ -330,7 +330,6 @@ export class Model {
       // THREAT-MODEL.md, "Care teams and cards": who leaves a team's care in the ordinary way reads up to a day longer.
       const wasCarer = before.periodsOf(name).length > 0 || before.emergencyDoctor === name;
       this.exposure.follow(name, is, before.day + Number(wasCarer));
-      
     }
     // THREAT-MODEL.md: "a share stops following the keys when its issuer is no longer in charge".
     for (const [delegate, share] of this.shares)
