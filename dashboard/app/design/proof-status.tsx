@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { categoryName } from '../i18n/clinical-names.ts';
 import { partialDateText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
@@ -12,12 +13,13 @@ interface Proof {
   unavailable?: { category: string; month: string; count: number }[];
 }
 
-/** Warns that records may be missing from what the page shows; nothing when none can be. */
-export function GapNotice({ proof }: { proof: Proof | null }) {
+/** Warns that records may be missing from what the page shows; nothing when none can be. `keyHelp` is shown if keys are missing. */
+export function GapNotice({ proof, keyHelp }: { proof: Proof | null; keyHelp?: ComponentChildren }) {
   if (proof?.gap === undefined) return null;
   return (
     <Notice tone="busy" title={t('design.gap')}>
       {proof.gap === 'unavailable' ? null : <p>{t(`design.gap.${proof.gap}`)}</p>}
+      {proof.gap === 'keys-missing' ? keyHelp : null}
       {proof.unavailable === undefined ? null : (
         <>
           <p>{t('design.gap.unavailable')}</p>

@@ -35,13 +35,16 @@ export function ConfirmDialog<N extends CallName>(props: {
   const act = useAction(props.call);
   const [why, setWhy] = useState('');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  // The call has stopped to warn of a loss of keys, and goes on if it is made again.
+  const isLastHolder = act.error?.reason === 'last-key-holder';
   const run = async (): Promise<void> => {
     const missing = reason?.missing;
     const found = fieldErrorIf(missing !== undefined && why.trim() === '', 'reason', missing ?? '');
     setProblems(found);
     if (found.length > 0) return;
+    const answers = { ...(reason && { reason: why }), ...(isLastHolder && { allowKeyLoss: true }) };
     const done = await act.run(
-      reason === undefined ? props.input : ({ ...(props.input as object), reason: why } as InputOf<N>),
+      Object.keys(answers).length === 0 ? props.input : ({ ...(props.input as object), ...answers } as InputOf<N>),
     );
     if (done === undefined) return;
     onClose();
@@ -64,7 +67,7 @@ export function ConfirmDialog<N extends CallName>(props: {
       )}
       <ActionStatus of={act} working={t('design.commit.waiting')} />
       <Button kind={props.kind ?? 'danger'} isBusy={act.isRunning} onClick={() => void run()}>
-        {props.action}
+        {isLastHolder ? t('design.anyway') : props.action}
       </Button>
     </Dialog>
   );

@@ -26,6 +26,7 @@ import {
 } from '../alerts/worklist-panels.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
+import { MissingKeys } from './missing-keys.tsx';
 import { isStaff } from '../../state/session.ts';
 
 /** The software writes these by itself, so they are no news to a doctor. */
@@ -68,6 +69,7 @@ function DoctorWorklist() {
         <div class="stack">
           <Panel title={t('doctor.home.waiting')} icon="message">
             <CallResult state={home}>{(view) => <Tasks view={view} />}</CallResult>
+            {home.kind === 'ready' ? <MissingKeys work={home.value.work} /> : null}
           </Panel>
           <AppointmentsPanel />
         </div>

@@ -12,6 +12,7 @@ import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { KeyInformationSections } from '../record/key-information.tsx';
 import { CardUses } from '../team/card-uses.tsx';
 import { auditEntryText } from './audit-text.ts';
+import { KeyHelp } from '../record/key-helpers.tsx';
 import { LatestReadings, LatestResults } from './home-measurements.tsx';
 
 const ACTIVITY_SHOWN = 3;
@@ -31,7 +32,7 @@ export function HomeCards({ view }: { view: PatientHome }) {
   return (
     <>
       <CardUses />
-      <GapNotice proof={facts?.proof ?? null} />
+      <GapNotice proof={facts?.proof ?? null} keyHelp={<KeyHelp patient="" />} />
       <FirstSteps hasNoReadings={hasNoReadings} />
       <Dependants />
       {/* A record that does not open is reported once. */}

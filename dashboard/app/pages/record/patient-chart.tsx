@@ -9,6 +9,7 @@ import { t } from '../../i18n/translate.ts';
 import { MissingLimitsNotice } from '../alerts/missing-limits.tsx';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { ChartHeader } from './chart-header.tsx';
+import { KeyHelp } from './key-helpers.tsx';
 import { LastNote } from './last-note.tsx';
 import { KeyInformationSections } from './key-information.tsx';
 import { NewestRecords, useIsReadingLongLog } from './newest-records.tsx';
@@ -59,7 +60,7 @@ export function PatientChart(props: {
           <>
             {isSummary ? null : (
               <>
-                <GapNotice proof={keyInformation.proof} />
+                <GapNotice proof={keyInformation.proof} keyHelp={chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />} />
                 <MissingLimitsNotice chartRef={chart.chartRef} />
               </>
             )}

@@ -15,6 +15,7 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
     if (!isHere() || person.state === 'suspended') return;
     await client.account.strengthenPassphrase();
     await client.rotation.resume().catch(() => undefined);
+    if (['doctor', 'staff'].includes(person.role) && person.state === 'active') await renewTeamKeys(client);
     const isHolder = person.role === 'patient' || person.role === 'doctor';
     if (isHolder && person.state === 'active') await renewKeys(client, isHere);
     if (person.role === 'patient' && person.state === 'active' && isHere()) await copyCorrection(client);
@@ -44,5 +45,15 @@ async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void
       // One patient hides no other: her right or his may be over, or the keys are sealed to former ones.
       if (!(error instanceof ClientError)) throw error;
     }
+  }
+}
+
+/** Any member may be the one who can give a reinstated colleague the team's key, or link an earlier key. */
+async function renewTeamKeys(client: PhrClient): Promise<void> {
+  for (const { id } of await client.teams.mine()) {
+    await client.teams.renewKey(id).catch((error: unknown) => {
+      // The team's page says what is left to do.
+      if (!(error instanceof ClientError)) throw error;
+    });
   }
 }

@@ -38,7 +38,7 @@ import {
   type ApplicantRow,
   type PersonRow,
 } from './person-rows.ts';
-import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
+import { callerOf, departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimesAt } from '../block-times.ts';
 
 export interface DecisionResult {
@@ -298,6 +298,6 @@ export const proposeDoctor = transaction(({ client, options }, input: { patient:
   client.care.assign(parseHexId(input.patient), parseHexId(input.doctor), options),
 );
 
-export const endAssignment = transaction(({ client, options }, input: { patient: string; doctor: string }) =>
+export const endAssignment = departure(({ client, options }, input: { patient: string; doctor: string }) =>
   client.care.endAssignment(parseHexId(input.patient), parseHexId(input.doctor), options),
 );

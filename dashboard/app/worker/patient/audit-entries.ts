@@ -1,4 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
+import { isSameId } from '#consensus/ledger';
 import { recordedBy, type DisclosureRecipient, type NumberedAuditLine } from '#client/sdk';
 import { lookUpPeople } from '../directory.ts';
 import type { ChartAccess } from '../record/chart-access.ts';
@@ -71,8 +72,9 @@ export async function loadAuditEntries(
   };
 }
 
-const teamIn = ({ kind, subject }: NumberedAuditLine): Uint8Array | null =>
-  kind.startsWith('care.') || kind === 'key.request' || kind === 'person.enrol' ? subject : null;
+/** A reinstated reader who has her own box unlocked is the subject of that line herself. */
+const teamIn = ({ kind, actor, subject }: NumberedAuditLine): Uint8Array | null =>
+  kind.startsWith('care.') || kind === 'person.enrol' || (kind === 'key.request' && !isSameId(subject, actor)) ? subject : null;
 
 export async function describeAuditEntries(
   chart: ChartAccess,

@@ -2,7 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { peopleWith, readPerson } from '#consensus/ledger';
 import { followState, mapConcurrently } from '#client/sdk';
 import { describeProfessional, parseHexId, type Professional } from '../directory.ts';
-import { transaction, type WorkerContext } from '../rpc/context.ts';
+import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { blockTimeAt } from '../block-times.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 
@@ -67,7 +67,7 @@ export const acceptDoctor = transaction(({ client, options }, { doctor, patient 
   }),
 );
 
-export const endDoctor = transaction(async ({ client, options }, { doctor, patient }: DoctorInput) => {
+export const endDoctor = departure(async ({ client, options }, { doctor, patient }: DoctorInput) => {
   if (!patient) return await client.care.endAssignment(client.keys.id, parseHexId(doctor), options);
   await client.care.endAssignment(parseHexId(patient), parseHexId(doctor), options);
   // The SDK changes the keys at once only for the patient herself.

@@ -13,7 +13,7 @@ import { followState } from '#client/sdk';
 import { parseHexId } from '../directory.ts';
 import { guardianshipRows, type GuardianshipRow } from '../guardianships.ts';
 import { blockTimeAt } from '../block-times.ts';
-import { transaction, type WorkerContext } from '../rpc/context.ts';
+import { departure, transaction, type WorkerContext } from '../rpc/context.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 
 /** Who may act for me. */
@@ -124,7 +124,7 @@ async function keysOf({ client, options }: ChartAccess, row: GuardianshipRow): P
 }
 
 /** The guardian acts no more. */
-export const resignAsGuardian = transaction(({ client, options }, { patient }: { patient: string }) =>
+export const resignAsGuardian = departure(({ client, options }, { patient }: { patient: string }) =>
   client.guardians.end(parseHexId(patient), client.keys.id, options),
 );
 

@@ -1,6 +1,7 @@
 import { countPendingAuditEntries, reportPrinted } from './audit-reports.ts';
 import { outboxCalls } from './outbox.ts';
 import { allowingGaps } from './find-and-open.ts';
+import { getKeyHelpers } from './key-helpers.ts';
 import { getKeyInformation, getLatestMeasurements, listRecordsById } from './read-handlers.ts';
 import { buildRecordList, newestRecordRows, type RecordListInput } from './record-list.ts';
 import { encryptedView, recordView } from './record-view.ts';
@@ -20,6 +21,7 @@ function reading<Input, Output>(read: (chart: ChartAccess, input: Input) => Prom
 /** How a record is read, whoever may: her own, a patient's of hers, of somebody in her care, or what is shared with her. */
 export const recordCalls = {
   'record.holds': getKeyInformation,
+  'record.key-helpers': getKeyHelpers,
   'record.latest': getLatestMeasurements,
   'record.list': async (context: WorkerContext, input: ChartRef & RecordListInput) =>
     buildRecordList(await requireReadAccess(context, input), input, context.part),

@@ -1,5 +1,5 @@
 import { parseHexId } from '../directory.ts';
-import { transaction } from '../rpc/context.ts';
+import { departure, transaction } from '../rpc/context.ts';
 import { admit, getCare, refer } from './care.ts';
 import { endCover, listCover, nameCover } from './cover.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from './history.ts';
@@ -20,7 +20,7 @@ export const teamCalls = {
   'team.all': listAllTeams,
   'team.members': getMembers,
   'team.add-member': addMember,
-  'team.remove-member': transaction(({ client, options }, input: { team: string; person: string }) =>
+  'team.remove-member': departure(({ client, options }, input: { team: string; person: string }) =>
     client.teams.removeMember(parseHexId(input.team), parseHexId(input.person), options),
   ),
   'team.renew-keys': renewKeys,
@@ -31,7 +31,7 @@ export const teamCalls = {
   'team.end-cover': endCover,
   'team.admit': admit,
   'team.refer': refer,
-  'team.discharge': transaction(({ client, options }, { patient, team }: PeriodInput) =>
+  'team.discharge': departure(({ client, options }, { patient, team }: PeriodInput) =>
     client.carePeriods.end(parseHexId(patient), parseHexId(team), options),
   ),
   'team.extend': transaction(({ client, options }, { patient, team }: PeriodInput) =>

@@ -1,0 +1,34 @@
+import { Link, Notice } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import { useCall } from '../../state/use-call.ts';
+import type { WorkListRow } from '../../worker/doctor/work-list.ts';
+import { patientNameText } from '../common/name-text.ts';
+import { KeyHelperList } from '../record/key-helpers.tsx';
+
+/** Each patient costs a few requests, and the list of recent activity marks all of them. */
+const PATIENTS_SHOWN_MAX = 8;
+
+/** Patients of whom the doctor lacks some keys, and whom she can ask for them. */
+export function MissingKeys({ work }: { work: readonly WorkListRow[] | null }) {
+  const rows = (work ?? []).filter(({ isIncomplete }) => isIncomplete).slice(0, PATIENTS_SHOWN_MAX);
+  return (
+    <>
+      {rows.map((row) => (
+        <MissingKeysOf key={row.id} row={row} />
+      ))}
+    </>
+  );
+}
+
+function MissingKeysOf({ row: { id, person } }: { row: WorkListRow }) {
+  const state = useCall('record.key-helpers', { patient: id });
+  if (state.kind !== 'ready' || state.value === null) return null;
+  return (
+    <Notice tone="wait" title={t('doctor.home.keys-missing', { name: patientNameText(person, id) })}>
+      <KeyHelperList {...state.value} />
+      <p>
+        <Link to={`/doctor/patients/${id}`}>{t('doctor.home.keys-missing.open')}</Link>
+      </p>
+    </Notice>
+  );
+}
