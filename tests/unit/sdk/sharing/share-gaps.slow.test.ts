@@ -1,0 +1,101 @@
+/** A share by somebody who lacks keys herself. Under rules version 4 a suspension leaves such a gap. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { equalBytes, toHex } from '#crypto';
+import { readRunningGrant } from '#consensus/ledger';
+import { monthsBetween } from '#client/clinical';
+import { monthOf } from '../../../sim/lifetimes/entries.ts';
+import { DAY_MS, outcomeOf, World } from '../../../sim/lifetimes/world.ts';
+import { unpackReleasedPrograms } from '../../../support/released-programs.ts';
+import { generationOf } from '../support/generations.ts';
+
+async function withGap() {
+  const world = await World.open(4);
+  await world.assign('alice');
+  await world.suspend('alice');
+  await world.write('pat', 'allergy', 'zqpenicillin');
+  await world.reinstate('alice');
+  return world;
+}
+
+async function releasedClient({ network, wire }: World, root: Uint8Array) {
+  const folder = mkdtempSync(join(tmpdir(), 'phr-released-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { sdk, backend } = await unpackReleasedPrograms(folder);
+  const keys = sdk.derivePersonKeys(backend, root.slice());
+  const node = { baseUrl: 'http://node.test', genesis: network.genesisBytes, nodeId: toHex(network.nodes[2].id) };
+  return sdk.createClient({ ...node, backend, keys, fetch: wire.fetchOf(2, keys.id), members: 'trust-node' });
+}
+
+it('is never complete, for today’s delegate or one on release 0.3.0', async () => {
+  using world = await withGap();
+  const fixed = { includeNew: false, months: [monthOf(world.now)] };
+  const partial = [await world.share('alice', 'bob'), await world.share('alice', 'bob', fixed)];
+  await world.signIn('pat');
+  const whole = await world.share('alice', 'bob');
+  const bob = await world.as('bob');
+  for (const delegate of [bob, await releasedClient(world, bob.keys.root)]) {
+    const search = (grant) => delegate.sharing.search({ grant, keywords: '*' });
+    for (const grant of partial) expect(await search(grant)).toMatchObject({ hits: [], complete: false });
+    expect(await search(whole)).toMatchObject({ hits: { length: 1 }, complete: true });
+  }
+});
+
+it('is complete if nothing was written under the missing keys', async () => {
+  using world = await World.open(4);
+  await world.assign('alice');
+  await world.write('pat', 'allergy', 'zqlatex');
+  await world.suspend('alice');
+  await world.signIn('pat');
+  await world.reinstate('alice');
+  const grant = await world.share('alice', 'bob');
+  expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqlatex'], complete: true });
+});
+
+it('leaves the first round of somebody else’s share to a reader without a gap', async () => {
+  using world = await withGap();
+  const [pat, delegate] = [await world.as('pat'), await world.id('bob')];
+  const months = monthsBetween(monthOf(world.now - 4000 * DAY_MS), monthOf(world.now));
+  // The patient's client seals nothing to Alice, and is cut off after the share's first part.
+  await world.suspend('alice');
+  let sent = 0;
+  world.wire.intercept = async (path, send) =>
+    path === '/transactions' && ++sent > 1 ? Response.json({ code: 'forbidden' }, { status: 403 }) : await send();
+  const terms = { patient: world.patient, delegate, categories: ['allergy'], months, includeNew: true };
+  const { grant } = await pat.sharing.grant({ ...terms, expiresAtMs: world.now + DAY_MS });
+  world.wire.intercept = undefined;
+  const running = () => readRunningGrant((key) => world.network.state.get(key), grant);
+  expect(running().parts).toBeGreaterThan(1);
+  await world.reinstate('alice');
+  await world.signIn('alice');
+  expect(running().extensions).toEqual([]);
+  expect(await (await world.as('alice')).care.keyFindings(world.patient)).toContainEqual(
+    expect.objectContaining({ kind: 'share-behind', subject: grant }),
+  );
+  await world.signIn('pat');
+  expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqpenicillin'], complete: true });
+});
+
+it('does not skip a generation whose box is only unavailable', async () => {
+  using world = await World.open(4);
+  await world.assign('alice');
+  const grant = await world.share('pat', 'bob');
+  await (await world.as('alice')).care.fetchKeys(world.patient);
+  // The patient starts a generation, and is cut off before she extends the share.
+  let sent = 0;
+  world.wire.intercept = async (path, send) =>
+    path === '/transactions' && ++sent > 1 ? Response.json({ code: 'forbidden' }, { status: 403 }) : await send();
+  await (await world.as('pat')).care.startGeneration(world.patient);
+  world.wire.intercept = undefined;
+  const alice = await world.id('alice');
+  const { entries } = generationOf(world.network, world.patient, 1);
+  const link = String(entries.find(({ recipient }) => equalBytes(recipient, alice)).box);
+  const box = world.network.blocks.get(link);
+  world.network.blocks.delete(link);
+  expect(await outcomeOf(world.write('alice', 'allergy', 'zqlatex'))).toBe('ok');
+  world.network.blocks.set(link, box);
+  await world.signIn('alice');
+  expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqlatex'], complete: true });
+});
