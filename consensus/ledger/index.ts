@@ -32,7 +32,7 @@ export { duplicatesErasedWith, survivorsOf } from './duplicates.ts';
 export { positionsOf, type Position } from './grounds.ts';
 export { ACTS, GROUNDS, rightOf, type Act, type Ground, type Right } from './rights.ts';
 export { isInCharge, objectorsOf, peopleWith, standing, type Moment, type Standing } from './standing.ts';
-export { lockedRecipients, mayUnlockOwnBox, personalLockOf } from './suspended-readers.ts';
+export { isPersonalBox, lockedRecipients, mayUnlockOwnBox, personalLockOf } from './suspended-readers.ts';
 export { isForFormerKeys, respondersOf, standingNotices } from './responders.ts';
 export { readRecoverable, type Recoverable } from './recovery-phase.ts';
 export {

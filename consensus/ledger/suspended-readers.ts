@@ -4,7 +4,7 @@
  */
 import { equalBytes } from '#crypto';
 import { LOCKED_READERS_MAX } from './bounds.ts';
-import { lockedReaders, unlockRights, type LockedReader, type UnlockRight } from './carers.ts';
+import { lockedReaders, type LockedReader } from './carers.ts';
 import { inChargeOf } from './readers.ts';
 import {
   readFormerKeys,
@@ -13,6 +13,7 @@ import {
   RULES,
   rulesAt,
   type Get,
+  type LockedBox,
 } from './schema/index.ts';
 import { standing, type Moment } from './standing.ts';
 
@@ -37,6 +38,10 @@ export function personalLockOf(get: Get, id: Uint8Array): LockedReader | undefin
   );
 }
 
+/** A patient who was enrolled at a desk has the id of her first card, whose boxes have the key number 0. */
+export const isPersonalBox = ({ reader, keyNumber }: LockedBox, id: Uint8Array): boolean =>
+  keyNumber > 0 && equalBytes(reader, id);
+
 /** `lockedReaders`, and then as many suspended readers as one transaction has room for. */
 export function lockedRecipients(get: Get, patient: Uint8Array, moment: Moment): LockedReader[] {
   const readers = lockedReaders(get, patient, moment.timeMs);
@@ -54,14 +59,3 @@ export function mayUnlockOwnBox(get: Get, patient: Uint8Array, id: Uint8Array, m
   const { hasKeys, isActive } = standing(get, patient, id, moment);
   return hasKeys && isActive;
 }
-
-/** `unlockRights`, and the right to one's own boxes. */
-export const allUnlockRights = (
-  get: Get,
-  patient: Uint8Array,
-  id: Uint8Array,
-  moment: Moment,
-): UnlockRight[] => [
-  ...unlockRights(get, patient, id, moment.timeMs),
-  ...(mayUnlockOwnBox(get, patient, id, moment) ? [{ reader: id, scope: 'full', team: null } as const] : []),
-];

@@ -2,8 +2,8 @@ import { equalBytes, type UnlockContext } from '#crypto';
 import { KEY_REQUEST_LIFETIME_MS } from './bounds.ts';
 import { isServed } from './emergency-phase.ts';
 import { readPerson, type Get, type KeyRequest, type NetworkKey } from './schema/index.ts';
-import { coversBox } from './carers.ts';
-import { allUnlockRights } from './suspended-readers.ts';
+import { coversBox, unlockRights } from './carers.ts';
+import { mayUnlockOwnBox } from './suspended-readers.ts';
 
 /** Whether a node may answer a key request, given the time and height of its newest certified block. */
 export function isUnlockable(
@@ -17,10 +17,11 @@ export function isUnlockable(
     requester?.status === 'active' &&
     equalBytes(requester.keys.sign, request.requesterKey) &&
     isServed(get, requester.id, height) &&
-    request.items.every((item) =>
-      allUnlockRights(get, item.patient, requester.id, { timeMs, height }).some((right) =>
-        coversBox(right, item),
-      ),
+    request.items.every(
+      (item) =>
+        unlockRights(get, item.patient, requester.id, timeMs).some((right) => coversBox(right, item)) ||
+        (equalBytes(item.reader, requester.id) &&
+          mayUnlockOwnBox(get, item.patient, requester.id, { timeMs, height })),
     )
   );
 }

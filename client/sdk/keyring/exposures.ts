@@ -8,6 +8,7 @@ import {
   GENERATION_AGE_MS,
   inChargeOf,
   isBoxFor,
+  isPersonalBox,
   isSameId,
   lockedReaders,
   personalLockOf,
@@ -118,7 +119,7 @@ function exposedPeople(scene: Scene): Uint8Array[] {
     const hasBox = readKeyringEntries(get, patient, id).some(({ height }) => height >= log.sinceHeight);
     const isFallen = hasFallen(scene, id, log.sinceHeight);
     const isEntitled = standing(get, patient, id, moment).scope === 'full';
-    const hasUnlockedOwn = includes(unlockers, id) && boxes.some(({ reader }) => equalBytes(reader, id));
+    const hasUnlockedOwn = includes(unlockers, id) && boxes.some((box) => isPersonalBox(box, id));
     return (hasBox || hasUnlockedOwn || includes(sealers, id)) && (isFallen || !isEntitled);
   });
 }
@@ -163,7 +164,9 @@ function exposedLocks({ get, moment, patient, boxes, isDayOld }: Scene): Uint8Ar
       ? barred.some((team) => isSameId(team, box.reader))
       : !readers.some(({ id, scope }) => coversBox({ reader: id, scope }, box));
   const isCurrent = (box: LockedBox): boolean => {
-    const personal = includes(inCharge, box.reader) ? personalLockOf(get, box.reader) : undefined;
+    const personal = inCharge.some((id) => isPersonalBox(box, id))
+      ? personalLockOf(get, box.reader)
+      : undefined;
     return (personal ? [personal] : readers).some((reader) => isBoxFor(reader, box));
   };
   return boxes.filter((box) => isShutOut(box) || (isDayOld && !isCurrent(box))).map(({ reader }) => reader);

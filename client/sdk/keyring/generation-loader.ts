@@ -10,6 +10,7 @@ import {
 } from '#crypto';
 import {
   coversBox,
+  isPersonalBox,
   KEYRING_PLACES,
   mayUnlockOwnBox,
   readGeneration,
@@ -21,6 +22,7 @@ import {
   stateKeys,
   type Generations,
   type Get,
+  type LockedBox,
   type UnlockRight,
 } from '#consensus/ledger';
 import { ClientError, errorFor } from '#node/api';
@@ -107,20 +109,20 @@ export async function loadGenerations(
   };
   const openLocked = async (
     generation: LedgerGeneration,
-    allowed: readonly UnlockRight[],
+    isAllowed: (box: LockedBox) => boolean,
   ): Promise<Uint8Array | undefined> => {
     const proven = await state.read([stateKeys.lockedBoxes(patient, generation.serial)], options);
     for (const [position, box] of [
       ...readLockedBoxes(proven.get, patient, generation.serial).boxes.entries(),
     ].toReversed()) {
-      const secret =
-        allowed.some((right) => coversBox(right, box)) &&
-        (await unlocker.open(generation, box, position, options));
+      const secret = isAllowed(box) && (await unlocker.open(generation, box, position, options));
       if (secret instanceof ClientError) faults.push(secret);
       else if (secret) return secret;
     }
     return undefined;
   };
+  const isCovered = (box: LockedBox): boolean =>
+    !isPersonalBox(box, patient) && rights.some((right) => coversBox(right, box));
   const wasEverReader = scope === 'full' && readKeyringEntries(get, patient, keys.id).length > 0;
   let mayUnlockOwn: Promise<boolean> | undefined;
   /** A generation that began while this reader was suspended has a box with two locks for her. */
@@ -132,7 +134,7 @@ export async function loadGenerations(
     );
     if (!(await mayUnlockOwn)) return undefined;
     try {
-      return await openLocked(generation, [{ reader: keys.id, scope: 'full', team: null }]);
+      return await openLocked(generation, (box) => isPersonalBox(box, keys.id));
     } catch (error) {
       // Her own boxes need no node, so they must open even if too few nodes answer.
       if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
@@ -151,7 +153,7 @@ export async function loadGenerations(
     if (kept !== undefined && fitsCommitment(generation, scope, kept)) return kept;
     const secret =
       (await openOwn(generation, links)) ??
-      (mayUnlock ? await openLocked(generation, rights) : undefined) ??
+      (mayUnlock ? await openLocked(generation, isCovered) : undefined) ??
       (wasOmitted ? await openSuspended(generation) : undefined);
     if (secret !== undefined) void cache?.keep(name, secret.slice());
     return secret;

@@ -5,6 +5,7 @@
 import { equalBytes } from '#crypto';
 import {
   inChargeOf,
+  isPersonalBox,
   lockedReaders,
   readGeneration,
   readGenerations,
@@ -15,6 +16,7 @@ import {
   readRestartHeight,
   standing,
   type Get,
+  type LockedBox,
   type Moment,
 } from '#consensus/ledger';
 import { uniqueIds } from '../collections.ts';
@@ -37,6 +39,11 @@ export function entitledHolders(get: Get, patient: Uint8Array, moment: Moment): 
     ...people.map((id) => ({ kind: 'person', id }) as const),
     ...locked.map(({ id, keyNumber }) => ({ kind: keyNumber > 0 ? 'team' : 'card', id }) as const),
   ];
+}
+
+function opens(box: LockedBox, { kind, id, keyNumbers }: Holder): boolean {
+  if (kind === 'person' || !equalBytes(id, box.reader)) return false;
+  return kind === 'card' ? box.keyNumber === 0 : keyNumbers?.has(box.keyNumber) !== false;
 }
 
 /** The serials that these holders reach together. */
@@ -65,12 +72,10 @@ export function reachOf(get: Get, patient: Uint8Array, holders: readonly Holder[
       // Boxes that are not proven yet read as absent. Following the links meanwhile spares a read of all older boxes.
       if (boxes.length + entries.length === 0) return true;
       return boxes.some(
-        ({ reader, scope, keyNumber }) =>
-          scope === 'full' &&
-          holders.some(
-            ({ id, keyNumbers }) => equalBytes(id, reader) && keyNumbers?.has(keyNumber) !== false,
-          ) &&
-          !people.some(({ id, fromHeight }) => equalBytes(id, reader) && height < fromHeight),
+        (box) =>
+          box.scope === 'full' &&
+          (holders.some((holder) => opens(box, holder)) ||
+            people.some(({ id, fromHeight }) => height >= fromHeight && isPersonalBox(box, id))),
       );
     };
     if (!reached.has(serial) && !hasBox() && !hasLockedBox()) continue;

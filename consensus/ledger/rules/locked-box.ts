@@ -12,7 +12,7 @@ import {
   STATE,
   type Bodies,
 } from '../schema/index.ts';
-import { allUnlockRights, lockedRecipients } from '../suspended-readers.ts';
+import { isPersonalBox, lockedRecipients, mayUnlockOwnBox } from '../suspended-readers.ts';
 import { may } from './rights.ts';
 import { refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
 
@@ -77,15 +77,23 @@ const requestKeys: Rule<'key.request'> = (run, { body: { networkKey, items: name
   const { height, timeMs } = context;
   const lines = new Map<string, { patient: Uint8Array; subject: Uint8Array | null }>();
   const items = named.map(({ patient, serial, position }) => {
-    const rights = allUnlockRights(state.get, patient, sender.id, { timeMs, height: height - 1 });
-    require(rights.length > 0 && readPerson(state.get, patient)?.status !== 'revoked', 'not-in-care');
+    const rights = unlockRights(state.get, patient, sender.id, timeMs);
     const found = readLockedBoxes(state.get, patient, serial).boxes[position];
+    const isOwn =
+      found !== undefined &&
+      isPersonalBox(found, sender.id) &&
+      mayUnlockOwnBox(state.get, patient, sender.id, { timeMs, height: height - 1 });
+    require((isOwn || rights.length > 0) &&
+      readPerson(state.get, patient)?.status !== 'revoked', 'not-in-care');
     const isSinceRestart =
       (readGeneration(state.get, patient, serial)?.height ?? 0) >= readRestartHeight(state.get, patient);
     require(found?.networkKey === networkKey && isSinceRestart, 'box-unknown');
-    const right = rights.find((one) => coversBox(one, found)) ?? refuse('not-in-care');
+    const right = isOwn
+      ? undefined
+      : (rights.find((one) => coversBox(one, found) && !isPersonalBox(found, patient)) ??
+        refuse('not-in-care'));
     // A line without a subject is read as an emergency, so a person who opens her own box is its subject.
-    const subject = equalBytes(right.reader, sender.id) && found.keyNumber > 0 ? sender.id : right.team;
+    const subject = right ? right.team : sender.id;
     lines.set(toHex(patient), { patient, subject });
     noteRequester(run, patient, serial);
     const { reader, scope, label, box, E } = found;

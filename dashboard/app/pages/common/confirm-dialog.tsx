@@ -44,7 +44,9 @@ export function ConfirmDialog<N extends CallName>(props: {
     if (found.length > 0) return;
     const answers = { ...(reason && { reason: why }), ...(isLastHolder && { allowKeyLoss: true }) };
     const done = await act.run(
-      Object.keys(answers).length === 0 ? props.input : ({ ...(props.input as object), ...answers } as InputOf<N>),
+      Object.keys(answers).length === 0
+        ? props.input
+        : ({ ...(props.input as object), ...answers } as InputOf<N>),
     );
     if (done === undefined) return;
     onClose();

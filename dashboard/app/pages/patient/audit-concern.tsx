@@ -24,7 +24,14 @@ const REMEDY_PAGES = {
 const WARD_REMEDIES: ReadonlySet<string> = new Set(['emergency', 'request', 'doctor', 'team', 'message']);
 
 /** The page that ends the kind of access behind an entry, unless that access is a share. */
-function remedyFor({ kind, isOwn, actorRole, grant, team, subject }: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {
+function remedyFor({
+  kind,
+  isOwn,
+  actorRole,
+  grant,
+  team,
+  subject,
+}: AuditEntryView): (keyof typeof REMEDY_PAGES)[] {
   if (isOwn || kind.startsWith('recovery.')) return ['account'];
   if (team !== null || actorRole === 'staff' || kind.startsWith('card.')) return ['team'];
   if (kind.startsWith('emergency.') || (kind === 'key.request' && subject === '')) return ['emergency'];

@@ -60,7 +60,10 @@ export function PatientChart(props: {
           <>
             {isSummary ? null : (
               <>
-                <GapNotice proof={keyInformation.proof} keyHelp={chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />} />
+                <GapNotice
+                  proof={keyInformation.proof}
+                  keyHelp={chart.reader === 'colleague' ? null : <KeyHelp patient={chart.chartRef.patient} />}
+                />
                 <MissingLimitsNotice chartRef={chart.chartRef} />
               </>
             )}

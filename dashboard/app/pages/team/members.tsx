@@ -1,21 +1,12 @@
 import { useState } from 'preact/hooks';
-import {
-  Literal,
-  Notice,
-  PageLayout,
-  SelectField,
-  Table,
-  Tag,
-  type DataTableColumn,
-} from '../../design/index.ts';
-import { listText } from '../../i18n/locale.ts';
+import { PageLayout, SelectField, Table, Tag, type DataTableColumn } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
-import { personNameText } from '../common/name-text.ts';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { ConfirmButton } from './confirm-button.tsx';
+import { KeyNotices } from './key-notices.tsx';
 import { OwnTeam } from './own-team.tsx';
 
 /** A team's members. A lead adds, promotes and removes them. */
@@ -60,11 +51,11 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
   });
   return (
     <CallResult state={state}>
-      {({ members, candidates, canManage, canRemove, renewal }) => {
+      {({ members, candidates, canManage, canRemove, renewal, earlierKeyHolders }) => {
         const candidate = candidates.find(({ id }) => id === chosen);
         return (
           <>
-            <RenewalNotice renewal={renewal} />
+            <KeyNotices renewal={renewal} earlierKeyHolders={earlierKeyHolders} />
             <Table
               caption={t('team.members.title')}
               isCaptionHidden
@@ -118,16 +109,5 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
         );
       }}
     </CallResult>
-  );
-}
-
-function RenewalNotice({ renewal }: Pick<OutputOf<'team.members'>, 'renewal'>) {
-  if (renewal === null) return null;
-  return (
-    <Notice title={t('team.renewal')} text={t(`team.renewal.${renewal.by}`)}>
-      <p>
-        <Literal>{listText(renewal.people.map(({ name, id }) => personNameText(name, id)))}</Literal>
-      </p>
-    </Notice>
   );
 }

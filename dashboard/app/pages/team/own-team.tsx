@@ -7,7 +7,7 @@ import { CallResult } from '../common/call-result.tsx';
 
 const chosen = signal('');
 
-/** Shows a page for one of the clinician's teams, and keeps her choice between pages. A lead's visit renews keys that are due. */
+/** Shows a page for one of the clinician's teams, and keeps her choice between pages. A visit repairs her teams' keys. */
 export function OwnTeam({ children }: { children: (team: string, reload: () => void) => ComponentChildren }) {
   const state = useCall('team.mine', undefined);
   return (
@@ -17,7 +17,7 @@ export function OwnTeam({ children }: { children: (team: string, reload: () => v
         if (team === undefined) return <EmptyState {...titleAndText('team.none')} />;
         return (
           <>
-            {teams.some(({ isLead }) => isLead) ? <KeyRenewal /> : null}
+            <KeyRenewal />
             {teams.length === 1 ? (
               <h2>
                 <Literal>{team.name}</Literal>

@@ -74,7 +74,9 @@ export async function loadAuditEntries(
 
 /** A reinstated reader who has her own box unlocked is the subject of that line herself. */
 const teamIn = ({ kind, actor, subject }: NumberedAuditLine): Uint8Array | null =>
-  kind.startsWith('care.') || kind === 'person.enrol' || (kind === 'key.request' && !isSameId(subject, actor)) ? subject : null;
+  kind.startsWith('care.') || kind === 'person.enrol' || (kind === 'key.request' && !isSameId(subject, actor))
+    ? subject
+    : null;
 
 export async function describeAuditEntries(
   chart: ChartAccess,

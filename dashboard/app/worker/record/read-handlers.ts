@@ -17,6 +17,7 @@ import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
 import { latestVitals, toSeriesRecord, VITAL_CATEGORIES, type VitalView } from './measurements/vitals.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
+import { repairKeysInBackground } from './key-helpers.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 
 const LATEST_MONTHS = 2;
@@ -91,5 +92,6 @@ export async function getKeyInformation(
       context.part(last === undefined ? await identityOnlyView(chart, 'coming') : asStaleView(last)),
   );
   if (chart.share === undefined) refreshSummaryInBackground(chart);
+  repairKeysInBackground(chart);
   return view;
 }

@@ -55,7 +55,10 @@ export function transaction<Input = undefined>(
 
 /** As `transaction`, for the end of somebody's access. It stops for the last holder of a key until the user insists. */
 export function departure<Input extends object>(
-  submit: (caller: Caller & { options: { allowKeyLoss: boolean } }, input: Input) => Promise<{ height: number }>,
+  submit: (
+    caller: Caller & { options: { allowKeyLoss: boolean } },
+    input: Input,
+  ) => Promise<{ height: number }>,
 ) {
   return transaction(({ client, options }, input: Input & { allowKeyLoss?: boolean }) =>
     submit({ client, options: { ...options, allowKeyLoss: input.allowKeyLoss === true } }, input),

@@ -82,23 +82,41 @@ export async function getMembers(context: WorkerContext, input: { team: string }
   const canRemove = canManage || context.signedIn().person.role === 'administrator';
   const members = team.members.map(({ person, role, isLead }) => ({ ...who(person), role, isLead }));
   members.sort(byName);
-  const renewal = await pendingRenewal(client, team, members, options);
-  return { canManage, canRemove, members, candidates, renewal };
+  const { renewal, earlierKeyHolders } = await pendingKeyWork(client, team, members, options);
+  return { canManage, canRemove, members, candidates, renewal, earlierKeyHolders };
 }
 
-/** Who can renew a team's key that is due. Null if the signed-in person can, because her visit renews it. */
-async function pendingRenewal(
+/**
+ * Who can renew a team's key that is due, and who alone holds earlier keys. `renewal` is null if the signed-in person can,
+ * because her visit renews it.
+ */
+async function pendingKeyWork(
   client: PhrClient,
   team: Team,
   members: readonly { id: string; name: string; isLead: boolean }[],
   options: CallOptions,
 ) {
-  const { isDue, holders } = await client.teams.keyStatus(team.id, options);
-  const people = members.filter(({ id }) => holders.some((holder) => toHex(holder) === id));
+  const [{ isDue, holders, earlierKeyHolders = [] }, mayAnyMember] = await Promise.all([
+    client.teams.keyStatus(team.id, options),
+    followState(client, (get, { height }) => rulesAt(get, height + 1) >= RULES.teamJobs, options),
+  ]);
+  const among = (ids: readonly Uint8Array[]) =>
+    members.filter(({ id }) => ids.some((one) => toHex(one) === id));
+  const people = among(holders);
   const leads = people.filter(({ isLead }) => isLead);
-  if (!isDue || team.keyNumber === 0 || leads.some(({ id }) => id === toHex(client.keys.id))) return null;
-  if (leads.length > 0) return { by: 'leads', people: leads } as const;
-  return { by: people.length > 0 ? 'members' : 'nobody', people } as const;
+  const by: 'leads' | 'holders' | 'members' | 'nobody' =
+    leads.length > 0
+      ? 'leads'
+      : people.length === 0
+        ? 'nobody'
+        : mayAnyMember && members.some(({ isLead }) => isLead)
+          ? 'holders'
+          : 'members';
+  const isSettled = !isDue || team.keyNumber === 0 || leads.some(({ id }) => id === toHex(client.keys.id));
+  return {
+    renewal: isSettled ? null : { by, people: leads.length > 0 ? leads : people },
+    earlierKeyHolders: among(earlierKeyHolders),
+  };
 }
 
 /** An institution's doctors and staff whose hex id `isWanted` accepts, by name. */
@@ -124,13 +142,15 @@ export async function addMember(
   return true;
 }
 
-/** Renews the keys that are due in the teams that the signed-in person leads. One failure does not stop the others. */
+/** Repairs the keys of the signed-in person's teams. One failure does not stop the others, and only a lead is told of it. */
 export async function renewKeys(context: WorkerContext): Promise<true> {
   const { client, options } = callerOf(context);
   const failures: unknown[] = [];
-  for (const team of await client.teams.mine(options))
-    if (isLeadOf(client, team))
-      await client.teams.renewKey(team.id, options).catch((error: unknown) => failures.push(error));
+  for (const team of await client.teams.mine(options)) {
+    await client.teams.renewKey(team.id, options).catch((error: unknown) => {
+      if (isLeadOf(client, team) || !(error instanceof ClientError)) failures.push(error);
+    });
+  }
   if (failures.length > 0) throw failures[0];
   return true;
 }

@@ -121,6 +121,18 @@ describe('the box that waits for a suspended reader', () => {
     expect(serialOf(world)).toBe(before + 1);
   });
 
+  it('does not make a blocked card unlock for the patient who has its id', async () => {
+    using world = await World.open();
+    await world.enrol();
+    const pat = await world.claim();
+    const serial = serialOf(world);
+    await pat.cards.block(world.patient);
+    const { boxes } = readLockedBoxes(stateOf(world), world.patient, serial);
+    const position = boxes.findIndex(({ reader }) => equalBytes(reader, world.patient));
+    const items = [{ patient: world.patient, serial, position }];
+    expect(await outcomeOf(pat.submit('key.request', { networkKey: 1, items }))).toBe('not-in-care');
+  });
+
   it('is no reason for further generations', async () => {
     const { world } = await scene();
     using _ = world;
@@ -161,7 +173,11 @@ it('keeps a guardian whose own institution has left', async () => {
 it('keeps the cover that a suspended patient named', async () => {
   using world = await World.open();
   await world.assign('alice');
-  const cover = { patient: world.patient, doctors: [await world.id('carl')], untilMs: world.now + 86_400_000 };
+  const cover = {
+    patient: world.patient,
+    doctors: [await world.id('carl')],
+    untilMs: world.now + 86_400_000,
+  };
   await (await world.as('pat')).guardians.cover(cover);
   await writeDuringSuspension(world, 'pat', 'alice');
   expect(await world.read('carl')).toMatchObject(everything('zqpenicillin'));
@@ -197,7 +213,9 @@ describe('a nurse who keeps only the summary scope', () => {
     await world.write('gp', 'lab', 'zqcontrol');
     expect(serialOf(world)).toBe(before);
     await world.administrator(1).teams.removeMember(await world.team('ward'), await world.id('nurse'));
-    expect(await findingsOf(world, 'gp')).toMatchObject([{ kind: 'exposed', subject: await world.id('nurse') }]);
+    expect(await findingsOf(world, 'gp')).toMatchObject([
+      { kind: 'exposed', subject: await world.id('nurse') },
+    ]);
     await world.write('gp', 'lab', 'zqbiopsy');
     expect(serialOf(world)).toBe(before + 1);
   });
@@ -259,7 +277,9 @@ describe('the last holder of a patient’s keys', () => {
     await world.reinstate('carl');
     await world.recover('pat');
     const alice = await world.as('alice');
-    expect(await alice.care.endAssignment(world.patient, alice.keys.id)).toMatchObject({ wasLastKeyHolder: false });
+    expect(await alice.care.endAssignment(world.patient, alice.keys.id)).toMatchObject({
+      wasLastKeyHolder: false,
+    });
     expect(await world.read('carl')).toMatchObject(everything('zqpenicillin'));
   });
 
@@ -268,8 +288,12 @@ describe('the last holder of a patient’s keys', () => {
     await world.enrol();
     await world.refer('gp', 'ward');
     const nurse = await world.as('nurse');
-    expect(await nurse.carePeriods.end(world.patient, await world.team('ward'))).toMatchObject({ wasLastKeyHolder: false });
-    const sent = committedTransactions(world.network).filter(({ sender }) => equalBytes(sender, nurse.keys.id));
+    expect(await nurse.carePeriods.end(world.patient, await world.team('ward'))).toMatchObject({
+      wasLastKeyHolder: false,
+    });
+    const sent = committedTransactions(world.network).filter(({ sender }) =>
+      equalBytes(sender, nurse.keys.id),
+    );
     expect(sent.map(({ kind }) => kind)).toEqual(['person.register', 'care.end']);
   });
 });

@@ -25,7 +25,11 @@ async function releasedClient({ network, wire }: World, root: Uint8Array) {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const { sdk, backend } = await unpackReleasedPrograms(folder);
   const keys = sdk.derivePersonKeys(backend, root.slice());
-  const node = { baseUrl: 'http://node.test', genesis: network.genesisBytes, nodeId: toHex(network.nodes[2].id) };
+  const node = {
+    baseUrl: 'http://node.test',
+    genesis: network.genesisBytes,
+    nodeId: toHex(network.nodes[2].id),
+  };
   return sdk.createClient({ ...node, backend, keys, fetch: wire.fetchOf(2, keys.id), members: 'trust-node' });
 }
 
@@ -57,12 +61,14 @@ it('is complete if nothing was written under the missing keys', async () => {
 it('leaves the first round of somebody else’s share to a reader without a gap', async () => {
   using world = await withGap();
   const [pat, delegate] = [await world.as('pat'), await world.id('bob')];
-  const months = monthsBetween(monthOf(world.now - 4000 * DAY_MS), monthOf(world.now));
+  const months = ['all', ...monthsBetween(monthOf(world.now - 4000 * DAY_MS), monthOf(world.now))];
   // The patient's client seals nothing to Alice, and is cut off after the share's first part.
   await world.suspend('alice');
   let sent = 0;
   world.wire.intercept = async (path, send) =>
-    path === '/transactions' && ++sent > 1 ? Response.json({ code: 'forbidden' }, { status: 403 }) : await send();
+    path === '/transactions' && ++sent > 1
+      ? Response.json({ code: 'forbidden' }, { status: 403 })
+      : await send();
   const terms = { patient: world.patient, delegate, categories: ['allergy'], months, includeNew: true };
   const { grant } = await pat.sharing.grant({ ...terms, expiresAtMs: world.now + DAY_MS });
   world.wire.intercept = undefined;
@@ -86,7 +92,9 @@ it('does not skip a generation whose box is only unavailable', async () => {
   // The patient starts a generation, and is cut off before she extends the share.
   let sent = 0;
   world.wire.intercept = async (path, send) =>
-    path === '/transactions' && ++sent > 1 ? Response.json({ code: 'forbidden' }, { status: 403 }) : await send();
+    path === '/transactions' && ++sent > 1
+      ? Response.json({ code: 'forbidden' }, { status: 403 })
+      : await send();
   await (await world.as('pat')).care.startGeneration(world.patient);
   world.wire.intercept = undefined;
   const alice = await world.id('alice');

@@ -31,7 +31,12 @@ async function handOver(world: World) {
 }
 
 /** Sends `team.change` without the SDK's checks. With `backLink` it makes the next key. */
-async function changeByHand(world: World, by: string, names: string[], more: { backLink?: Uint8Array; isLead?: boolean } = {}) {
+async function changeByHand(
+  world: World,
+  by: string,
+  names: string[],
+  more: { backLink?: Uint8Array; isLead?: boolean } = {},
+) {
   const { backend } = world.network;
   const [client, team] = [await world.as(by), practiceOf(world)];
   const secret = backend.random(32);
@@ -40,13 +45,23 @@ async function changeByHand(world: World, by: string, names: string[], more: { b
   const members = [];
   for (const one of names) {
     const { keys } = await world.as(one);
-    const bytes = sealTeamSecret(backend, { ...name, seal }, secret, { id: keys.id, seal: keys.seal.publicKey });
+    const bytes = sealTeamSecret(backend, { ...name, seal }, secret, {
+      id: keys.id,
+      seal: keys.seal.publicKey,
+    });
     const [box] = await client.put([{ codec: 'raw', bytes }]);
-    const isLead = more.isLead ?? team.members.some((member) => equalBytes(member.person, keys.id) && member.isLead);
+    const isLead =
+      more.isLead ?? team.members.some((member) => equalBytes(member.person, keys.id) && member.isLead);
     members.push({ person: keys.id, signKey: keys.sign.publicKey, isLead, box });
   }
   const key = more.backLink ? { seal, backLink: more.backLink } : null;
-  return await client.submit('team.change', { team: team.id, revision: team.revision, keyNumber: name.number, key, members });
+  return await client.submit('team.change', {
+    team: team.id,
+    revision: team.revision,
+    keyNumber: name.number,
+    key,
+    members,
+  });
 }
 
 describe('a reinstated member', () => {
@@ -125,7 +140,9 @@ describe('a random back link, as release 0.3.0 wrote it', () => {
     const world = await World.open();
     await world.enrol();
     await world.write('gp', 'allergy', 'zqpenicillin');
-    await changeByHand(world, 'gp', ['gp', 'partner', 'alice', 'carl'], { backLink: world.network.backend.random(32) });
+    await changeByHand(world, 'gp', ['gp', 'partner', 'alice', 'carl'], {
+      backLink: world.network.backend.random(32),
+    });
     return world;
   }
 

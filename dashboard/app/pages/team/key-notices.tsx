@@ -1,0 +1,31 @@
+import { Literal, Notice } from '../../design/index.ts';
+import { listText } from '../../i18n/locale.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
+import type { OutputOf } from '../../worker/calls.ts';
+import { personNameText } from '../common/name-text.ts';
+
+/** What a team's keys need that the signed-in person cannot do, and whom to ask. */
+export function KeyNotices({ renewal, earlierKeyHolders }: Pick<OutputOf<'team.members'>, 'renewal' | 'earlierKeyHolders'>) {
+  return (
+    <>
+      {renewal === null ? null : (
+        <Notice title={t('team.renewal')} text={t(`team.renewal.${renewal.by}`)}>
+          <Names people={renewal.people} />
+        </Notice>
+      )}
+      {earlierKeyHolders.length === 0 ? null : (
+        <Notice tone="wait" {...titleAndText('team.earlier-key')}>
+          <Names people={earlierKeyHolders} />
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Names({ people }: { people: readonly { id: string; name: string }[] }) {
+  return (
+    <p>
+      <Literal>{listText(people.map(({ name, id }) => personNameText(name, id)))}</Literal>
+    </p>
+  );
+}
