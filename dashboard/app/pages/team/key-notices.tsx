@@ -5,7 +5,10 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { personNameText } from '../common/name-text.ts';
 
 /** What a team's keys need that the signed-in person cannot do, and whom to ask. */
-export function KeyNotices({ renewal, earlierKeyHolders }: Pick<OutputOf<'team.members'>, 'renewal' | 'earlierKeyHolders'>) {
+export function KeyNotices({
+  renewal,
+  earlierKeyHolders,
+}: Pick<OutputOf<'team.members'>, 'renewal' | 'earlierKeyHolders'>) {
   return (
     <>
       {renewal === null ? null : (

@@ -1,4 +1,4 @@
-/** What the pages tell a lead without the team's key, and a patient with an older recovery code. */
+/** What the pages tell a lead or a doctor who lacks keys, and a patient with an older recovery code. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { recoveryCodeOf } from '#crypto';
 import { RECOVERY_WINDOW_MS, signKeyChange } from '#consensus/ledger';
@@ -42,6 +42,77 @@ it('lets a reinstated lead remove a member, and tells her who can renew the key'
   await inspect(page, 'team-renewal');
   await switchLanguage(page, 'ar');
   await inspect(page, 'team-renewal-arabic');
+  await page.close();
+});
+
+it('says who has the keys that a doctor lacks', async () => {
+  const administrators = fixture.nodes.administrators('north');
+  const [vera, olaf, nora] = [
+    await admit('Vera', 'doctor'),
+    await admit('Olaf', 'doctor'),
+    await admit('Nora', 'patient'),
+  ];
+  const patient = nora.keys.id;
+  await administrators[0].care.assign(patient, vera.keys.id);
+  await nora.care.acceptAssignment(vera.keys.id, { writeName: true });
+  await vera.guardians.cover({
+    patient,
+    doctors: [olaf.keys.id],
+    untilMs: (await vera.head()).time + 30 * 86_400_000,
+  });
+  // Cover rests while the doctor who named it is suspended, so it misses these keys.
+  await administrators[0].people.suspend(vera.keys.id);
+  await nora.createResource({ resourceType: 'AllergyIntolerance', code: { text: 'Penicillin' } });
+  for (const one of administrators) await one.people.reinstate(vera.keys.id);
+
+  const page = await fixture.window('north');
+  await signInToHome(page, 'olaf', 'doctor');
+  const help = page.locator('.notice', { hasText: uiText('design.gap.helpers') });
+  await help.getByText('Vera Lind').waitFor();
+  await inspect(page, 'keys-missing-task');
+  await page.getByRole('link', { name: uiText('doctor.home.keys-missing.open') }).click();
+  await page.getByText(uiText('design.gap.keys-missing')).waitFor();
+  await help.getByText('Vera Lind').waitFor();
+  await inspect(page, 'keys-missing-chart');
+  await switchLanguage(page, 'ar');
+  await inspect(page, 'keys-missing-chart-arabic');
+  await page.close();
+});
+
+it('warns a lead before she removes the only member who has an earlier key', async () => {
+  const administrators = fixture.nodes.administrators('north');
+  const doctors = [];
+  for (const name of ['Rut', 'Jon', 'Eva', 'Kai']) doctors.push(await admit(name, 'doctor'));
+  const [rut, jon, eva, kai] = doctors;
+  const team = await foundTeam('Oak Lane', administrators, [rut, jon, eva], {});
+  await rut.teams.addMembers(team, [jon.keys.id], { isLead: true });
+  await administrators[0].people.suspend(rut.keys.id);
+  await jon.teams.renewKey(team);
+  await jon.cards.enrol({
+    profile: { given: 'Erna', family: 'Berg', birthDate: '1941-03-02' },
+    team,
+    emergency: false,
+  });
+  for (const one of administrators) await one.people.reinstate(rut.keys.id);
+  await rut.teams.addMembers(team, [kai.keys.id]);
+  await rut.teams.removeMember(team, jon.keys.id);
+
+  const page = await fixture.window('north');
+  await signInToHome(page, 'rut', 'doctor');
+  await navigateAndWait(page, '/doctor/team');
+  await page
+    .locator('.notice', { hasText: uiText('team.earlier-key') })
+    .getByText('Eva Lind')
+    .waitFor();
+  await inspect(page, 'earlier-key');
+  await page.getByRole('button', { name: 'Remove: Eva Lind' }).click();
+  await press(page.getByRole('dialog'), uiText('team.remove'));
+  await page.getByText(uiText('error.contended.last-key-holder.message')).waitFor();
+  expect(await eva.teams.mine()).toHaveLength(1);
+  await inspect(page, 'last-key-holder');
+  await press(page.getByRole('dialog'), uiText('design.anyway'));
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  expect(await eva.teams.mine()).toEqual([]);
   await page.close();
 });
 
