@@ -104,8 +104,10 @@ it('signing in gives a guardian no keys; the patient’s acceptance does', async
   expect(await alertsOf(her)).toMatchObject([
     { kind: 'guardianship', guardian, state: 'waiting', mayAccept: true, mayObject: true },
   ]);
-  // A second guardianship runs out, which makes the next sign-in start a generation.
-  await scene.appoint(await registerAndApprove(network, 'brief', 'patient'), 7.5);
+  // The guardianship of somebody with keys runs out, which makes the next sign-in start a generation.
+  const brief = await registerAndApprove(network, 'brief', 'patient');
+  await scene.appoint(brief, 7.5);
+  await maria.guardians.accept(brief.keys.id);
   scene.pass(8);
   await registerAndApprove(network, 'anybody', 'patient');
   const { height } = await maria.head();

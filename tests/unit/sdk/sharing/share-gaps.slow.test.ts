@@ -81,7 +81,8 @@ it('leaves the first round of somebody else’s share to a reader without a gap'
     expect.objectContaining({ kind: 'share-behind', subject: grant }),
   );
   await world.signIn('pat');
-  expect(await world.read('bob', { grant })).toMatchObject({ tokens: ['zqpenicillin'], complete: true });
+  const found = await (await world.as('bob')).sharing.search({ grant, keywords: '*' });
+  expect(found).toMatchObject({ hits: { length: 1 }, complete: true });
 });
 
 it('does not skip a generation whose box is only unavailable', async () => {

@@ -70,7 +70,7 @@ describe('a lead who was suspended while the team key changed', () => {
     const renewal = async () => (await teamCalls['team.members'](context, { team: toHex(practice) })).renewal;
     expect(await renewal()).toMatchObject({ by: 'leads', people: [{ id: toHex(partner.keys.id) }] });
     await gp.teams.removeMember(practice, partner.keys.id);
-    expect(await renewal()).toMatchObject({ by: 'members', people: { length: 2 } });
+    expect(await renewal()).toMatchObject({ by: 'holders', people: { length: 2 } });
 
     const other = await createTeam(network, 'Clinic', 0, [gp, locum, desk]);
     await administrators[0].teams.removeMember(other, desk.keys.id);
