@@ -21,6 +21,7 @@ import { obtainPassphrase } from './passphrase.ts';
 import { fetchNodeStatus } from './fetch-status.ts';
 import { readFirstLine, readSmallFile } from './files/small-file.ts';
 import { openOfflineDirectory } from './files/offline-directory.ts';
+import { localCodesOption, unmappedCodesOption } from './local-codes.ts';
 import { loadNativeBackend } from './native-backend.ts';
 import { Options, type OptionValues } from './options.ts';
 import { journalStoreOf, warnOfRestart } from './write-journal.ts';
@@ -126,6 +127,10 @@ export async function openPersonClient(
   // What is wrong with it is said before a key is read and a node asked.
   retryTimeoutOption(options);
   const genesis = readGenesisFile(options.requiredPath('genesis'));
+  const codes = {
+    localCodes: localCodesOption({ options, io }),
+    onUnmappedCode: unmappedCodesOption({ options, io }),
+  };
   const unlock = await readCredential({ options, io });
   const backend = await loadNativeBackend();
   const opened = await unlock(backend);
@@ -144,6 +149,7 @@ export async function openPersonClient(
           journalStore: journalStoreOf(io),
           offlineStore,
           reportStore,
+          ...codes,
           ...credential,
         },
         { signal: io.signal },

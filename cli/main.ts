@@ -24,6 +24,10 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     ...config.openid,
     clientSecret: readClientSecret(config.openid.clientSecretFile),
   };
+  const localCodes =
+    config.localCodesFile === undefined
+      ? undefined
+      : (await import('./local-codes.ts')).readLocalCodesFile(config.localCodesFile).bytes;
   const logger = createLogger({ level: config.logLevel, name: config.name });
   const backend = await native.createNativeBackend();
   const node = await createNode({
@@ -59,6 +63,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     ...(config.api.tls && { tls: config.api.tls }),
     ...(config.api.publicOrigin === undefined ? {} : { publicOrigin: config.api.publicOrigin }),
     accountsFile: dataLayout(config.dataDir).accounts,
+    localCodes,
     ...(config.mail && { mail: config.mail }),
     ...(openid && { openid }),
     ...(monitor && { answered: monitor.answered }),

@@ -30,6 +30,7 @@ import { recoverCommand } from './commands/recover.ts';
 import { memberCommand } from './commands/member/command.ts';
 import { moveCommand } from './commands/move.ts';
 import { openCommand } from './commands/open.ts';
+import { codesCommand } from './commands/codes.ts';
 import { readCommand } from './commands/read.ts';
 import { replaceKeysCommand } from './commands/replace-keys.ts';
 import { setupCommand } from './commands/setup/command.ts';
@@ -85,7 +86,14 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         lostCommand,
         outboxCommand,
       ),
-      ...inGroup('Connect other systems:', gatewayCommand, fhirCommand, hl7Command, pullCommand),
+      ...inGroup(
+        'Connect other systems:',
+        gatewayCommand,
+        fhirCommand,
+        hl7Command,
+        pullCommand,
+        codesCommand,
+      ),
       ...inGroup(
         'Learn and get help:',
         devnetCommand,

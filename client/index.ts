@@ -48,7 +48,7 @@ export {
   type TwoCertificates,
 } from '#node/api';
 export { CryptoError } from '#crypto';
-export { RecordsError } from '#client/clinical';
+export { LocalCodesError, RecordsError } from '#client/clinical';
 
 // Keys and credentials
 export { derivePersonKeys, nobleBackend, rootFromRecoveryCode, unwrapRoot } from '#crypto';
@@ -92,6 +92,7 @@ export type { CreateResourceOptions, FilingOptions, ResourceInput } from './sdk/
 export type { ResourceQuery, ResourceSearchResult } from './sdk/chart/search-resources.ts';
 
 // Records
+export { parseLocalCodes, type LocalCodes, type UnmappedCode } from '#client/clinical';
 export type { OpenedRecord } from './sdk/records/open-record.ts';
 export type { RecordSelection } from './sdk/records/records.ts';
 export type { UploadedRecord, UploadRecord } from './sdk/records/seal-and-upload.ts';

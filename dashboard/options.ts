@@ -82,6 +82,8 @@ export interface DashboardOptions {
   publicOrigin?: string;
   /** File of the wrapped roots of accounts; kept in memory only when absent. */
   accountsFile?: string;
+  /** The institution's file of local codes, which the pages apply to the results that they write. */
+  localCodes?: Uint8Array | undefined;
   /** Tells people by e-mail that something is new; nothing is mailed without it. */
   mail?: MailOptions;
   openid?: OpenIdOptions;

@@ -246,6 +246,7 @@ class RequestRouter {
     const limits = this.#limits;
     const browsers = new KnownBrowsers(this.#wraps.browserKey, clock);
     const handlers = createHandlers({
+      localCodes: this.#options.localCodes,
       services,
       backend,
       challenges: new Challenges(backend, clock),

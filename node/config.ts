@@ -202,6 +202,11 @@ export const configSchema = z
       .describe('Short name of the institution: lowercase letters, digits and hyphens'),
     dataDir: path.default('data').describe('Directory for the ledger, journal, accounts and blocks'),
     genesisFile: path.default('genesis.cbor').describe('The genesis file of the network'),
+    localCodesFile: path
+      .optional()
+      .describe(
+        "The institution's [local codes and limits](LOCAL-CODES.md), for results that are written in the pages",
+      ),
     nodeKeyFile: path.default('node.key').describe('The key of the node, readable by its owner only'),
     listen: z
       .array(listenAddress)
@@ -344,6 +349,7 @@ export function parseConfig(
     }),
     dataDir: resolve(baseDir, config.dataDir),
     genesisFile: resolve(baseDir, config.genesisFile),
+    ...(config.localCodesFile !== undefined && { localCodesFile: resolve(baseDir, config.localCodesFile) }),
     nodeKeyFile: resolve(baseDir, config.nodeKeyFile),
     listen: Object.freeze([...config.listen]),
     peers: Object.freeze(config.peers.map((peer) => Object.freeze(peer))),

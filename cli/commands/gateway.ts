@@ -13,6 +13,7 @@ import { requireUnusedPath } from '../files/atomic-write.ts';
 import { readFirstLine, readSmallTextFile, writeNewPrivateFile } from '../files/small-file.ts';
 import { obtainPassphrase } from '../passphrase.ts';
 import { MEMBERS_OPTION, PASSPHRASE_FILE_OPTION, PERSON_OPTIONS } from '../connect.ts';
+import { LOCAL_CODES_OPTION, localCodesOption } from '../local-codes.ts';
 import { loadNativeBackend } from '../native-backend.ts';
 import { whenAborted } from '../wait.ts';
 import { PATIENT_OPTION } from '../filter-options.ts';
@@ -101,6 +102,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
   const segmentSeconds = options.integer('segment-seconds', { min: 1, max: 3_600 });
   const quietMinutes = options.integer('quiet-minutes', { min: 1, max: 1_440 });
   const broker = brokerOptions(args);
+  const localCodes = localCodesOption(args);
   const port = options.integer('port', { min: 0, max: 65_535 }) ?? PORT_DEFAULT;
   const place = { ...(await gatewayStore(args)), members: options.text('members') };
   const backend = await loadNativeBackend();
@@ -113,6 +115,7 @@ async function run(args: CommandArgs): Promise<ExitCode> {
     backend,
     port,
     ...broker,
+    localCodes,
     ...(segmentSeconds === undefined ? {} : { segmentMs: segmentSeconds * 1000 }),
     ...(quietMinutes === undefined ? {} : { quietMs: quietMinutes * 60_000 }),
     open: (name) => openGatewayEnrolment({ ...place, backend, name }),
@@ -293,6 +296,7 @@ phr/<source>/answers. docs/DEVICES.md describes both.`,
         '--mqtt-password-file <file>': 'a file whose first line is the password of the user in --mqtt',
         '--segment-seconds <n>': 'length of a batch while someone is viewing the patient (default: 120)',
         '--quiet-minutes <n>': 'length of a batch while nobody is viewing the patient (default: 360)',
+        ...LOCAL_CODES_OPTION,
         '--members <fingerprint>': MEMBERS_OPTION,
       },
       run,

@@ -18,11 +18,12 @@ import {
   type ExitCode,
 } from '../command.ts';
 import { openPersonClient, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../connect.ts';
+import { LOCAL_CODES_OPTION } from '../local-codes.ts';
 import { readSmallFile } from '../files/small-file.ts';
 import { PATIENT_OPTION } from '../filter-options.ts';
 
 const RETRY_MS = 5_000;
-const OPTIONS = { ...JSON_OPTION, ...PERSON_OPTIONS };
+const OPTIONS = { ...JSON_OPTION, ...LOCAL_CODES_OPTION, ...PERSON_OPTIONS };
 
 export const outboxCommand: Command = {
   name: 'outbox',

@@ -11,6 +11,7 @@ import {
   renderPhrase,
   resourceListLines,
   trendLines,
+  withLocalCodes,
   type DisplayMessages,
   type RecordContext,
   type RejectCode,
@@ -25,6 +26,7 @@ import {
   type CommandArgs,
   type ExitCode,
 } from '../command.ts';
+import { LOCAL_CODES_OPTION, localCodesOption } from '../local-codes.ts';
 import { IMPORT_OPTIONS, parseImportOptions } from './import/options.ts';
 import { joinRecords, readRecords, type ReadRecords } from './import/read-records.ts';
 
@@ -59,6 +61,7 @@ Exit codes: 0 everything was read, 1 something could not be read, 2 wrong usage.
     '--now <time>': 'the time used for ages and expiry, such as 2026-12-18T12:00:00Z (default: now)',
     '--together': 'read all files as one record, as after importing them in this order',
     ...IMPORT_OPTIONS,
+    ...LOCAL_CODES_OPTION,
     ...JSON_OPTION,
   },
   run: readFiles,
@@ -69,13 +72,14 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
   const nowMs = timeOf(options.text('now'));
   const isJson = options.flag('json');
   const answers = parseImportOptions(options);
+  const local = localCodesOption({ options, io });
   const records = options.flag('together') ? [positionals] : positionals.map((name) => [name]);
   let isWhole = true;
   for (const [i, names] of records.entries()) {
     const files: (ReadRecords & { name: string })[] = [];
     for (const name of names) files.push({ name, ...(await readRecords(name, answers, io)) });
     const name = names.join(', ');
-    const resources = joinRecords(files);
+    const resources = joinRecords(files).map((resource) => withLocalCodes(resource, local));
     if (files.some((file) => !isEmpty(file))) {
       const context = createRecordContext(resources, { nowMs, isOneSource: true });
       const lines = views.map(

@@ -1,4 +1,4 @@
-import { codingsOf, isObject, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
+import { at, codingsOf, isObject, lookupOwn, objectsOf, resourceTypeOf, textOf } from './resource.ts';
 import { toR4 } from './fhir-versions/to-r4.ts';
 import { HL7_ORIGINAL_SYSTEM } from './hl7/names.ts';
 import { LOINC, VITAL_SIGN_CODES } from './vitals/vital-sign-codes.ts';
@@ -108,6 +108,13 @@ function categoryByCode(resource: unknown): Category | undefined {
 export function categoryOf(resource: unknown): Category {
   return categoryAsWritten(toR4(resource));
 }
+
+/** Laboratories outside a hospital's system often name no category. */
+export const isLabResult = (resource: unknown): boolean =>
+  categoryOf(resource) === 'laboratory' ||
+  (resourceTypeOf(resource) === 'Observation' &&
+    categoryOf(resource) === 'other' &&
+    at(resource, 'category') === undefined);
 
 /** The categories in which resources of a type are normally filed. */
 export function categoriesOfType(resourceType: string): Category[] {

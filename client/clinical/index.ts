@@ -6,7 +6,14 @@ export {
   RESOURCE_BYTES_MAX,
   type BundleEntry,
 } from './parse-bundle.ts';
-export { CATEGORIES, categoriesOfType, categoryAsWritten, categoryOf, type Category } from './category.ts';
+export {
+  CATEGORIES,
+  categoriesOfType,
+  categoryAsWritten,
+  categoryOf,
+  isLabResult,
+  type Category,
+} from './category.ts';
 export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
 export { correctionOrigin, findVersions, versionKeyOf } from './identity/versions.ts';
 export { HL7_ID_PREFIX } from './hl7/names.ts';
@@ -174,6 +181,14 @@ export { SPREADSHEET_EPOCHS, type SpreadsheetEpoch } from './import/table/serial
 export { StepSourceByDay } from './import/table/step-deduplication.ts';
 export { DATE_ORDERS, type DateOrder } from './import/table/parse-time.ts';
 export { resolveTimeZoneInput } from './import/table/time-zone.ts';
+export {
+  findUnmappedCodes,
+  localKeywords,
+  withLocalCodes,
+  type LocalCodes,
+  type UnmappedCode,
+} from './measurement/local-codes.ts';
+export { LOCAL_CODES_BYTES_MAX, LocalCodesError, parseLocalCodes } from './measurement/local-codes-file.ts';
 export * from './vitals/urgent-findings.ts';
 export * from './vitals/urgent-limits.ts';
 export * from './vitals/vital-sign-codes.ts';

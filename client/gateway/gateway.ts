@@ -1,6 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { equalBytes, type Backend } from '#crypto';
+import type { LocalCodes } from '#client/clinical';
 import { ClientError, ledgerRefusalOf } from '#client/sdk';
 import { IntakeRouter } from './intake/router.ts';
 import { GatewayClock, type ClockSources } from './gateway-clock.ts';
@@ -56,6 +57,8 @@ export interface GatewayInit {
   readonly quietMs?: number;
   /** How long after its end a day is compacted. */
   readonly graceMs?: number;
+  /** Only their limits apply, because a device sends LOINC codes and no flags. */
+  readonly localCodes?: LocalCodes | undefined;
   readonly clock?: ClockSources;
   readonly fetch?: typeof fetch;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
@@ -131,6 +134,7 @@ export class Gateway {
     const { backend, fetch, onAnchored } = init;
     const shared = {
       backend,
+      localCodes: init.localCodes,
       file: this.#file,
       clock: this.#clock,
       monotonic: () => sources.monotonic(),

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { fromHex, recordIdOf, toHex, type Backend } from '#crypto';
-import type { WriterLimits } from '#client/clinical';
+import type { LocalCodes, WriterLimits } from '#client/clinical';
 import { isNewerPosition, type PhrClient } from '#client/sdk';
 import { DiskCipher } from './queue/disk-encryption.ts';
 import type { GatewayClock } from './gateway-clock.ts';
@@ -31,6 +31,7 @@ export interface GatewayLaneInit extends FlushPolicyInit {
   /** Milliseconds; never goes back. */
   readonly monotonic: () => number;
   readonly graceMs: number;
+  readonly localCodes?: LocalCodes | undefined;
   readonly fetch?: typeof fetch;
   readonly onAnchored?: (objects: readonly QueuedObject[], height: number) => void;
   /** Called when a restart of the network was noticed, with the number of readings that are sent again. */
@@ -84,7 +85,7 @@ export class GatewayLane {
     if (isNewerPosition({ term, newestHeight: height }, enrolment.vault))
       Object.assign(enrolment.vault, { newestHeight: height }, term > 0 && { term });
     this.#file = file;
-    this.#client = createGatewayClient(enrolment, backend, fetch);
+    this.#client = createGatewayClient({ ...enrolment, localCodes: init.localCodes }, backend, fetch);
     // The sealed vault is written only once, at enrolment, so the verified members are kept in the queue file.
     enrolment.vault.trust ??= file.memberTrust(this.#client.chainId);
     const epochs = new SourceEpochs(enrolment.directory, enrolment.keys.root);

@@ -4,7 +4,15 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import { CryptoError } from '#crypto';
-import { alertCandidates, textOf, urgentFindings, type Resource } from '#client/clinical';
+import {
+  createRecordContext,
+  screenRecord,
+  textOf,
+  withLocalCodes,
+  type LocalCodes,
+  type RecordScreening,
+  type Resource,
+} from '#client/clinical';
 import {
   Hl7Conflict,
   Hl7Error,
@@ -36,6 +44,8 @@ const REMARKS = {
 export interface Hl7FeedInit extends FhirBackend {
   readonly inbox: Inbox;
   readonly settings: Hl7Settings;
+  /** The same that the server's client writes with, so that a held message is judged as it will be when it is filed. */
+  readonly localCodes?: LocalCodes | undefined;
   /** Changes when the network restarts from backups. A repeated message may then be the only copy. */
   networkTerm(): number | undefined;
   /** Events hold nothing from a message. */
@@ -71,18 +81,23 @@ export class Hl7Feed {
 
   /** @returns the acknowledgement, which is positive only if the message is on disk */
   receive(bytes: Uint8Array): Uint8Array | undefined {
-    const { inbox, settings, networkTerm, onEvent } = this.#init;
+    const { inbox, settings, localCodes, networkTerm, onEvent } = this.#init;
     const header = peekHeader(bytes);
     try {
+      const messages = parseMessage(bytes, settings);
+      const screenings = messages.map((message) => screenMessage(message, localCodes));
       const outcome = inbox.add(
-        parseMessage(bytes, settings).map((message) => ({
+        messages.map((message, i) => ({
           digest: `${networkTerm()} ${message.digest}`,
           control: JSON.stringify([networkTerm(), message.sender, message.controlId]),
           original: message.original,
-          isUrgent: isUrgent(message),
+          isUrgent: screenings[i]?.some(({ findings }) => findings.length > 0) === true,
         })),
       );
       if (outcome === 'control-id-reused') onEvent({ event: 'hl7-control-id-reused' });
+      const reasons = screenings.flat().flatMap(({ unchecked }) => unchecked);
+      if (outcome !== 'repeated' && reasons.length > 0)
+        onEvent({ event: 'hl7-not-checked', results: reasons.length, reasons: [...new Set(reasons)] });
       return acknowledgement(header, REMARKS[outcome]);
     } catch (error) {
       const refusal =
@@ -284,11 +299,18 @@ export const sentResults = ({ orders }: PatientMessage): Resource[] =>
     }),
   );
 
-function isUrgent(message: PatientMessage): boolean {
-  const candidates = sentResults(message).flatMap((result) => alertCandidates(result, Date.now()));
-  return (
-    urgentFindings(candidates, { limits: {}, birthDate: textOf(message.patient['birthDate']) }).length > 0
-  );
+/** Each order is screened as a report, whose name may say what the specimen is. */
+function screenMessage(message: PatientMessage, local: LocalCodes | undefined): RecordScreening[] {
+  const birthDate = textOf(message.patient['birthDate']);
+  return message.orders.flatMap((order) => {
+    const results = sentResults({ ...message, orders: [order] }).map((result, i) =>
+      withLocalCodes({ ...result, id: String(i) }, local),
+    );
+    const result = results.map((_, i) => ({ reference: `Observation/${i}` }));
+    const report = { resourceType: 'DiagnosticReport', code: order.elements['code'], result };
+    const context = { ...createRecordContext([report, ...results], { nowMs: Date.now() }), birthDate };
+    return context.resources.map((resource) => screenRecord(resource, context));
+  });
 }
 
 /** An error's text could quote a message, so only its code is logged. */

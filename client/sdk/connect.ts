@@ -18,7 +18,16 @@ type KeysOrUnlock =
 export type ConnectInit = KeysOrUnlock &
   Pick<
     ConnectionInit,
-    'genesis' | 'vault' | 'members' | 'fetch' | 'offlineStore' | 'reportStore' | 'journalStore' | 'writeName'
+    | 'genesis'
+    | 'vault'
+    | 'members'
+    | 'fetch'
+    | 'offlineStore'
+    | 'reportStore'
+    | 'journalStore'
+    | 'writeName'
+    | 'localCodes'
+    | 'onUnmappedCode'
   > & {
     /** Origin of the institution's node, such as `https://phr.hospital.example`. */
     readonly node: string;
@@ -54,8 +63,18 @@ export async function connect(init: ConnectInit, options: CallOptions = {}): Pro
   const accountNode = { ...shared, chainId: chainIdOf(decodeGenesis(genesis)), nodeId: fromHex(nodeId) };
   const opened = init.keys ?? (await unlockAccount(accountNode, init.unlock, options));
   const keys = await withFormerKeys(accountNode, opened, options);
-  const { reportStore, journalStore, writeName } = init;
-  const client = createClient({ ...shared, genesis, nodeId, keys, reportStore, journalStore, writeName });
+  const { reportStore, journalStore, writeName, localCodes, onUnmappedCode } = init;
+  const client = createClient({
+    ...shared,
+    genesis,
+    nodeId,
+    keys,
+    reportStore,
+    journalStore,
+    writeName,
+    localCodes,
+    onUnmappedCode,
+  });
   const isFounder = client.genesis.institutions.some(({ id }) => toHex(id) === nodeId);
   // The roster needs no session, which a suspended person gets only in order to object.
   if (

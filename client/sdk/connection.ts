@@ -1,5 +1,7 @@
 import { useSha256, type Backend, type PersonKeys } from '#crypto';
 import { chainIdOf, decodeGenesis, type Genesis } from '#consensus/ledger';
+import type { LocalCodes, UnmappedCode } from '#client/clinical';
+import type { CallOptions } from './transport/call-options.ts';
 import { BlockClient } from './transport/block-client.ts';
 import { ClientError } from '#node/api';
 import { ClientEvidenceStore } from './evidence/evidence-store.ts';
@@ -57,6 +59,13 @@ export interface ConnectionInit {
   readonly journalStore?: OfflineStore | undefined;
   /** The default of `writeName` in `care.acceptAssignment`. */
   readonly writeName?: boolean | undefined;
+  /**
+   * The institution's own codes, flags and critical limits, from `parseLocalCodes`. They are applied to every result that this
+   * client writes. A function is called before each such write, and the write fails if it does.
+   */
+  readonly localCodes?: LocalCodes | ((options: CallOptions) => Promise<LocalCodes | undefined>) | undefined;
+  /** Called before a write for each test code or flag in it that has no known meaning. It must not throw. */
+  readonly onUnmappedCode?: ((code: UnmappedCode) => void) | undefined;
 }
 
 /** The verified connection of one person or device to one node, which all parts of a client share. */
@@ -76,6 +85,8 @@ export class Connection {
   readonly offlineStore: OfflineStore | undefined;
   readonly reportStore: ReportStore | undefined;
   readonly writeName: boolean;
+  readonly localCodes: ConnectionInit['localCodes'];
+  readonly onUnmappedCode: ConnectionInit['onUnmappedCode'];
   readonly api: NodeHttpClient;
   readonly state: ProvenState;
   readonly evidence: ClientEvidenceStore;
@@ -110,6 +121,8 @@ export class Connection {
     this.offlineStore = init.offlineStore;
     this.reportStore = init.reportStore ?? init.offlineStore;
     this.writeName = init.writeName ?? false;
+    this.localCodes = init.localCodes;
+    this.onUnmappedCode = init.onUnmappedCode;
     this.#keys = previous === undefined ? init.keys : previous.#keys;
     this.api = previous?.api ?? new NodeHttpClient(init.baseUrl, init.fetch);
     this.session = new Session(this);

@@ -7,6 +7,7 @@ export {
   errorFor,
   errorSchema,
   genesisSchema,
+  localCodesSchema,
   hasReason,
   isLedgerRefusal,
   JSON_BODY_BYTES_MAX,

@@ -51,6 +51,7 @@ const SIGNATURE_BYTES = 64;
 export interface HandlerDeps extends AccountHandlerDeps {
   services: NodeServices;
   openApi: () => object;
+  localCodes?: Uint8Array | undefined;
   /** Undefined where the node serves no certificate for TLS. */
   certificateExpiresAtMs: () => number | undefined;
   /** Undefined where the institution has no mail server for it. */
@@ -73,7 +74,7 @@ export function createHandlers(deps: HandlerDeps): RouteHandlers {
   };
 }
 
-function networkHandlers({ services, certificateExpiresAtMs, openApi }: HandlerDeps) {
+function networkHandlers({ services, certificateExpiresAtMs, openApi, localCodes }: HandlerDeps) {
   return {
     // The route's schema drops the fields that later releases added.
     'GET /status': () => replyJson(services.status()),
@@ -83,6 +84,7 @@ function networkHandlers({ services, certificateExpiresAtMs, openApi }: HandlerD
     },
     'GET /events': () => ({ kind: 'events' }),
     'GET /genesis': () => replyJson({ genesis: toBase64Url(services.genesis()) }),
+    'GET /local-codes': () => replyJson({ file: localCodes === undefined ? null : toBase64Url(localCodes) }),
     'GET /head': () => {
       const head = services.head();
       if (head === undefined) throw new ServiceError('not-found', { height: 0 });

@@ -7,6 +7,7 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'GET /events': 'Stream events about blocks, status, peers and the session.',
   'GET /genesis': 'Get the genesis. Compare it with a copy from a source that you trust.',
   'GET /head': 'Get the newest block header and its certificate.',
+  'GET /local-codes': "Get the institution's file of local test codes, flags and critical limits.",
   'GET /changes': 'List the certified membership changes since the genesis.',
   'GET /institutions': 'List current and former members, with proof.',
   'GET /openapi.json': 'Get the OpenAPI document.',

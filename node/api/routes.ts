@@ -14,6 +14,7 @@ export const ROUTES = [
   { method: 'GET', path: '/status/details', access: 'public', response: 'statusSchema' },
   { method: 'GET', path: '/events', access: 'public', response: 'event-stream' },
   { method: 'GET', path: '/genesis', access: 'public', response: 'genesisSchema' },
+  { method: 'GET', path: '/local-codes', access: 'public', response: 'localCodesSchema' },
   { method: 'GET', path: '/head', access: 'public', response: 'certifiedHeadSchema' },
   { method: 'GET', path: '/changes', access: 'public', response: 'setChangesSchema' },
   { method: 'GET', path: '/institutions', access: 'public', response: 'institutionsSchema' },

@@ -10,6 +10,7 @@ import { obtainPassphrase } from '../../passphrase.ts';
 import { readAuthorization } from './authorization.ts';
 import { openRegistrar, REGISTRAR_OPTIONS } from './registrar.ts';
 import { connectPerson, PERSON_OPTIONS } from '../../connect.ts';
+import { LOCAL_CODES_OPTION, UNMAPPED_OPTION } from '../../local-codes.ts';
 import { lazyOfflineDirectory, openOfflineDirectory } from '../../files/offline-directory.ts';
 import { readFirstLine, writeNewPrivateFile } from '../../files/small-file.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
@@ -53,6 +54,8 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
       "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default: inside --index, or else PHR_STATE_DIR)",
     ...REGISTRAR_OPTIONS,
     ...HL7_OPTIONS,
+    ...LOCAL_CODES_OPTION,
+    ...UNMAPPED_OPTION,
     ...PERSON_OPTIONS,
   },
   run: serve,

@@ -1,12 +1,13 @@
 /** The `--hl7-*` options of `phr fhir`. */
 import { BlockList, isIP } from 'node:net';
 import { CryptoError } from '#crypto';
-import { resolveTimeZoneInput } from '#client/clinical';
+import { resolveTimeZoneInput, type LocalCodes } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
 import type { FhirRepository, FhirRouter, StaffPage } from '#client/fhir';
 import type { Inbox } from '#client/hl7';
 import { isSecureOrigin, type PhrClient } from '#client/sdk';
 import { jsonLine, UsageError, type CliIo, type CommandArgs, type OptionSpec } from '../../command.ts';
+import { localCodesOption } from '../../local-codes.ts';
 
 const group = 'HL7 v2 (see docs/HL7.md):';
 
@@ -50,6 +51,7 @@ interface Hl7Options {
   readonly directory: string;
   readonly webhook: string | undefined;
   readonly settings: Hl7Settings;
+  readonly localCodes: LocalCodes | undefined;
 }
 
 interface Hl7Listener {
@@ -60,7 +62,8 @@ interface Hl7Listener {
 }
 
 /** @throws UsageError */
-export function readHl7Options({ options }: CommandArgs): Hl7Options | undefined {
+export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
+  const { options } = args;
   const port = options.integer('hl7-port', { min: 0, max: 65_535 });
   const [allowed, systems] = [options.list('hl7-allow'), options.list('number-system')];
   const authorities = parseAuthorities(options.list('hl7-authority'), systems);
@@ -91,6 +94,7 @@ export function readHl7Options({ options }: CommandArgs): Hl7Options | undefined
     senders: allowed.length === 0 ? undefined : parseSenders(allowed),
     webhook: parseWebhook(options.text('hl7-alert-url')),
     directory: options.requiredPath('hl7-inbox'),
+    localCodes: localCodesOption(args),
     settings: { zone, authorities, processingId: options.text('hl7-processing') },
   };
 }
@@ -131,7 +135,7 @@ function parseSenders(allowed: readonly string[]): BlockList {
 }
 
 export async function openHl7Listener(
-  { directory, settings, webhook, ...address }: Hl7Options,
+  { directory, settings, localCodes, webhook, ...address }: Hl7Options,
   backend: { readonly router: FhirRouter; readonly repository: FhirRepository },
   io: CliIo,
 ): Promise<Hl7Listener> {
@@ -140,7 +144,7 @@ export async function openHl7Listener(
   const client = backend.repository.account.clientFor('');
   const inbox = await openInbox(directory, client);
   const onEvent = (event: object): void => io.err(jsonLine(event));
-  const init = { ...backend, inbox, settings, networkTerm: () => client.vault.term, onEvent };
+  const init = { ...backend, inbox, settings, localCodes, networkTerm: () => client.vault.term, onEvent };
   const feed = new Hl7Feed(init);
   const server = new MllpServer({
     ...address,

@@ -46,6 +46,7 @@ import { readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { formatImportProgress, formatImportReport, formatUndoneImport, reportJson } from './report.ts';
 import { localFile } from '../../files/local-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
+import { LOCAL_CODES_OPTION } from '../../local-codes.ts';
 import { ProgressDisplay } from '../../terminal/progress.ts';
 import { wrapLine } from '../../terminal/text.ts';
 import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../../filter-options.ts';
@@ -74,6 +75,7 @@ for entries that name no patient.`,
     ...IMPORT_OPTIONS,
     '--checkpoint <file>': 'where to save progress (default: beside the file; deleted at the end)',
     ...LABEL_OPTION,
+    ...LOCAL_CODES_OPTION,
     '--yes': 'do not ask any questions',
     '--undo': 'undo the last import of this file, using the journal beside it',
     ...RETRY_OPTION,

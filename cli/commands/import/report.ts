@@ -1,7 +1,15 @@
 /** The wording of an import's progress and result. */
 import { basename } from 'node:path';
-import { REJECT_TEXTS, type Checkpoint, type RejectCode } from '#client/clinical';
+import {
+  ENGLISH_DISPLAY_MESSAGES,
+  REJECT_TEXTS,
+  renderPhrase,
+  type Checkpoint,
+  type RejectCode,
+  type UncheckedReason,
+} from '#client/clinical';
 import type { ImportProgress, ImportReport, UndoneImport } from '#client/sdk';
+import { formatUnmappedCode } from '../../local-codes.ts';
 import { formatProgressLine } from '../../terminal/progress.ts';
 import { wrapLine } from '../../terminal/text.ts';
 import { formatDocument } from './documents.ts';
@@ -11,7 +19,8 @@ const LISTED_MAX = 200;
 
 /** The report under the names that `--json` prints. */
 export function reportJson(report: ImportReport) {
-  const { format, duplicates, withdrawn, documents, skipped, height, people } = report;
+  const { format, duplicates, withdrawn, documents, skipped, height, people, urgent, unchecked, unmapped } =
+    report;
   const listed = skipped
     .slice(0, LISTED_MAX)
     .map((item) => ({ line: item.line, what: item.code, ...('about' in item && { about: item.about }) }));
@@ -28,13 +37,16 @@ export function reportJson(report: ImportReport) {
     height,
     ...(documents.length > 0 && { documents }),
     people,
+    ...(urgent > 0 && { urgent }),
+    ...(sumOf(unchecked) > 0 && { unchecked }),
+    ...(unmapped.length > 0 && { unmapped }),
   };
 }
 
 export type ImportReportJson = ReturnType<typeof reportJson>;
 
-const sumOf = (counts: ImportReport['rejectedByCode']): number =>
-  Object.values(counts).reduce((sum, n) => sum + n, 0);
+const sumOf = (counts: Readonly<Partial<Record<string, number>>>): number =>
+  Object.values(counts).reduce((sum: number, n = 0) => sum + n, 0);
 
 export function formatImportProgress(
   { report, bytesStored, step, documents }: ImportProgress,
@@ -86,7 +98,25 @@ export function formatImportReport(
   ];
   const beyond = report.unlisted;
   if (beyond > 0) rows.push(`  and ${beyond} more`);
-  return `${rows.join('\n')}\n`;
+  return `${[...rows, ...screeningRows(report)].join('\n')}\n`;
+}
+
+function screeningRows({ urgent, unchecked, unmapped = [] }: ImportReportJson): string[] {
+  const reasons = Object.entries(unchecked ?? {}).map(([reason, count]) => {
+    const text = renderPhrase({ word: `unchecked.${reason as UncheckedReason}` }, ENGLISH_DISPLAY_MESSAGES);
+    return `  ${reason.padEnd(18)} ${String(count).padStart(6)}  ${text}`;
+  });
+  return [
+    ...(urgent === undefined
+      ? []
+      : [`urgent      ${urgent} (an alert was raised; this is not an emergency service)`]),
+    ...(unchecked === undefined
+      ? []
+      : [`not checked ${sumOf(unchecked)} (stored, but not compared with alert limits)`]),
+    ...reasons,
+    ...(unmapped.length === 0 ? [] : [`unmapped    ${unmapped.length} (see "phr codes")`]),
+    ...unmapped.map((code) => `  ${formatUnmappedCode(code)}`),
+  ];
 }
 
 export function formatUndoneImport(

@@ -154,6 +154,7 @@ export function displayResource(
     ),
     valueFlags,
     flags: [...new Set([...valueFlags, ...parts.flatMap(({ flags }) => flags)])],
+    ...(isUsed && draft.unchecked && { unchecked: draft.unchecked }),
     time: draft.time ?? null,
     isBelieved: draft.isBelieved ?? true,
     isSafe: safe,

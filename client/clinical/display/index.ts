@@ -18,11 +18,11 @@ export {
   type KeyInformationSectionId,
 } from './summary/sections.ts';
 export { summaryQuotes, xmlOriginalsOf } from './summary/document-sections.ts';
-export { headPhrase, renderDisplayLine, timePhrase, valuePhrase } from './line.ts';
+export { headPhrase, renderDisplayLine, timePhrase, uncheckedPhrase, valuePhrase } from './line.ts';
 export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
 export { renderPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 export { displayResource, otherSubjects } from './display-resource.ts';
-export type { DisplayPart, DisplayStatus, ResourceDisplay, ResultFlag } from './types.ts';
+export type { DisplayPart, DisplayStatus, ResourceDisplay, ResultFlag, UncheckedReason } from './types.ts';
 export { createRecordContext, isSamePerson, type RecordContext } from './record-context.ts';
 export {
   latestValues,
@@ -33,12 +33,7 @@ export {
   type SeriesReading,
   type SeriesRecord,
 } from './measurements/series.ts';
-export {
-  isLabResult,
-  labResultSeries,
-  type LabResult,
-  type LabResultSeries,
-} from './measurements/lab-results.ts';
+export { labResultSeries, type LabResult, type LabResultSeries } from './measurements/lab-results.ts';
 export {
   labResultTime,
   latestValueLines,

@@ -1,6 +1,6 @@
 /** Builds the one-line description of a resource from its head, value and time. */
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
-import type { DisplayTime, ResourceDisplay, ResultFlag } from './types.ts';
+import type { DisplayTime, ResourceDisplay, ResultFlag, UncheckedReason } from './types.ts';
 import type { DisplayMessages } from './english.ts';
 
 /**
@@ -23,6 +23,10 @@ export const flagsPhrase = (flags: readonly ResultFlag[]): Phrase =>
       .filter((flag) => flags.includes(flag))
       .map((flag) => keyedPhrase(flag)),
   );
+
+/** `not checked for alerts: test not recognised`; '' if it was checked. */
+export const uncheckedPhrase = (reason: UncheckedReason | undefined): Phrase =>
+  reason === undefined ? '' : keyedPhrase('unchecked', { reason: keyedPhrase(`unchecked.${reason}`) });
 
 /** As precise as it was written, up to so many letters of each date; '' when it does not say. */
 export function timePhrase(time: DisplayTime | null, length?: number): Phrase {

@@ -2,7 +2,7 @@
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessages } from './english.ts';
 import { buildKeyInformation, sectionLines } from './summary/key-information.ts';
-import { renderDisplayLine } from './line.ts';
+import { renderDisplayLine, uncheckedPhrase } from './line.ts';
 import { keyedPhrase, renderPhraseInline } from './phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from './record-context.ts';
@@ -12,7 +12,13 @@ import { patientSummarySections } from './summary/patient-summary.ts';
 export const resourceListLines = (context: RecordContext, words: DisplayMessages): string[] =>
   context.resources
     .filter((resource) => !context.isSuperseded(resource))
-    .map((resource) => renderDisplayLine(displayResource(resource, context), words));
+    .map((resource) => {
+      const display = displayResource(resource, context);
+      const line = renderDisplayLine(display, words);
+      return display.unchecked
+        ? `${line} (${renderPhraseInline(uncheckedPhrase(display.unchecked), words)})`
+        : line;
+    });
 
 /** The key information, each line under the name of its section. */
 export const keyInformationLines = (context: RecordContext, words: DisplayMessages): string[] =>

@@ -25,6 +25,20 @@ export type DisplayStatus = 'current' | 'ended' | 'planned' | 'proposed' | 'not-
 /** `critical` is the urgent level: the laboratory marked the value as critical, or it is past the patient's urgent limits. */
 export type ResultFlag = 'critical' | 'high' | 'low' | 'abnormal' | 'above-therapeutic' | 'below-therapeutic';
 
+/** Why a value was not compared with urgent limits. DATA.md explains each reason. */
+export type UncheckedReason =
+  | 'test'
+  | 'specimen'
+  | 'value'
+  | 'unit'
+  | 'bound'
+  | 'limits'
+  | 'age'
+  | 'flag'
+  | 'range'
+  | 'date'
+  | 'implausible';
+
 /** When, as precise as it was written; never the time of recording on the network. */
 export interface DisplayTime {
   /** FHIR dates; null when it does not say. */
@@ -65,6 +79,8 @@ export interface ResourceDisplay {
   readonly valueFlags: readonly ResultFlag[];
   /** Of value and parts together. */
   readonly flags: readonly ResultFlag[];
+  /** Set if a result, or a part of it, was not checked for urgent values. */
+  readonly unchecked?: UncheckedReason;
   readonly time: DisplayTime | null;
   /** False: a value that no living person has. Shown with a mark, never as the newest. */
   readonly isBelieved: boolean;

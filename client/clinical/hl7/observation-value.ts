@@ -36,12 +36,12 @@ export function readValue(lines: readonly [Segment, ...Segment[]], facility: str
   if (type === 'ED') return { valueString: only?.at(5) || values.length > 1 ? 'Attached to the report' : '' };
   const text =
     type === 'SN' ? values.map(structuredText).join('\n') : lines.map((line) => line.text(5)).join('\n');
-  // Some laboratories send every number as ST, and urgent limits apply only to quantities.
+  // Some laboratories send every number as ST.
   const isNumeric = type === 'NM' || type === 'SN' || unit.unit !== '';
   const [, comparator, number = ''] = /^(?:([<>]=?)|=)? ?(\S+)$/.exec(text.trim()) ?? [];
   const value = isNumeric ? decimal(number) : undefined;
   if (value !== undefined) return { valueQuantity: { value, comparator, ...unit } };
-  return { valueString: /\d$/.test(text) ? `${text} ${unit.unit}`.trimEnd() : text };
+  return { valueString: /\d$|^[<>= ]*\d.*$/.test(text) ? `${text} ${unit.unit}`.trimEnd() : text };
 }
 
 /** SN, as in `>300`, `1:128`, `5-10` or `2+`. Two numbers without a separator must not run together. */

@@ -2,6 +2,7 @@
  * Where an imported resource came from. A FHIR id is unique on one server only, so a record that several hospitals wrote
  * needs this to resolve references and to tell versions from namesakes. It is stored beside the resource, never in it.
  */
+import { parseLocalMeaning, type LocalMeaning } from '../measurement/local-meaning.ts';
 import { at, isObject, textOf, type JsonObject } from '../resource.ts';
 
 export interface Origin {
@@ -17,6 +18,8 @@ export interface Origin {
   readonly corrects?: string;
   /** Whose resource it is, if the import could settle that. */
   readonly about?: 'patient' | 'other';
+  /** What its codes and flags mean at the writer's institution, and the limits there. A result that was not imported can have it too. */
+  readonly local?: LocalMeaning;
   /** Hex id of the record that holds it, on its way into an exported summary. Never stored. */
   readonly record?: string;
 }
@@ -33,7 +36,12 @@ export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown
       : [[name, text] as const];
   });
   const { about } = value;
-  return { ...Object.fromEntries(texts), ...((about === 'patient' || about === 'other') && { about }) };
+  const local = parseLocalMeaning(value.local);
+  return {
+    ...Object.fromEntries(texts),
+    ...(local && { local }),
+    ...((about === 'patient' || about === 'other') && { about }),
+  };
 }
 
 /** A symbol, so that the origin follows a resource through `{ ...resource }` and never reaches its JSON. */

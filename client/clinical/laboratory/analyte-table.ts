@@ -17,9 +17,15 @@ export interface Analyte {
   readonly molarMass?: number;
   /** Equivalents per mole of an ion. */
   readonly valence?: number;
+  /** It is counted in whole blood, so the same name with "plasma" or "serum" is another test. */
+  readonly isCellular?: boolean;
+  /** Its name alone does not say that the specimen is blood, or which blood. */
+  readonly needsCode?: boolean;
+  /** No number of it is urgent by itself, so it is not marked as unchecked. This is model-labelled. */
+  readonly isRoutine?: boolean;
 }
 
-type Details = Pick<Analyte, 'molarMass' | 'valence'> & { readonly otherCodes?: string };
+type Details = Omit<Analyte, 'name' | 'aliases' | 'units' | 'codes'> & { readonly otherCodes?: string };
 
 function analyte(
   names: string,
@@ -31,38 +37,45 @@ function analyte(
   return { name, aliases, units, codes, ...chemistry };
 }
 
-const CHOLESTEROL = { molarMass: 386.65 };
+const CHOLESTEROL = { molarMass: 386.65, isRoutine: true };
 const GLUCOSE = { molarMass: 180.156 };
 const BILIRUBIN = { molarMass: 584.66 };
 
 export const HBA1C = analyte(
   'HbA1c; A1c; Hemoglobin A1c; Haemoglobin A1c; Hgb A1c; Glycated hemoglobin; Glycated haemoglobin; Glycohemoglobin',
   { '%': '4548-4', 'mmol/mol': '59261-8' },
-  { otherCodes: '17856-6 4549-2' },
+  { otherCodes: '17856-6 4549-2', isRoutine: true },
 );
 
 // oxfmt-ignore
 export const ANALYTES: readonly Analyte[] = [
   // Electrolytes and kidney function
-  analyte('Sodium; Na; Natrium; Sodio', { 'mmol/L': '2951-2' }, { valence: 1, otherCodes: '2947-0' }),
-  analyte('Potassium; K; Kalium; Potasio', { 'mmol/L': '2823-3' }, { valence: 1, otherCodes: '6298-4' }),
+  analyte('Sodium; Na; Na+; Natrium; Sodio', { 'mmol/L': '2951-2' }, { valence: 1, otherCodes: '2947-0 32717-1 39791-9 39792-7 77139-4' }),
+  analyte('Potassium; K; K+; Kalium; Potasio', { 'mmol/L': '2823-3' }, { valence: 1, otherCodes: '6298-4 32713-0 39789-3 39790-1 77142-8' }),
   analyte('Chloride; Cl; Chlorid', { 'mmol/L': '2075-0' }, { valence: 1, otherCodes: '2069-3' }),
-  analyte('Bicarbonate; HCO3; Bikarbonat', { 'mmol/L': '1963-8' }, { valence: 1, otherCodes: '1959-6' }),
+  analyte('Bicarbonate; HCO3; Bikarbonat', { 'mmol/L': '1963-8' }, { valence: 1, otherCodes: '1959-6 1960-4 14627-4' }),
   analyte('Total CO2; TCO2; Total carbon dioxide', { 'mmol/L': '2028-9' }, { valence: 1, otherCodes: '20565-8' }),
   analyte('Calcium; Ca; Total calcium; Kalzium; Calcio', { 'mg/dL': '17861-6', 'mmol/L': '2000-8' }, { molarMass: 40.078, valence: 2, otherCodes: '49765-1' }),
+  analyte('Adjusted calcium; Corrected calcium', { 'mmol/L': '29265-6', 'mg/dL': '46099-8' }, { molarMass: 40.078, valence: 2 }),
+  analyte('Ionised calcium; Ionized calcium; iCa', { 'mmol/L': '1995-0', 'mg/dL': '17864-0' }, { molarMass: 40.078, valence: 2, otherCodes: '1994-3 34581-9' }),
   analyte('Magnesium; Mg; Magnesio', { 'mg/dL': '19123-9', 'mmol/L': '2601-3' }, { molarMass: 24.305, valence: 2 }),
   analyte('Phosphate; Phosphorus; Phos; PO4; Phosphat', { 'mg/dL': '2777-1', 'mmol/L': '14879-1' }, { molarMass: 30.974 }),
   analyte('Creatinine; Creat; Crea; Cr; Kreatinin; Creatinina', { 'mg/dL': '2160-0', 'umol/L': '14682-9' }, { molarMass: 113.12, otherCodes: '38483-4 59826-8' }),
-  analyte('eGFR; GFR; Estimated GFR; Estimated glomerular filtration rate', { 'mL/min/{1.73_m2}': '69405-9' }, { otherCodes: '33914-3 62238-1 77147-7 98979-8' }),
+  analyte('eGFR; GFR; Estimated GFR; Estimated glomerular filtration rate', { 'mL/min/{1.73_m2}': '69405-9' }, { otherCodes: '33914-3 62238-1 77147-7 98979-8', isRoutine: true }),
   analyte('Urea nitrogen; BUN; Blood urea nitrogen', { 'mg/dL': '3094-0', 'mmol/L': '14937-7' }, { molarMass: 28.014, otherCodes: '6299-2' }),
   analyte('Urea; Harnstoff', { 'mmol/L': '22664-7', 'mg/dL': '3091-6' }, { molarMass: 60.056 }),
-  analyte('Uric acid; Urate; Harnsäure', { 'mg/dL': '3084-1', 'umol/L': '14933-6' }, { molarMass: 168.11 }),
+  analyte('Uric acid; Urate; Harnsäure', { 'mg/dL': '3084-1', 'umol/L': '14933-6' }, { molarMass: 168.11, isRoutine: true }),
+
+  // Blood gases
+  analyte('Blood pH', { '[pH]': '11558-4' }, { needsCode: true, otherCodes: '2744-1 2745-8 2746-6' }),
+  analyte('Arterial pCO2', { 'mm[Hg]': '2019-8', kPa: '2019-8' }, { needsCode: true }),
+  analyte('Arterial pO2', { 'mm[Hg]': '2703-7', kPa: '2703-7' }, { needsCode: true }),
 
   // Glucose and lipids
   analyte('Glucose; Glu; Blood sugar; Glukose; Glucosa; Blutzucker', { 'mg/dL': '2345-7', 'mmol/L': '14749-6' }, { ...GLUCOSE, otherCodes: '2339-0 15074-8' }),
   analyte('Fasting glucose; FPG; FBG; FBS; Fasting blood sugar', { 'mg/dL': '1558-6', 'mmol/L': '14771-0' }, GLUCOSE),
   HBA1C,
-  analyte('Lactate; Lactic acid; Laktat', { 'mmol/L': '2524-7', 'mg/dL': '14118-4' }, { molarMass: 90.08, valence: 1, otherCodes: '32693-4' }),
+  analyte('Lactate; Lactic acid; Laktat', { 'mmol/L': '2524-7', 'mg/dL': '14118-4' }, { molarMass: 90.08, valence: 1, otherCodes: '32693-4 2518-9 2519-7 19239-3' }),
   analyte('Total cholesterol; Cholesterol; Chol; Cholesterin; Colesterol', { 'mg/dL': '2093-3', 'mmol/L': '14647-2' }, CHOLESTEROL),
   analyte('LDL cholesterol; LDL; LDL-C; LDL-Cholesterin', { 'mg/dL': '2089-1', 'mmol/L': '22748-8' }, { ...CHOLESTEROL, otherCodes: '13457-7 18262-6 39469-2' }),
   analyte('HDL cholesterol; HDL; HDL-C; HDL-Cholesterin', { 'mg/dL': '2085-9', 'mmol/L': '14646-4' }, CHOLESTEROL),
@@ -71,27 +84,30 @@ export const ANALYTES: readonly Analyte[] = [
   // Liver and pancreas
   analyte('ALT; ALAT; SGPT; GPT; Alanine aminotransferase; Alanine transaminase', { 'U/L': '1742-6' }, { otherCodes: '1743-4 1744-2' }),
   analyte('AST; ASAT; SGOT; GOT; Aspartate aminotransferase; Aspartate transaminase', { 'U/L': '1920-8' }, { otherCodes: '30239-8' }),
-  analyte('Alkaline phosphatase; ALP; Alk phos', { 'U/L': '6768-6' }),
-  analyte('GGT; Gamma GT; Gamma glutamyl transferase', { 'U/L': '2324-2' }),
+  analyte('Alkaline phosphatase; ALP; Alk phos', { 'U/L': '6768-6' }, { isRoutine: true }),
+  analyte('GGT; Gamma GT; Gamma glutamyl transferase', { 'U/L': '2324-2' }, { isRoutine: true }),
   analyte('Total bilirubin; Bilirubin; Bili; TBil', { 'mg/dL': '1975-2', 'umol/L': '14631-6' }, BILIRUBIN),
-  analyte('Direct bilirubin; DBil', { 'mg/dL': '1968-7', 'umol/L': '14629-0' }, BILIRUBIN),
-  analyte('Albumin; Alb', { 'g/dL': '1751-7', 'g/L': '1751-7' }, { otherCodes: '61151-7 61152-5' }),
-  analyte('Total protein; Gesamteiweiß', { 'g/dL': '2885-2', 'g/L': '2885-2' }),
+  analyte('Direct bilirubin; DBil', { 'mg/dL': '1968-7', 'umol/L': '14629-0' }, { ...BILIRUBIN, isRoutine: true }),
+  analyte('Albumin; Alb', { 'g/dL': '1751-7', 'g/L': '1751-7' }, { otherCodes: '61151-7 61152-5', isRoutine: true }),
+  analyte('Total protein; Gesamteiweiß', { 'g/dL': '2885-2', 'g/L': '2885-2' }, { isRoutine: true }),
+  analyte('Amylase', { 'U/L': '1798-8' }),
   analyte('Lipase', { 'U/L': '3040-3' }),
 
   // Blood count and clotting
-  analyte('Haemoglobin; Hemoglobin; Hb; Hgb; Hämoglobin; Hemoglobina', { 'g/dL': '718-7', 'g/L': '718-7', 'mmol/L': '59260-0' }, { molarMass: 16_114.5 }),
-  analyte('Haematocrit; Hematocrit; Hct; PCV; Hämatokrit', { '%': '20570-8', 'L/L': '20570-8' }, { otherCodes: '4544-3' }),
-  analyte('White blood cells; WBC; White blood cell count; White cell count; Leukocytes; Leucocytes; Leukozyten', { '10*9/L': '26464-8', '10*3/uL': '26464-8' }, { otherCodes: '6690-2' }),
-  analyte('Red blood cells; RBC; Red blood cell count; Red cell count; Erythrocytes; Erythrozyten', { '10*12/L': '26453-1', '10*6/uL': '26453-1' }, { otherCodes: '789-8' }),
-  analyte('Platelets; PLT; Platelet count; Thrombocytes; Thrombozyten', { '10*9/L': '26515-7', '10*3/uL': '26515-7' }, { otherCodes: '777-3' }),
-  analyte('Neutrophils; ANC; Neutrophil count; Absolute neutrophil count', { '10*9/L': '26499-4', '10*3/uL': '26499-4' }, { otherCodes: '751-8' }),
-  analyte('MCV; Mean corpuscular volume; Mean cell volume', { fL: '30428-7' }, { otherCodes: '787-2' }),
-  analyte('INR; International normalized ratio; International normalised ratio', { '{INR}': '6301-6' }, { otherCodes: '34714-6' }),
+  analyte('Haemoglobin; Hemoglobin; Hb; Hgb; Hämoglobin; Hemoglobina', { 'g/dL': '718-7', 'g/L': '718-7', 'mmol/L': '59260-0' }, { molarMass: 16_114.5, otherCodes: '20509-6 30313-1 30350-3', isCellular: true }),
+  analyte('Haematocrit; Hematocrit; Hct; PCV; Hämatokrit', { '%': '20570-8', 'L/L': '20570-8' }, { otherCodes: '4544-3', isCellular: true }),
+  analyte('White blood cells; WBC; White blood cell count; White cell count; Leukocytes; Leucocytes; Leukozyten', { '10*9/L': '26464-8', '10*3/uL': '26464-8' }, { otherCodes: '6690-2 804-5', isCellular: true }),
+  analyte('Red blood cells; RBC; Red blood cell count; Red cell count; Erythrocytes; Erythrozyten', { '10*12/L': '26453-1', '10*6/uL': '26453-1' }, { otherCodes: '789-8', isCellular: true, isRoutine: true }),
+  analyte('Platelets; PLT; Platelet count; Thrombocytes; Thrombozyten', { '10*9/L': '26515-7', '10*3/uL': '26515-7' }, { otherCodes: '777-3 778-1', isCellular: true }),
+  analyte('Neutrophils; ANC; Neutrophil count; Absolute neutrophil count', { '10*9/L': '26499-4', '10*3/uL': '26499-4' }, { otherCodes: '751-8 753-4', isCellular: true }),
+  analyte('MCV; Mean corpuscular volume; Mean cell volume', { fL: '30428-7' }, { otherCodes: '787-2', isRoutine: true }),
+  analyte('INR; International normalized ratio; International normalised ratio', { '{INR}': '6301-6' }, { otherCodes: '34714-6 46418-0' }),
+  analyte('APTT; Activated partial thromboplastin time', { s: '14979-9' }, { otherCodes: '3173-2' }),
+  analyte('Fibrinogen', { 'g/L': '3255-7', 'mg/dL': '3255-7' }),
 
   // Inflammation and heart
   analyte('CRP; C-reactive protein', { 'mg/L': '1988-5', 'mg/dL': '1988-5' }),
-  analyte('ESR; Erythrocyte sedimentation rate; Sed rate', { 'mm/h': '30341-2' }, { otherCodes: '4537-7' }),
+  analyte('ESR; Erythrocyte sedimentation rate; Sed rate', { 'mm/h': '30341-2' }, { otherCodes: '4537-7', isRoutine: true }),
   analyte('BNP; B-type natriuretic peptide; Brain natriuretic peptide; Natriuretic peptide B', { 'pg/mL': '30934-4', 'ng/L': '30934-4' }, { otherCodes: '42637-9' }),
   analyte('NT-proBNP; NTproBNP; proBNP', { 'pg/mL': '33762-6', 'ng/L': '33762-6' }),
   analyte('Troponin I; TnI; cTnI', { 'ng/mL': '10839-9', 'ng/L': '10839-9' }),
@@ -101,13 +117,18 @@ export const ANALYTES: readonly Analyte[] = [
   analyte('Creatine kinase; CK; CPK', { 'U/L': '2157-6' }),
 
   // Hormones, iron, vitamins and drug levels
-  analyte('TSH; Thyrotropin; Thyroid stimulating hormone', { 'm[IU]/L': '3016-3' }, { otherCodes: '11579-0 11580-8' }),
+  analyte('TSH; Thyrotropin; Thyroid stimulating hormone', { 'm[IU]/L': '3016-3' }, { otherCodes: '11579-0 11580-8', isRoutine: true }),
   analyte('Free T4; FT4; Free thyroxine', { 'ng/dL': '3024-7', 'pmol/L': '14920-3' }, { molarMass: 776.87 }),
-  analyte('PSA; Prostate specific antigen', { 'ng/mL': '2857-1', 'ug/L': '2857-1' }),
-  analyte('Ferritin', { 'ng/mL': '2276-4', 'ug/L': '2276-4' }),
+  analyte('PSA; Prostate specific antigen', { 'ng/mL': '2857-1', 'ug/L': '2857-1' }, { isRoutine: true }),
+  analyte('Ferritin', { 'ng/mL': '2276-4', 'ug/L': '2276-4' }, { isRoutine: true }),
   analyte('Iron; Fe; Eisen', { 'ug/dL': '2498-4', 'umol/L': '14798-3' }, { molarMass: 55.845 }),
-  analyte('Vitamin B12; B12; Cobalamin', { 'pg/mL': '2132-9', 'pmol/L': '14685-2' }, { molarMass: 1355.4 }),
-  analyte('Vitamin D; 25-OH vitamin D; 25-hydroxyvitamin D', { 'ng/mL': '62292-8', 'nmol/L': '68438-1' }, { molarMass: 400.64 }),
-  analyte('Lithium; Li', { 'mmol/L': '14334-7' }, { valence: 1 }),
+  analyte('Vitamin B12; B12; Cobalamin', { 'pg/mL': '2132-9', 'pmol/L': '14685-2' }, { molarMass: 1355.4, isRoutine: true }),
+  analyte('Vitamin D; 25-OH vitamin D; 25-hydroxyvitamin D', { 'ng/mL': '62292-8', 'nmol/L': '68438-1' }, { molarMass: 400.64, isRoutine: true }),
+  analyte('Lithium; Li', { 'mmol/L': '14334-7' }, { valence: 1, molarMass: 6.94, otherCodes: '3719-2' }),
   analyte('Digoxin', { 'ng/mL': '10535-3', 'nmol/L': '14698-5' }, { molarMass: 780.94 }),
+  analyte('Phenytoin', { 'mg/L': '3968-5', 'umol/L': '14877-5' }, { molarMass: 252.27 }),
+  analyte('Carbamazepine', { 'mg/L': '3432-2', 'umol/L': '14639-9' }, { molarMass: 236.27 }),
+  analyte('Theophylline', { 'mg/L': '4049-3', 'umol/L': '14915-3' }, { molarMass: 180.16 }),
+  analyte('Paracetamol; Acetaminophen', { 'mg/L': '3298-7', 'umol/L': '14581-3' }, { molarMass: 151.16 }),
+  analyte('Salicylate', { 'mg/L': '4024-6', 'mmol/L': '14909-6' }, { molarMass: 138.12 }),
 ];

@@ -12,29 +12,47 @@ export const analyteByCode = (loinc: string): Analyte | undefined => BY_CODE.get
 export const analyteIn = (concept: unknown): Analyte | undefined =>
   codingsOf(concept).flatMap(({ system, code }) => (system === LOINC ? (analyteByCode(code) ?? []) : []))[0];
 
-/** Words that do not change which test is meant. Any other word, such as "urine" or "ionised", does. */
-const NEUTRAL_WORDS = new Set(['serum', 'plasma', 'blood', 'whole', 'level', 'in', 'or']);
+/** Words that say that a specimen is blood, with the codes of HL7 table 0487. */
+const BLOOD_WORDS = new Set(
+  'serum plasma blood whole venous capillary arterial blut vollblut ser plas bld blda bldc bldv'.split(' '),
+);
+/** Words that do not change which test is meant. Any other word, such as "urine" or "free", does. */
+const NEUTRAL_WORDS = new Set([...BLOOD_WORDS, 'level', 'concentration', 'measurement', 'in', 'or']);
 
-/** Ignores case, accents, punctuation and word order: "Cholesterol, Total" is "Total cholesterol". */
-const nameKey = (name: string): string =>
+/** A plus is kept, because "Ca++" may be ionised calcium. */
+const wordsOfName = (name: string): string[] =>
   name
     .normalize('NFKD')
     .replaceAll(/\p{M}/gu, '')
     .toLowerCase()
-    .split(/[^\p{L}\p{N}%/]+/u)
+    .split(/[^\p{L}\p{N}%/+]+/u);
+
+export const namesBlood = (specimen: string): boolean =>
+  wordsOfName(specimen.replaceAll('/', ' ')).some((word) => BLOOD_WORDS.has(word));
+
+/** Ignores case, accents, punctuation and word order: "Cholesterol, Total" is "Total cholesterol". */
+export const nameKey = (name: string): string =>
+  wordsOfName(name)
     .filter((word) => word !== '' && !NEUTRAL_WORDS.has(word))
     .toSorted()
     .join(' ');
 
 const BY_NAME = new Map(
-  ANALYTES.flatMap((analyte) => [analyte.name, ...analyte.aliases].map((name) => [nameKey(name), analyte])),
+  ANALYTES.filter(({ needsCode }) => !needsCode).flatMap((analyte) =>
+    [analyte.name, ...analyte.aliases].map((name) => [nameKey(name), analyte]),
+  ),
 );
 
-/** The analyte that a whole name or abbreviation means: "K", "Potassium, serum", "Potassium (K)", but not "Urine potassium". */
-export function analyteByName(name: string): Analyte | undefined {
+/**
+ * The analyte that a whole name or abbreviation means: "K", "Potassium, serum", "Potassium (K)", but not "Urine potassium".
+ * @param specimen the specimen, if the result names one
+ */
+export function analyteByName(name: string, specimen = ''): Analyte | undefined {
   const [, outside = '', inside = ''] = /^([^()]+)\(([^()]+)\)\s*$/.exec(name) ?? [];
   const glossed = BY_NAME.get(nameKey(outside));
-  return BY_NAME.get(nameKey(name)) ?? (glossed === BY_NAME.get(nameKey(inside)) ? glossed : undefined);
+  const analyte =
+    BY_NAME.get(nameKey(name)) ?? (glossed === BY_NAME.get(nameKey(inside)) ? glossed : undefined);
+  return analyte?.isCellular && /\b(plas(ma)?|ser(um)?)\b/i.test(`${name} ${specimen}`) ? undefined : analyte;
 }
 
 /** The LOINC code for a result in this unit; undefined if the analyte is not measured in such a unit. */
@@ -55,7 +73,8 @@ export function convertLabValue(
   to: string,
   analyte?: Analyte,
 ): number | undefined {
-  const [source, target] = [parseLabUnit(from), parseLabUnit(to)];
+  const kind = parseLabUnit(Object.keys(analyte?.units ?? {})[0] ?? '')?.kind;
+  const [source, target] = [parseLabUnit(from, kind), parseLabUnit(to, kind)];
   if (source === undefined || target === undefined) return undefined;
   const converted = convert(value, source, target, analyte);
   return converted === undefined ? undefined : Number(converted.toPrecision(12));

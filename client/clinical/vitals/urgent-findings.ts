@@ -3,29 +3,25 @@
  * in the record's search keywords. A reader needs neither the limits nor the age to show it.
  */
 import { fhirDateStartMs } from '../display/datatypes/date.ts';
-import { decimalOf } from '../display/datatypes/decimal.ts';
-import { ageOf } from '../display/datatypes/person.ts';
+import { ageInYears } from '../display/datatypes/person.ts';
 import { displayResource } from '../display/display-resource.ts';
-import { flagsOfPart } from '../display/measurements/flags.ts';
-import { isTargetValue } from '../display/measurements/series.ts';
-import { clinicalDateOf } from '../clinical-month.ts';
-import {
-  at,
-  objectsOf,
-  resourceTypeOf,
-  textOf,
-  unitOf,
-  type JsonObject,
-  type Resource,
-} from '../resource.ts';
+import { sourceFlags } from '../display/measurements/flags.ts';
+import { isPlausible } from '../display/measurements/plausibility.ts';
+import { parentsOf } from '../display/measurements/test-identity.ts';
+import { createRecordContext, type RecordContext } from '../display/record-context.ts';
+import { uncheckedOf } from '../display/resources/observation.ts';
+import type { UncheckedReason } from '../display/types.ts';
+import { originOf, withOrigin } from '../identity/origin.ts';
+import { measuredDateOf, type Measurement } from '../measurement/interpret.ts';
+import { isUrgent, needsReview, screenObservation } from '../measurement/screen.ts';
+import { at, objectsOf, resourceTypeOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { decodeSamples } from './sampled-data.ts';
 import {
-  inMeasureUnit,
   URGENT_MEASURES,
-  urgentMeasureIn,
   urgentMeasureOf,
   urgentRangeFor,
   urgentSide,
+  type LocalLimit,
   type PatientLimits,
   type UrgentSide,
 } from './urgent-limits.ts';
@@ -35,6 +31,8 @@ export const ALERT_AGE_MS_MAX = 7 * 24 * 3_600_000;
 
 /** The keyword of every record that raised an alert. */
 export const ALERT_KEYWORD = 'alert:urgent';
+/** The keyword of a record with a value that was not checked, and that a doctor should therefore look at. */
+export const REVIEW_KEYWORD = 'alert:review';
 const FINDING_KEYWORD = /^alert:(\d+-\d)-(low|high)$/;
 
 /** A measure that is beyond one of its limits, or a laboratory's own critical flag. */
@@ -53,29 +51,35 @@ export interface WriterLimits {
   readonly limits: PatientLimits;
   /** A FHIR date. Without it an adult's limits apply. */
   readonly birthDate?: string | undefined;
+  /** The limits of the writer's institution. */
+  readonly local?: readonly LocalLimit[] | undefined;
 }
 
-export function sideOfValue(one: LimitedValue, { limits, birthDate }: WriterLimits): UrgentSide | undefined {
-  const years = ageOf(birthDate, one.timeMs)?.years;
-  return urgentSide(one.value, urgentRangeFor(one.code, { years, limits }), one.comparator);
+export function sideOfValue(
+  one: LimitedValue,
+  { birthDate, ...limits }: WriterLimits,
+): UrgentSide | undefined {
+  const years = ageInYears(birthDate, one.timeMs);
+  return urgentSide(one.value, urgentRangeFor(one.code, { ...limits, years }), one.comparator);
 }
 
-/** The default limits of every measure for somebody of this date of birth. */
-export function defaultLimits(birthDate: string | undefined, nowMs: number): PatientLimits {
-  const years = ageOf(birthDate, nowMs)?.years;
+/** The limits of every measure for somebody of this date of birth who has none of her own. */
+export function defaultLimits(
+  birthDate: string | undefined,
+  nowMs: number,
+  local?: readonly LocalLimit[],
+): PatientLimits {
+  const years = ageInYears(birthDate, nowMs);
   return Object.fromEntries(
-    URGENT_MEASURES.map(({ code }) => [code, urgentRangeFor(code, { years }) ?? { low: null, high: null }]),
+    URGENT_MEASURES.map(({ code }) => [
+      code,
+      urgentRangeFor(code, { years, local }) ?? { low: null, high: null },
+    ]),
   );
 }
-
-/** Whether the default limits of any age make a value urgent. If none do, nobody needs to look up the age. */
-export const isUrgentAtSomeAge = ({ code, value, comparator }: LimitedValue): boolean =>
-  (urgentMeasureOf(code)?.bands ?? []).some(
-    ([, low, high]) => urgentSide(value, { low, high }, comparator) !== undefined,
-  );
 
 /** An Observation, or the Observations inside a report. */
-const observationsIn = (resource: JsonObject): JsonObject[] =>
+export const observationsIn = (resource: JsonObject): JsonObject[] =>
   [resource, ...objectsOf(resource['contained'])].filter((one) => resourceTypeOf(one) === 'Observation');
 
 const partsOf = (observation: JsonObject): JsonObject[] => [
@@ -83,73 +87,83 @@ const partsOf = (observation: JsonObject): JsonObject[] => [
   ...objectsOf(observation['component']),
 ];
 
-const isFlagged = (observation: JsonObject): boolean =>
-  partsOf(observation).some(
-    ({ interpretation }) =>
-      interpretation !== undefined && flagsOfPart({ interpretation }, {}).includes('critical'),
+const isFlagged = ({ standard }: Measurement): boolean =>
+  sourceFlags(standard)?.includes('critical') === true;
+
+/** What a writer found in one record. */
+export interface RecordScreening {
+  /** What raises an alert now. */
+  readonly findings: readonly UrgentFinding[];
+  /** One reason for each result that was not checked. */
+  readonly unchecked: readonly UncheckedReason[];
+  /** Whether a new result that was not checked belongs on the doctor's list of results to review. */
+  readonly needsReview: boolean;
+  /** Whether it has a value that is recent enough for an alert. */
+  readonly isNew: boolean;
+  /** Whether the patient's age could change any of this. If not, nobody needs to look it up. */
+  readonly dependsOnAge: boolean;
+}
+
+/**
+ * Screens a record that is being written. Nothing is urgent in what was withdrawn or is about somebody else.
+ * @param context the records that are written with it, with the patient's limits and date of birth
+ */
+export function screenRecord(resource: JsonObject, context: RecordContext): RecordScreening {
+  const { file, server } = originOf(resource);
+  const screenings = observationsIn(resource).flatMap((observation): RecordScreening[] => {
+    const screened = screenObservation(observation, context);
+    const { measurements, local } = screened;
+    const reason = uncheckedOf(observation, screened);
+    const isNotable = measurements.some((one) => isUrgent(one) || needsReview(one));
+    if ((isNotable || reason !== undefined) && !isAboutPatient(observation)) return [];
+    // What is entered without a date was measured now. What is imported without one may be years old.
+    const timeMs = screened.timeMs ?? ((file ?? server) === undefined ? context.nowMs : undefined);
+    const isNew = (offsetMs = 0): boolean =>
+      timeMs === undefined || isNews(timeMs + offsetMs, observation, context);
+    const past = measurements.flatMap(({ test, urgent }) =>
+      urgent.flatMap(({ side, offsetMs }) => (test && isNew(offsetMs) ? { code: test.code, side } : [])),
+    );
+    const distinct = [...new Map(past.map((one) => [`${one.code}/${one.side}`, one])).values()];
+    const findings =
+      distinct.length === 0 && isNew() && measurements.some(isFlagged) ? (['flagged'] as const) : distinct;
+    const recent = measurements.filter(({ numbers }) => isNew(numbers.at(-1)?.offsetMs));
+    const need = {
+      isNew: recent.length > 0,
+      dependsOnAge: local !== undefined || recent.some(dependsOnAgeBand),
+    };
+    if (timeMs === undefined && findings.length > 0)
+      return [{ findings: [], unchecked: ['date'], needsReview: true, ...need }];
+    return [{ findings, unchecked: reason ? [reason] : [], needsReview: recent.some(needsReview), ...need }];
+  });
+  return {
+    findings: screenings.flatMap(({ findings }) => findings),
+    unchecked: screenings.flatMap(({ unchecked }) => unchecked),
+    needsReview: screenings.some((one) => one.needsReview),
+    isNew: screenings.some((one) => one.isNew),
+    dependsOnAge: screenings.some((one) => one.dependsOnAge),
+  };
+}
+
+function isAboutPatient(observation: JsonObject): boolean {
+  const { standing, about } = displayResource(withOrigin(observation, {}));
+  return standing !== 'void' && standing !== 'not-done' && about === null;
+}
+
+/** A result that was reported late counts from its report. */
+function isNews(timeMs: number, observation: JsonObject, context: RecordContext): boolean {
+  const sinceMs = context.nowMs - ALERT_AGE_MS_MAX;
+  if (timeMs >= sinceMs) return true;
+  // A system that exports years of results may stamp each with the day of the export.
+  if (timeMs < context.nowMs - 8 * ALERT_AGE_MS_MAX) return false;
+  const issued = [observation, ...parentsOf(observation, context)].find((one) => one['issued'])?.['issued'];
+  return (fhirDateStartMs(textOf(issued)) ?? 0) >= sinceMs;
+}
+
+const dependsOnAgeBand = ({ test, numbers }: Measurement): boolean =>
+  (urgentMeasureOf(test?.code ?? '')?.bands ?? []).some(
+    ([, low, high = null]) =>
+      low === undefined || numbers.some(({ value, bound }) => urgentSide(value, { low, high }, bound)),
   );
-
-const timeOf = (resource: JsonObject): number | undefined => fhirDateStartMs(clinicalDateOf(resource));
-
-function valuesOf(observation: JsonObject, timeMs: number): LimitedValue[] {
-  return partsOf(observation).flatMap((part) => {
-    const measure = urgentMeasureIn(part['code']);
-    if (measure === undefined || isTargetValue(part)) return [];
-    const { valueQuantity: quantity, valueSampledData: sampled } = part;
-    const unit = unitOf(quantity ?? at(sampled, 'origin'));
-    const number = decimalOf(at(quantity, 'value'));
-    const written =
-      number === undefined
-        ? decodeSamples(timeMs, sampled)
-        : [{ timeMs, value: number, bound: textOf(at(quantity, 'comparator')) }];
-    return written.flatMap((one) => {
-      const value = inMeasureUnit(measure, one.value, unit);
-      return value === undefined
-        ? []
-        : [{ code: measure.code, value, comparator: one.bound, timeMs: one.timeMs }];
-    });
-  });
-}
-
-/** A recent Observation that may be urgent, before the patient's limits are known. */
-export interface AlertCandidate {
-  readonly observation: JsonObject;
-  readonly values: readonly LimitedValue[];
-  readonly isFlagged: boolean;
-}
-
-/** What has no date counts as measured now, and a result that was reported late counts from its report. */
-export function alertCandidates(resource: JsonObject, nowMs: number): AlertCandidate[] {
-  const isRecent = (timeMs = 0): boolean => timeMs >= nowMs - ALERT_AGE_MS_MAX;
-  return observationsIn(resource).flatMap((observation) => {
-    const timeMs = timeOf(observation) ?? timeOf(resource) ?? nowMs;
-    const issuedMs = fhirDateStartMs(textOf(observation['issued'] ?? resource['issued']));
-    // A system that exports years of results may stamp each with the day of the export.
-    const isJustReported = isRecent(issuedMs) && timeMs >= nowMs - 8 * ALERT_AGE_MS_MAX;
-    const values = valuesOf(observation, timeMs).filter((one) => isJustReported || isRecent(one.timeMs));
-    const flagged = (isJustReported || isRecent(timeMs)) && isFlagged(observation);
-    return flagged || values.length > 0 ? [{ observation, values, isFlagged: flagged }] : [];
-  });
-}
-
-/** Nothing is urgent in what was withdrawn or is about somebody else, and no limit applies to an impossible value. */
-export function urgentFindings(
-  candidates: readonly AlertCandidate[],
-  patient: WriterLimits,
-): UrgentFinding[] {
-  return candidates.flatMap(({ observation, values, isFlagged: flagged }): UrgentFinding[] => {
-    const found = new Map<string, UrgentFinding>();
-    for (const one of values) {
-      const side = sideOfValue(one, patient);
-      if (side !== undefined) found.set(`${one.code}/${side}`, { code: one.code, side });
-    }
-    if (found.size === 0 && !flagged) return [];
-    const { standing, about, isBelieved } = displayResource(observation);
-    if (standing === 'void' || standing === 'not-done' || about !== null) return [];
-    if (isBelieved && found.size > 0) return [...found.values()];
-    return flagged ? ['flagged'] : [];
-  });
-}
 
 /** The keywords that say what a writer found; none when it found nothing. */
 export const alertKeywords = (findings: readonly UrgentFinding[]): string[] =>
@@ -173,31 +187,43 @@ export interface UrgentResult {
 }
 
 /** The urgent results of a record, by the keywords that its writer gave it. There is always at least one. */
-export function urgentResults(resource: Resource, keywords: readonly string[]): UrgentResult[] {
+export function urgentResults(stored: Resource, keywords: readonly string[]): UrgentResult[] {
   const findings = keywords.flatMap((keyword) => {
     const [, code, side] = FINDING_KEYWORD.exec(keyword) ?? [];
     return code === undefined ? [] : [{ code, sign: side === 'high' ? 1 : -1 }];
   });
+  const context = createRecordContext([stored], { nowMs: Date.now() });
+  const [resource = stored] = context.resources;
+  const withMeaning = (one: JsonObject): Resource =>
+    withOrigin({ ...one, resourceType: resourceTypeOf(one) }, originOf(resource).local && originOf(resource));
   const whole = (one: JsonObject): UrgentResult => ({
     run: JSON.stringify(one),
-    resource: { ...one, resourceType: resourceTypeOf(one) },
+    resource: withMeaning(one),
     severity: 0,
-    timeMs: timeOf(one) ?? timeOf(resource),
+    timeMs: fhirDateStartMs(measuredDateOf(one, context)),
   });
-  const allValues = observationsIn(resource).flatMap((observation) => valuesOf(observation, 0));
-  const results = observationsIn(resource).flatMap((observation): UrgentResult[] => {
-    const startMs = timeOf(observation) ?? timeOf(resource);
-    const values = valuesOf(observation, startMs ?? 0);
+  const all = observationsIn(resource).map((observation) => {
+    const { measurements, timeMs: startMs } = screenObservation(observation, context);
+    const values = measurements.flatMap(({ test, numbers }) =>
+      numbers
+        .filter(({ value }) => isPlausible(value, test?.sign, observation))
+        .map(({ value, offsetMs }) => ({ code: test?.code, value, offsetMs })),
+    );
+    return { observation, startMs, values, isCritical: measurements.some(isFlagged) };
+  });
+  const allValues = all.flatMap(({ values }) => values);
+  const results = all.flatMap(({ observation, startMs, values, isCritical }): UrgentResult[] => {
+    if (isCritical && observation['valueSampledData'] === undefined) return [whole(observation)];
     const extremes = findings.flatMap(({ code, sign }): UrgentResult[] => {
       const own = values.filter((one) => one.code === code);
       if (own.length === 0) return [];
-      const { value, timeMs } = own.reduce((a, b) => (sign * b.value >= sign * a.value ? b : a));
+      const { value, offsetMs } = own.reduce((a, b) => (sign * b.value >= sign * a.value ? b : a));
       // A finding belongs to the report's worst value, or a high and a low value would form one run.
       if (allValues.some((one) => one.code === code && sign * one.value > sign * value)) return [];
-      const shown = sampleAt(observation, startMs ?? 0, timeMs);
+      const timeMs = (startMs ?? 0) + offsetMs;
+      const shown = withMeaning(sampleAt(observation, startMs ?? 0, timeMs));
       return [{ run: `${code}/${sign}`, resource: shown, severity: sign * value, timeMs: startMs && timeMs }];
     });
-    if (isFlagged(observation) && observation['valueSampledData'] === undefined) return [whole(observation)];
     // Both sides of one blood pressure are one result.
     return [...Map.groupBy(extremes, ({ timeMs }) => timeMs).values()].flatMap(([first, ...others]) =>
       first === undefined ? [] : [{ ...first, run: [first, ...others].map(({ run }) => run).join() }],

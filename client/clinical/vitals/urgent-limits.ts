@@ -4,16 +4,29 @@
  * The defaults are screening thresholds for a person at rest, not a diagnosis, and a doctor can replace them for one patient.
  * They come from:
  *
- * - From 12 years: the outermost bands of the National Early Warning Score 2 (Royal College of Physicians, 2017), and for high
- *   blood pressure 180/120 mmHg of NICE NG136.
- * - Under 12 years: the high-risk criteria of NICE NG51, moved to the edge of the usual range of that age where they lie inside
- *   it, and hypotension as Pediatric Advanced Life Support defines it. Where these name no limit, the adult one applies.
- * - Laboratory values: the telephoning limits of Homerton University Hospital (sodium, potassium, calcium), the Royal Melbourne
- *   Hospital (glucose) and Barnsley Hospital (blood count, INR).
+ * - Adults' vital signs: the outermost bands of the National Early Warning Score 2 (Royal College of Physicians, 2017), and for
+ *   high blood pressure 180/120 mmHg of NICE NG136.
+ * - Children's vital signs: the high-risk criteria of NICE NG51, moved to the edge of the usual range of that age where they lie
+ *   inside it, and hypotension as Pediatric Advanced Life Support defines it. Slow breathing, high systolic pressure and fever
+ *   from 6 months are the outermost bands of Bedside PEWS (Parshuram et al., Critical Care 2009, 13:R135, table 1).
+ * - Laboratory values: the published lists that each row names. A child gets a limit only from a list that itself tells ages apart.
+ *
+ *   Homerton  homerton.nhs.uk, "Urgent chemical pathology results"
+ *   SWLP      swlpath.nhs.uk/gp/results/grossly-abnormal-results
+ *   Barnsley  barnsleyhospital.nhs.uk/pathology/blood-sciences/critical-results (adults only)
+ *   HEFT      heftpathology.com/Clinical-Advice/Protocols (adults only)
+ *   RMH       thermh.org.au, "Critical results notification" (adults only)
+ *   Houston   houstonmethodist.org/critical-values
+ *   Iowa      healthcare.uiowa.edu/path_handbook, "Critical Laboratory Tests and Values"
+ *   MLH       mainlinehealth.org, "Critical values"
+ *   WakeMed   wakemed.org, "Critical Values"
+ *
+ * The choice among the lists is model-labelled, and so are the limits marked "ours". No clinician has reviewed them.
  */
 import { decimalOf } from '../display/datatypes/decimal.ts';
-import { at, codingsOf, lookupOwn, objectsOf, textOf, unitOf, type Resource } from '../resource.ts';
-import { convertUnit, measuredSignOf, ucumOf } from './units.ts';
+import { analyteByCode } from '../laboratory/analytes.ts';
+import { at, codingsOf, lookupOwn, objectsOf, textOf, type Resource } from '../resource.ts';
+import { measuredSignOf } from './units.ts';
 import {
   DIASTOLIC,
   GLUCOSE,
@@ -38,29 +51,42 @@ export type UrgentSide = keyof UrgentRange;
 /** A patient's own limits, by the `code` of a measure and in its unit. Each replaces the default on both sides. */
 export type PatientLimits = Readonly<Record<string, UrgentRange>>;
 
+/** An institution's limits for one test and range of ages. A side that is left out keeps the default. */
+export interface LocalLimit {
+  /** The `code` of the test. */
+  readonly test: string;
+  readonly unit: string;
+  readonly fromYears: number;
+  readonly belowYears?: number | undefined;
+  readonly low?: number | null | undefined;
+  readonly high?: number | null | undefined;
+}
+
 /** Whose value it is. Without an age, an adult's limits apply. */
 export interface UrgentContext {
   readonly years?: number | undefined;
   readonly limits?: PatientLimits | undefined;
+  readonly local?: readonly LocalLimit[] | undefined;
 }
 
-/** Limits that apply below an age in years. */
-type AgeBand = readonly [yearsMax: number, low: number | null, high: number | null];
+/** Limits that apply below an age in years. Without them, a value of that age is not checked. */
+type AgeBand = readonly [yearsMax: number, low?: number | null, high?: number | null];
 
 /** A quantity that has urgent limits. */
 export interface UrgentMeasure {
-  /** LOINC. */
+  /** LOINC. Stored limits and search keywords name it, so it never changes. */
   readonly code: string;
   readonly display: string;
   readonly ucum: string;
   /** Youngest first; the last band has no end. */
   readonly bands: readonly AgeBand[];
-  /** For a laboratory test: its other LOINC codes, and the factor from each unit (in lower case) to `ucum`. */
-  readonly test?: { readonly codes: readonly string[]; readonly units: Readonly<Record<string, number>> };
 }
 
 const ADULT = Number.POSITIVE_INFINITY;
 const MONTH = 1 / 12;
+const DAY = 1 / 365.25;
+/** The age that stands for an unknown one. */
+const ASSUMED_YEARS = 40;
 
 const sign = ({ code, display, ucum }: VitalSign, ...bands: AgeBand[]): UrgentMeasure => ({
   code,
@@ -69,104 +95,82 @@ const sign = ({ code, display, ucum }: VitalSign, ...bands: AgeBand[]): UrgentMe
   bands,
 });
 
-/** Below 70 mmHg plus twice the age, from one to ten years. */
-const CHILD_HYPOTENSION = Array.from({ length: 9 }, (_, i): AgeBand => [i + 2, 69 + 2 * (i + 1), 180]);
-const MONOVALENT = { 'mmol/l': 1, 'meq/l': 1 };
-const CELLS = {
-  '10*9/l': 1,
-  '10^9/l': 1,
-  'x10^9/l': 1,
-  '10*3/ul': 1,
-  '10^3/ul': 1,
-  'x10^3/ul': 1,
-  '10*3/mm3': 1,
-  'k/ul': 1,
-  '/nl': 1,
-  '/ul': 0.001,
-  '/mm3': 0.001,
-};
+const lab = (code: string, ucum: string, ...bands: AgeBand[]): UrgentMeasure => ({
+  code,
+  display: analyteByCode(code)?.name ?? code,
+  ucum,
+  bands,
+});
 
+/** From one to ten years, hypotension is below 70 mmHg plus twice the age. */
+const CHILD_PRESSURES = Array.from({ length: 9 }, (_, i): AgeBand => [
+  i + 2,
+  69 + 2 * (i + 1),
+  i + 2 <= 4 ? 160 : 170,
+]);
+
+// oxfmt-ignore
 export const URGENT_MEASURES: readonly UrgentMeasure[] = [
-  sign(
-    HEART_RATE,
-    [MONTH, 59, 206],
-    [1, 59, 191],
-    [3, 59, 150],
-    [5, 59, 140],
-    [6, 59, 130],
-    [8, 57, 120],
-    [12, 57, 119],
-    [ADULT, 40, 131],
-  ),
-  sign(SYSTOLIC, [MONTH, 59, 180], [1, 69, 180], ...CHILD_HYPOTENSION, [12, 89, 180], [ADULT, 90, 180]),
-  sign(DIASTOLIC, [ADULT, null, 120]),
+  sign(HEART_RATE, [MONTH, 59, 206], [1, 59, 191], [3, 59, 150], [5, 59, 140], [6, 59, 130], [8, 57, 120], [12, 57, 119], [ADULT, 40, 131]),
+  // Ours: the high limit from 12 to 16 years, where Bedside PEWS has a higher one than adults have.
+  sign(SYSTOLIC, [MONTH, 59, 130], [3 * MONTH, 69, 130], [1, 69, 150], ...CHILD_PRESSURES, [12, 89, 170], [16, 90, 170], [ADULT, 90, 180]),
+  // Ours for children: about 30 mmHg above the usual range of that age.
+  sign(DIASTOLIC, [3, null, 90], [6, null, 100], [16, null, 110], [ADULT, null, 120]),
   sign(OXYGEN_SATURATION, [12, 89, null], [ADULT, 91, null]),
-  sign(RESPIRATION, [1, 8, 61], [3, 8, 50], [5, 8, 40], [6, 8, 29], [8, 8, 27], [12, 8, 26], [ADULT, 8, 25]),
-  sign(TEMPERATURE, [3 * MONTH, 35.4, 38], [12, 35.4, 39.1], [ADULT, 35, 39.1]),
-  sign(GLUCOSE, [ADULT, 3, 20]),
-  {
-    code: '2823-3',
-    display: 'Potassium',
-    ucum: 'mmol/L',
-    bands: [
-      [MONTH, 2.8, 7],
-      [ADULT, 2.8, 6],
-    ],
-    test: { codes: ['6298-4', '32713-0', '39789-3', '39790-1', '77142-8'], units: MONOVALENT },
-  },
-  {
-    code: '2951-2',
-    display: 'Sodium',
-    ucum: 'mmol/L',
-    bands: [[ADULT, 125, 155]],
-    test: { codes: ['2947-0', '32717-1', '39791-9', '39792-7', '77139-4'], units: MONOVALENT },
-  },
-  {
-    code: '2000-8',
-    display: 'Calcium',
-    ucum: 'mmol/L',
-    bands: [[ADULT, 1.8, 3]],
-    test: { codes: ['17861-6', '49765-1', '29265-6', '46099-8'], units: { 'mmol/l': 1, 'mg/dl': 0.2495 } },
-  },
-  {
-    code: '718-7',
-    display: 'Haemoglobin',
-    ucum: 'g/L',
-    bands: [[ADULT, 70, null]],
-    test: {
-      codes: ['20509-6', '30313-1', '30350-3', '59260-0'],
-      units: { 'g/l': 1, 'g/dl': 10, 'mmol/l': 16.114 },
-    },
-  },
-  {
-    code: '777-3',
-    display: 'Platelets',
-    ucum: '10*9/L',
-    bands: [[ADULT, 50, 1000]],
-    test: { codes: ['26515-7', '778-1'], units: CELLS },
-  },
-  {
-    code: '751-8',
-    display: 'Neutrophils',
-    ucum: '10*9/L',
-    bands: [[ADULT, 1, null]],
-    test: { codes: ['26499-4', '753-4'], units: CELLS },
-  },
-  {
-    code: '6301-6',
-    display: 'INR',
-    ucum: '{INR}',
-    bands: [[ADULT, null, 5]],
-    test: {
-      codes: ['34714-6', '46418-0'],
-      units: { '{inr}': 1, inr: 1, '{ratio}': 1, ratio: 1, 1: 1, '': 1 },
-    },
-  },
+  sign(RESPIRATION, [1, 15, 61], [3, 12, 50], [4, 12, 40], [5, 10, 40], [6, 10, 29], [8, 10, 27], [12, 10, 26], [16, 9, 25], [ADULT, 8, 25]),
+  // Ours: 39 °C from 3 to 6 months.
+  sign(TEMPERATURE, [3 * MONTH, 35.4, 38], [6 * MONTH, 35.4, 39], [12, 35.4, 40], [16, 35, 40], [ADULT, 35, 39.1]),
+  sign(GLUCOSE, [MONTH, 2.2, 16.7], [16, 2.8, 15], [ADULT, 3, 20]), // Iowa; Iowa and SWLP; RMH
+
+  lab('2823-3', 'mmol/L', [MONTH, 2.8, 7], [ADULT, 2.8, 6]), // Potassium: Homerton
+  lab('2951-2', 'mmol/L', [16, 130, 155], [ADULT, 125, 155]), // Sodium: SWLP, Homerton
+  lab('2075-0', 'mmol/L', [ADULT, 75, 121]), // Chloride: Houston
+  lab('1963-8', 'mmol/L', [ADULT, 10, 40]), // Bicarbonate: MLH
+  lab('2000-8', 'mmol/L', [ADULT, 1.8, 3]), // Calcium: Homerton
+  lab('1995-0', 'mmol/L', [ADULT, 0.77, 1.59]), // Ionised calcium: MLH
+  lab('2601-3', 'mmol/L', [ADULT, 0.4, 2]), // Magnesium: Homerton
+  lab('14879-1', 'mmol/L', [ADULT, 0.3, null]), // Phosphate: Homerton
+  lab('14682-9', 'umol/L', [16, null, 200], [ADULT, null, 350]), // Creatinine: SWLP
+  lab('22664-7', 'mmol/L', [16, null, 10], [ADULT, null, 30]), // Urea: SWLP, Homerton
+  lab('2524-7', 'mmol/L', [ADULT, null, 3.5]), // Lactate: Houston
+  lab('11558-4', '[pH]', [ADULT, 7.2, 7.6]), // pH: Houston
+  lab('2019-8', 'mm[Hg]', [ADULT, 20, 60]), // Arterial pCO2: Houston
+  lab('2703-7', 'mm[Hg]', [MONTH, 40, null], [ADULT, 50, null]), // Arterial pO2: WakeMed, Houston
+  lab('14631-6', 'umol/L', [DAY, null, 171], [MONTH, null, 257], [16], [ADULT, null, 225]), // Bilirubin: Iowa, WakeMed, HEFT
+  lab('1742-6', 'U/L', [ADULT, null, 750]), // ALT: SWLP
+  lab('1920-8', 'U/L', [ADULT, null, 600]), // AST: Homerton
+  lab('2157-6', 'U/L', [ADULT, null, 5000]), // Creatine kinase: SWLP
+  lab('1798-8', 'U/L', [ADULT, null, 250]), // Amylase: Homerton
+  lab('14927-8', 'mmol/L', [ADULT, null, 20]), // Triglycerides: Homerton
+  lab('1988-5', 'mg/L', [ADULT, null, 300]), // CRP: SWLP
+
+  // A healthy newborn's haemoglobin can be above the adult limit.
+  lab('718-7', 'g/L', [MONTH, 70, null], [ADULT, 70, 200]), // Haemoglobin: MLH
+  lab('26464-8', '10*9/L', [ADULT, 1, 50]), // White blood cells: WakeMed
+  lab('777-3', '10*9/L', [MONTH, 100, 1000], [ADULT, 50, 1000]), // Platelets: MLH
+  lab('751-8', '10*9/L', [16, 0.5, null], [ADULT, 1, null]), // Neutrophils: ours, Barnsley
+  lab('6301-6', '{INR}', [ADULT, null, 5]), // INR: WakeMed
+  lab('14979-9', 's', [ADULT, null, 85]), // APTT: WakeMed
+  lab('3255-7', 'g/L', [ADULT, 1, null]), // Fibrinogen: Houston
+
+  lab('14334-7', 'mmol/L', [ADULT, null, 1.5]), // Lithium: SWLP
+  lab('10535-3', 'ng/mL', [ADULT, null, 2.3]), // Digoxin: Homerton (3 nmol/L)
+  lab('3968-5', 'mg/L', [ADULT, null, 25]), // Phenytoin: SWLP
+  lab('3432-2', 'mg/L', [ADULT, null, 16.5]), // Carbamazepine: Homerton (70 µmol/L)
+  lab('4049-3', 'mg/L', [ADULT, null, 25]), // Theophylline: SWLP
+  lab('3298-7', 'mg/L', [ADULT, null, 50]), // Paracetamol: WakeMed
+  lab('4024-6', 'mg/L', [ADULT, null, 300]), // Salicylate: SWLP
 ];
 
+/** Analytes that have a trend of their own and the limits of another: adjusted calcium, total CO2 and urea nitrogen. */
+const SHARED_LIMITS = { '29265-6': '2000-8', '2028-9': '1963-8', '3094-0': '22664-7' };
+
 const MEASURE_BY_CODE = new Map(
-  URGENT_MEASURES.flatMap((measure) =>
-    [measure.code, ...(measure.test?.codes ?? [])].map((code) => [code, measure] as const),
+  [...URGENT_MEASURES.map(({ code }) => [code, code] as const), ...Object.entries(SHARED_LIMITS)].flatMap(
+    ([own, of]) => {
+      const measure = URGENT_MEASURES.find(({ code }) => code === of);
+      return (analyteByCode(own)?.codes ?? [own]).map((code) => [code, measure] as const);
+    },
   ),
 );
 
@@ -174,22 +178,27 @@ const MEASURE_BY_CODE = new Map(
 export const urgentMeasureOf = (code: string): UrgentMeasure | undefined =>
   MEASURE_BY_CODE.get(measuredSignOf(code)?.code ?? code);
 
-/** The measure that a CodeableConcept names. */
-export const urgentMeasureIn = (concept: unknown): UrgentMeasure | undefined =>
-  codingsOf(concept)
-    .flatMap(({ system, code }) => (system === LOINC ? (urgentMeasureOf(code) ?? []) : []))
-    .at(0);
+export const hasLimitsAtSomeAge = (code: string): boolean => urgentMeasureOf(code) !== undefined;
 
-/** The limits that apply to a patient, in the measure's unit; undefined for a code that has none. */
+/** Whether no number of this test is urgent by itself, as with a weight or a cholesterol. */
+export const isRoutineTest = (code: string): boolean =>
+  !hasLimitsAtSomeAge(code) &&
+  (measuredSignOf(code) !== undefined || analyteByCode(code)?.isRoutine === true);
+
+/** The limits that apply to a patient, in the test's unit: her own, or else the institution's, or else the defaults. */
 export function urgentRangeFor(
   code: string,
-  { years = ADULT, limits = {} }: UrgentContext = {},
+  { years = ASSUMED_YEARS, limits = {}, local = [] }: UrgentContext = {},
 ): UrgentRange | undefined {
   const measure = urgentMeasureOf(code);
-  if (measure === undefined) return undefined;
-  const [, low = null, high = null] =
-    measure.bands.find(([yearsMax]) => years < yearsMax) ?? measure.bands.at(-1) ?? [];
-  return lookupOwn(limits, measure.code) ?? { low, high };
+  const test = measure?.code ?? code;
+  const own = lookupOwn(limits, test);
+  if (own !== undefined) return own;
+  const [, usualLow, usualHigh] = measure?.bands.find(([yearsMax]) => years < yearsMax) ?? [];
+  const { low = usualLow, high = usualHigh } =
+    local.find((one) => one.test === test && years >= one.fromYears && years < (one.belowYears ?? ADULT)) ??
+    {};
+  return low === undefined && high === undefined ? undefined : { low: low ?? null, high: high ?? null };
 }
 
 /**
@@ -205,30 +214,6 @@ export function urgentSide(
   if (low !== null && value <= low && !comparator.startsWith('>')) return 'low';
   if (high !== null && value >= high && !comparator.startsWith('<')) return 'high';
   return undefined;
-}
-
-/** A value in the measure's unit; undefined when its unit is missing or unknown, because a guess could be tenfold wrong. */
-export function inMeasureUnit(measure: UrgentMeasure, value: number, unit = ''): number | undefined {
-  if (measure.test === undefined) return convertUnit(value, ucumOf(unit), measure.ucum);
-  const spelling = unit.normalize('NFKC').toLowerCase().replaceAll(' ', '').replace('μ', 'u');
-  const factor = lookupOwn(measure.test.units, spelling);
-  return factor === undefined ? undefined : Number((value * factor).toPrecision(12));
-}
-
-/**
- * The side on which the `valueQuantity` of an Observation, or of one of its components, is urgent. This looks at the number
- * alone: a laboratory's own critical flag is urgent too, whatever this says.
- */
-export function urgentSideOfPart(part: unknown, context: UrgentContext = {}): UrgentSide | undefined {
-  const measure = urgentMeasureIn(at(part, 'code'));
-  const quantity = at(part, 'valueQuantity');
-  const number = decimalOf(at(quantity, 'value'));
-  if (measure === undefined || number === undefined) return undefined;
-  const value = inMeasureUnit(measure, number, unitOf(quantity));
-  const comparator = textOf(at(quantity, 'comparator'));
-  return value === undefined
-    ? undefined
-    : urgentSide(value, urgentRangeFor(measure.code, context), comparator);
 }
 
 const LIMITS_CODING = { system: 'urn:phr-mesh:goal', code: 'urgent-limits' } as const;
@@ -285,7 +270,7 @@ export function patientLimitsIn(resources: readonly unknown[]): PatientLimits {
   if (at(newest, 'lifecycleStatus') !== 'active') return {};
   return Object.fromEntries(
     objectsOf(at(newest, 'target')).flatMap((target) => {
-      const measure = urgentMeasureIn(target['measure']);
+      const measure = urgentMeasureOf(codingsOf(target['measure'])[0]?.code ?? '');
       const limit = (side: UrgentSide): number | null =>
         decimalOf(at(target, 'detailRange', side, 'value')) ?? null;
       return measure === undefined ? [] : [[measure.code, { low: limit('low'), high: limit('high') }]];

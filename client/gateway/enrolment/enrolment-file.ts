@@ -12,6 +12,7 @@ import {
   type Backend,
   type PersonKeys,
 } from '#crypto';
+import type { LocalCodes } from '#client/clinical';
 import {
   API_PREFIX,
   ClientError,
@@ -164,7 +165,7 @@ const NO_JOURNAL: ReportStore = { list: async () => new Map(), put: async () => 
 
 /** The gateway's own client: a device's. */
 export function createGatewayClient(
-  enrolment: GatewayEnrolment,
+  enrolment: GatewayEnrolment & { readonly localCodes?: LocalCodes | undefined },
   backend: Backend,
   fetchFunction?: typeof fetch,
   journalStore = NO_JOURNAL,
@@ -177,6 +178,7 @@ export function createGatewayClient(
     keys: enrolment.keys,
     vault: enrolment.vault,
     members: enrolment.members,
+    localCodes: enrolment.localCodes,
     journalStore,
     fetch: fetchFunction,
   });

@@ -146,24 +146,26 @@ export function abnormalValues({
   });
 }
 
+export const isWithinSensorLimits = (value: number, { plausible: [low, high] }: VitalSign): boolean =>
+  value >= low && value <= high;
+
+/** A systolic pressure that is not above the diastolic. */
+export const isCrossed = ([first = 0, second]: readonly number[]): boolean =>
+  second !== undefined && first <= second;
+
 /** Flags what cannot be true, and loses nothing: a wrong clock's reading is filed under the time of its arrival. */
 export function flagReading(reading: DeviceReading, nowMs: number): FlaggedReading {
   const { timeMs, code, values } = reading;
   const clockIsWrong = timeMs > nowMs + READING_AHEAD_MS_MAX || timeMs < nowMs - READING_BEHIND_MS_MAX;
   const signs = vitalSignsForCode(code) ?? [];
-  const outside = values.some((one, i) => {
-    const [low, high] = signs[i]?.plausible ?? [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
-    return one < low || one > high;
-  });
-  const [first = 0, second] = values;
-  const crossed = second !== undefined && first <= second;
+  const outside = signs.some((sign, i) => !isWithinSensorLimits(values[i] ?? 0, sign));
   return {
     ...reading,
     timeMs: clockIsWrong ? nowMs : timeMs,
     claimedMs: clockIsWrong ? timeMs : null,
     flags: [
       ...(clockIsWrong ? (['clock'] as const) : []),
-      ...(outside || crossed ? (['implausible'] as const) : []),
+      ...(outside || isCrossed(values) ? (['implausible'] as const) : []),
     ],
   };
 }

@@ -1,12 +1,11 @@
 /** Decides which readings of a gateway raise an alert. */
+import { ALERT_AGE_MS_MAX, sideOfValue, type UrgentSide, type WriterLimits } from '#client/clinical';
 import {
-  ALERT_AGE_MS_MAX,
-  sideOfValue,
-  urgentMeasureOf,
-  type UrgentSide,
-  type WriterLimits,
-} from '#client/clinical';
-import { vitalSignsForCode, type FlaggedReading } from '../intake/device-reading.ts';
+  isCrossed,
+  isWithinSensorLimits,
+  vitalSignsForCode,
+  type FlaggedReading,
+} from '../intake/device-reading.ts';
 
 /** A run of urgent readings raises again after this long. */
 const REPEAT_MS = 15 * 60_000;
@@ -20,24 +19,25 @@ export interface UrgentPeak {
   readonly value: number;
 }
 
-type Reading = Pick<FlaggedReading, 'code' | 'values' | 'flags' | 'timeMs'>;
+type Reading = Pick<FlaggedReading, 'code' | 'values' | 'timeMs'>;
 
 const keyOf = ({ code, side }: UrgentPeak): string => `${code}/${side}`;
 const worseBy = ({ side, value }: UrgentPeak, than: number): number =>
   side === 'high' ? value - than : than - value;
 
-/** The peaks among these readings. One that nobody believes, or that is over a week old, is not urgent. */
+/** The peaks among these readings. A value that nobody believes, or that is over a week old, is not urgent. */
 export function urgentPeaks(
   readings: readonly Reading[],
   limits: WriterLimits,
   wallMs: number,
 ): UrgentPeak[] {
   const peaks = new Map<string, UrgentPeak>();
-  for (const { code: sent, values, flags, timeMs } of readings) {
-    if (flags.includes('implausible') || timeMs < wallMs - ALERT_AGE_MS_MAX) continue;
+  for (const { code: sent, values, timeMs } of readings) {
+    if (isCrossed(values) || timeMs < wallMs - ALERT_AGE_MS_MAX) continue;
     for (const [i, sign] of (vitalSignsForCode(sent) ?? []).entries()) {
-      const [code, value] = [urgentMeasureOf(sign.code)?.code, values[i]];
-      if (code === undefined || value === undefined) continue;
+      const [code, value] = [sign.code, values[i]];
+      // One doubtful half of a pressure must not hide the other.
+      if (value === undefined || !isWithinSensorLimits(value, sign)) continue;
       const side = sideOfValue({ code, value, timeMs }, limits);
       if (side === undefined) continue;
       const peak = { code, side, value };

@@ -1,8 +1,17 @@
 /** Builds a patient's alerts from the records that their writers marked as urgent, and the ledger's acknowledgements. */
 import { toHex } from '#crypto';
 import { readAcknowledgement, stateKeys, type Acknowledgement } from '#consensus/ledger';
-import { ALERT_KEYWORD, CATEGORIES, urgentResults, type Resource, type UrgentResult } from '#client/clinical';
+import {
+  ALERT_KEYWORD,
+  CATEGORIES,
+  monthAt,
+  REVIEW_KEYWORD,
+  urgentResults,
+  type Resource,
+  type UrgentResult,
+} from '#client/clinical';
 import { ClientError } from '#node/api';
+import { isReplaced } from '../chart/versions.ts';
 import type { Connection } from '../connection.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Records } from '../records/records.ts';
@@ -13,6 +22,9 @@ import type { CallOptions } from '../transport/call-options.ts';
 
 /** Opened records whose results are kept, so that a list that is refreshed opens only what is new. */
 const RESULTS_KEPT_MAX = 10_000;
+const DAY_MS = 24 * 3_600_000;
+/** Results stay on the list for review this long, unless a doctor acknowledges them. */
+const REVIEW_MS = 7 * DAY_MS;
 const UNREADABLE: UrgentResult = {
   run: '',
   resource: { resourceType: 'Observation' },
@@ -65,11 +77,7 @@ export class AlertLister {
 
   async list(query: AlertSource & AlertQuery, options: CallOptions): Promise<AlertList> {
     const { sinceMs = 0, acknowledgedSinceMs = Number.POSITIVE_INFINITY } = query;
-    const wanted = { keywords: '*', anyOf: [ALERT_KEYWORD], sinceMs };
-    const found =
-      'grant' in query
-        ? await this.#sharing.search({ ...wanted, grant: query.grant }, options)
-        : await this.#records.search({ ...wanted, patient: query.patient, categories: CATEGORIES }, options);
+    const found = await this.#search(query, { anyOf: [ALERT_KEYWORD], sinceMs }, options);
     const acknowledgements = await this.acknowledgements(
       found.hits.map(({ recordId }) => recordId),
       options,
@@ -102,6 +110,31 @@ export class AlertLister {
     });
     const { complete, gap } = found;
     return { alerts: alerts.toSorted((a, b) => b.timeMs - a.timeMs), complete, ...(gap && { gap }) };
+  }
+
+  async toReview(source: AlertSource, options: CallOptions): Promise<{ hits: Hit[]; complete: boolean }> {
+    const nowMs = this.#connection.clock.now();
+    const wanted = { anyOf: ['flag:abnormal', REVIEW_KEYWORD], sinceMs: nowMs - REVIEW_MS };
+    const { hits, complete } = await this.#search(source, wanted, options);
+    // An import of years of results is not news.
+    const firstMonth = monthAt(nowMs - 31 * DAY_MS);
+    const recent = hits.filter((hit) => !isReplaced(hit) && hit.compartment.period >= firstMonth);
+    const seen = await this.acknowledgements(
+      recent.map(({ recordId }) => recordId),
+      options,
+    );
+    return { hits: recent.filter((_, i) => seen[i] === null), complete };
+  }
+
+  #search(
+    source: AlertSource,
+    query: { anyOf: string[]; sinceMs: number },
+    options: CallOptions,
+  ): Promise<SearchResult> {
+    const wanted = { ...query, keywords: '*' };
+    return 'grant' in source
+      ? this.#sharing.search({ ...wanted, grant: source.grant }, options)
+      : this.#records.search({ ...wanted, patient: source.patient, categories: CATEGORIES }, options);
   }
 
   async acknowledgements(

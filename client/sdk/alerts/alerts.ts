@@ -12,7 +12,7 @@ import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { Records } from '../records/records.ts';
-import type { SearchCompartment } from '../search/search.ts';
+import type { Hit, SearchCompartment } from '../search/search.ts';
 import type { Sharing } from '../sharing/sharing.ts';
 import { explainByJob } from '../teams/jobs.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -60,6 +60,18 @@ export class Alerts {
    */
   async list(query: AlertSource & AlertQuery, options: CallOptions = {}): Promise<AlertList> {
     return await this.#lister.list(query, options);
+  }
+
+  /**
+   * Lists the results of the last 7 days that no doctor has acknowledged and that are out of range, or were not checked for
+   * urgent values and may be urgent. Most urgent results are among them. Nothing is opened; pass the ids to `acknowledge`.
+   * @throws ClientError as `list` does
+   */
+  async toReview(
+    source: AlertSource,
+    options: CallOptions = {},
+  ): Promise<{ hits: Hit[]; complete: boolean }> {
+    return await this.#lister.toReview(source, options);
   }
 
   /**
@@ -134,13 +146,15 @@ export class Alerts {
 
   /** The limits that apply to a patient whose keys the caller holds. */
   async limits(patient: Uint8Array, options: CallOptions = {}): Promise<AlertLimits> {
-    return await this.#parts.limits.read(patient, options);
+    const { limits } = this.#parts;
+    return await limits.withLocalLimits(await limits.read(patient, options), options);
   }
 
   /** The limits against which this client's uploads are screened. A device can call it, and it usually costs one request. */
   async writerLimits(patient: Uint8Array, options: CallOptions = {}): Promise<WriterLimits> {
     const { limits } = this.#parts;
-    return await limits.load(patient, await limits.entry(patient, options), options);
+    const own = await limits.load(patient, await limits.entry(patient, options), options);
+    return await limits.withLocalLimits(own, options);
   }
 
   /**

@@ -20,6 +20,7 @@ import {
   limitsResource,
   patientLimitsIn,
   textOf,
+  type LocalCodes,
   type PatientLimits,
   type Resource,
   type WriterLimits,
@@ -41,8 +42,14 @@ import type { CallOptions } from '../transport/call-options.ts';
 export const SILENCE_HOURS_DEFAULT = 12;
 /** Every box has this size, so that it shows neither how many limits there are nor whether the patient is a child. */
 const BOX_TEXT_LENGTH = 2048;
-/** From 12 years on the defaults are an adult's, so a device is not told the date of birth of anybody older. */
-const CHILD_MS = 12 * 366 * 24 * 3_600_000;
+/** From 18 years on the limits are an adult's, so a device is not told the date of birth of anybody older. */
+const CHILD_MS = 18 * 366 * 24 * 3_600_000;
+/** A device of release 0.3.0 drops all of a patient's limits if they name a measure beyond these, so the others travel apart. */
+const FIRST_MEASURES = new Set(
+  '8867-4 8480-6 8462-4 2708-6 9279-1 8310-5 15074-8 2823-3 2951-2 2000-8 718-7 777-3 751-8 6301-6'.split(
+    ' ',
+  ),
+);
 
 /** The limits that apply to a patient. */
 export interface AlertLimits extends WriterLimits {
@@ -71,6 +78,17 @@ export class LimitsStore {
 
   entry(patient: Uint8Array, options: CallOptions): Promise<LimitsEntry | undefined> {
     return this.#connection.state.entry(STATE.limits, patient, options);
+  }
+
+  async localCodes(options: CallOptions): Promise<LocalCodes | undefined> {
+    const { localCodes } = this.#connection;
+    return typeof localCodes === 'function' ? await localCodes(options) : localCodes;
+  }
+
+  /** Adds the institution's limits, if it has any. */
+  async withLocalLimits<T extends WriterLimits>(limits: T, options: CallOptions): Promise<T> {
+    const local = (await this.localCodes(options))?.limits;
+    return local === undefined ? limits : { ...limits, local };
   }
 
   /** The limits that the ledger's entry stands for, as a device or a reader can know them. */
@@ -157,7 +175,13 @@ export class LimitsStore {
   ): Promise<Submitted> {
     const connection = this.#connection;
     const isChild = Date.parse(birthDate) > connection.clock.now() - CHILD_MS;
-    const text = utf8(JSON.stringify({ limits, ...(isChild && { birthDate }) }).padEnd(BOX_TEXT_LENGTH));
+    const all = Object.entries(limits);
+    const told = {
+      limits: Object.fromEntries(all.filter(([code]) => FIRST_MEASURES.has(code))),
+      more: Object.fromEntries(all.filter(([code]) => !FIRST_MEASURES.has(code))),
+      ...(isChild && { birthDate }),
+    };
+    const text = utf8(JSON.stringify(told).padEnd(BOX_TEXT_LENGTH));
     const boxes: LimitsEntry['boxes'] = [];
     for (const { id, keys } of await this.#activeDevices(patient, options)) {
       const box = sealTo(connection, keys, messageContext(connection, connection.keys.id, id), text);
@@ -181,8 +205,12 @@ export class LimitsStore {
     const from = await findNoteSender(connection, by, { fromHeight: height, toHeight: height }, options);
     const box = await connection.blocks.get(link, options);
     const note = openNote(connection, { from, box }, (plaintext) => {
-      const { limits, birthDate } = JSON.parse(new TextDecoder().decode(plaintext)) as WriterLimits;
-      return { limits: areValidLimits(limits) ? limits : {}, birthDate: textOf(birthDate) };
+      const told = JSON.parse(new TextDecoder().decode(plaintext)) as WriterLimits & { more?: PatientLimits };
+      // A later release may know further measures.
+      const valid = Object.entries({ ...told.limits, ...told.more }).filter(([code, range]) =>
+        areValidLimits({ [code]: range }),
+      );
+      return { limits: Object.fromEntries(valid), birthDate: textOf(told.birthDate) };
     });
     return note.kind === 'opened' ? note.value : { limits: {} };
   }

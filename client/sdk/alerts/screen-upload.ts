@@ -1,11 +1,21 @@
-/** Screens every upload for urgent values, so that no writer has to remember to. */
+/** Screens every upload for urgent values, and applies the institution's local codes, so that no writer has to remember to. */
 import { readLimits, readNotices, RECORD_TAGS_MAX, stateKeys } from '#consensus/ledger';
 import {
-  alertCandidates,
   alertKeywords,
-  isUrgentAtSomeAge,
-  urgentFindings,
-  type AlertCandidate,
+  createRecordContext,
+  findUnmappedCodes,
+  localKeywords,
+  observationsIn,
+  originOf,
+  REVIEW_KEYWORD,
+  screenRecord,
+  toR4,
+  withLocalCodes,
+  type LocalCodes,
+  type RecordContext,
+  type RecordScreening,
+  type Resource,
+  type WriterLimits,
 } from '#client/clinical';
 import type { Connection } from '../connection.ts';
 import { tryParseResource } from '../records/resource-record.ts';
@@ -15,37 +25,58 @@ import { LISTING_KEYWORD } from '../search/tag-match.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { LimitsStore } from './limits-store.ts';
 
-/** Records of earlier months are not even parsed, which keeps the import of a long history fast. */
+/** Vital signs of earlier months are not even parsed, which keeps the import of a long history fast. */
 const SCREENED_MS = 62 * 24 * 3_600_000;
+const RESULT_CATEGORIES = new Set(['laboratory', 'other']);
 
 /** The upload with its urgent records marked: by keywords for readers and, if the patient agreed, in the anchor for nodes. */
 export async function screenUpload(
-  { state, clock }: Connection,
+  { state, clock, onUnmappedCode }: Connection,
   store: LimitsStore,
   init: UploadInit,
   options: CallOptions,
 ): Promise<UploadInit> {
   const { patient } = init;
-  const records = init.records.map(withoutAlertKeywords);
+  const given = init.records.map(withoutAlertKeywords);
+  const batch = await readBatch(given, clock.now(), () => store.localCodes(options));
+  const records = given.map((record, i) => withMeaning(record, batch.results[i]));
   // What replaces provisional records repeats values that were screened before.
   if (init.isReplacing === true) return { ...init, records };
-  const candidates = records.map((record) => candidatesOf(record, clock.now()));
-  const isJudged = records.some(({ urgent = [] }) => urgent.length > 0);
-  if (!isJudged && candidates.every(({ length }) => length === 0)) return { ...init, records };
+  const assumed = screenBatch(batch, records);
+  if (
+    !records.some(
+      ({ urgent = [] }, i) => urgent.length > 0 || assumed[i]?.isNew || assumed[i]?.unchecked.length,
+    )
+  )
+    return { ...init, records };
   // Both are read for any measurement, so that the read does not tell the node that one is urgent.
   const { get } = await state.read([stateKeys.limits(patient), stateKeys.notices(patient)], options);
   const entry = readLimits(get, patient);
-  const values = candidates.flat().flatMap((one) => one.values);
-  const needsLimits = values.length > 0 && (Boolean(entry?.record) || values.some(isUrgentAtSomeAge));
-  const limits = needsLimits ? await store.load(patient, entry, options) : { limits: {} };
+  const needsLimits = assumed.some((one) => one?.isNew && (Boolean(entry?.record) || one.dependsOnAge));
+  const screenings = needsLimits
+    ? screenBatch(batch, records, await store.load(patient, entry, options))
+    : assumed;
   const { isOn } = readNotices(get, patient);
-  const marked = records.map((record, i) => {
-    const keywords = alertKeywords(record.urgent ?? urgentFindings(candidates[i] ?? [], limits));
-    return keywords.length === 0 ? record : { ...withKeywords(record, keywords), raisesNotice: isOn };
+  const marked = records.map((record, i): QueuedRecord => {
+    const [resource, { findings = record.urgent ?? [], unchecked = [], needsReview } = {}] = [
+      batch.results[i],
+      screenings[i],
+    ];
+    const unmapped =
+      resource && record.urgent === undefined ? findUnmappedCodes(resource, batch.context) : [];
+    for (const code of unmapped) onUnmappedCode?.(code);
+    const isUrgent = findings.length > 0;
+    const keywords = [...alertKeywords(findings), ...(needsReview === true ? [REVIEW_KEYWORD] : [])];
+    if (keywords.length + unchecked.length + unmapped.length === 0) return record;
+    return {
+      ...withKeywords(record, keywords),
+      screening: { isUrgent, unchecked, unmapped },
+      raisesNotice: isUrgent && isOn,
+    };
   });
-  // An urgent record must outlast the day, until somebody acknowledges it.
-  const isUrgent = marked.some((record, i) => record !== records[i]);
-  return { ...init, records: marked, ...(isUrgent && { isProvisional: false }) };
+  // A record on a doctor's list must outlast the day, until somebody acknowledges it.
+  const isListed = marked.some(({ keywords }) => keywords.some(isAlertKeyword));
+  return { ...init, records: marked, ...(isListed && { isProvisional: false }) };
 }
 
 /** Whether an upload at `timeMs` would raise an alert. If the patient's limits cannot be read, an adult's defaults apply. */
@@ -56,33 +87,94 @@ export async function hasUrgentValue(
   options: CallOptions,
 ): Promise<boolean> {
   if (records.some(({ urgent = [] }) => urgent.length > 0)) return true;
-  const candidates = records.flatMap((record) => candidatesOf(record, timeMs));
-  if (candidates.length === 0) return false;
+  const batch = await readBatch(records, timeMs, () => store.localCodes(options).catch(() => undefined));
+  if (!screenBatch(batch, records).some((one) => one?.isNew)) return false;
   const limits = await store
     .entry(patient, options)
     .then((entry) => store.load(patient, entry, options))
-    .catch(() => ({ limits: {} }));
-  return urgentFindings(candidates, limits).length > 0;
+    .catch(() => undefined);
+  return screenBatch(batch, records, limits).some((one) => one !== undefined && one.findings.length > 0);
 }
 
-function candidatesOf(record: QueuedRecord, nowMs: number): AlertCandidate[] {
-  const { resource, month, urgent, labels, amends, mediaType = 'application/fhir+json' } = record;
-  const isOld = month !== 'all' && month < new Date(nowMs - SCREENED_MS).toISOString().slice(0, 7);
-  // A version that only adds a study's label says nothing new.
-  const isRelabelled = amends !== undefined && labels !== undefined;
-  if (urgent !== undefined || isOld || isRelabelled || mediaType !== 'application/fhir+json') return [];
-  const parsed = resource instanceof Uint8Array ? tryParseResource({ resource }) : undefined;
-  return parsed === undefined ? [] : alertCandidates(parsed, nowMs);
+/** The records of an upload as one whole, because a result may take its date and specimen from a report beside it. */
+interface Batch {
+  /** For each record, its resource if that holds results. */
+  readonly results: readonly (Resource | undefined)[];
+  readonly context: RecordContext;
 }
+
+async function readBatch(
+  records: readonly QueuedRecord[],
+  nowMs: number,
+  loadLocalCodes: () => Promise<LocalCodes | undefined>,
+): Promise<Batch> {
+  const firstMonth = new Date(nowMs - SCREENED_MS).toISOString().slice(0, 7);
+  const isOld = ({ month }: QueuedRecord): boolean => month !== 'all' && month < firstMonth;
+  const hasResults = (resource: Resource | undefined): resource is Resource =>
+    resource !== undefined && observationsIn(resource).length > 0;
+  const isSign = ({ category }: QueuedRecord): boolean => category === 'vital-signs';
+  // A gateway has screened its own segments, which are large.
+  const wanted = records.map((record) =>
+    (!isOld(record) && record.urgent === undefined) ||
+    RESULT_CATEGORIES.has(record.category) ||
+    record.keywords.includes('type:diagnosticreport')
+      ? parse(record)
+      : undefined,
+  );
+  const local = wanted.some(hasResults) || records.some(isSign) ? await loadLocalCodes() : undefined;
+  const resources = records.map((record, i) => {
+    const resource = wanted[i] ?? (local !== undefined && isSign(record) ? parse(record) : undefined);
+    return resource && withLocalCodes(resource, local);
+  });
+  const results = resources.map((resource) => (hasResults(resource) ? resource : undefined));
+  const known = results.some(Boolean) ? resources.filter((resource) => resource !== undefined) : [];
+  return { results, context: createRecordContext(known, { nowMs }) };
+}
+
+function parse({
+  resource,
+  origin,
+  mediaType = 'application/fhir+json',
+}: QueuedRecord): Resource | undefined {
+  if (mediaType !== 'application/fhir+json' || !(resource instanceof Uint8Array)) return undefined;
+  return toR4(tryParseResource({ resource, ...(origin && { origin }) }));
+}
+
+/** Undefined for a record without results, and for one that its writer has screened itself. */
+function screenBatch(
+  { results, context }: Batch,
+  records: readonly QueuedRecord[],
+  { limits, birthDate = context.birthDate }: WriterLimits = { limits: {} },
+): (RecordScreening | undefined)[] {
+  const patient = { ...context, limits, birthDate };
+  return results.map((resource, i) =>
+    resource && records[i]?.urgent === undefined ? screenRecord(resource, patient) : undefined,
+  );
+}
+
+/** Stores what the institution's codes say beside the resource, and lets a search find it by the LOINC codes that it stands for. */
+function withMeaning(record: QueuedRecord, resource: Resource | undefined): QueuedRecord {
+  if (resource === undefined) return record;
+  const { local } = originOf(resource);
+  const added = record.urgent === undefined ? localKeywords(resource) : [];
+  const found = withKeywords(
+    record,
+    [...new Set(added)].filter((keyword) => !record.keywords.includes(keyword)),
+  );
+  return local === undefined ? found : { ...found, origin: { ...record.origin, local } };
+}
+
+const isAlertKeyword = (keyword: string): boolean => keyword.startsWith('alert:');
 
 /** A new version may have copied the keywords of the old one. */
 function withoutAlertKeywords(record: QueuedRecord): QueuedRecord {
-  const keywords = record.keywords.filter((keyword) => !keyword.startsWith('alert:'));
+  const keywords = record.keywords.filter((keyword) => !isAlertKeyword(keyword));
   return keywords.length === record.keywords.length ? record : { ...record, keywords };
 }
 
 /** Puts the keywords first, where no limit cuts them off. A device's segment keeps its padded number of tags. */
 function withKeywords(record: QueuedRecord, added: readonly string[]): QueuedRecord {
+  if (added.length === 0) return record;
   const own = record.keywords.filter((keyword) => keyword !== LISTING_KEYWORD);
   const padded = Math.ceil((own.length + 1) / TAG_PADDING) * TAG_PADDING;
   const room = record.urgent === undefined ? RECORD_TAGS_MAX : Math.max(padded, added.length + TAG_PADDING);

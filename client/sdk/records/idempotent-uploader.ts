@@ -95,7 +95,10 @@ export class IdempotentUploader {
           return [];
         }
         const { header, sequence, height } = entry;
-        return [[one, { recordId, header, sequence, height, holders }] as const];
+        const { screening } = one.record;
+        return [
+          [one, { recordId, header, sequence, height, holders, ...(screening && { screening }) }] as const,
+        ];
       }),
     );
   }

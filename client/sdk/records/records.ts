@@ -317,6 +317,8 @@ export class Records {
           month: hit.compartment.period,
           keywords: keywords.map(({ keyword }) => keyword),
           amends: hit,
+          // A version that only adds a label says nothing new, so it raises no alert.
+          urgent: [],
         };
         return placed(version, { ...placement, labels: [...placement.labels, ...labels] });
       });

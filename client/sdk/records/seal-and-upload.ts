@@ -20,7 +20,7 @@ import {
   type AnchoredRecord,
   type Receipt,
 } from '#consensus/ledger';
-import type { Origin, UrgentFinding } from '#client/clinical';
+import type { Origin, UncheckedReason, UnmappedCode, UrgentFinding } from '#client/clinical';
 import type { StoredBlock } from '../transport/block-client.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { Connection } from '../connection.ts';
@@ -94,6 +94,7 @@ export interface QueuedRecord extends Omit<UploadRecord, 'resource'> {
   readonly onStored?: (bytes: number) => Promise<void>;
   /** Its anchor tells the nodes that it is urgent. Set only with the patient's consent. */
   readonly raisesNotice?: boolean;
+  readonly screening?: UploadedRecord['screening'];
 }
 
 export interface UploadInit {
@@ -117,6 +118,13 @@ export interface UploadedRecord {
   /** How many institutions have signed that they hold it. */
   readonly holders: number;
   readonly isProvisional?: boolean;
+  /** Set if it raised an alert, has results that were not checked for urgent values, or has codes without a meaning. */
+  readonly screening?: {
+    readonly isUrgent: boolean;
+    /** One reason for each result. */
+    readonly unchecked: readonly UncheckedReason[];
+    readonly unmapped: readonly UnmappedCode[];
+  };
 }
 
 interface UploadPlan {
@@ -142,6 +150,7 @@ interface SealedUpload {
   readonly anchored: AnchoredRecord;
   readonly journalled: readonly JournalRecord[];
   readonly raisesNotice: boolean;
+  readonly screening: UploadedRecord['screening'];
   readonly blocks: readonly StoredBlock[];
   readonly taken: readonly { name: string; n: number }[];
 }
@@ -326,6 +335,7 @@ export class Uploader {
       },
       journalled: journalRecords(recordId, record),
       raisesNotice: record.raisesNotice === true,
+      screening: record.screening,
       blocks: [...blocks, { codec: 'dag-cbor', bytes: header, cid: headerCid }],
       taken,
     };
@@ -380,8 +390,16 @@ export class Uploader {
     positions.replaces = [];
     for (const { anchored, taken } of sealed) this.#counters.take(patient, anchored.sequence, taken);
     const holders = new Set(receipts.map(({ node }) => node.join())).size;
-    return sealed.map(({ recordId, anchored: { header, sequence } }) => {
-      return { recordId, header, sequence, height, holders, ...(isProvisional ? { isProvisional } : {}) };
+    return sealed.map(({ recordId, screening, anchored: { header, sequence } }) => {
+      return {
+        recordId,
+        header,
+        sequence,
+        height,
+        holders,
+        ...(screening && { screening }),
+        ...(isProvisional ? { isProvisional } : {}),
+      };
     });
   }
 }

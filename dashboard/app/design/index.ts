@@ -23,7 +23,7 @@ export { Plot } from './plot/plot.tsx';
 export type { PlotSeries } from './plot/plot-series.ts';
 export { CommitNotice, CommitStatus, GapNotice, ProofStatus } from './proof-status.tsx';
 export { QrCode } from './qr-code.tsx';
-export { ResultFlags } from './result-flags.tsx';
+export { ResultFlags, UncheckedNote } from './result-flags.tsx';
 export { FormWizard, type WizardStep } from './forms/wizard.tsx';
 export { SummaryList, type SummaryRow } from './summary-list.tsx';
 export { Table, type DataTableColumn } from './table.tsx';

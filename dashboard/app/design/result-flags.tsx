@@ -1,6 +1,7 @@
-import type { ResultFlag } from '#client/clinical';
+import type { ResultFlag, UncheckedReason } from '#client/clinical';
 import { formatPhrase } from '../i18n/format-phrase.ts';
 import { listText } from '../i18n/locale.ts';
+import { t } from '../i18n/translate.ts';
 import { LevelTag } from './level-tag.tsx';
 
 /** The flags of a result as one tag, such as "high" or "Urgent: low"; nothing if it has none. */
@@ -13,5 +14,15 @@ export function ResultFlags({ flags }: { flags: readonly ResultFlag[] }) {
     <LevelTag level={isUrgent ? 'urgent' : 'out-of-range'}>
       {words.length === 0 ? undefined : listText(words.map((word) => formatPhrase({ word })))}
     </LevelTag>
+  );
+}
+
+/** Says that a value was not compared with the alert limits, and why; nothing if it was. */
+export function UncheckedNote({ reason }: { reason: UncheckedReason | undefined }) {
+  if (reason === undefined) return null;
+  return (
+    <span class="unchecked soft small">
+      {t('design.unchecked', { reason: formatPhrase({ word: `unchecked.${reason}` }) })}
+    </span>
   );
 }

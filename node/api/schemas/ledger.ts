@@ -37,6 +37,9 @@ export const setChangesSchema = z.object({
     .check(z.maxLength(SET_CHANGES_MAX)),
 });
 export const genesisSchema = z.object({ genesis: base64Url });
+
+/** The institution's file of local codes; null if it has none. */
+export const localCodesSchema = z.object({ file: z.nullable(base64Url) });
 export const stateRequestSchema = z.strictObject({
   keys: z.array(hex32).check(z.minLength(1), z.maxLength(STATE_KEYS_MAX)),
 });

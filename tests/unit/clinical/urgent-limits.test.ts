@@ -1,20 +1,33 @@
 import { describe, expect, it } from 'vitest';
 import {
   areValidLimits,
+  createRecordContext,
   limitsResource,
   LOINC,
   patientLimitsIn,
   URGENT_MEASURES,
   urgentRangeFor,
-  urgentSideOfPart,
   vitalSignOf,
+  type PatientLimits,
 } from '#client/clinical';
 import { normalRangeForAge } from '../../../client/clinical/display/measurements/normal-ranges.ts';
+import { screenObservation } from '../../../client/clinical/measurement/screen.ts';
 
 const part = (code: string, value: number | string, unit?: string, comparator?: string) => ({
   code: { coding: [{ system: LOINC, code }] },
   valueQuantity: { value, unit, comparator },
 });
+
+function urgentSideOfPart(
+  value: object,
+  { years = 40, limits = {} }: { years?: number; limits?: PatientLimits } = {},
+) {
+  const nowMs = Date.UTC(2026, 0, 1);
+  const birthDate = new Date(nowMs - years * 365.25 * 86_400_000).toISOString().slice(0, 10);
+  const context = { ...createRecordContext([], { nowMs }), limits, birthDate };
+  return screenObservation({ resourceType: 'Observation', ...value }, context).measurements[0]?.urgent[0]
+    ?.side;
+}
 
 describe('urgent limits', () => {
   it.each([

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { at } from '#client/clinical';
+import { at, displayResource, parseLocalCodes } from '#client/clinical';
 import type { Gateway } from '#client/gateway';
 import { GatewayFixture, readBack } from './gateway-fixture.ts';
 
@@ -60,6 +60,26 @@ it('sends an urgent reading at once, and a run again only when it gets worse or 
   await send(150, 400);
   await sent();
   expect(await alerts()).toEqual([[192, 3]]);
+});
+
+it('raises an alert for a pressure of which only one half is believed', async () => {
+  const reading = { n: 1, timeMs: fixture.time.wallMs, code: '85354-9', values: [62, 18] };
+  await fixture.post(url, 'watch', [reading]);
+  await sent();
+  const { alerts: raised } = await fixture.alice.alerts.list({ patient });
+  expect(raised.map(({ resource }) => displayResource(resource).flags)).toEqual([['critical', 'low']]);
+});
+
+it("follows the institution's limits, and so does a reader without them", async () => {
+  await fixture.stopAll();
+  const limits = [{ loinc: '8867-4', unit: '/min', high: 110 }];
+  ({ gateway, url } = await fixture.gateway({
+    localCodes: parseLocalCodes(JSON.stringify({ version: 1, limits })),
+  }));
+  await send(70, 115);
+  await flush();
+  const { alerts: raised } = await fixture.alice.alerts.list({ patient });
+  expect(raised.map(({ resource }) => displayResource(resource).flags)).toEqual([['critical', 'high']]);
 });
 
 it("keeps an alert through the day's compaction, and raises none again once it is acknowledged", async () => {

@@ -8,6 +8,7 @@ import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
 import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type Hl7FeedInit } from '#client/hl7';
 import { ClientError } from '#client/sdk';
 import { phr } from '../cli/run-phr.ts';
+import { sampleCodes } from '../clinical/results.ts';
 import { startMockSource } from '../fhir/exchange/mock-source.ts';
 import { responseResources } from '../fhir/router-fixture.ts';
 import { mrn, openWard, person, type Ward } from '../fhir/ward.ts';
@@ -136,7 +137,10 @@ it('raises one alert for a critical value that a later message repeats', async (
   expect((await ward.alice.alerts.list({ patient: fromHex(account('Cai')) })).alerts).toMatchObject([
     { hits: [{}] },
   ]);
-  expect(events).toEqual([{ event: 'hl7-control-id-reused' }]);
+  expect(events).toEqual([
+    { event: 'hl7-control-id-reused' },
+    { event: 'hl7-not-checked', results: 1, reasons: ['test'] },
+  ]);
 });
 
 it('holds every message whose patient is not certain, and reveals nobody on disk or in the log', async () => {
@@ -258,6 +262,19 @@ it('holds an urgent result at once when an outage stops the messages before it',
   vi.spyOn(init.repository.account, 'patients').mockRejectedValue(new ClientError('unreachable'));
   await deliver(potassium(9, 'F', '4'), potassium(10, 'F', '7', { 7: hl7Time(Date.now()) }));
   expect(init.inbox.heldUrgent()).toEqual([2]);
+});
+
+it("judges a message by the institution's codes, and tells the operator what it could not check", () => {
+  const result = (id: string, fields: Record<number, string>): Buffer =>
+    Buffer.from(
+      message(msh({ 4: 'NORTH', 10: id }), pid('Nobody'), obr({ 7: hl7Time(Date.now()) }), obx(fields)),
+    );
+  const add = vi.spyOn(init.inbox, 'add');
+  new Hl7Feed({ ...init, localCodes: sampleCodes() }).receive(result('1', { 3: 'KS^Pot.^L', 5: '7.6 !' }));
+  expect(events).toEqual([]);
+  feed.receive(result('2', { 3: 'KS^Pot.^L', 5: '7.6 !' }));
+  expect(events).toEqual([{ event: 'hl7-not-checked', results: 1, reasons: ['test'] }]);
+  expect(add.mock.calls.map(([[queued]]) => queued?.isUrgent)).toEqual([true, false]);
 });
 
 it('discards the held messages of a patient who erases her account, and nobody else’s', async () => {

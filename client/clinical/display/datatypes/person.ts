@@ -74,6 +74,10 @@ export function ageOf(birthDate: unknown, atMs: number): Age | undefined {
     : { unit: 'a', count: Math.floor(months / 12), years };
 }
 
+/** A date of birth has no time zone, so a newborn's first values can seem to precede it. They must not count as an adult's. */
+export const ageInYears = (birthDate: unknown, atMs: number): number | undefined =>
+  ageOf(birthDate, Math.max(atMs, fhirDateStartMs(textOf(birthDate)) ?? atMs))?.years;
+
 export const ageText = ({ unit, count }: Age): Phrase =>
   keyedPhrase(`length.${unit}` as DisplayMessageKey, { count });
 

@@ -17,6 +17,7 @@ const UNITS: Readonly<Record<string, string>> = {
   '[iU]': 'IU',
   '[IU]': 'IU',
   '[drp]': 'drops',
+  '[pH]': 'pH',
   '1': '',
   '#': '',
 };

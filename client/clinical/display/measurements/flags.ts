@@ -1,17 +1,13 @@
-import { at, codingsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
-import { convertUnit, measuredSignOf, ucumOf } from '../../vitals/units.ts';
-import {
-  urgentMeasureIn,
-  urgentRangeFor,
-  urgentSide,
-  urgentSideOfPart,
-  type UrgentSide,
-} from '../../vitals/urgent-limits.ts';
-import { LOINC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
+import type { Measurement } from '../../measurement/interpret.ts';
+import { labelsOf } from '../../measurement/local-meaning.ts';
+import { loincCodesOf } from '../../measurement/standard-codes.ts';
+import { at, codingsOf, lookupOwn, objectsOf, textOf, type JsonObject } from '../../resource.ts';
+import { measuredSignOf } from '../../vitals/units.ts';
+import { urgentSide, type UrgentRange } from '../../vitals/urgent-limits.ts';
+import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { normalRangeForAge } from './normal-ranges.ts';
 import { referenceRanges, type PatientDemographics, type ReferenceRange } from './reference-range.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
 import { isEmptyPhrase, type Phrase } from '../phrase.ts';
 import type { ResultFlag } from '../types.ts';
 
@@ -25,11 +21,15 @@ const INTERPRETATION: Readonly<Record<string, readonly ResultFlag[]>> = {
   A: ['abnormal'],
   AA: ['critical', 'abnormal'],
   H: ['high'],
+  HI: ['high'],
+  '>': ['high'],
   HU: ['high'],
   HX: ['high'],
   HH: CRITICAL_HIGH,
   'H>': CRITICAL_HIGH,
   L: ['low'],
+  LO: ['low'],
+  '<': ['low'],
   LU: ['low'],
   LX: ['low'],
   LL: CRITICAL_LOW,
@@ -58,21 +58,46 @@ const WORDS: readonly (readonly [RegExp, readonly ResultFlag[]])[] = [
   [/^abnormal/i, ['abnormal']],
 ];
 
-/** Flags that an interpretation stands for; undefined when it is a finding in words, such as "Atrial fibrillation". */
-function interpreted(concept: unknown): readonly ResultFlag[] | undefined {
-  const code = conceptCodes(concept)
-    .map((one) => one.toUpperCase())
-    .find((one) => Object.hasOwn(INTERPRETATION, one));
-  if (code !== undefined) return INTERPRETATION[code];
-  const name = conceptName(concept, 'en');
-  return typeof name === 'string' ? WORDS.find(([pattern]) => pattern.test(name))?.[1] : undefined;
+/**
+ * The flags that an interpretation stands for; undefined when it is a finding in words, such as "Atrial fibrillation".
+ * Its codes decide, except that words may add what a code cannot say: `H` with the text "Critical high".
+ */
+export function interpretationFlags(concept: unknown): readonly ResultFlag[] | undefined {
+  const coded = conceptCodes(concept)
+    .map((code) => lookupOwn(INTERPRETATION, code.toUpperCase()))
+    .filter((flags) => flags !== undefined);
+  const worded = [
+    conceptName(concept, 'en'),
+    ...objectsOf(at(concept, 'coding')).map(({ display }) => display),
+  ]
+    .map((name) => WORDS.find(([pattern]) => pattern.test(textOf(name) ?? ''))?.[1])
+    .filter((flags) => flags !== undefined);
+  if (coded.length === 0 && worded.length === 0) return undefined;
+  const flags = [
+    ...(coded.length > 0 ? coded : worded.slice(0, 1)),
+    ...worded.filter((one) => one.includes('critical')),
+  ];
+  return [...new Set(flags.flat())];
 }
+
+/** What the source's interpretations say; undefined if it gave none that we know. */
+export function sourceFlags({ interpretation }: JsonObject): ResultFlag[] | undefined {
+  const said = [interpretation ?? []].flat().map(interpretationFlags);
+  return said.some((flags) => flags !== undefined) ? said.flatMap((flags) => flags ?? []) : undefined;
+}
+
+/** Flags that are neither HL7's nor words that we know. Any of them may be the laboratory's mark for a critical value. */
+export const unknownFlags = ({ interpretation }: JsonObject): string[] =>
+  objectsOf(interpretation)
+    .filter((concept) => interpretationFlags(concept) === undefined)
+    .filter((concept) => !codingsOf(concept).some(({ system }) => /hl7\.org|snomed/.test(system)))
+    .flatMap((concept) => labelsOf(concept)[0] ?? []);
 
 /** Interpretations that are findings of their own: "Resistant", "Atrial fibrillation". */
 export const interpretationFindings = (part: JsonObject, language: string): Phrase[] =>
   [part['interpretation']]
     .flat()
-    .filter((concept) => concept !== undefined && interpreted(concept) === undefined)
+    .filter((concept) => concept !== undefined && interpretationFlags(concept) === undefined)
     .map((concept: unknown) => conceptName(concept, language))
     .filter((name) => !isEmptyPhrase(name));
 
@@ -89,56 +114,17 @@ function outside(value: number, comparator: string, [low, high]: ReferenceRange)
   return undefined;
 }
 
-/** The sign that a part measures, when its unit is one of that quantity. */
+/** The vital sign that the codes of a part name. */
 export const vitalSignOfPart = (part: JsonObject): VitalSign | undefined =>
-  codingsOf(part['code'])
-    .flatMap(({ system, code }) => (system === LOINC ? (measuredSignOf(code) ?? []) : []))
-    .at(0);
+  loincCodesOf(part['code']).flatMap((code) => measuredSignOf(code) ?? [])[0];
 
-/** The quantity of a part in the unit of its sign; undefined when it has no sign, or no unit that converts. */
-export function vitalSignValue(part: JsonObject): { sign: VitalSign; value: number } | undefined {
-  const sign = vitalSignOfPart(part);
-  const [number, unit] = [decimalOf(at(part, 'valueQuantity', 'value')), unitOf(part['valueQuantity'])];
-  if (sign === undefined || number === undefined || unit === undefined) return undefined;
-  const value = convertUnit(number, ucumOf(unit), sign.ucum);
-  return value === undefined ? undefined : { sign, value };
-}
-
-/**
- * How one value stands out. The laboratory's interpretation comes first, then its range for people like the patient, then our
- * table by age. A value past the urgent limits is `critical` too, unless its source calls it normal and the limits are only
- * our defaults. A flag is never a diagnosis.
- */
-export function flagsOfPart(part: JsonObject, patient: PatientDemographics): readonly ResultFlag[] {
-  const said = [part['interpretation']]
-    .flat()
-    .flatMap((concept) => (concept === undefined ? [] : [interpreted(concept)]));
-  const isInterpreted = said.some((flags) => flags !== undefined);
-  const flags = isInterpreted ? said.flatMap((one) => one ?? []) : flagsByRanges(part, patient);
-  const side = urgentSideOfPart(part, patient);
-  if (side === undefined || flags.length > 0) return withUrgency(flags, side);
-  const hasOwnLimits = Object.hasOwn(patient.limits ?? {}, urgentMeasureIn(part['code'])?.code ?? '');
-  const isCalledNormal = isInterpreted || isWithinRanges(part, patient, side);
-  return isCalledNormal && !hasOwnLimits ? NO_FLAGS : withUrgency(flags, side);
-}
-
-/** Whether the source's own ranges allow a value on this side, as 88 to 92 % allows the saturation of a patient with COPD. */
-function isWithinRanges(part: JsonObject, patient: PatientDemographics, side: UrgentSide): boolean {
-  const value = decimalOf(at(part, 'valueQuantity', 'value')) ?? Number.NaN;
-  const ranges = usualRanges(part, patient);
-  return (
-    ranges.length > 0 &&
-    ranges.every(([low = Infinity, high = -Infinity]) => (side === 'low' ? value >= low : value <= high))
-  );
-}
-
-function withUrgency(flags: readonly ResultFlag[], side: UrgentSide | undefined): readonly ResultFlag[] {
-  return [...new Set<ResultFlag>(side === undefined ? flags : ['critical', side, ...flags])];
-}
-
-function flagsByRanges(part: JsonObject, patient: PatientDemographics): readonly ResultFlag[] {
-  const value = decimalOf(at(part, 'valueQuantity', 'value') ?? part['valueInteger']);
-  if (value === undefined) return [];
+/** How a value lies against the laboratory's ranges for people like the patient, or else against our table by age. */
+export function flagsByRanges(
+  { standard: part, reported, test, numbers }: Measurement,
+  patient: PatientDemographics,
+): readonly ResultFlag[] {
+  if (reported === undefined) return [];
+  const { value } = reported;
   const comparator = textOf(at(part, 'valueQuantity', 'comparator')) ?? '';
   // If several ranges may apply, only what all of them say counts.
   const sideOf = (ranges: readonly ReferenceRange[]): 'low' | 'high' | undefined => {
@@ -147,8 +133,11 @@ function flagsByRanges(part: JsonObject, patient: PatientDemographics): readonly
   };
   const usual = usualRanges(part, patient);
   const therapeutic = sideOf(referenceRanges(part, patient, 'therapeutic'));
-  const known = usual.length === 0 ? vitalSignValue(part) : undefined;
-  const side = known === undefined ? sideOf(usual) : sideForAge({ ...known, bound: comparator }, patient);
+  const [number] = numbers;
+  const side =
+    usual.length === 0 && test?.sign !== undefined && number !== undefined
+      ? sideForAge({ sign: test.sign, value: number.value, bound: comparator }, patient)
+      : sideOf(usual);
   const flags: ResultFlag[] = side === undefined ? [] : [side];
   if (therapeutic === 'high') flags.push('above-therapeutic');
   // An INR of 1.0 is below the therapeutic range, and normal for whoever takes no warfarin.
@@ -166,7 +155,7 @@ export function usualRanges(part: JsonObject, patient: PatientDemographics): Ref
 interface Sample {
   readonly sign: VitalSign;
   readonly value: number;
-  readonly bound?: string;
+  readonly bound?: string | undefined;
 }
 
 function sideForAge(
@@ -178,10 +167,13 @@ function sideForAge(
 }
 
 /** Flags of one of a sensor's samples, by our own tables. */
-export function flagsOfSample(sample: Sample, patient: PatientDemographics): readonly ResultFlag[] {
+export function flagsOfSample(
+  sample: Sample,
+  patient: PatientDemographics,
+  limits: UrgentRange | undefined,
+): readonly ResultFlag[] {
+  const urgent = urgentSide(sample.value, limits, sample.bound);
+  if (urgent !== undefined) return urgent === 'low' ? CRITICAL_LOW : CRITICAL_HIGH;
   const side = sideForAge(sample, patient);
-  const urgent = urgentSide(sample.value, urgentRangeFor(sample.sign.code, patient), sample.bound);
-  return side === undefined && urgent === undefined
-    ? NO_FLAGS
-    : withUrgency(side === undefined ? [] : [side], urgent);
+  return side === undefined ? NO_FLAGS : [side];
 }

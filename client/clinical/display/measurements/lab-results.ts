@@ -2,28 +2,21 @@
 import { categoryOf } from '../../category.ts';
 import type { Analyte } from '../../laboratory/analyte-table.ts';
 import { convertLabValue } from '../../laboratory/analytes.ts';
-import { at, objectsOf, resourceTypeOf, unitOf, type JsonObject, type Resource } from '../../resource.ts';
+import { comparatorBound, measuredDateOf } from '../../measurement/interpret.ts';
+import { screenObservation, uncheckedReason } from '../../measurement/screen.ts';
+import { at, resourceTypeOf, type JsonObject, type Resource } from '../../resource.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
 import { ucumOf } from '../../vitals/units.ts';
 import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
-import { displayTimeAt } from '../datatypes/element.ts';
 import { quantityUnitText } from '../datatypes/value.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
-import {
-  demographicsAtMeasurement,
-  OBSERVATION_TIME_MEMBERS,
-  observationTitle,
-  resultOf,
-  resultStatus,
-} from '../resources/observation.ts';
-import type { ResultFlag } from '../types.ts';
-import { flagsOfPart, usualRanges, vitalSignOfPart } from './flags.ts';
+import { observationTitle, resultOf, resultStatus } from '../resources/observation.ts';
+import type { ResultFlag, UncheckedReason } from '../types.ts';
+import { usualRanges } from './flags.ts';
 import { currentResults, datedResult, type DatedResult } from './newest-results.ts';
-import { doubtAbout } from './plausibility.ts';
 import { referenceRanges, type ReferenceRange } from './reference-range.ts';
-import { comparatorBound, isCounted, isTargetValue, type SeriesRecord } from './series.ts';
+import { isCounted, type SeriesRecord } from './series.ts';
 import { loincOf, testIdentity, type TestIdentity } from './test-identity.ts';
 
 export interface LabResult extends DatedResult {
@@ -39,6 +32,8 @@ export interface LabResult extends DatedResult {
   /** The value is a limit: what was measured lies below or above it. */
   readonly bound: '<' | '>' | undefined;
   readonly flags: readonly ResultFlag[];
+  /** Set if it was not checked for urgent values. */
+  readonly unchecked: UncheckedReason | undefined;
   /** Such as `preliminary`; '' for a plain final result. */
   readonly status: Phrase;
 }
@@ -68,15 +63,9 @@ interface Found {
   readonly part: JsonObject;
   readonly identity: TestIdentity;
   readonly unit: string;
+  readonly unitText: string;
   readonly range: ReferenceRange | undefined;
 }
-
-/** Laboratories outside a hospital's system often name no category. */
-export const isLabResult = (resource: unknown): boolean =>
-  categoryOf(resource) === 'laboratory' ||
-  (resourceTypeOf(resource) === 'Observation' &&
-    categoryOf(resource) === 'other' &&
-    at(resource, 'category') === undefined);
 
 /**
  * Every result in numbers or words, by test, the most recently measured test first. A vital sign is included only if a laboratory
@@ -97,38 +86,54 @@ function resultsIn({ recordId, resource: json }: SeriesRecord, context: RecordCo
   const isReport = type === 'DiagnosticReport' && categoryOf(json) === 'laboratory';
   const resource = json as Resource;
   if ((type !== 'Observation' && !isReport) || !isCounted(resource, context)) return [];
-  const doubt = doubtAbout(resource);
-  if (doubt === 'implausible') return [];
-  const patient = demographicsAtMeasurement(resource, context);
-  const time = displayTimeAt(resource, OBSERVATION_TIME_MEMBERS, context.language);
-  const written = time?.start ?? time?.end ?? undefined;
-  const status = joinPhrases([resultStatus(resource, true), doubt && keyedPhrase(doubt)]);
-  return [resource, ...objectsOf(resource['component'])].flatMap((part): Found[] => {
-    const isSign = vitalSignOfPart(part) !== undefined && categoryOf(resource) !== 'laboratory';
-    if (isSign || isTargetValue(part) || part['valueSampledData'] !== undefined) return [];
-    const text = isReport ? conclusionOf(resource, context.language) : resultOf(part, context.language);
-    if (isEmptyPhrase(text)) return [];
-    const usual = usualRanges(part, patient);
-    const ranges = usual.length > 0 ? usual : referenceRanges(part, patient, 'therapeutic');
-    const result: LabResult = {
-      ...datedResult(resource, written),
-      recordId,
-      written,
+  const written = measuredDateOf(resource, context);
+  const base = { ...datedResult(resource, written), recordId, written, isConverted: false };
+  const identified = (part: JsonObject) => ({ part, identity: testIdentity(part, resource, context) });
+  if (isReport) {
+    const [text, status] = [conclusionOf(resource, context.language), resultStatus(resource, true)];
+    // A conclusion is a comment on results that are screened themselves, or else the only result that there is.
+    const unchecked = resource['result'] === undefined ? 'value' : undefined;
+    const result = {
+      ...base,
       text,
-      value: decimalOf(at(part, 'valueQuantity', 'value') ?? part['valueInteger']),
-      isConverted: false,
-      bound: comparatorBound(at(part, 'valueQuantity', 'comparator')),
-      flags: flagsOfPart(part, patient),
       status,
-    };
-    const unit = unitOf(part['valueQuantity']) ?? '';
-    // Of several ranges that may apply, none is certain.
+      value: undefined,
+      bound: undefined,
+      flags: [],
+      unchecked,
+    } as const;
+    return isEmptyPhrase(text)
+      ? []
+      : [{ ...identified(resource), result, unit: '', unitText: '', range: undefined }];
+  }
+  const { measurements, patient, doubt } = screenObservation(resource, context);
+  if (doubt === 'implausible') return [];
+  const status = joinPhrases([resultStatus(resource, true), doubt && keyedPhrase(doubt)]);
+  return measurements.flatMap((one): Found[] => {
+    const { part, standard, test, reported, flags } = one;
+    const isSign = test?.sign !== undefined && (one.isCoded || test.analyte === undefined);
+    if ((isSign && categoryOf(resource) !== 'laboratory') || part['valueSampledData'] !== undefined)
+      return [];
+    const text = resultOf(part, context.language);
+    if (isEmptyPhrase(text)) return [];
+    const usual = usualRanges(standard, patient);
+    const ranges = usual.length > 0 ? usual : referenceRanges(standard, patient, 'therapeutic');
+    const bound = comparatorBound(at(standard, 'valueQuantity', 'comparator'));
     return [
       {
-        result,
-        part,
-        identity: testIdentity(part, resource, context),
-        unit,
+        ...identified(part),
+        result: {
+          ...base,
+          text,
+          value: reported?.value,
+          bound,
+          flags,
+          unchecked: uncheckedReason(one),
+          status,
+        },
+        unit: reported?.unit ?? '',
+        unitText: quantityUnitText(part['valueQuantity'] ?? standard['valueQuantity']),
+        // Of several ranges that may apply, none is certain.
         range: ranges.length === 1 ? ranges[0] : undefined,
       },
     ];
@@ -180,7 +185,7 @@ function seriesOfGroup({ lead, members }: Group, context: RecordContext): LabRes
     keywords: keywordsOfTest(lead.part, lead.result.resource, analyte),
     isSelfContained: analyte !== undefined && members.every(({ part }) => loincOf(part) !== undefined),
     name: qualifiers.length === 0 ? name : [name, ' (', joinPhrases(qualifiers), ')'],
-    unit: quantityUnitText(lead.part['valueQuantity']),
+    unit: lead.unitText,
     range:
       ranged === undefined
         ? null

@@ -1,13 +1,14 @@
 /** The newest values and the trends of a record as lines of plain text. */
+import { isLabResult } from '../../category.ts';
 import { WEIGHT } from '../../vitals/vital-sign-codes.ts';
 import { decimalText } from '../datatypes/decimal.ts';
 import { unitText } from '../datatypes/value.ts';
 import type { DisplayMessageKey, DisplayMessages } from '../english.ts';
-import { flagsPhrase } from '../line.ts';
+import { flagsPhrase, uncheckedPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { boundedText } from '../resources/observation.ts';
-import { isLabResult, labResultSeries, type LabResult, type LabResultSeries } from './lab-results.ts';
+import { labResultSeries, type LabResult, type LabResultSeries } from './lab-results.ts';
 import { latestValues, seriesOf, type LatestValue, type SeriesReading, type SeriesRecord } from './series.ts';
 
 const recordsIn = (context: RecordContext): SeriesRecord[] =>
@@ -74,7 +75,7 @@ export function latestValueLines(context: RecordContext, words: DisplayMessages)
     return [
       signName(code),
       ': ',
-      withAsides(latestValuePhrase(newest), flagsPhrase(outside), later),
+      withAsides(latestValuePhrase(newest), flagsPhrase(outside), later, uncheckedPhrase(newest.unchecked)),
       ', ',
       datePhrase(newest),
     ];
@@ -83,7 +84,7 @@ export function latestValueLines(context: RecordContext, words: DisplayMessages)
     current.map((result): Phrase => [
       name,
       ': ',
-      withAsides(result.text, flagsPhrase(result.flags), result.status),
+      withAsides(result.text, flagsPhrase(result.flags), result.status, uncheckedPhrase(result.unchecked)),
       ', ',
       labResultTime(result),
     ]),
@@ -101,7 +102,15 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
       const doubted = row.length - believed.length;
       const values = believed.length === 0 ? '' : readingsPhrase(believed, sign.ucum, ', ');
       const doubts = doubted === 0 ? '' : keyedPhrase('doubted', { count: doubted });
-      return [[signName(sign.code), ', ', datePhrase(first), ': ', joinPhrases([values, doubts], '; ')]];
+      return [
+        [
+          signName(sign.code),
+          ', ',
+          datePhrase(first),
+          ': ',
+          joinPhrases([values, doubts, believed.length === 0 ? '' : uncheckedPhrase(first.unchecked)], '; '),
+        ],
+      ];
     }),
   );
   const tests = labSeriesIn(context).map(({ name, unit, results }): Phrase => {
@@ -110,7 +119,13 @@ export function trendLines(context: RecordContext, words: DisplayMessages): stri
       const converted: Phrase = [boundedText(decimalText(Number(value.toPrecision(3))), bound), ' ', unit];
       const reported = isConverted ? keyedPhrase('reported-as', { value: text }) : '';
       return [
-        withAsides(isConverted ? converted : text, reported, flagsPhrase(flags), status),
+        withAsides(
+          isConverted ? converted : text,
+          reported,
+          flagsPhrase(flags),
+          status,
+          uncheckedPhrase(result.unchecked),
+        ),
         ', ',
         labResultTime(result),
       ];

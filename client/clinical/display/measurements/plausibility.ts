@@ -1,7 +1,7 @@
 import { categoryOf } from '../../category.ts';
+import type { Measurement } from '../../measurement/interpret.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../../resource.ts';
-import type { VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { vitalSignValue } from './flags.ts';
+import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
 
 /** System of the tags that a gateway puts on what it seals: `segment`, `day`, and the flags of the readings. */
 export const READING_TAG = 'urn:phr-mesh:reading';
@@ -32,21 +32,30 @@ const isFromProfessional = (observation: JsonObject): boolean =>
   );
 
 /** Whether a value of this Observation is believed. Limits made for sensors never overrule a laboratory or a clinician. */
-export function isPlausible(value: number, sign: VitalSign, observation: JsonObject): boolean {
-  if (isWithinLimits(value, sign)) return true;
+export function isPlausible(value: number, sign: VitalSign | undefined, observation: JsonObject): boolean {
+  if (sign === undefined || !Number.isFinite(value) || isWithinLimits(value, sign)) return true;
   if (observation['valueSampledData'] !== undefined) return false;
   if (isFromProfessional(observation)) return true;
   return observation['device'] === undefined && isWithinLimits(value, sign, UNKNOWN_SOURCE_MARGIN);
 }
 
-/** `implausible`: not believed. `extreme-value`: beyond what a sensor reports, but believed and shown with a warning. */
-export function doubtAbout(observation: JsonObject): 'implausible' | 'extreme-value' | undefined {
-  if (gatewayQualityFlags(observation).includes('implausible')) return 'implausible';
-  const extremes = [observation, ...objectsOf(observation['component'])]
-    .flatMap((part) => vitalSignValue(part) ?? [])
-    .filter(({ value, sign }) => !isWithinLimits(value, sign));
-  if (extremes.length === 0) return undefined;
-  return extremes.every(({ value, sign }) => isPlausible(value, sign, observation))
-    ? 'extreme-value'
-    : 'implausible';
+/** The single values that lie beyond what a sensor reports, and those that are not believed. */
+export function doubtedMeasurements(
+  measurements: readonly Measurement[],
+  observation: JsonObject,
+): Record<'extreme' | 'implausible', readonly Measurement[]> {
+  const signs = measurements.flatMap((one) => {
+    const [sign, number] = [one.test?.sign, one.reported && one.numbers[0]];
+    return sign && number ? { one, sign, value: number.value } : [];
+  });
+  const beyond = signs.filter(({ value, sign }) => !isWithinLimits(value, sign));
+  const extreme = beyond.map(({ one }) => one);
+  if (gatewayQualityFlags(observation).includes('implausible')) {
+    // A gateway doubts a whole reading. Of a pressure in the right order, it means only the part that is beyond the limits.
+    const [upper, lower] = [SYSTOLIC, DIASTOLIC].map((sign) => signs.find((one) => one.sign === sign)?.value);
+    const isPartly = extreme.length > 0 && (upper ?? 0) > (lower ?? Infinity);
+    return { extreme, implausible: isPartly ? extreme : measurements };
+  }
+  const doubted = beyond.filter(({ value, sign }) => !isPlausible(value, sign, observation));
+  return { extreme, implausible: doubted.map(({ one }) => one) };
 }

@@ -2,17 +2,14 @@
 import { analyteIn, convertLabValue } from '../../laboratory/analytes.ts';
 import { parseLabUnit } from '../../laboratory/lab-units.ts';
 import { at, objectsOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
-import type { PatientLimits } from '../../vitals/urgent-limits.ts';
+import type { UrgentContext } from '../../vitals/urgent-limits.ts';
 import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import { conceptCodes, conceptName } from '../datatypes/codeable-concept.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 
 /** Whose value it is, as far as limits depend on it. */
-export interface PatientDemographics {
+export interface PatientDemographics extends UrgentContext {
   readonly sex?: string | undefined;
-  readonly years?: number | undefined;
-  /** The urgent limits that a doctor has set for this patient. */
-  readonly limits?: PatientLimits;
 }
 
 export type ReferenceRange = readonly [low: number | undefined, high: number | undefined];

@@ -1,18 +1,14 @@
-import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
-import { decodeSamples } from '../../vitals/sampled-data.ts';
-import { convertUnit, ucumOf } from '../../vitals/units.ts';
+import { measuredDateOf } from '../../measurement/interpret.ts';
+import { screenObservation, uncheckedReason } from '../../measurement/screen.ts';
+import { isObject, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
 import { DIASTOLIC, SYSTOLIC, type VitalSign } from '../../vitals/vital-sign-codes.ts';
-import { conceptName } from '../datatypes/codeable-concept.ts';
 import { fhirDateStartMs } from '../datatypes/date.ts';
-import { flagsOfPart, flagsOfSample, vitalSignOfPart } from './flags.ts';
+import { flagsOfSample } from './flags.ts';
 import { normalRangeForAge } from './normal-ranges.ts';
-import type { PatientDemographics } from './reference-range.ts';
-import { decimalOf } from '../datatypes/decimal.ts';
-import { ageOf } from '../datatypes/person.ts';
-import { demographicsAtMeasurement } from '../resources/observation.ts';
+import { ageInYears } from '../datatypes/person.ts';
 import { gatewayQualityFlags, isPlausible } from './plausibility.ts';
 import { otherSubject } from '../display-resource.ts';
-import type { ResultFlag } from '../types.ts';
+import type { ResultFlag, UncheckedReason } from '../types.ts';
 import { createRecordContext, isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 
@@ -43,6 +39,8 @@ export interface SeriesReading {
   readonly flags: readonly string[];
   /** Outside the laboratory's own range, or what is usual at her age. */
   readonly outside: readonly ResultFlag[];
+  /** Set if it was not checked for urgent values. */
+  readonly unchecked?: UncheckedReason;
 }
 
 /** Every reading of one sign, in order of time. */
@@ -74,8 +72,8 @@ export function seriesOf(
   }
   return [...series].map(([sign, unordered]) => {
     const readings = unordered.toSorted((a, b) => a.timeMs - b.timeMs);
-    const age = ageOf(context.birthDate, readings.at(-1)?.timeMs ?? context.nowMs);
-    return { sign, usual: normalRangeForAge(sign, age?.years), readings };
+    const years = ageInYears(context.birthDate, readings.at(-1)?.timeMs ?? context.nowMs);
+    return { sign, usual: normalRangeForAge(sign, years), readings };
   });
 }
 
@@ -106,13 +104,12 @@ export function isCounted(resource: JsonObject, context: RecordContext): boolean
   return isMeasured && hasOnlyKnownModifiers(resource) && otherSubject(resource, context) === null;
 }
 
-/** What a measurement says of all its values. */
+/** When and how an Observation was measured. */
 export interface Measurement extends Pick<SeriesReading, 'timeMs' | 'recordId' | 'origin'> {
   readonly resource: JsonObject;
   /** Itself and its components: each may have a value. */
   readonly parts: readonly JsonObject[];
   readonly written: string;
-  readonly measured: PatientDemographics;
   /** What a device did not believe of it. */
   readonly doubts: readonly string[];
 }
@@ -124,12 +121,7 @@ export function measurementOf(
 ): Measurement | undefined {
   if (!isObject(resource) || resourceTypeOf(resource) !== 'Observation' || !isCounted(resource, context))
     return undefined;
-  const written =
-    textOf(resource['effectiveDateTime']) ??
-    textOf(resource['effectiveInstant']) ??
-    textOf(at(resource, 'effectivePeriod', 'start')) ??
-    textOf(at(resource, 'effectivePeriod', 'end')) ??
-    textOf(resource['issued']);
+  const written = measuredDateOf(resource, context);
   const timeMs = fhirDateStartMs(written);
   if (written === undefined || timeMs === undefined) return undefined;
   return {
@@ -139,7 +131,6 @@ export function measurementOf(
     timeMs,
     written,
     origin: resource['device'] === undefined ? 'entered' : 'sensed',
-    measured: demographicsAtMeasurement(resource, context),
     doubts: gatewayQualityFlags(resource),
   };
 }
@@ -149,68 +140,30 @@ type Found = SeriesReading & { readonly sign: VitalSign };
 function readingsOf(record: SeriesRecord, context: RecordContext): Found[] {
   const measurement = measurementOf(record, context);
   if (measurement === undefined) return [];
-  const { resource, parts, recordId, origin, doubts } = measurement;
-  return parts.flatMap((part) =>
-    valuesOf(part, measurement).map((found) => ({
-      recordId,
-      origin,
-      ...found,
-      flags:
-        isPlausible(found.value, found.sign, resource) || doubts.includes('implausible')
-          ? doubts
-          : [...doubts, 'implausible'],
-    })),
-  );
-}
-
-/** "Target weight after dialysis" has the code of a weight, and nobody has weighed it. */
-export function isTargetValue(part: JsonObject): boolean {
-  const name = conceptName(part['code'], 'en');
-  return typeof name === 'string' && /\b(target|goal|ideal|desired|zielgewicht|sollgewicht)\b/i.test(name);
-}
-
-function valuesOf(
-  part: JsonObject,
-  { timeMs, written, measured }: Measurement,
-): Omit<Found, 'recordId' | 'origin' | 'flags'>[] {
-  const sign = vitalSignOfPart(part);
-  if (!sign || isTargetValue(part)) return [];
-  // A number without a unit may be pounds: it is in no curve.
-  const converted = (value: number, unit: unknown): number | undefined =>
-    textOf(unit) === undefined ? undefined : convertUnit(value, ucumOf(textOf(unit) ?? ''), sign.ucum);
-  const quantity = part['valueQuantity'];
-  if (isObject(quantity)) {
-    const number = decimalOf(quantity['value']);
-    const value = number === undefined ? undefined : converted(number, quantity['code'] ?? quantity['unit']);
-    const bound = comparatorBound(quantity['comparator']);
-    return value === undefined
-      ? []
-      : [
-          {
-            sign,
-            timeMs,
-            written,
-            value,
-            ...(bound === undefined ? {} : { bound }),
-            outside: flagsOfPart(part, measured),
-          },
-        ];
-  }
-  const sampled = part['valueSampledData'];
-  if (!isObject(sampled)) return [];
-  const unit = at(sampled, 'origin', 'code') ?? at(sampled, 'origin', 'unit');
-  return decodeSamples(timeMs, sampled).flatMap(({ value: raw, ...sample }) => {
-    const value = converted(raw, unit);
-    return value === undefined
-      ? []
-      : [{ sign, ...sample, value, outside: flagsOfSample({ ...sample, sign, value }, measured) }];
+  const { resource, recordId, origin, timeMs, written, doubts } = measurement;
+  const { measurements, patient, doubt } = screenObservation(resource, context);
+  const believed = doubts.filter((flag) => flag !== 'implausible');
+  const doubted = doubts.includes('implausible') ? doubts : [...doubts, 'implausible'];
+  return measurements.flatMap((one) => {
+    const [sign, unchecked, isSingle] = [one.test?.sign, uncheckedReason(one), one.reported !== undefined];
+    if (sign === undefined) return [];
+    const isDoubted = unchecked === 'implausible' || (doubt === 'implausible' && doubts.includes(doubt));
+    return one.numbers
+      .filter(({ value }) => Number.isFinite(value))
+      .map(({ value, bound, offsetMs }) => ({
+        sign,
+        recordId,
+        origin,
+        timeMs: timeMs + offsetMs,
+        ...(isSingle && { written }),
+        value,
+        ...(bound && { bound }),
+        flags: isDoubted || !isPlausible(value, sign, resource) ? doubted : believed,
+        outside: isSingle ? one.flags : flagsOfSample({ sign, value, bound }, patient, one.limits),
+        ...(unchecked && isSingle && { unchecked }),
+      }));
   });
 }
-
-export const comparatorBound = (comparator: unknown): '<' | '>' | undefined => {
-  const first = textOf(comparator)?.[0];
-  return first === '<' || first === '>' ? first : undefined;
-};
 
 /** The newest value that can be believed: of one sign, or both parts of one blood pressure. */
 export interface LatestValue {
@@ -222,6 +175,7 @@ export interface LatestValue {
   readonly timeMs: number;
   readonly written?: string;
   readonly outside: readonly ResultFlag[];
+  readonly unchecked?: UncheckedReason | undefined;
   /** Later readings that were not believed. */
   readonly doubted: number;
 }
@@ -249,6 +203,7 @@ export function latestValues(series: readonly Series[], nowMs: number): LatestVa
     const readings = group.map(({ readings: own }) =>
       own.findLast((one) => one.timeMs === newest.timeMs && believed.includes(one)),
     );
+    const unchecked = readings.find((one) => one?.unchecked)?.unchecked;
     return [
       {
         code: group.length > 1 ? '85354-9' : first.sign.code,
@@ -257,6 +212,7 @@ export function latestValues(series: readonly Series[], nowMs: number): LatestVa
         timeMs: newest.timeMs,
         ...(newest.written === undefined ? {} : { written: newest.written }),
         outside: [...new Set(readings.flatMap((one) => one?.outside ?? []))],
+        ...(unchecked && { unchecked }),
         doubted: new Set(all.filter((one) => one.timeMs > newest.timeMs).map(({ timeMs }) => timeMs)).size,
       },
     ];

@@ -3,10 +3,18 @@
  * susceptibility, the organism belong to the test too. Words may keep two results apart, but only a code or a whole name joins them.
  */
 import { categoryOf } from '../../category.ts';
+import { originOf } from '../../identity/origin.ts';
 import type { Analyte } from '../../laboratory/analyte-table.ts';
-import { analyteByName, analyteIn } from '../../laboratory/analytes.ts';
-import { codingsOf, objectsOf, type JsonObject } from '../../resource.ts';
-import { LOINC } from '../../vitals/vital-sign-codes.ts';
+import { analyteByCode, analyteByName, namesBlood } from '../../laboratory/analytes.ts';
+import {
+  isBloodPressurePanel,
+  signCodeByName,
+  testOfCode,
+  type Test,
+} from '../../measurement/known-tests.ts';
+import { labelsOf, type LocalMeaning } from '../../measurement/local-meaning.ts';
+import { loincCodesOf } from '../../measurement/standard-codes.ts';
+import { objectsOf, type JsonObject } from '../../resource.ts';
 import { bodySitePhrase, conceptName } from '../datatypes/codeable-concept.ts';
 import { referenceText } from '../datatypes/element.ts';
 import { isEmptyPhrase, type Phrase } from '../phrase.ts';
@@ -31,62 +39,140 @@ const TIMING =
 const wordsIn = (name: Phrase, pattern: RegExp): string[] =>
   typeof name === 'string' ? (name.toLowerCase().match(pattern) ?? []) : [];
 
+/** Which test a value is of. */
+export interface IdentifiedTest {
+  /** Undefined if neither a code nor a whole name says so. */
+  readonly test: Test | undefined;
+  /** The LOINC code that it has or stands for; undefined if it has only a name. */
+  readonly loinc: string | undefined;
+  readonly isCoded: boolean;
+  readonly specimen: 'blood' | 'other';
+  /** The specimen that the result, its panel or its report names, unless it is plain blood. */
+  readonly specimenNames: readonly Phrase[];
+  /** The unit that the writer's institution gives a bare number. */
+  readonly assumedUnit: string | undefined;
+}
+
+/** The institution's codes come first, then standard codes, then a whole name. */
+export function identifyTest(part: JsonObject, resource: JsonObject, context: RecordContext): IdentifiedTest {
+  const local = localMeaningOf(resource, context);
+  const mapped = local?.codes.find(({ code }) => labelsOf(part['code']).includes(code));
+  const codes = mapped ? [mapped.loinc] : loincCodesOf(part['code']);
+  const loinc = codes.find((code) => testOfCode(code).unit !== undefined) ?? codes[0];
+  const found = { loinc, isCoded: loinc !== undefined, assumedUnit: mapped?.unit };
+  const coded = loinc === undefined ? undefined : testOfCode(loinc);
+  if (coded?.sign !== undefined && coded.analyte === undefined)
+    return { ...found, test: coded, specimen: 'blood', specimenNames: [] };
+
+  const name = conceptName(part['code'], 'en');
+  const specimen = specimenName(resource, context);
+  // LOINC names the specimen. A name such as "Glucose" does not, but the panel or report around it may.
+  const around =
+    loinc === undefined && isEmptyPhrase(specimen)
+      ? [resource, ...parentsOf(resource, context)].filter((one) => one !== part)
+      : [];
+  const words = [specimen, ...around.map((one) => conceptName(one['code'], 'en'))].flatMap((text) =>
+    wordsIn(text, OTHER_SPECIMEN),
+  );
+  const isOther = [...words, ...wordsIn(name, OTHER_SPECIMEN)].some((word) => word !== 'arterial');
+  const label = typeof specimen === 'string' ? specimen : '?';
+  const mayBeNamed = coded === undefined && !isOther && (label === '' || namesBlood(label));
+  const named = mayBeNamed && typeof name === 'string' ? codeByName(name, label, part, resource) : undefined;
+  const test = coded ?? (named === undefined ? undefined : testOfCode(named));
+  const shown =
+    isEmptyPhrase(specimen) || test?.analyte ? [...new Set(words)] : [unsaid(specimen, resource, context)];
+  const limited = local?.limits.find((limit) => limit.test === test?.code);
+  return {
+    ...found,
+    test: test && { ...test, unit: test.unit ?? limited?.unit },
+    // A code that we do not know may well be of urine, and then the institution's limits for it are too.
+    specimen: isOther && (test === undefined || test.unit !== undefined) ? 'other' : 'blood',
+    specimenNames: shown.filter((one) => !isEmptyPhrase(one)),
+  };
+}
+
+function codeByName(
+  name: string,
+  specimen: string,
+  part: JsonObject,
+  resource: JsonObject,
+): string | undefined {
+  const analyte = analyteByName(name, specimen);
+  if (analyte !== undefined) return analyte.codes[0];
+  // A component called "Systolic" may be of the pulmonary artery, and one called "Heart rate" of an exercise test.
+  const panel = conceptName(resource['code'], 'en');
+  const panels = [
+    ...loincCodesOf(resource['code']),
+    signCodeByName(typeof panel === 'string' ? panel : '') ?? '',
+  ];
+  return part === resource || panels.some(isBloodPressurePanel) ? signCodeByName(name) : undefined;
+}
+
+/** What the writer's institution said about the codes of a result, or of the report that contains it. */
+export function localMeaningOf(resource: JsonObject, context: RecordContext): LocalMeaning | undefined {
+  const isInside = ({ contained }: JsonObject): boolean => contained !== undefined;
+  return originOf(resource).local ?? originOf(parentsOf(resource, context).find(isInside)).local;
+}
+
 /** @param part the Observation or report itself, or one of its components */
 export function testIdentity(part: JsonObject, resource: JsonObject, context: RecordContext): TestIdentity {
   const name = conceptName(part['code'], 'en');
-  const loinc = loincOf(part);
-  const specimen = specimenOf(resource, context);
-  // LOINC names the specimen. A name such as "Glucose" does not, but the panel or report around it may.
-  const around =
-    loinc === undefined ? [resource, ...parentsOf(resource, context)].filter((one) => one !== part) : [];
-  const inherited = isEmptyPhrase(specimen)
-    ? [...new Set(around.flatMap((one) => wordsIn(conceptName(one['code'], 'en'), OTHER_SPECIMEN)))]
-    : [];
-  const isBlood = isEmptyPhrase(specimen) && inherited.length === 0;
-  const named = loinc === undefined && isBlood && typeof name === 'string' ? analyteByName(name) : undefined;
-  const analyte = analyteIn(part['code']) ?? named;
+  const { test, loinc, specimenNames } = identifyTest(part, resource, context);
+  const analyte = loinc === undefined ? test?.analyte : analyteByCode(loinc);
   // A laboratory may send one code for several tests, and tell them apart in its own words.
   const own =
-    loinc === undefined || /\[.+\]/.test(JSON.stringify(name))
+    (loinc ?? analyte) === undefined || /\[.+\]/.test(JSON.stringify(name))
       ? []
       : [OTHER_SPECIMEN, TIMING].flatMap((pattern) => wordsIn(name, pattern));
+  const names = [analyte?.name, ...(analyte?.aliases ?? [])].join().toLowerCase();
   const qualifiers = [
-    organismOf(resource, context),
-    specimen,
-    ...inherited,
+    analyte === undefined ? organismOf(resource, context) : '',
+    ...specimenNames,
     analyte === undefined ? bodySitePhrase(resource['bodySite'], context.language) : '',
-    ...(analyte === undefined ? [] : own.filter((word) => !analyte.name.toLowerCase().includes(word))),
+    ...(analyte === undefined
+      ? []
+      : own.filter((word) => !names.includes(word) && !specimenNames.includes(word))),
   ].filter((one) => !isEmptyPhrase(one));
-  const test =
+  const key =
     analyte?.name ??
     (loinc === undefined
       ? [part === resource ? '' : conceptName(resource['code'], 'en'), name]
       : [loinc, own]);
-  return { key: JSON.stringify([test, qualifiers]).toLowerCase(), analyte, qualifiers };
+  return { key: JSON.stringify([key, qualifiers]).toLowerCase(), analyte, qualifiers };
 }
 
-export const loincOf = (part: JsonObject): string | undefined =>
-  codingsOf(part['code']).find(({ system }) => system === LOINC)?.code;
+export const loincOf = (part: JsonObject): string | undefined => loincCodesOf(part['code'])[0];
+
+const hasAnalyteCode = ({ code }: JsonObject): boolean => loincCodesOf(code).some(analyteByCode);
 
 /** The specimen of a result or of its report, unless it is blood or the test's name says it already. */
 export function specimenOf(resource: JsonObject, context: RecordContext): Phrase {
+  const name = specimenName(resource, context);
+  // An analyte's code means blood, and a specimen's label is often only a number or a kind of tube.
+  return typeof name === 'string' && hasAnalyteCode(resource)
+    ? wordsIn(name, OTHER_SPECIMEN).join(' ')
+    : unsaid(name, resource, context);
+}
+
+function specimenName(resource: JsonObject, context: RecordContext): Phrase {
   const holder = [resource, ...parentsOf(resource, context)].find((one) => one['specimen'] !== undefined);
   const [reference, ...others] = objectsOf(holder?.['specimen']);
   if (holder === undefined || reference === undefined || others.length > 0) return '';
   const type = conceptName(context.resolve(reference, holder)?.['type'], context.language);
-  const name = isEmptyPhrase(type) ? referenceText(reference, holder, context) : type;
-  if (typeof name !== 'string') return name;
-  // An analyte's code means blood, and a specimen's label is often only a number or a kind of tube.
-  if (analyteIn(resource['code']) !== undefined) return wordsIn(name, OTHER_SPECIMEN).join(' ');
+  return isEmptyPhrase(type) ? referenceText(reference, holder, context) : type;
+}
+
+function unsaid(specimen: Phrase, resource: JsonObject, context: RecordContext): Phrase {
+  if (typeof specimen !== 'string') return specimen;
   const isSaid = JSON.stringify(conceptName(resource['code'], context.language))
     .toLowerCase()
-    .includes(name.toLowerCase());
-  return BLOOD.test(name) || isSaid ? '' : name;
+    .includes(specimen.toLowerCase());
+  return BLOOD.test(specimen) || isSaid ? '' : specimen;
 }
 
 /** The organism that a susceptibility was tested on: the finding in words of the nearest result above it. */
 export function organismOf(resource: JsonObject, context: RecordContext): Phrase {
-  if (resource['resourceType'] !== 'Observation' || analyteIn(resource['code']) !== undefined) return '';
+  if (resource['resourceType'] !== 'Observation' || hasAnalyteCode(resource)) return '';
   const category = categoryOf(resource);
   if (category !== 'laboratory' && category !== 'other') return '';
   const parents = parentsOf(resource, context);
@@ -105,12 +191,12 @@ export function organismOf(resource: JsonObject, context: RecordContext): Phrase
 
 /** Report, organism and susceptibility panel, and one to spare. */
 const PARENTS_MAX = 4;
-const parentsByContext = new WeakMap<RecordContext, Map<unknown, JsonObject>>();
+const parentsByContext = new WeakMap<RecordContext['resources'], Map<unknown, JsonObject>>();
 
 /** The panels and the report that contain a result, nearest first. */
 export function parentsOf(resource: JsonObject, context: RecordContext): JsonObject[] {
-  const index = parentsByContext.get(context) ?? indexParents(context);
-  parentsByContext.set(context, index);
+  const index = parentsByContext.get(context.resources) ?? indexParents(context);
+  parentsByContext.set(context.resources, index);
   const parents: JsonObject[] = [];
   for (let next = index.get(resource); next !== undefined; next = index.get(next)) {
     if (next === resource || parents.length === PARENTS_MAX) break;
@@ -121,6 +207,8 @@ export function parentsOf(resource: JsonObject, context: RecordContext): JsonObj
 
 function indexParents(context: RecordContext): Map<unknown, JsonObject> {
   const index = new Map<unknown, JsonObject>();
+  for (const parent of context.resources)
+    for (const contained of objectsOf(parent['contained'])) index.set(contained, parent);
   // A report may list the members of its panels too. The panel is nearer, so it is entered last.
   for (const member of ['result', 'hasMember'])
     for (const parent of context.resources)

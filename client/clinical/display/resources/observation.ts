@@ -1,42 +1,30 @@
 import { analyteIn } from '../../laboratory/analytes.ts';
-import { at, isObject, objectsOf, resourceTypeOf, textOf, unitOf, type JsonObject } from '../../resource.ts';
+import { effectiveOf } from '../../measurement/interpret.ts';
+import {
+  isUrgent,
+  screenObservation,
+  uncheckedReason,
+  type ScreenedObservation,
+} from '../../measurement/screen.ts';
+import { categoryOf, isLabResult } from '../../category.ts';
+import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../../resource.ts';
 import { decodeSamples, type TimedSample } from '../../vitals/sampled-data.ts';
-import { convertUnit, ucumOf } from '../../vitals/units.ts';
 import { BLOOD_PRESSURE_PANEL, DIASTOLIC, SYSTOLIC } from '../../vitals/vital-sign-codes.ts';
 import { bodySitePhrase, conceptCodes, conceptName, nonEmptyText } from '../datatypes/codeable-concept.ts';
-import { fhirDateStartMs } from '../datatypes/date.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, referenceText } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
-import {
-  flagsOfPart,
-  flagsOfSample,
-  interpretationFindings,
-  vitalSignOfPart,
-} from '../measurements/flags.ts';
-import type { PatientDemographics } from '../measurements/reference-range.ts';
+import { interpretationFindings, vitalSignOfPart } from '../measurements/flags.ts';
 import { organismOf, specimenOf } from '../measurements/test-identity.ts';
 import { narrativeText } from '../datatypes/narrative.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
-import { ageOf } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
-import type { DisplayPart, ResultFlag } from '../types.ts';
+import type { DisplayPart, ResultFlag, UncheckedReason } from '../types.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
-import { doubtAbout, isPlausible } from '../measurements/plausibility.ts';
 import { choiceText, notesPhrase, quantityUnitText, unitText } from '../datatypes/value.ts';
 
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
-
-/** The patient's sex, age on the day of the measurement, and own urgent limits. */
-export function demographicsAtMeasurement(resource: JsonObject, context: RecordContext): PatientDemographics {
-  const { patient, birthDate, limits, nowMs } = context;
-  const sex = textOf(patient?.['gender']);
-  if (birthDate === undefined) return { sex, limits };
-  const time = displayTimeAt(resource, OBSERVATION_TIME_MEMBERS, 'en');
-  const age = ageOf(birthDate, fhirDateStartMs(time?.start ?? time?.end) ?? nowMs);
-  return { sex, years: age?.years, limits };
-}
 
 /** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */
 const LOINC_NAME = /\[[^\]]+\]| in (Serum|Blood|Platelet poor plasma)\b|^LOINC /;
@@ -58,30 +46,21 @@ export function observationTitle(part: JsonObject, language: string): Phrase {
 }
 
 type Side = 'systolic' | 'diastolic' | 'mean';
-const SIDES: Readonly<Record<Side, { readonly codes: readonly string[]; readonly name: RegExp }>> = {
-  systolic: {
-    codes: [SYSTOLIC.code, '8459-0', '8460-8', '8461-6', '8479-8', '76534-7', '76215-3', '271649006'],
-    name: /systol/i,
-  },
-  diastolic: {
-    codes: [DIASTOLIC.code, '8453-3', '8454-1', '8455-8', '76535-4', '76213-8', '271650006'],
-    name: /diastol/i,
-  },
-  mean: { codes: ['8478-0', '76536-2'], name: /^mean\b|\bmean (arterial|blood)|mitteldruck/i },
+const SIDE_NAMES: Readonly<Record<Side, RegExp>> = {
+  systolic: /systol/i,
+  diastolic: /diastol/i,
+  mean: /^mean\b|\bmean (arterial|blood)|mitteldruck/i,
 };
 
 /** Which part of a blood pressure it is: by its code, or by its name when it has none. */
 export function bloodPressureComponent(part: JsonObject): Side | undefined {
-  const codes = conceptCodes(part['code']);
-  const sides = Object.keys(SIDES) as Side[];
+  const sign = vitalSignOfPart(part);
+  if (sign === SYSTOLIC || sign === DIASTOLIC) return sign === SYSTOLIC ? 'systolic' : 'diastolic';
+  if (conceptCodes(part['code']).some((code) => code === '8478-0' || code === '76536-2')) return 'mean';
   const name = conceptName(part['code'], 'en');
-  return (
-    sides.find((side) => SIDES[side].codes.some((code) => codes.includes(code))) ??
-    // The points that a score gives for a pressure are none.
-    (typeof name === 'string' && !/\b(score|points)\b/i.test(name)
-      ? sides.find((side) => SIDES[side].name.test(name))
-      : undefined)
-  );
+  // The points that a score gives for a pressure are none.
+  if (typeof name !== 'string' || /\b(score|points)\b/i.test(name)) return undefined;
+  return (Object.keys(SIDE_NAMES) as Side[]).find((side) => SIDE_NAMES[side].test(name));
 }
 
 const isSide = (part: JsonObject): boolean =>
@@ -114,20 +93,6 @@ const samplesOf = (part: JsonObject): TimedSample[] =>
   part['valueSampledData'] === undefined || vitalSignOfPart(part) === undefined
     ? []
     : decodeSamples(0, part['valueSampledData']);
-
-/** A day of samples nearly always leaves the usual range, so a row of them is flagged only if one is urgent. */
-function urgentFlagsOfRow(part: JsonObject, patient: PatientDemographics): ResultFlag[] {
-  const sign = part['valueSampledData'] === undefined ? undefined : vitalSignOfPart(part);
-  if (sign === undefined) return [];
-  const unit = ucumOf(unitOf(at(part, 'valueSampledData', 'origin')) ?? '');
-  const distinct = new Map(samplesOf(part).map((sample) => [sample.bound ?? sample.value, sample]));
-  return [...distinct.values()].flatMap((sample) => {
-    const value = convertUnit(sample.value, unit, sign.ucum);
-    if (value === undefined || !isPlausible(value, sign, part)) return [];
-    const flags = flagsOfSample({ ...sample, sign, value }, patient);
-    return flags.includes('critical') ? flags : [];
-  });
-}
 
 /** A row of samples of a sign by its lowest and highest: "below 2.2" is the news of the night. */
 function rowText(part: JsonObject): Phrase {
@@ -205,14 +170,14 @@ export function referencedResults(
 /** A result inside another resource, with everything that could change its meaning. */
 function quotedResult(found: JsonObject, context: RecordContext): DisplayPart {
   const { language } = context;
-  const measured = demographicsAtMeasurement(found, context);
+  const { doubt, measurements } = screenObservation(found, context);
   const components = objectsOf(found['component']);
   const pressure = pressureText(components);
   const others = components
     .filter((part) => pressure === undefined || !isSide(part))
     .map((part) => joinPhrases([observationTitle(part, language), resultOf(part, language)], ' '));
   const result = joinPhrases([pressure, resultOf(found, language), ...others]);
-  const [doubt, isSafe] = [doubtAbout(found), hasOnlyKnownModifiers(found)];
+  const isSafe = hasOnlyKnownModifiers(found);
   const aside = joinPhrases([
     isSafe ? '' : keyedPhrase('not-understood'),
     resultStatus(found, !isEmptyPhrase(result)),
@@ -226,16 +191,14 @@ function quotedResult(found: JsonObject, context: RecordContext): DisplayPart {
       isEmptyPhrase(aside) || isEmptyPhrase(result)
         ? joinPhrases([result, aside])
         : [result, ' (', aside, ')'],
-    flags: isFlagged
-      ? [...new Set([found, ...components].flatMap((part) => flagsOfPart(part, measured)))]
-      : [],
+    flags: isFlagged ? [...new Set(measurements.flatMap(({ flags }) => flags))] : [],
   };
 }
 
 function partsOf(
   observation: JsonObject,
   context: RecordContext,
-  measured: PatientDemographics,
+  { measurements }: ScreenedObservation,
 ): DisplayPart[] {
   const components = objectsOf(observation['component']);
   const hasPressure = pressureText(components) !== undefined;
@@ -244,7 +207,7 @@ function partsOf(
     .map((part) => ({
       name: observationTitle(part, context.language),
       value: resultOf(part, context.language),
-      flags: flagsOfPart(part, measured),
+      flags: measurements.find((one) => one.part === part)?.flags ?? [],
     }));
   // A panel that points to its results instead of holding them.
   const members = referencedResults(observation['hasMember'], observation, context);
@@ -254,16 +217,18 @@ function partsOf(
 export const observationRule: DisplayRule = (observation, context) => {
   const { language } = context;
   const status = statusFields(observation);
-  const doubt = doubtAbout(observation);
-  const measured = demographicsAtMeasurement(observation, context);
+  const screened = screenObservation(observation, context);
+  const { doubt, written, measurements } = screened;
   const pressure = pressureText(objectsOf(observation['component']));
   const own = resultOf(observation, language);
-  const sides = objectsOf(observation['component']).filter((part) => pressure !== undefined && isSide(part));
-  const flags = [observation, ...sides].flatMap((part) => [
-    ...flagsOfPart(part, measured),
-    ...urgentFlagsOfRow(part, measured),
-  ]);
-  const parts = partsOf(observation, context, measured);
+  const others = objectsOf(observation['component']).filter(
+    (part) => pressure === undefined || !isSide(part),
+  );
+  const flags = measurements
+    .filter(({ part }) => !others.includes(part))
+    .flatMap((one): readonly ResultFlag[] => one.flags);
+  const parts = partsOf(observation, context, screened);
+  const unchecked = uncheckedOf(observation, screened);
   // Some laboratories leave `registered` standing beside the first result.
   const isEarly = status.standing === 'planned' && (!isEmptyPhrase(own) || parts.length > 0);
   return {
@@ -282,6 +247,25 @@ export const observationRule: DisplayRule = (observation, context) => {
     parts,
     isBelieved: doubt !== 'implausible',
     valueFlags: [...new Set(flags)],
-    time: displayTimeAt(observation, OBSERVATION_TIME_MEMBERS, language),
+    ...(unchecked && { unchecked }),
+    time:
+      written !== undefined && effectiveOf(observation) === undefined && written !== observation['issued']
+        ? { start: written, end: null, text: null }
+        : displayTimeAt(observation, OBSERVATION_TIME_MEMBERS, language),
   };
 };
+
+/** Why a laboratory result or vital sign was not checked. A score or a habit is not expected to be, so it gets no remark. */
+export function uncheckedOf(
+  observation: JsonObject,
+  { measurements }: ScreenedObservation,
+): UncheckedReason | undefined {
+  if (measurements.some(isUrgent)) return undefined;
+  const isResult = isLabResult(observation);
+  // Beside a known sign, a component such as the cuff size or the mean pressure is only a detail.
+  const isBareSign =
+    categoryOf(observation) === 'vital-signs' && measurements.every(({ test }) => !test?.unit);
+  return measurements
+    .filter(({ test, reported }) => isResult || test?.unit !== undefined || (isBareSign && reported))
+    .flatMap((one) => uncheckedReason(one) ?? [])[0];
+}

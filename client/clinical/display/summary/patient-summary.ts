@@ -1,4 +1,4 @@
-import { categoryOf } from '../../category.ts';
+import { categoryOf, isLabResult } from '../../category.ts';
 import { resourceTypeOf, type Resource } from '../../resource.ts';
 import type { DisplayMessages } from '../english.ts';
 import { isDocument } from './document-sections.ts';
@@ -12,7 +12,6 @@ import {
 import { keyInformationSectionFor, MEDICATION_SECTIONS, type KeyInformationSectionId } from './sections.ts';
 import { renderDisplayLine } from '../line.ts';
 import { keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
-import { isLabResult } from '../measurements/lab-results.ts';
 import { newestResults } from '../measurements/newest-results.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
 

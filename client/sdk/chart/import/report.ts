@@ -6,7 +6,10 @@ import type {
   ImportOverview,
   RejectCode,
   SkippedImportItem,
+  UncheckedReason,
+  UnmappedCode,
 } from '#client/clinical';
+import type { UploadedRecord } from '../../records/seal-and-upload.ts';
 
 /** What an import has done. It is plain JSON. Its lists stop at 200 items of each kind, but its counts do not. */
 export interface ImportReport {
@@ -35,6 +38,12 @@ export interface ImportReport {
   people: readonly FilePerson[];
   /** Records that are converted from another FHIR version when read, and those that cannot be read safely. */
   readability: { converted: number; unsafe: number };
+  /** Stored records that raised an urgent alert. */
+  urgent: number;
+  /** Stored results that were not checked for urgent values, by reason. Vital signs of earlier months are not counted. */
+  unchecked: Partial<Record<UncheckedReason, number>>;
+  /** The first test codes and flags that had no known meaning. */
+  unmapped: UnmappedCode[];
   /** Everything before this offset in the file has been dealt with. */
   bytesRead: number;
   /** The newest block with a stored record, or null. */
@@ -69,6 +78,9 @@ export const emptyReport = (format: ImportFormat): ImportReport => ({
   documents: [],
   people: [],
   readability: { converted: 0, unsafe: 0 },
+  urgent: 0,
+  unchecked: {},
+  unmapped: [],
   bytesRead: 0,
   height: null,
   holders: null,
@@ -94,12 +106,32 @@ export function countSkipped(report: ImportReport, item: ImportReport['skipped']
 export function countStored(
   report: ImportReport,
   id: string,
-  { height, holders = null }: { readonly height: number; readonly holders?: number | null },
+  {
+    height,
+    holders = null,
+    screening,
+  }: Pick<UploadedRecord, 'height' | 'screening'> & { readonly holders?: number | null },
 ): void {
+  if (screening !== undefined) countScreening(report, screening);
   report.stored += 1;
   report.position.unconfirmed = report.position.unconfirmed.filter((one) => one !== id);
   report.height = Math.max(report.height ?? 0, height);
   if (holders !== null) report.holders = Math.min(report.holders ?? holders, holders);
+}
+
+function countScreening(report: ImportReport, screening: NonNullable<UploadedRecord['screening']>): void {
+  if (screening.isUrgent) report.urgent += 1;
+  for (const reason of screening.unchecked) report.unchecked[reason] = (report.unchecked[reason] ?? 0) + 1;
+  for (const code of screening.unmapped) {
+    const isListed = report.unmapped.some(
+      (one) =>
+        one.code === code.code &&
+        one.kind === code.kind &&
+        one.facility === code.facility &&
+        one.system === code.system,
+    );
+    if (!isListed && report.unmapped.length < LISTED_MAX) report.unmapped.push(code);
+  }
 }
 
 /** Moves past items that are now in the chart. Those that no run of this import has stored were there before. */

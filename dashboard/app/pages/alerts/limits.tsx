@@ -1,7 +1,14 @@
 import './alerts.css';
 import { useState } from 'preact/hooks';
 import { SILENCE_HOURS_MAX } from '#consensus/ledger';
-import { unitText, URGENT_MEASURES, type PatientLimits, type UrgentSide } from '#client/clinical';
+import {
+  unitText,
+  URGENT_MEASURES,
+  vitalSignOf,
+  type PatientLimits,
+  type UrgentMeasure,
+  type UrgentSide,
+} from '#client/clinical';
 import {
   Button,
   CommitStatus,
@@ -29,6 +36,8 @@ import { parseTypedNumber } from '../common/parse-input.ts';
 
 const SIDES = ['low', 'high'] as const;
 const SILENCE = 'silence';
+const SIGNS = URGENT_MEASURES.filter(({ code }) => vitalSignOf(code) !== undefined);
+const LAB_TESTS = URGENT_MEASURES.filter((measure) => !SIGNS.includes(measure));
 
 /** What is typed, by field name. */
 type Typed = Readonly<Record<string, string>>;
@@ -120,33 +129,39 @@ function LimitsForm({ patient, view, onSaved }: { patient: string; view: LimitsV
     setSavedHeight((await action.run({ patient, limits, silenceHours }))?.height);
     onSaved();
   };
+  const hasOwnLabLimits = LAB_TESTS.some(({ code }) => Object.hasOwn(own, code));
+  const row = ({ code, ucum }: UrgentMeasure) => (
+    <fieldset key={code} class="limit-row">
+      <legend>{nameOf(code)}</legend>
+      {SIDES.map((side) => {
+        const usual = defaults[code]?.[side] ?? null;
+        return (
+          <TextField
+            key={side}
+            {...bind(fieldOf(code, side))}
+            label={t(`urgent.limits.${side}`)}
+            hint={
+              usual === null
+                ? t('urgent.limits.default.none')
+                : t('urgent.limits.default', { value: numberText(usual) })
+            }
+            inputMode="decimal"
+            width="short"
+            suffix={currentLocale().unit(unitText(ucum))}
+          />
+        );
+      })}
+    </fieldset>
+  );
   return (
     <Form onSubmit={save} problems={problems}>
       {view.isAgeKnown ? null : <Notice text={t('urgent.limits.no-age')} />}
       {view.unreached > 0 ? <Notice tone="halt" text={t('urgent.limits.unreached')} /> : null}
-      {URGENT_MEASURES.map(({ code, ucum }) => (
-        <fieldset key={code} class="limit-row">
-          <legend>{nameOf(code)}</legend>
-          {SIDES.map((side) => {
-            const usual = defaults[code]?.[side] ?? null;
-            return (
-              <TextField
-                key={side}
-                {...bind(fieldOf(code, side))}
-                label={t(`urgent.limits.${side}`)}
-                hint={
-                  usual === null
-                    ? t('urgent.limits.default.none')
-                    : t('urgent.limits.default', { value: numberText(usual) })
-                }
-                inputMode="decimal"
-                width="short"
-                suffix={currentLocale().unit(unitText(ucum))}
-              />
-            );
-          })}
-        </fieldset>
-      ))}
+      {SIGNS.map(row)}
+      <details open={hasOwnLabLimits || problems.length > 0}>
+        <summary>{t('urgent.limits.laboratory')}</summary>
+        <div class="stack">{LAB_TESTS.map(row)}</div>
+      </details>
       <TextField
         {...bind(SILENCE)}
         label={t('urgent.limits.silence')}

@@ -145,7 +145,7 @@ function Finding({ read }: { read: ResourceDisplayView }) {
           ))}
         </ul>
       )}
-      {read.flags.length === 0 ? null : (
+      {read.flags.length === 0 && read.unchecked === undefined ? null : (
         <p>
           <ResourceTags read={read} />
         </p>

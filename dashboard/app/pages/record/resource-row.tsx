@@ -1,4 +1,4 @@
-import { ResultFlags, Tag } from '../../design/index.ts';
+import { ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -43,11 +43,11 @@ export function ResourceTitle({ read }: { read: ResourceDisplayView }) {
 }
 
 /** Why it counts for nothing, or what is outside the usual. */
-export function ResourceTags({ read: { struck, flags } }: { read: ResourceDisplayView }) {
+export function ResourceTags({ read: { struck, flags, unchecked } }: { read: ResourceDisplayView }) {
   return (
     <>
       {struck === null ? null : <Tag>{formatPhrase(struck)}</Tag>}
-      <ResultFlags flags={flags} />
+      <ResultFlags flags={flags} /> <UncheckedNote reason={unchecked} />
     </>
   );
 }

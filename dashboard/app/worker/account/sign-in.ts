@@ -12,6 +12,7 @@ import { loadInstitutions } from '../institutions.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { SessionPerson } from '../rpc/protocol.ts';
 import { loadVault } from '../browser-store/verified-heights.ts';
+import { loadLocalCodes } from './local-codes.ts';
 import { getServingNode } from './serving-node.ts';
 import { renewKeysLater } from './key-renewal.ts';
 import { browserKeyringCache } from '../cache/keyring-cache.ts';
@@ -56,6 +57,7 @@ export async function createWorkerClient(
     vault: await loadVault(toHex(node.chainId)),
     keptKeyrings: async () => browserKeyringCache(keys),
     offlineStore: browserOfflineStore,
+    localCodes: loadLocalCodes,
   });
 }
 

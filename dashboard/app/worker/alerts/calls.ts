@@ -90,8 +90,8 @@ export interface LimitsView {
 
 async function getLimits(context: WorkerContext, input: { patient: string }): Promise<LimitsView> {
   const { client, patient, options } = await requireInCharge(context, input.patient);
-  const { limits, birthDate, silenceHours, unreached } = await client.alerts.limits(patient, options);
-  const defaults = defaultLimits(birthDate, Date.now());
+  const { limits, birthDate, local, silenceHours, unreached } = await client.alerts.limits(patient, options);
+  const defaults = defaultLimits(birthDate, Date.now(), local);
   return {
     defaults,
     own: limits,

@@ -1,14 +1,12 @@
 /** Looks through one patient's record for a doctor's worklist. Only urgent values and appointments are opened. */
 import { fromHex, toHex, utf8 } from '#crypto';
-import { buildDisplayContext, isReplaced, type Hit, type OpenedRecord } from '#client/sdk';
-import { CATEGORIES, upcomingAppointments, type Phrase } from '#client/clinical';
+import { buildDisplayContext, isReplaced, type OpenedRecord } from '#client/sdk';
+import { upcomingAppointments, type Phrase } from '#client/clinical';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
 const DAY_MS = 24 * 3_600_000;
-/** Results outside their range stay on the list this long, unless a doctor marks them as reviewed. */
-const REVIEW_MS = 7 * DAY_MS;
 /** A scan overlaps the one before by this much, since the browser's clock is not the ledger's. */
 const OVERLAP_MS = 2 * DAY_MS;
 
@@ -26,7 +24,7 @@ export interface WatchedChart {
 interface ChartWork {
   alerts: AlertView[];
   silent: { record: string; lastMs: number }[];
-  /** Records outside their range that are not urgent and that no doctor has reviewed. */
+  /** Records that are out of range or were not checked, that raised no alert and that no doctor has reviewed. */
   review: { records: string[]; categories: string[]; newestMs: number } | null;
   /** Of today and tomorrow, and any later one of their months. */
   appointments: { what: Phrase; start: string }[];
@@ -68,10 +66,10 @@ export async function scanChart(
   const urgent = new Set(alerts.flatMap(({ hits }) => hits.map(({ recordId }) => toHex(recordId))));
   const [{ silent, nextMs }, outside, appointments] = await Promise.all([
     client.alerts.silentDevices(source, options),
-    unreviewed(access, grant, nowMs),
+    client.alerts.toReview(source, options),
     grant === null && !isCovering && !isCarer ? appointmentsAhead(access, nowMs) : [],
   ]);
-  const review = outside.filter(({ recordId }) => !urgent.has(toHex(recordId)));
+  const review = outside.hits.filter(({ recordId }) => !urgent.has(toHex(recordId)));
   // Appointments and results to review depend on the date, so a scan that can have them is repeated daily.
   const lifetimeMs = isCarer && complete && review.length === 0 ? Number.POSITIVE_INFINITY : DAY_MS;
   const work: ChartWork = {
@@ -97,26 +95,6 @@ export async function scanChart(
   };
   const isNamed = grant === null && hasWork(work);
   return { ...work, person: isNamed ? await tryLoadPatientIdentity(access) : person };
-}
-
-async function unreviewed(
-  { client, patient, options }: ChartAccess,
-  grant: string | null,
-  nowMs: number,
-): Promise<Hit[]> {
-  const wanted = { keywords: 'flag:abnormal', sinceMs: nowMs - REVIEW_MS };
-  const { hits } =
-    grant === null
-      ? await client.records.search({ ...wanted, patient, categories: CATEGORIES }, options)
-      : await client.sharing.search({ ...wanted, grant: fromHex(grant) }, options);
-  // An import of years of results is not news.
-  const firstMonth = monthOf(nowMs - 31 * DAY_MS);
-  const recent = hits.filter((hit) => !isReplaced(hit) && hit.compartment.period >= firstMonth);
-  const seen = await client.alerts.acknowledgements(
-    recent.map(({ recordId }) => recordId),
-    options,
-  );
-  return recent.filter((_, i) => seen[i] === null);
 }
 
 const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);

@@ -12,6 +12,7 @@ import {
   type RecordContext,
   type Resource,
   type ResultFlag,
+  type UncheckedReason,
 } from '#client/clinical';
 import { equalBytes, toHex } from '#crypto';
 
@@ -23,6 +24,7 @@ export interface ResourceDisplayView {
   value: Phrase;
   parts: readonly DisplayPart[];
   flags: readonly ResultFlag[];
+  unchecked?: UncheckedReason;
   time: Phrase;
   /** The date as it was written, as precise as that; empty when it does not say. */
   written: string;
@@ -67,6 +69,7 @@ export function resourceDisplayView(
     value: valuePhrase({ ...display, flags: [], parts: [] }),
     parts: isVoid ? [] : display.parts,
     flags: isVoid ? [] : display.flags,
+    ...(!isVoid && display.unchecked && { unchecked: display.unchecked }),
     time: timePhrase(display.time),
     written: display.time?.start ?? display.time?.end ?? '',
     by: performerOf(resource, displayContext),

@@ -20,7 +20,8 @@ describe('the table of analytes', () => {
     for (const analyte of ANALYTES) {
       expect(analyte.codes.filter((code) => !hasValidCheckDigit(code))).toEqual([]);
       for (const code of analyte.codes) expect(analyteByCode(code), code).toBe(analyte);
-      for (const name of [analyte.name, ...analyte.aliases]) expect(analyteByName(name), name).toBe(analyte);
+      for (const name of [analyte.name, ...analyte.aliases])
+        expect(analyteByName(name), name).toBe(analyte.needsCode ? undefined : analyte);
     }
   });
 
@@ -72,7 +73,7 @@ describe('the table of analytes', () => {
     ['Creatinine', '', 'mg/dL'],
     ['Ferritin', 'pmol/L', 'ng/mL'],
     ['Neutrophils', '%', '10*9/L'],
-    ['Haemoglobin', 'G/L', 'g/dL'],
+    ['An unknown test', 'G/L', 'g/dL'],
     ['Phosphate', 'mEq/L', 'mmol/L'],
   ])('does not guess %s in "%s"', (name, from, to) => {
     expect(convertLabValue(1, from, to, analyteByName(name))).toBeUndefined();
@@ -87,7 +88,10 @@ describe('the table of analytes', () => {
       'Blood',
       'Potassium (urine)',
       'Vitamin K',
-      'Calcium, ionised',
+      'Calcium, free',
+      'Ca++',
+      'Plasma haemoglobin',
+      'pH',
       'Cholesterol/HDL',
       'Neutrophils %',
       'Non-HDL cholesterol',

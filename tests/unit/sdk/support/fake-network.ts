@@ -184,6 +184,8 @@ export class FakeNetwork {
       ...(options.matching === undefined ? {} : { matching: options.matching }),
       offlineStore: options.offlineStore,
       reportStore: options.reportStore,
+      localCodes: options.localCodes,
+      onUnmappedCode: options.onUnmappedCode,
       clock: { now: options.now ?? (() => Math.max(this.timeMs, NETWORK_START_MS)) },
     });
   }

@@ -23,6 +23,7 @@ import type { FakeNetwork } from './fake-network.ts';
 import { rosterKeys } from '#node/api';
 import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
 import { listInstitutionIds, type DirectoryResult } from '#node/services';
+import type { ConnectionInit } from '../../../../client/sdk/connection.ts';
 
 /** Keys that a name gives, the same in every run. */
 export const keysFromName = (backend: Backend, name: string): PersonKeys =>
@@ -76,7 +77,7 @@ export function institutionsAnswer({
   return jsonResponse({ ...headAnswer(head), proof: toBase64Url(proof), ...hints });
 }
 
-export interface FakeClientOptions {
+export interface FakeClientOptions extends Pick<ConnectionInit, 'localCodes' | 'onUnmappedCode'> {
   vault?: Vault;
   members?: string;
   now?: () => number;

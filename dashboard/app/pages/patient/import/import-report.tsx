@@ -1,5 +1,7 @@
+import type { UncheckedReason } from '#client/clinical';
 import { CommitStatus, Link, Notice, SummaryList } from '../../../design/index.ts';
 import type { BrowserImportReport } from '../../../worker/patient/import.ts';
+import { formatPhrase } from '../../../i18n/format-phrase.ts';
 import { numberText } from '../../../i18n/format.ts';
 import { t } from '../../../i18n/translate.ts';
 import { DocumentList } from './document-list.tsx';
@@ -30,6 +32,9 @@ export function ImportResultNotice({
           </>
         )}
       </Notice>
+      {report.urgent === 0 ? null : (
+        <Notice tone="halt" text={t('patient.import.urgent', { count: report.urgent })} />
+      )}
       <SummaryList
         rows={[
           { label: t('patient.import.taken'), value: numberText(report.stored) },
@@ -43,6 +48,12 @@ export function ImportResultNotice({
           },
           { label: t('patient.import.duplicates'), value: numberText(report.duplicates) },
           { label: t('patient.import.rejected'), value: numberText(report.rejected) },
+          ...Object.entries(report.unchecked).map(([reason, count]) => ({
+            label: t('design.unchecked', {
+              reason: formatPhrase({ word: `unchecked.${reason as UncheckedReason}` }),
+            }),
+            value: numberText(count),
+          })),
         ]}
       />
       <DocumentList documents={report.documents} count={report.documents.length} />

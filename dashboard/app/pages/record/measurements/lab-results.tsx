@@ -1,5 +1,5 @@
 import './lab-results.css';
-import { Literal, Panel, ResultFlags, Table } from '../../../design/index.ts';
+import { Literal, Panel, ResultFlags, Table, UncheckedNote } from '../../../design/index.ts';
 import { rangeText } from '../../../design/plot/plot-series.ts';
 import type { LabResultView, LabValueView } from '../../../worker/record/measurements/lab-results.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
@@ -49,13 +49,14 @@ type TrendSeries = LabResultView['course'];
 const nameOf = ({ name }: TrendSeries): string => formatPhrase(name ?? '') || t('clinical.untitled');
 
 /** A result as the laboratory wrote it, with its level and status. */
-export function LabValue({ result: { value, flags, status } }: { result: LabValueView }) {
+export function LabValue({ result: { value, flags, unchecked, status } }: { result: LabValueView }) {
   return (
     <>
       <strong>
         <Literal>{formatPhrase(value)}</Literal>
       </strong>{' '}
       <ResultFlags flags={flags} /> {status === '' ? null : <span class="soft">{formatPhrase(status)}</span>}
+      <UncheckedNote reason={unchecked} />
     </>
   );
 }

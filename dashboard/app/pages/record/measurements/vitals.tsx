@@ -1,6 +1,6 @@
 import '../record.css';
 import './vitals.css';
-import { Icon, Link, Literal, Panel, ResultFlags, Time } from '../../../design/index.ts';
+import { Icon, Link, Literal, Panel, ResultFlags, Time, UncheckedNote } from '../../../design/index.ts';
 import type { VitalView } from '../../../worker/record/measurements/vitals.ts';
 import { hasReferenceRange, measurementName } from '../../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../../i18n/format-phrase.ts';
@@ -37,6 +37,7 @@ function Vital({ vital, base }: { vital: VitalView; base: string }) {
         <Literal>{formatPhrase(value)}</Literal>
       </span>
       <ResultFlags flags={flags} />
+      <UncheckedNote reason={vital.unchecked} />
       <Sparkline
         timesMs={recent.timesMs}
         values={recent.values}

@@ -10,6 +10,7 @@ import {
   type Phrase,
   type RecordContext,
   type ResultFlag,
+  type UncheckedReason,
 } from '#client/clinical';
 import { toSeriesRecord } from './vitals.ts';
 import { labResultPlot, type SeriesView } from './series.ts';
@@ -27,6 +28,7 @@ export interface LabValueView {
   /** For sorting; 0 if it has no date. */
   timeMs: number;
   flags: readonly ResultFlag[];
+  unchecked?: UncheckedReason;
   /** Such as "preliminary"; empty for a plain final result. */
   status: Phrase;
 }
@@ -42,6 +44,7 @@ const valueView = (result: LabResult): LabValueView => ({
   time: labResultTime(result),
   timeMs: Number.isFinite(result.fromMs) ? result.fromMs : 0,
   flags: result.flags,
+  ...(result.unchecked && { unchecked: result.unchecked }),
   status: result.status,
 });
 

@@ -10,6 +10,7 @@ import {
   type Phrase,
   type ResultFlag,
   type Series,
+  type UncheckedReason,
 } from '#client/clinical';
 import { findAndOpenRecords, recentMonths } from '../find-and-open.ts';
 import { loadDisplayContext } from '../display-context.ts';
@@ -25,6 +26,7 @@ export interface VitalView {
   /** Typed in by somebody, or measured by a device. */
   origin: 'sensed' | 'entered';
   flags: readonly ResultFlag[];
+  unchecked?: UncheckedReason;
   /** Later readings that nobody believes. */
   doubted: number;
   /** At the patient's age; undefined where a number alone says nothing. */
@@ -76,7 +78,7 @@ export const toSeriesRecord = (record: OpenedRecord) => ({
 });
 
 function vitalOf(newest: LatestValue, all: readonly Series[]): VitalView {
-  const { code, readings, timeMs, outside, doubted } = newest;
+  const { code, readings, timeMs, outside, unchecked, doubted } = newest;
   const first = readings.find((one) => one !== undefined);
   const own = all.find(
     ({ sign }) => sign.code === (code === BLOOD_PRESSURE_PANEL.code ? SYSTOLIC.code : code),
@@ -88,6 +90,7 @@ function vitalOf(newest: LatestValue, all: readonly Series[]): VitalView {
     timeMs,
     origin: first?.origin ?? 'entered',
     flags: outside,
+    ...(unchecked && { unchecked }),
     doubted,
     usual: own?.usual,
     recent: {

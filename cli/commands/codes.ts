@@ -1,0 +1,93 @@
+import { resolve } from 'node:path';
+import {
+  createRecordContext,
+  findUnmappedCodes,
+  withLocalCodes,
+  type LocalCodes,
+  type UnmappedCode,
+} from '#client/clinical';
+import { EXIT, JSON_OPTION, printResult, type Command, type CommandArgs, type ExitCode } from '../command.ts';
+import {
+  formatUnmappedCode,
+  LOCAL_CODES_OPTION,
+  localCodesOption,
+  readLocalCodesFile,
+} from '../local-codes.ts';
+import { IMPORT_OPTIONS, parseImportOptions } from './import/options.ts';
+import { readRecords } from './import/read-records.ts';
+
+export const codesCommand: Command = {
+  name: 'codes',
+  summary: "check your institution's test codes, flags and critical limits",
+  description: `
+One JSON file says what your laboratory's own test codes and flags mean, and which critical limits apply. Commands that write
+results take it as --local-codes. LOCAL-CODES.md describes it.`,
+  subcommands: [
+    {
+      name: 'check',
+      summary: 'check a file of local codes, and name every problem in it',
+      arguments: { '<file>': 'the file of local codes' },
+      options: JSON_OPTION,
+      run: check,
+    },
+    {
+      name: 'unmapped',
+      summary: 'list the test codes and flags in some results that have no known meaning',
+      description: `
+Reads every format that "phr import" reads, works offline and needs no keys. The most frequent code comes first.
+
+Exit codes: 0 every file was read, 1 something could not be read, 2 wrong usage.`,
+      arguments: { '<files...>': 'files or folders with results, such as a day of HL7 messages' },
+      options: { ...LOCAL_CODES_OPTION, ...IMPORT_OPTIONS, ...JSON_OPTION },
+      run: listUnmapped,
+    },
+  ],
+};
+
+function check(args: CommandArgs): ExitCode {
+  const { codes, flags, limits } = readLocalCodesFile(resolve(args.io.cwd, args.positionals[0] ?? '')).local;
+  return printResult(
+    args,
+    { codes: codes.size, flags: flags.length, limits },
+    [
+      `The file is valid. Codes: ${codes.size}. Flags: ${flags.length}. Limits: ${limits.length}.`,
+      ...limits.map(formatLimit),
+      '',
+    ].join('\n'),
+  );
+}
+
+/** A limit as it will be applied, so that a wrong unit or a forgotten age shows. */
+function formatLimit({ test, unit, fromYears, belowYears, low, high }: LocalCodes['limits'][number]): string {
+  const round = (value: number): number => Number(value.toPrecision(4));
+  const side = (value: number | null | undefined): string =>
+    value === undefined ? 'default' : value === null ? 'none' : `${round(value)} ${unit}`;
+  const ages = `from ${round(fromYears)}${belowYears === undefined ? '' : ` to under ${round(belowYears)}`} years`;
+  return `  LOINC ${test}, ${ages}: low ${side(low)}, high ${side(high)}`;
+}
+
+async function listUnmapped(args: CommandArgs): Promise<ExitCode> {
+  const { options, positionals, io } = args;
+  const [local, answers] = [localCodesOption(args), parseImportOptions(options)];
+  const found = new Map<string, UnmappedCode & { count: number }>();
+  let isWhole = true;
+  for (const name of positionals) {
+    const { resources, faults } = await readRecords(name, answers, io);
+    for (const fault of faults) io.err(`${name}: ${fault}\n`);
+    isWhole &&= faults.length === 0;
+    const mapped = resources.map((resource) => withLocalCodes(resource, local));
+    const context = createRecordContext(mapped, { nowMs: Date.now() });
+    for (const code of context.resources.flatMap((resource) => findUnmappedCodes(resource, context))) {
+      const line = formatUnmappedCode(code);
+      found.set(line, { ...code, count: (found.get(line)?.count ?? 0) + 1 });
+    }
+  }
+  const unmapped = [...found.values()].toSorted((a, b) => b.count - a.count);
+  const lines = unmapped.map((code) => `${String(code.count).padStart(6)}  ${formatUnmappedCode(code)}\n`);
+  printResult(
+    args,
+    { unmapped },
+    lines.join('') || 'No unmapped codes or flags in the results that were read.\n',
+  );
+  return isWhole ? EXIT.ok : EXIT.error;
+}

@@ -1,0 +1,81 @@
+/** The options by which a command that writes results gets the institution's local codes, and lists those that it lacks. */
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import {
+  LOCAL_CODES_BYTES_MAX,
+  LocalCodesError,
+  parseLocalCodes,
+  type LocalCodes,
+  type UnmappedCode,
+} from '#client/clinical';
+import { UsageError, type CommandContext } from './command.ts';
+import { readSmallFile } from './files/small-file.ts';
+
+/** A sender that numbers every test anew must not fill the disk. */
+const UNMAPPED_LINES_MAX = 10_000;
+
+export const LOCAL_CODES_OPTION = {
+  '--local-codes <file>': {
+    description: 'your institution\'s test codes, flags and critical limits; see "phr codes"',
+    env: 'PHR_LOCAL_CODES',
+  },
+};
+export const UNMAPPED_OPTION = {
+  '--unmapped-codes <file>':
+    'add a line to this file for each new test code or flag that has no known meaning',
+};
+
+/** @throws UsageError with every problem in the file */
+export function readLocalCodesFile(file: string): { bytes: Uint8Array; local: LocalCodes } {
+  const bytes = readSmallFile(file, LOCAL_CODES_BYTES_MAX, 'the file of local codes');
+  try {
+    return { bytes, local: parseLocalCodes(bytes) };
+  } catch (error) {
+    if (!(error instanceof LocalCodesError)) throw error;
+    throw new UsageError(`the file of local codes is not valid:\n  ${error.problems.join('\n  ')}`);
+  }
+}
+
+export function localCodesOption({ options }: CommandContext): LocalCodes | undefined {
+  const file = options.path('local-codes');
+  return file === undefined ? undefined : readLocalCodesFile(file).local;
+}
+
+/** `code "K" (Potassium) of facility NORTH, taken for LOINC 2823-3 by its name`. */
+export function formatUnmappedCode({ kind, code, name, facility, system, guess }: UnmappedCode): string {
+  const source = facility === undefined ? system && `system ${system}` : `facility ${facility}`;
+  return [
+    `${kind === 'code' && source === undefined ? 'name' : kind} "${code}"`,
+    name === undefined || name === code ? '' : ` (${name})`,
+    source === undefined ? '' : ` of ${source}`,
+    guess === undefined ? '' : `, taken for LOINC ${guess} by its name`,
+  ]
+    .join('')
+    .replaceAll(/\p{Cc}/gu, ' ');
+}
+
+/** Keeps the list of `--unmapped-codes`. It has no values, times or patients. @throws UsageError */
+export function unmappedCodesOption({
+  options,
+  io,
+}: CommandContext): ((code: UnmappedCode) => void) | undefined {
+  const file = options.path('unmapped-codes');
+  if (file === undefined) return undefined;
+  const append = (text: string): boolean => {
+    try {
+      appendFileSync(file, text, { mode: 0o600 });
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  const isThere = existsSync(file);
+  if (!append('')) throw new UsageError('--unmapped-codes cannot be written');
+  const listed = new Set(isThere ? readFileSync(file, 'utf8').split('\n') : []);
+  return (code) => {
+    const line = formatUnmappedCode(code);
+    if (listed.has(line) || listed.size > UNMAPPED_LINES_MAX) return;
+    listed.add(line);
+    // A full disk must not keep a result from being stored.
+    if (!append(`${line}\n`)) io.err('Warning: --unmapped-codes cannot be written.\n');
+  };
+}

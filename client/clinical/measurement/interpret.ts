@@ -1,0 +1,238 @@
+/**
+ * Interprets each value of an Observation once: its test, specimen, quantity and time, or the reason why it cannot be
+ * compared with limits. Trends, marks and alerts all start here, so they cannot disagree about what a value is.
+ */
+import { conceptCodes, conceptName } from '../display/datatypes/codeable-concept.ts';
+import { fhirDateStartMs } from '../display/datatypes/date.ts';
+import { decimalOf } from '../display/datatypes/decimal.ts';
+import { interpretationFlags } from '../display/measurements/flags.ts';
+import { identifyTest, localMeaningOf, parentsOf } from '../display/measurements/test-identity.ts';
+import type { RecordContext } from '../display/record-context.ts';
+import { splitComparator } from '../import/table/parse-value.ts';
+import { parseLabUnit } from '../laboratory/lab-units.ts';
+import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
+import { decodeSamples } from '../vitals/sampled-data.ts';
+import { DIASTOLIC, GLUCOSE, LOINC, SYSTOLIC } from '../vitals/vital-sign-codes.ts';
+import { convertValue, isBloodPressurePanel, type Test } from './known-tests.ts';
+import { labelsOf, type LocalMeaning } from './local-meaning.ts';
+import { parseWrittenValue } from './written-value.ts';
+
+export interface MeasuredNumber {
+  /** Infinite for what lies off the scale of an instrument, such as a glucose meter's `LO`. */
+  readonly value: number;
+  /** The true value lies below or above `value`. */
+  readonly bound?: '<' | '>' | undefined;
+  /** After the time of the measurement; not 0 only in a series of samples. */
+  readonly offsetMs: number;
+}
+
+/** One value of an Observation, or one series of samples. */
+export interface Measurement {
+  /** The Observation or the component, as it was written. */
+  readonly part: JsonObject;
+  /** The same with the LOINC code, the quantity and the flags that it stands for. */
+  readonly standard: JsonObject;
+  readonly test: Test | undefined;
+  /** Whether a code says which test it is. Otherwise only its name does. */
+  readonly isCoded: boolean;
+  /** `other`: urine, spinal fluid or anything else to which the limits for blood do not apply. */
+  readonly specimen: 'blood' | 'other';
+  /** The number in the unit in which it was reported. */
+  readonly reported: { readonly value: number; readonly unit: string } | undefined;
+  /** In the unit of the test. Empty if there is a `problem`. */
+  readonly numbers: readonly MeasuredNumber[];
+  readonly problem: 'test' | 'specimen' | 'value' | 'unit' | undefined;
+}
+
+export interface InterpretedObservation {
+  /** A FHIR date: the Observation's own, or else that of its report or specimen. */
+  readonly written: string | undefined;
+  readonly timeMs: number | undefined;
+  readonly local: LocalMeaning | undefined;
+  /** Parts without a value or a flag, such as a panel itself, are left out. */
+  readonly measurements: readonly Measurement[];
+}
+
+export function interpretObservation(
+  observation: JsonObject,
+  context: RecordContext,
+): InterpretedObservation {
+  const written = measuredDateOf(observation, context);
+  const local = localMeaningOf(observation, context);
+  const measurements = [observation, ...objectsOf(observation['component'])]
+    .filter(hasResult)
+    .flatMap((part) => pressuresIn(part, observation, context) ?? [part])
+    .map((part) => interpretPart(part, observation, context, local));
+  return { written, timeMs: fhirDateStartMs(written), local, measurements };
+}
+
+/** When it was measured. The time of issue comes last, because an export may stamp old results with its own day. */
+export function measuredDateOf(observation: JsonObject, context: RecordContext): string | undefined {
+  const own = effectiveOf(observation);
+  if (own !== undefined) return own;
+  const all = [observation, ...parentsOf(observation, context)];
+  const collections = all.map((one) => context.resolve(objectsOf(one['specimen'])[0], one)?.['collection']);
+  return [
+    ...all.map(effectiveOf),
+    ...collections.map((one) => textOf(at(one, 'collectedDateTime') ?? at(one, 'collectedPeriod', 'start'))),
+    ...all.map(({ issued }) => textOf(issued)),
+  ].find((date) => date !== undefined);
+}
+
+export const effectiveOf = (resource: JsonObject): string | undefined =>
+  textOf(
+    resource['effectiveDateTime'] ??
+      resource['effectiveInstant'] ??
+      at(resource, 'effectivePeriod', 'start') ??
+      at(resource, 'effectivePeriod', 'end'),
+  );
+
+/** "Target weight after dialysis" has the code of a weight, and nobody has weighed it. */
+export function isTargetValue(part: JsonObject): boolean {
+  const name = conceptName(part['code'], 'en');
+  return typeof name === 'string' && /\b(target|goal|ideal|desired|zielgewicht|sollgewicht)\b/i.test(name);
+}
+
+const hasResult = (part: JsonObject): boolean =>
+  Object.keys(part).some((name) => /^(value|interpretation|dataAbsentReason)/.test(name)) &&
+  !isTargetValue(part);
+
+const valueTextOf = (part: JsonObject): string | undefined =>
+  textOf(
+    at(part, 'valueQuantity', 'value') ??
+      part['valueString'] ??
+      conceptName(part['valueCodeableConcept'], 'en'),
+  );
+
+/** A blood pressure that was sent as one text, `230/135 mmHg`, as its two components. */
+function pressuresIn(
+  part: JsonObject,
+  resource: JsonObject,
+  context: RecordContext,
+): JsonObject[] | undefined {
+  const [, upper, lower, unit] =
+    /^(\d{2,3}) ?\/ ?(\d{1,3}) ?(\S*)$/.exec(valueTextOf(part)?.trim() ?? '') ?? [];
+  if (upper === undefined || !isBloodPressurePanel(identifyTest(part, resource, context).test?.code ?? ''))
+    return undefined;
+  // Whole numbers with a systolic value this large can only be millimetres of mercury.
+  const assumed = Number(upper) >= SYSTOLIC.plausible[0] ? SYSTOLIC.ucum : undefined;
+  return [SYSTOLIC, DIASTOLIC].map(({ code, display }, i) => ({
+    code: { coding: [{ system: LOINC, code, display }] },
+    valueQuantity: { value: Number(i === 0 ? upper : lower), unit: unit || assumed },
+    interpretation: part['interpretation'],
+  }));
+}
+
+function interpretPart(
+  part: JsonObject,
+  observation: JsonObject,
+  context: RecordContext,
+  local: LocalMeaning | undefined,
+): Measurement {
+  const { test, isCoded, specimen, assumedUnit } = identifyTest(part, observation, context);
+  const convert = (value: number, unit: string): number | undefined =>
+    test?.unit === undefined ? undefined : convertValue(value, unit, test.unit, test);
+  const quantity = quantityOf(part, (unit) => (convert(1, unit) ?? parseLabUnit(unit)) !== undefined);
+  const holder = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
+  const units = unitsOf(holder, quantity?.unit, assumedUnit, part['referenceRange']);
+  const unit = units.find((one) => convert(1, one) !== undefined) ?? units[0] ?? '';
+  const interpretation = [...[part['interpretation'] ?? []].flat(), ...(quantity?.flags ?? [])].map(
+    (concept: unknown) => withLocalFlag(concept, local),
+  );
+  const offScale = conceptCodes(interpretation).find((code) => code === '<' || code === '>');
+  const comparator = quantity?.comparator ?? offScale;
+  const loinc = test?.analyte?.codes[0] ?? test?.code;
+  const standard = {
+    code: loinc === undefined ? part['code'] : { coding: [{ system: LOINC, code: loinc }] },
+    valueQuantity: quantity && {
+      value: quantity.value,
+      comparator,
+      ...(unit !== '' && { code: unit, unit: textOf(at(holder, 'unit')) ?? unit }),
+    },
+    interpretation,
+    referenceRange: part['referenceRange'],
+  };
+  const found = {
+    part,
+    standard,
+    test,
+    isCoded,
+    specimen,
+    reported: quantity && { value: quantity.value, unit },
+  };
+  if (specimen === 'other') return { ...found, numbers: [], problem: 'specimen' };
+  if (test?.unit === undefined) return { ...found, numbers: [], problem: 'test' };
+  const side = quantity === undefined ? (offScale ?? offScaleSide(part, test)) : undefined;
+  if (side !== undefined)
+    return {
+      ...found,
+      numbers: [{ value: side === '<' ? -Infinity : Infinity, offsetMs: 0 }],
+      problem: undefined,
+    };
+  const samples =
+    quantity === undefined
+      ? decodeSamples(0, part['valueSampledData'])
+      : [{ timeMs: 0, value: quantity.value, bound: comparatorBound(comparator) }];
+  const numbers = samples.flatMap(({ timeMs: offsetMs, value: sent, bound }) => {
+    const value = convert(sent, unit);
+    return value === undefined ? [] : { value, bound, offsetMs };
+  });
+  return {
+    ...found,
+    numbers,
+    problem: samples.length === 0 ? 'value' : numbers.length === 0 ? 'unit' : undefined,
+  };
+}
+
+/** What may name the unit of a number, best first. A quantity's code may be local while its text is readable. */
+function unitsOf(quantity: unknown, inText: unknown, assumed: unknown, range: unknown): string[] {
+  const named = (...units: unknown[]): string[] => units.flatMap((unit) => textOf(unit) || []);
+  const own = named(inText, at(quantity, 'code'), at(quantity, 'unit'));
+  return own.length > 0 ? own : named(assumed, at(range, 'high', 'unit'), at(range, 'low', 'unit'));
+}
+
+interface ReportedQuantity {
+  readonly value: number;
+  readonly comparator: string | undefined;
+  /** The unit and the flags that stand in the same text as the number. */
+  readonly unit?: string | undefined;
+  readonly flags?: readonly JsonObject[];
+}
+
+function quantityOf(part: JsonObject, isUnit: (unit: string) => boolean): ReportedQuantity | undefined {
+  const comparator = textOf(at(part, 'valueQuantity', 'comparator'));
+  const value = decimalOf(at(part, 'valueQuantity', 'value') ?? part['valueInteger'] ?? part['valueDecimal']);
+  if (value !== undefined) return { value, comparator };
+  const written = parseWrittenValue(valueTextOf(part) ?? '', isUnit);
+  if (written === undefined) return undefined;
+  const words = written.remarks.filter((word) => /\p{L}/u.test(word)).map((text) => ({ text }));
+  const flags = words.filter((word) => interpretationFlags(word) !== undefined);
+  // Without a unit, a number among other words is part of a sentence: "48 hours without growth".
+  if (written.unit === undefined && flags.length < words.length) return undefined;
+  return { ...written, comparator: written.comparator ?? comparator, flags };
+}
+
+function withLocalFlag(concept: unknown, local: LocalMeaning | undefined): unknown {
+  const labels = local === undefined ? [] : labelsOf(concept);
+  const means = local?.flags.find(({ flag }) => labels.includes(flag))?.means;
+  return means === undefined ? concept : { coding: [{ code: means }] };
+}
+
+/** FHIR says "off the scale" with an infinity. A glucose meter says it with a word in place of the number. */
+function offScaleSide(part: JsonObject, { sign }: Test): '<' | '>' | undefined {
+  const reasons = conceptCodes(part['dataAbsentReason']);
+  if (reasons.includes('negative-infinity')) return '<';
+  if (reasons.includes('positive-infinity')) return '>';
+  const text = valueTextOf(part)?.trim() ?? '';
+  if (sign !== GLUCOSE || text === '') return undefined;
+  // An import keeps a meter's word in its own language, under the code of the sign and with a flag.
+  const isFromMeter = conceptCodes(part['code']).includes(GLUCOSE.code) && !/\d/.test(text);
+  const flags =
+    interpretationFlags({ text: text.split(' ')[0] }) ??
+    interpretationFlags({ text }) ??
+    (isFromMeter ? interpretationFlags(part['interpretation']) : undefined);
+  return flags?.includes('low') ? '<' : flags?.includes('high') ? '>' : undefined;
+}
+
+export const comparatorBound = (comparator: unknown): '<' | '>' | undefined =>
+  splitComparator(textOf(comparator) ?? '')[0]?.[0] as '<' | '>' | undefined;

@@ -1,0 +1,65 @@
+/** Joins the tables of vital signs, analytes and urgent limits into one description of a test. */
+import type { Analyte } from '../laboratory/analyte-table.ts';
+import { analyteByCode, convertLabValue, nameKey } from '../laboratory/analytes.ts';
+import { convertUnit, measuredSignOf, ucumOf } from '../vitals/units.ts';
+import { urgentMeasureOf } from '../vitals/urgent-limits.ts';
+import { BLOOD_PRESSURE_PANEL, type VitalSign } from '../vitals/vital-sign-codes.ts';
+import { withoutMdcUnit } from './standard-codes.ts';
+
+export interface Test {
+  /** The LOINC code under which limits and alerts name it, whatever its method or unit. */
+  readonly code: string;
+  /** The unit of its limits. Undefined for a test that is in none of our tables. */
+  readonly unit: string | undefined;
+  /** Glucose is both a vital sign and an analyte. */
+  readonly sign: VitalSign | undefined;
+  readonly analyte: Analyte | undefined;
+}
+
+export function testOfCode(loinc: string): Test {
+  const [sign, measure] = [measuredSignOf(loinc), urgentMeasureOf(loinc)];
+  const analyte = analyteByCode(loinc) ?? (sign && analyteByCode(sign.code));
+  const [unit, code] = Object.entries(analyte?.units ?? {})[0] ?? [undefined, loinc];
+  return {
+    code: measure?.code ?? sign?.code ?? code,
+    unit: measure?.ucum ?? sign?.ucum ?? unit,
+    sign,
+    analyte,
+  };
+}
+
+export const isBloodPressurePanel = (loinc: string): boolean =>
+  [BLOOD_PRESSURE_PANEL.code, '55284-4', '35094-2'].includes(loinc);
+
+const SIGN_NAMES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    '8867-4': ['Heart rate', 'Pulse', 'Pulse rate'],
+    '9279-1': ['Respiratory rate', 'Respiration rate'],
+    '8310-5': ['Body temperature'],
+    '2708-6': ['SpO2'],
+    '85354-9': ['Blood pressure', 'BP'],
+    '8480-6': ['Systolic blood pressure', 'Systolic BP', 'Systolic'],
+    '8462-4': ['Diastolic blood pressure', 'Diastolic BP', 'Diastolic'],
+  }).flatMap(([code, names]) => names.map((name) => [nameKey(name), code] as const)),
+);
+
+/** The LOINC code of the vital sign that a whole name means. "Temperature" alone may be that of a room or a specimen. */
+export const signCodeByName = (name: string): string | undefined => SIGN_NAMES.get(nameKey(name));
+
+/** Converts a value of a test between two units. Undefined if a unit is unknown, because a guess could be tenfold wrong. */
+export function convertValue(
+  value: number,
+  from: string,
+  to: string,
+  { sign, analyte }: Pick<Test, 'sign' | 'analyte'>,
+): number | undefined {
+  if (from === to) return value;
+  const unit = withoutMdcUnit(from);
+  if (sign === undefined) return convertLabValue(value, unit, to, analyte);
+  // UCUM's annotations, as in `{breaths}/min`, do not change a unit.
+  return (
+    convertUnit(value, ucumOf(unit), to) ??
+    convertUnit(value, ucumOf(unit.replaceAll(/\{[^}]*\}/g, '')), to) ??
+    (analyte && convertLabValue(value, unit, to, analyte))
+  );
+}

@@ -1,0 +1,130 @@
+/** Applies an institution's local codes, flags and limits to a record that is being written, and finds the codes that they lack. */
+import { isLabResult } from '../category.ts';
+import { conceptName } from '../display/datatypes/codeable-concept.ts';
+import { unknownFlags } from '../display/measurements/flags.ts';
+import { createRecordContext, type RecordContext } from '../display/record-context.ts';
+import { HL7_SYSTEM } from '../hl7/names.ts';
+import { originOf, withOrigin } from '../identity/origin.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { observationsIn } from '../vitals/urgent-findings.ts';
+import type { LocalLimit } from '../vitals/urgent-limits.ts';
+import { interpretObservation } from './interpret.ts';
+import { labelsOf, type LocalFlag, type LocalMeaning, type LocalTest } from './local-meaning.ts';
+import { loincCodesOf } from './standard-codes.ts';
+
+/** Who uses a set of codes. With neither member, the codes are the names of tests, as in a table. */
+export interface CodeSource {
+  /** The sending facility of HL7 v2 messages (MSH-4). */
+  readonly facility?: string | undefined;
+  /** The code system in FHIR resources. */
+  readonly system?: string | undefined;
+}
+
+/** An institution's own codes, flags and critical limits. `parseLocalCodes` reads them from their file. */
+export interface LocalCodes {
+  /** By `codeKey`. */
+  readonly codes: ReadonlyMap<string, LocalTest>;
+  readonly flags: readonly LocalFlag[];
+  readonly limits: readonly LocalLimit[];
+}
+
+/** A test code or a flag that arrived without a meaning. It says nothing about a patient. */
+export interface UnmappedCode extends CodeSource {
+  readonly kind: 'code' | 'flag';
+  readonly code: string;
+  /** The name that came with a test's code. */
+  readonly name?: string;
+  /** The LOINC code of the test that the name was taken for, if any. */
+  readonly guess?: string;
+}
+
+const LABEL_LENGTH_MAX = 100;
+const HL7_CODES = `${HL7_SYSTEM}:code:`;
+
+/** Codes are case-sensitive, and names are not. */
+export const codeKey = ({ facility, system }: CodeSource, code: string): string =>
+  JSON.stringify([facility, system, (facility ?? system) === undefined ? code.toLowerCase() : code]);
+
+/** The codes of a test with their sources, and then its name. */
+function sourcedCodes(concept: unknown): (CodeSource & { code: string })[] {
+  const coded = objectsOf(at(concept, 'coding')).flatMap((coding) => {
+    const [system, code] = [textOf(coding['system']), textOf(coding['code'])?.trim()];
+    return code === undefined ? [] : { ...sourceOf(system), code };
+  });
+  const name = textOf(at(concept, 'text'))?.trim();
+  return name === undefined ? coded : [...coded, { code: name }];
+}
+
+function sourceOf(system: string | undefined): CodeSource {
+  if (system === undefined) return {};
+  if (!system.startsWith(HL7_CODES)) return { system };
+  try {
+    return { facility: decodeURIComponent(system.slice(HL7_CODES.length).split(':')[0] ?? '') };
+  } catch {
+    return { system };
+  }
+}
+
+/** The resource with the entries that apply to it beside it. What an earlier version knew is kept, unless they replace it. */
+export function withLocalCodes(resource: Resource, local: LocalCodes | undefined): Resource {
+  const parts = observationsIn(resource).flatMap((one) => [one, ...objectsOf(one['component'])]);
+  if (local === undefined || parts.length === 0) return resource;
+  const origin = originOf(resource);
+  const mapped = parts.flatMap(({ code: concept }) =>
+    sourcedCodes(concept)
+      // Another laboratory may use the same name, so a name does not overrule a standard code.
+      .filter(
+        ({ facility, system }) => (facility ?? system) !== undefined || loincCodesOf(concept).length === 0,
+      )
+      .flatMap(({ code, ...source }) => {
+        const test = local.codes.get(codeKey(source, code));
+        return test === undefined ? [] : { ...test, code };
+      })
+      .slice(0, 1),
+  );
+  const sent = new Set(parts.flatMap(({ interpretation }) => labelsOf(interpretation)));
+  const codes = distinctBy([...mapped, ...(origin.local?.codes ?? [])], ({ code }) => code);
+  const flags = distinctBy(
+    [...local.flags.filter(({ flag }) => sent.has(flag)), ...(origin.local?.flags ?? [])],
+    ({ flag }) => flag,
+  );
+  const coded = withOrigin(resource, { local: { codes, flags, limits: [] } });
+  const context = createRecordContext([coded], { nowMs: 0 });
+  const tests = new Set(
+    observationsIn(coded).flatMap((one) =>
+      interpretObservation(one, context).measurements.map(({ test }) => test?.code),
+    ),
+  );
+  const own = local.limits.filter(({ test }) => tests.has(test));
+  const meaning: LocalMeaning = { codes, flags, limits: own.length > 0 ? own : (origin.local?.limits ?? []) };
+  const isEmpty = codes.length + flags.length + meaning.limits.length === 0;
+  return isEmpty ? resource : withOrigin(resource, { ...origin, local: meaning });
+}
+
+const distinctBy = <T>(all: readonly T[], keyOf: (one: T) => string): T[] =>
+  [...Map.groupBy(all, keyOf).values()].flatMap((same) => same.slice(0, 1));
+
+/** The search keywords of the LOINC codes that a record's other codes stand for, so that a trend finds it. */
+export const localKeywords = (resource: JsonObject): string[] =>
+  [
+    ...(originOf(resource).local?.codes ?? []).map(({ loinc }) => loinc),
+    ...[resource, ...objectsOf(resource['component'])].flatMap(({ code }) =>
+      loincCodesOf(code).filter((loinc) => !labelsOf(code).includes(loinc)),
+    ),
+  ].map((code) => `loinc:${code}`);
+
+/** The codes and flags of a record's results that neither a standard nor the institution explains. */
+export const findUnmappedCodes = (resource: JsonObject, context: RecordContext): UnmappedCode[] =>
+  observationsIn(resource).flatMap((observation) =>
+    interpretObservation(observation, context).measurements.flatMap((one): UnmappedCode[] => {
+      if (one.reported === undefined && !isLabResult(observation)) return [];
+      const flags = unknownFlags(one.standard).map((code) => ({ kind: 'flag', code: cut(code) }) as const);
+      const [first] = one.isCoded ? [] : sourcedCodes(one.part['code']);
+      if (first === undefined) return flags;
+      const name = textOf(conceptName(one.part['code'], 'en'));
+      const known = { ...(name && { name: cut(name) }), ...(one.test && { guess: one.test.code }) };
+      return [{ kind: 'code', ...first, code: cut(first.code), ...known }, ...flags];
+    }),
+  );
+
+const cut = (label: string): string => label.replaceAll(/\p{Cc}/gu, ' ').slice(0, LABEL_LENGTH_MAX);

@@ -1,0 +1,153 @@
+/**
+ * Screens the values of an Observation. Each is urgent, not urgent or not checked: a value that we fail to understand
+ * must never look like one that we found safe.
+ */
+import { ageInYears } from '../display/datatypes/person.ts';
+import { flagsByRanges, sourceFlags, unknownFlags, usualRanges } from '../display/measurements/flags.ts';
+import { doubtedMeasurements, isPlausible } from '../display/measurements/plausibility.ts';
+import type { PatientDemographics } from '../display/measurements/reference-range.ts';
+import type { RecordContext } from '../display/record-context.ts';
+import type { ResultFlag, UncheckedReason } from '../display/types.ts';
+import { textOf, type JsonObject } from '../resource.ts';
+import {
+  hasLimitsAtSomeAge,
+  isRoutineTest,
+  urgentRangeFor,
+  urgentSide,
+  type UrgentRange,
+  type UrgentSide,
+} from '../vitals/urgent-limits.ts';
+import {
+  interpretObservation,
+  type InterpretedObservation,
+  type MeasuredNumber,
+  type Measurement,
+} from './interpret.ts';
+import { convertValue } from './known-tests.ts';
+
+export type Screening =
+  | { readonly kind: 'urgent' | 'not-urgent' }
+  | { readonly kind: 'not-checked'; readonly reason: UncheckedReason };
+
+export interface ScreenedMeasurement extends Measurement {
+  /** Undefined if there is no result, only a reason for its absence. */
+  readonly screening: Screening | undefined;
+  /** The limits that apply to the patient. */
+  readonly limits: UrgentRange | undefined;
+  /** The numbers that are past them. */
+  readonly urgent: readonly (MeasuredNumber & { readonly side: UrgentSide })[];
+  /** How it is marked. A flag is never a diagnosis. */
+  readonly flags: readonly ResultFlag[];
+}
+
+export interface ScreenedObservation extends InterpretedObservation {
+  readonly measurements: readonly ScreenedMeasurement[];
+  /** Her sex, and her age when it was measured. */
+  readonly patient: PatientDemographics;
+  /** `implausible`: not believed. `extreme-value`: beyond what a sensor reports, but shown with a warning. */
+  readonly doubt: 'implausible' | 'extreme-value' | undefined;
+}
+
+export function screenObservation(observation: JsonObject, context: RecordContext): ScreenedObservation {
+  const interpreted = interpretObservation(observation, context);
+  const patient: PatientDemographics = {
+    sex: textOf(context.patient?.['gender']),
+    years: ageInYears(context.birthDate, interpreted.timeMs ?? context.nowMs),
+    limits: context.limits,
+    local: interpreted.local?.limits,
+  };
+  const { extreme, implausible } = doubtedMeasurements(interpreted.measurements, observation);
+  const measurements = interpreted.measurements.map((one) =>
+    implausible.includes(one)
+      ? { ...one, screening: notChecked('implausible'), limits: undefined, urgent: [], flags: [] }
+      : screen(one, observation, patient),
+  );
+  // One doubtful part must not hide an urgent one: a cuff's 62/18 is shock.
+  const isBelieved = implausible.length === 0 || measurements.some(isUrgent);
+  const doubt = isBelieved ? (extreme.length > 0 ? 'extreme-value' : undefined) : 'implausible';
+  return { ...interpreted, measurements, patient, doubt };
+}
+
+export const isUrgent = ({ screening }: ScreenedMeasurement): boolean => screening?.kind === 'urgent';
+
+export const uncheckedReason = ({ screening }: ScreenedMeasurement): UncheckedReason | undefined =>
+  screening?.kind === 'not-checked' ? screening.reason : undefined;
+
+/** Whether a doctor should look at a value that was not checked: it stands out, or it may be past a limit that we have. */
+export function needsReview(one: ScreenedMeasurement): boolean {
+  const reason = uncheckedReason(one);
+  if (reason === undefined || reason === 'implausible') return false;
+  // "Neutrophils" in per cent is another test, not a count that we failed to read.
+  const isOtherTest = !one.isCoded && reason === 'unit' && one.reported?.unit === '%';
+  const isUnread = one.limits !== undefined && !isOtherTest && ['value', 'unit', 'bound'].includes(reason);
+  return isUnread || one.flags.length > 0 || unknownFlags(one.standard).length > 0;
+}
+
+const notChecked = (reason: UncheckedReason): Screening => ({ kind: 'not-checked', reason });
+
+function screen(
+  one: Measurement,
+  observation: JsonObject,
+  patient: PatientDemographics,
+): ScreenedMeasurement {
+  const { part, standard, test, specimen } = one;
+  const limits = test && specimen === 'blood' ? urgentRangeFor(test.code, patient) : undefined;
+  const said = sourceFlags(standard);
+  const flags = said ?? flagsByRanges(one, patient);
+  const past = one.numbers.flatMap((number) => {
+    const side = urgentSide(number.value, limits, number.bound);
+    return side && isPlausible(number.value, test?.sign, observation) ? { ...number, side } : [];
+  });
+  const side = past[0]?.side;
+  const hasOwnLimits = Object.hasOwn(patient.limits ?? {}, test?.code ?? '');
+  const isAllowed =
+    side !== undefined && !hasOwnLimits && !flags.includes(side) && rangesAllow(one, patient, side, limits);
+  // A laboratory that calls such a value usual, or flags it the other way, has probably measured something else.
+  const isContradicted =
+    side !== undefined &&
+    test?.analyte !== undefined &&
+    (isAllowed || (!one.isCoded && flags.includes(side === 'low' ? 'high' : 'low')));
+  const urgent = isContradicted ? [] : past;
+  // A vital sign that its source calls normal, such as a saturation of 89 % in COPD, raises an alert but gets no mark.
+  const isUnmarked = flags.length === 0 && !hasOwnLimits && (isAllowed || said !== undefined);
+  const marks = isUnmarked ? [] : urgent.flatMap((number) => ['critical', number.side] as const);
+  const found = { ...one, limits, urgent, flags: [...new Set([...marks, ...flags])] };
+  if (urgent.length > 0 || flags.includes('critical')) return { ...found, screening: { kind: 'urgent' } };
+  const isAbsent = !Object.keys(part).some((name) => name.startsWith('value')) && one.numbers.length === 0;
+  if (isAbsent && flags.length === 0) return { ...found, screening: undefined };
+  const reason = isContradicted ? 'range' : reasonOf(one, limits);
+  return { ...found, screening: reason === undefined ? { kind: 'not-urgent' } : notChecked(reason) };
+}
+
+function reasonOf(one: Measurement, limits: UrgentRange | undefined): UncheckedReason | undefined {
+  const { test, problem, numbers, standard } = one;
+  const isRoutine = limits === undefined && problem !== 'specimen' && isRoutineTest(test?.code ?? '');
+  if (!isRoutine) {
+    if (problem !== undefined) return problem;
+    if (limits === undefined) return hasLimitsAtSomeAge(test?.code ?? '') ? 'age' : 'limits';
+    // "Above 4" may be on either side of a limit of 5.
+    if (numbers.some(({ bound }) => bound && limits[bound === '<' ? 'low' : 'high'] !== null)) return 'bound';
+  }
+  return unknownFlags(standard).length > 0 ? 'flag' : undefined;
+}
+
+/** Whether each of the source's own ranges allows the value on this side. */
+function rangesAllow(
+  { standard, reported, test }: Measurement,
+  patient: PatientDemographics,
+  side: UrgentSide,
+  limits: UrgentRange | undefined,
+): boolean {
+  if (reported === undefined || test === undefined) return false;
+  const { value, unit } = reported;
+  // "Below 25 cells/µL" allows every smaller count. A potassium "below 5.1" does not mean that 2.0 is usual.
+  const isAllLow = (high: number): boolean =>
+    urgentSide(convertValue(high, unit, test.unit ?? unit, test) ?? Number.NaN, limits) === 'low';
+  const ranges = usualRanges(standard, patient);
+  return (
+    ranges.length > 0 &&
+    ranges.every(([low, high = Number.NaN]) =>
+      side === 'high' ? value <= high : low === undefined ? isAllLow(high) : value >= low,
+    )
+  );
+}

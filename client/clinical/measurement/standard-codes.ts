@@ -1,0 +1,96 @@
+/**
+ * Reads the LOINC codes of a concept, and translates common SNOMED CT and IEEE 11073-10101 (MDC) codes into them. The
+ * translations are model-labelled. Each names the same quantity, though not always the same method or unit.
+ */
+import { HL7_SYSTEM } from '../hl7/names.ts';
+import { codingsOf } from '../resource.ts';
+
+/** A table of `target: 'source source'` as a map from each source to its target. */
+const inverted = (table: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
+  new Map(Object.entries(table).flatMap(([to, all]) => all.split(' ').map((from) => [from, to] as const)));
+
+/** The long codes are from the UK edition. A code that names no specimen is left out, so that the name and specimen decide. */
+export const SNOMED_TO_LOINC = inverted({
+  '8867-4': '364075005 78564009 8499008',
+  '9279-1': '86290005',
+  '8310-5': '386725007 276885007 703421000 415945006 415974002',
+  '2708-6': '431314004 103228002 442476006',
+  '85354-9': '75367002 163020007 46973005',
+  '8480-6': '271649006 72313002 163030003 407554009 407556006 400974009',
+  '8462-4': '271650006 1091811000000102 163031004 407555005 407557002 400975005',
+  '29463-7': '27113001 162763007',
+  '8302-2': '50373000 248333004 162755006',
+  '39156-5': '60621009',
+  '2951-2': '1000661000000107 1017381000000106',
+  '2823-3': '1000651000000109 1017401000000106 1107761000000109',
+  '2000-8': '1000691000000101',
+  '29265-6': '935051000000108',
+  '14682-9': '1000731000000107',
+  '22664-7': '1000951000000103 1000961000000100',
+  '69405-9': '1011481000000105',
+  '14749-6': '1010671000000102 997671000000106 434912009 434911002',
+  '59261-8': '1003671000000109',
+  '1742-6': '1018251000000107',
+  '6768-6': '1000621000000104',
+  '1988-5': '1001371000000100',
+  '718-7': '1022431000000105',
+  '26464-8': '1022541000000102 1110441000000100',
+  '26515-7': '1022651000000100',
+  '26499-4': '1022551000000104',
+  '30428-7': '1022491000000106',
+  '6301-6': '165581004',
+});
+
+/** An MDC code is its partition times 65,536 plus its term. */
+const MDC_TO_LOINC = inverted({
+  '8867-4': '147842 149514 149530 149546',
+  '9279-1': '151562 151570 151578',
+  '8310-5': '150364 150368 150392 188420 188424 188428 188452',
+  '2708-6': '150456',
+  '85354-9': '150020',
+  '8480-6': '150021 150017 150033 150037',
+  '8462-4': '150022 150018 150034 150038',
+  '29463-7': '188736',
+  '8302-2': '188740',
+  '39156-5': '188752',
+  '15074-8': '160020 160184 160188 160192 160196 160200 160204 160212 160364 160368',
+});
+
+const MDC_TO_UCUM = inverted({
+  '/min': '264864 MDC_DIM_BEAT_PER_MIN 264928 MDC_DIM_RESP_PER_MIN',
+  'mm[Hg]': '266016 MDC_DIM_MMHG',
+  kPa: '265987 MDC_DIM_KILO_PASCAL',
+  '%': '262688 MDC_DIM_PERCENT',
+  Cel: '268192 MDC_DIM_DEGC',
+  '[degF]': '266560 MDC_DIM_FAHR',
+  'mg/dL': '264274 MDC_DIM_MILLI_G_PER_DL',
+  'mmol/L': '266866 MDC_DIM_MILLI_MOLE_PER_L',
+  kg: '263875 MDC_DIM_KILO_G',
+  cm: '263441 MDC_DIM_CENTI_M',
+});
+
+/** Each terminology by its address, its OID and its names in HL7 table 0396. */
+const TERMINOLOGIES = inverted({
+  loinc: 'loinc.org urn:oid:2.16.840.1.113883.6.1',
+  snomed: 'snomed.info/sct urn:oid:2.16.840.1.113883.6.96 SNM SNOMED SNOMEDCT',
+  mdc: 'urn:iso:std:iso:11073:10101 urn:oid:2.16.840.1.113883.6.24 MDC',
+});
+
+const terminologyOf = (system: string): string | undefined =>
+  TERMINOLOGIES.get(
+    system.startsWith(HL7_SYSTEM)
+      ? system.slice(system.lastIndexOf(':') + 1)
+      : system.replaceAll(/^https?:\/\/|\/$/g, ''),
+  );
+
+/** The LOINC codes that a CodeableConcept has or stands for. */
+export const loincCodesOf = (concept: unknown): string[] =>
+  codingsOf(concept).flatMap(({ system, code: written }) => {
+    const [terminology, code] = [terminologyOf(system), written.trim()];
+    if (terminology === 'loinc') return code;
+    if (terminology === 'snomed') return SNOMED_TO_LOINC.get(code) ?? [];
+    return terminology === 'mdc' ? (MDC_TO_LOINC.get(code) ?? []) : [];
+  });
+
+/** The UCUM code of an MDC unit. Any other unit stays as it is. */
+export const withoutMdcUnit = (unit: string): string => MDC_TO_UCUM.get(unit) ?? unit;

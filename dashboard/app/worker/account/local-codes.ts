@@ -1,0 +1,22 @@
+import { fromBase64Url } from '#crypto';
+import { parseLocalCodes, type LocalCodes } from '#client/clinical';
+import { localCodesSchema, parseAnswer, type CallOptions } from '#client/sdk';
+import { fetchFromNode } from './node-status.ts';
+
+/** A ward's page stays open for days, and must follow a change of the limits. */
+const KEPT_MS = 10 * 60_000;
+
+let known: { readonly local: LocalCodes | undefined; readonly untilMs: number } | undefined;
+
+/** The local codes of the institution that serves this page. They are fetched when a result is first written. */
+export async function loadLocalCodes({ signal }: CallOptions): Promise<LocalCodes | undefined> {
+  if (known === undefined || Date.now() >= known.untilMs) {
+    const answer = await fetchFromNode('/local-codes', signal ?? new AbortController().signal);
+    const { file } = parseAnswer(localCodesSchema, answer, 'local codes');
+    known = {
+      local: file === null ? undefined : parseLocalCodes(fromBase64Url(file)),
+      untilMs: Date.now() + KEPT_MS,
+    };
+  }
+  return known.local;
+}

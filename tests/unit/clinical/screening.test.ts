@@ -1,0 +1,326 @@
+// The expected outcomes are model-labelled.
+import { describe, expect, it } from 'vitest';
+import {
+  createRecordContext,
+  displayResource,
+  ENGLISH_DISPLAY_MESSAGES,
+  resourceListLines,
+  screenRecord,
+  trendLines,
+  withLocalCodes,
+  withOrigin,
+  type Resource,
+} from '#client/clinical';
+import { isLoincCode } from '../../../client/clinical/measurement/local-codes-file.ts';
+import { SNOMED_TO_LOINC } from '../../../client/clinical/measurement/standard-codes.ts';
+import {
+  coded,
+  flag,
+  mdc,
+  northCode,
+  observation,
+  part,
+  pressure,
+  range,
+  result,
+  RESULT_TIME,
+  sampleCodes,
+  SENSED,
+  snomed,
+  VITAL,
+} from './results.ts';
+
+const nowMs = Date.parse(RESULT_TIME) + 3_600_000;
+const [NEWBORN, INFANT, CHILD] = ['2026-11-20', '2026-05-01', '2018-05-01'];
+
+const contextOf = (resources: Resource[], birthDate = '1958-04-12') => ({
+  ...createRecordContext(resources, { nowMs }),
+  birthDate,
+});
+
+/** `urgent`, `fine`, or the reason why it was not checked, with `, review` if it goes to a doctor. The chart must agree. */
+function outcome(resource: Resource, birthDate?: string, ...beside: Resource[]): string {
+  const context = contextOf([resource, ...beside], birthDate);
+  const { findings, unchecked, needsReview } = screenRecord(resource, context);
+  const shown = displayResource(resource, context);
+  expect(shown.flags.includes('critical')).toBe(findings.length > 0);
+  expect(shown.isBelieved ? shown.unchecked : 'implausible').toBe(unchecked[0]);
+  return findings.length > 0 ? 'urgent' : `${unchecked[0] ?? 'fine'}${needsReview ? ', review' : ''}`;
+}
+
+describe('an urgent value', () => {
+  it.each(
+    'x10E3/uL|×10⁹/L|10*9/L|x 10^9/l|10**9/L|x10(3)/mcL|E9/L|G/L|Gpt/l|/nl|K/cumm|Thous/uL|1000/µL|10*3{cells}/uL|10^9 cells/L'.split(
+      '|',
+    ),
+  )('is found in a platelet count of 8 %s, and not in one of 250', (unit) => {
+    expect([8, 250].map((value) => outcome(result('777-3', [value, unit])))).toEqual(['urgent', 'fine']);
+  });
+
+  it.each<[string, Resource]>([
+    ['cells per microlitre', result('751-8', [120, 'cells/uL'])],
+    ['glucose in grams', result('2345-7', [0.31, 'g/L'])],
+    ['haemoglobin in capitals', result('718-7', [52, 'G/L'])],
+    ['haemoglobin in gram per cent', result('718-7', [5.2, 'gm%'])],
+    ['an annotated unit', result('9279-1', [40, '{breaths}/min'], VITAL)],
+    [
+      'a local unit code',
+      observation({
+        ...part('2823-3', ''),
+        valueString: undefined,
+        valueQuantity: { value: 7, code: 'U17', unit: 'mEq/L' },
+      }),
+    ],
+    [
+      'the unit of its range',
+      result('2823-3', [7], { referenceRange: [{ high: { value: 5.1, unit: 'mmol/L' } }] }),
+    ],
+    ['a test strip', result('2340-8', [28, 'mg/dL'])],
+    ['a local code with a known name', result(northCode('K', 'Potassium'), [7.5, 'mmol/L'], flag('H'))],
+    [
+      'a name and a serum tube',
+      result('K+', [7.5, 'mmol/L'], { specimen: { display: 'Lithium heparin plasma' } }),
+    ],
+    ['arterial blood', result('Potassium', [7.5, 'mmol/L'], { specimen: { display: 'Arterial blood' } })],
+    ["LOINC's OID", result(coded('urn:oid:2.16.840.1.113883.6.1', '2823-3'), [7.5, 'mmol/L'])],
+    ['SNOMED CT', result(snomed('1000661000000107'), [112, 'mmol/L'])],
+    [
+      'SNOMED CT components',
+      observation(VITAL, {
+        code: snomed('75367002'),
+        component: [part(snomed('271649006'), [230, 'mmHg']), part(snomed('271650006'), [135, 'mmHg'])],
+      }),
+    ],
+    ['MDC', result(mdc('150456'), [78, 'MDC_DIM_PERCENT'], SENSED)],
+    ['a pulse with only a name', result('Pulse', [190, 'bpm'], VITAL)],
+    ['a pressure as one text', result('85354-9', '230/135 mmHg', VITAL)],
+    [
+      'a component of a panel',
+      observation({
+        code: { text: 'Chemistry' },
+        component: [part('Sodium', [140, 'mmol/L']), part('Potassium', [7, 'mmol/L'])],
+      }),
+    ],
+    ['a bound as text', result('6301-6', '>10.0')],
+    ['a decimal comma', result('2823-3', ['7,5', 'mmol/L'])],
+    ['grouped digits', result('777-3', '1 250 10^9/L')],
+    ['a mark beside the number', result('2823-3', '7.6 ! mmol/L')],
+    ['a remark beside the number', result('2823-3', '7.6 mmol/L (haemolysed)')],
+    ["a meter's LO", result('15074-8', 'LO')],
+    ["a meter's HI", result('41653-7', 'HI mg/dL')],
+    ["a meter's word in another language", result('15074-8', 'Basso', flag('L'))],
+    [
+      'a value off the scale',
+      observation({ code: part('2823-3', '').code, dataAbsentReason: coded('x', 'positive-infinity') }),
+    ],
+    ['"critical" in the text of a flag', result('Ammonia', [300, 'umol/L'], flag('H', 'Critical high'))],
+    [
+      'a critical flag after a plain one',
+      result('Ammonia', [300, 'umol/L'], { interpretation: [{ coding: [{ code: 'H' }, { code: 'HH' }] }] }),
+    ],
+    ['shock from a cuff', pressure(62, 18, SENSED)],
+    ['a crisis beyond the range of a cuff', pressure(310, 150, SENSED)],
+    ['lithium', result('14334-7', [3.8, 'mEq/L'])],
+    ['magnesium', result('2601-3', [0.2, 'mmol/L'])],
+    ['creatinine', result('2160-0', [10.2, 'mg/dL'])],
+    ['urea nitrogen', result('3094-0', [120, 'mg/dL'])],
+    ['adjusted calcium', result('Corrected calcium', [3.6, 'mmol/L'])],
+    ['acidosis', result('2744-1', [6.9, '[pH]'])],
+    ['a corrected result', result('2823-3', [7.5, 'mmol/L'], { status: 'corrected' })],
+  ])('is found in %s', (_, resource) => expect(outcome(resource)).toBe('urgent'));
+});
+
+describe('a value that cannot be checked', () => {
+  it.each<[string, string, Resource]>([
+    ['an unknown test', 'test', result('Ammonia', [30, 'umol/L'], range('10-50'))],
+    ['an unknown test with a flag', 'test, review', result('Ammonia', [300, 'umol/L'], flag('H'))],
+    ['an unknown test outside its range', 'test, review', result('Ammonia', '300 ! umol/L', range('10-50'))],
+    ['an unknown test with an unknown flag', 'test, review', result('Ammonia', [300, 'umol/L'], flag('CH'))],
+    [
+      'an unknown flag',
+      'flag, review',
+      result('2823-3', [5.8, 'mmol/L'], { interpretation: [{ text: 'C' }] }),
+    ],
+    ['no unit', 'unit, review', result('718-7', [6.5])],
+    ['a share of the white cells', 'unit', result('Neutrophils', [61, '%'])],
+    ['a result in words', 'value, review', result('2823-3', 'Haemolysed')],
+    ['a separator with two readings', 'value, review', result('777-3', '1,250 10^9/L')],
+    ['a bound short of the limit', 'bound, review', result('6301-6', [4.5, '', '>'])],
+    ['a test without limits', 'limits, review', result('89579-7', [900, 'ng/L'], range('<14'))],
+    [
+      'urine by its specimen',
+      'specimen',
+      result('2823-3', [38, 'mmol/L'], { specimen: { display: 'Urine' } }),
+    ],
+    [
+      'spinal fluid by its name',
+      'specimen',
+      result(coded('http://loinc.org', '2345-7', 'Glucose, CSF'), [48, 'mg/dL']),
+    ],
+    [
+      'urine by its LOINC code, whatever it is called',
+      'test',
+      result(coded('http://loinc.org', '2828-2', 'Potassium'), [38, 'mmol/L']),
+    ],
+    ['urine by its range', 'range', result('Potassium', [38, 'mmol/L'], range('25-125'))],
+    [
+      'white cells in urine by their range',
+      'range, review',
+      result('Leukocytes', [500, '/uL'], range('<25')),
+    ],
+    ['what may be ionised calcium', 'test', result('Ca++', [1.21, 'mmol/L'])],
+    ['free haemoglobin', 'test', result('Plasma haemoglobin', [0.03, 'g/L'])],
+    [
+      'haemoglobin in a plasma specimen',
+      'test',
+      result('Haemoglobin', [0.03, 'g/L'], { specimen: { display: 'Plasma' } }),
+    ],
+    ['a pH without a specimen', 'test', result('pH', [5.5])],
+    ['a sensor that has come off', 'implausible', result('8867-4', [0, '/min'], SENSED)],
+  ])('is marked for %s as "%s"', (_, expected, resource) => expect(outcome(resource)).toBe(expected));
+
+  it('takes its specimen from its report', () => {
+    const report = (text: string) => ({
+      resourceType: 'DiagnosticReport',
+      code: { text },
+      result: [{ reference: 'Observation/k' }],
+    });
+    const potassium = result('Potassium', [38, 'mmol/L'], { id: 'k' });
+    expect(outcome(potassium, undefined, report('Urine electrolytes'))).toBe('specimen');
+    expect(outcome(potassium, undefined, report('Electrolytes'))).toBe('urgent');
+  });
+
+  it('says so in the list and in its trend, unlike one that is fine', () => {
+    const context = contextOf([
+      result('Ammonia', [30, 'umol/L']),
+      result('2093-3', [250, 'mg/dL']),
+      result('6301-6', [2, '', '<']),
+    ]);
+    for (const view of [resourceListLines, trendLines])
+      expect(view(context, ENGLISH_DISPLAY_MESSAGES).map((line) => line.includes('not checked'))).toEqual([
+        true,
+        false,
+        false,
+      ]);
+  });
+});
+
+describe("a child's value", () => {
+  it.each<[string, string, string, Resource]>([
+    ['slow breathing', NEWBORN, 'urgent', result('9279-1', [10, '/min'], VITAL)],
+    ['usual breathing', NEWBORN, 'fine', result('9279-1', [50, '/min'], VITAL)],
+    ['a high pressure', NEWBORN, 'urgent', pressure(170, 115)],
+    ['a usual pressure', NEWBORN, 'fine', pressure(70, 45)],
+    [
+      'a pulse before midnight in UTC on the day of birth',
+      '2026-11-23',
+      'fine',
+      result('8867-4', [150, '/min'], VITAL),
+    ],
+    ['a usual haemoglobin', NEWBORN, 'fine', result('718-7', [215, 'g/L'])],
+    ['a usual glucose', NEWBORN, 'fine', result('2345-7', [2.8, 'mmol/L'])],
+    ['jaundice', NEWBORN, 'urgent', result('1975-2', [22, 'mg/dL'])],
+    [
+      'a bilirubin, which has no limit at this age',
+      INFANT,
+      'age, review',
+      result('14631-6', [240, 'umol/L'], flag('H')),
+    ],
+    ['kidney failure', CHILD, 'urgent', result('14682-9', [250, 'umol/L'])],
+    ['new diabetes', CHILD, 'urgent', result('2345-7', [17, 'mmol/L'])],
+  ])('%s, born on %s, is %s', (_, born, expected, resource) =>
+    expect(outcome(resource, born)).toBe(expected),
+  );
+});
+
+describe('an alert', () => {
+  const potassium = result('2823-3', [6.9, 'mmol/L'], { id: 'k', effectiveDateTime: undefined });
+  const report = (effectiveDateTime: string) => ({
+    resourceType: 'DiagnosticReport',
+    effectiveDateTime,
+    result: [{ reference: 'Observation/k' }],
+  });
+  const screen = (resource: Resource, ...beside: Resource[]) =>
+    screenRecord(resource, contextOf([resource, ...beside]));
+
+  it("follows the date of a result's report, even if an export has stamped the result", () => {
+    expect(screen(potassium, report(RESULT_TIME)).findings).toHaveLength(1);
+    for (const one of [potassium, { ...potassium, issued: RESULT_TIME }]) {
+      expect(screen(one, report('2014-05-06')).findings).toEqual([]);
+      expect(displayResource(one, contextOf([one, report('2014-05-06')])).time?.start).toBe('2014-05-06');
+    }
+  });
+
+  it('is raised for what is entered without a date, while an undated import goes to review', () => {
+    expect(screen(potassium).findings).toHaveLength(1);
+    expect(screen(withOrigin(potassium, { file: 'old.json' }))).toMatchObject({
+      findings: [],
+      unchecked: ['date'],
+      needsReview: true,
+    });
+  });
+
+  it.each(['cancelled', 'entered-in-error'])(
+    'and a review are not raised for a result that is %s',
+    (status) => {
+      for (const one of [potassium, result('Ammonia', [300, 'umol/L'], flag('H'))])
+        expect(screen({ ...one, status })).toMatchObject({ findings: [], unchecked: [], needsReview: false });
+    },
+  );
+
+  it('and a review are not raised for an old result', () => {
+    expect(
+      screen(result('Ammonia', [300, 'umol/L'], flag('CH'), { effectiveDateTime: '2025-01-01' })).needsReview,
+    ).toBe(false);
+  });
+});
+
+describe("an institution's local codes", () => {
+  const vancomycin = coded('https://lab.north.example/codes', 'VANC');
+  it.each<[string, string, string, Resource, string?]>([
+    ['name a test and its unit', 'test', 'urgent', result(northCode('KS'), [7.5])],
+    ['overrule a name', 'urgent', 'test', result(northCode('KU', 'Potassium'), [38, 'mmol/L'])],
+    [
+      "leave another sender's code alone",
+      'test',
+      'test',
+      result(coded('urn:phr-mesh:hl7:code:SOUTH:L', 'KS'), [7.5, 'mmol/L']),
+    ],
+    ['name a row of a table', 'test', 'urgent', result('PLAQUETTES', [8, 'G/L'])],
+    [
+      'explain a flag',
+      'test, review',
+      'urgent',
+      result('Ammonia', [300, 'umol/L'], { interpretation: [{ text: 'CH' }] }),
+    ],
+    ['move a limit', 'urgent', 'fine', result('2823-3', [6.2, 'mmol/L'])],
+    ['keep the default on the other side', 'urgent', 'urgent', result('2823-3', [2.2, 'mmol/L'])],
+    ["keep an adult's limit from a child", 'urgent', 'urgent', result('2823-3', [6.2, 'mmol/L']), CHILD],
+    ['set a limit for newborns', 'fine', 'urgent', result('718-7', [90, 'g/L']), NEWBORN],
+    ['set a limit for a test that we do not know', 'test', 'urgent', result(vancomycin, [40, 'ug/mL'])],
+  ])('%s', (_, before, after, resource, born) => {
+    expect([resource, withLocalCodes(resource, sampleCodes())].map((one) => outcome(one, born))).toEqual([
+      before,
+      after,
+    ]);
+  });
+});
+
+/** SNOMED CT's check digit follows Verhoeff's algorithm over the dihedral group of order 10. */
+function isSnomedCode(code: string): boolean {
+  const multiply = (a: number, b: number): number =>
+    ((a < 5 ? a + b : a - b + 10) % 5) + (a < 5 === b < 5 ? 0 : 5);
+  const permute = (digit: number, times: number): number =>
+    times === 0 ? digit : permute([1, 5, 7, 6, 2, 8, 3, 0, 9, 4][digit]!, times - 1);
+  return (
+    code
+      .split('')
+      .toReversed()
+      .reduce((check, digit, i) => multiply(check, permute(Number(digit), i % 8)), 0) === 0
+  );
+}
+
+it('translates only codes whose check digits are right', () => {
+  expect([...SNOMED_TO_LOINC].filter(([from, to]) => !isSnomedCode(from) || !isLoincCode(to))).toEqual([]);
+  expect([isSnomedCode('271649007'), isLoincCode('2823-4')]).toEqual([false, false]);
+});

@@ -1,0 +1,209 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { toHex, utf8 } from '#crypto';
+import { at, displayResource, type Resource, type UnmappedCode } from '#client/clinical';
+import { deviceAnswer, parseRecordResource, resourceRecord, type PhrClient } from '#client/sdk';
+import {
+  flag,
+  northCode,
+  pressure,
+  range,
+  result,
+  sampleCodes,
+  SENSED,
+  VITAL,
+  snomed,
+} from '../clinical/results.ts';
+import { unpackReleasedPrograms } from '../../support/released-programs.ts';
+import { NOVEMBER, openClinic } from './support/clinic.ts';
+
+async function ward() {
+  const clinic = await openClinic();
+  const { maria, alice } = clinic;
+  const patient = maria.keys.id;
+  return {
+    ...clinic,
+    patient,
+    write: (resources: Resource[], writer: PhrClient = maria) =>
+      writer.records.upload({ patient, records: resources.map((resource) => resourceRecord(resource)) }),
+    alerts: async () => (await alice.alerts.list({ patient })).alerts.map(({ resource }) => resource),
+    toReview: async () =>
+      (await alice.alerts.toReview({ patient })).hits.map(({ recordId }) => toHex(recordId)),
+  };
+}
+
+const bundleFile = (...resources: object[]): File =>
+  new File(
+    [
+      JSON.stringify({
+        resourceType: 'Bundle',
+        type: 'collection',
+        entry: resources.map((resource) => ({ resource })),
+      }),
+    ],
+    'results.json',
+  );
+
+describe("a doctor's lists", () => {
+  it('have every urgent value, however it is spelt', async () => {
+    const { write, alerts } = await ward();
+    const urgent = [
+      result('777-3', [8, 'x10E3/uL']),
+      result('15074-8', 'LO', flag('L')),
+      result(northCode('K', 'Potassium'), [7.5, 'mmol/L']),
+      result(snomed('1000661000000107'), [112, 'mmol/L']),
+      result('6301-6', '>10.0'),
+      result('Ammonia', [300, 'umol/L'], flag('H', 'Critical high')),
+      result('14334-7', [3.8, 'mmol/L']),
+      pressure(62, 18, SENSED),
+    ];
+    await write([...urgent, result('2823-3', [38, 'mmol/L'], { specimen: { display: 'Urine' } })]);
+    expect(new Set(await alerts())).toEqual(new Set(urgent));
+  });
+
+  it('have the unchecked results that stand out, until a doctor has reviewed them', async () => {
+    const { alice, patient, write, alerts, toReview } = await ward();
+    const [, ...notable] = await write([
+      result('Ammonia', [30, 'umol/L'], range('10-50')),
+      result('Ammonia', '300 ! umol/L', range('10-50')),
+      result('Ammonia', [300, 'umol/L'], flag('CH')),
+      result('2823-3', [7.5]),
+    ]);
+    const ids = notable.map(({ recordId }) => recordId);
+    expect(await alerts()).toEqual([]);
+    expect(new Set(await toReview())).toEqual(new Set(ids.map(toHex)));
+    await alice.alerts.acknowledge(patient, ids);
+    expect(await toReview()).toEqual([]);
+  });
+
+  it('have a value that a correction made urgent, and not a second time for a label', async () => {
+    const { maria, alice, patient, write, alerts } = await ward();
+    const [first] = await write([result('2823-3', [4.5, 'mmol/L'])]);
+    await maria.records.upload({
+      patient,
+      records: [{ ...resourceRecord(result('2823-3', [7.5, 'mmol/L'])), amends: first! }],
+    });
+    expect(await alerts()).toMatchObject([{ valueQuantity: { value: 7.5 } }]);
+    const { hit } = (await alice.alerts.list({ patient })).alerts[0]!;
+    await alice.alerts.acknowledge(patient, [hit.recordId]);
+    await maria.records.label([hit], ['study-heart']);
+    expect(await alerts()).toEqual([]);
+  });
+
+  it('follow the age of a newborn whose Patient arrives with the values', async () => {
+    const { write, alerts } = await ward();
+    await write([
+      { resourceType: 'Patient', birthDate: '2026-11-20' },
+      result('9279-1', [10, '/min']),
+      result('8867-4', [150, '/min']),
+    ]);
+    expect(await alerts()).toMatchObject([{ valueQuantity: { value: 10 } }]);
+  });
+});
+
+it("reports an import's alerts and unchecked results, and raises none for an undated result of an old report", async () => {
+  const { maria, alerts } = await ward();
+  const report = await maria.chart().import(
+    bundleFile(
+      result('2823-3', [6.9, 'mmol/L'], { id: 'old', effectiveDateTime: undefined }),
+      {
+        resourceType: 'DiagnosticReport',
+        id: 'r',
+        status: 'final',
+        code: { text: 'Electrolytes' },
+        effectiveDateTime: '2014-05-06',
+        result: [{ reference: 'Observation/old' }],
+      },
+      result('2951-2', [112, 'mmol/L'], { id: 'na' }),
+      result(northCode('NH3', 'Ammonia'), [30, 'umol/L'], { id: 'nh3' }),
+    ),
+  );
+  expect(report).toMatchObject({
+    stored: 4,
+    urgent: 1,
+    unchecked: { test: 1 },
+    unmapped: [{ facility: 'NORTH', code: 'NH3' }],
+  });
+  expect(await alerts()).toMatchObject([{ id: 'na' }]);
+});
+
+describe('local codes', () => {
+  it('mean the same to a reader without the file, and survive her correction', async () => {
+    const { network, maria, alice, patient, write, alerts } = await ward();
+    const unmapped: UnmappedCode[] = [];
+    const laboratory = network.client(maria.keys, {
+      localCodes: sampleCodes(),
+      onUnmappedCode: (code) => unmapped.push(code),
+    });
+    const potassium = result(northCode('KS'), [7.5]);
+    await write(
+      [potassium, result('2823-3', [6.2, 'mmol/L']), result(northCode('NH3'), [30], flag('X'))],
+      laboratory,
+    );
+    expect(unmapped).toMatchObject([
+      { kind: 'code', code: 'NH3' },
+      { kind: 'flag', code: 'X' },
+    ]);
+    expect((await alerts()).map((one) => displayResource(one).flags)).toEqual([['critical', 'high']]);
+
+    const { hits } = await alice.records.search({
+      patient,
+      categories: ['laboratory'],
+      keywords: 'loinc:2823-3',
+    });
+    const opened = await alice.records.openAll(hits);
+    const critical = opened.filter((record) =>
+      displayResource(parseRecordResource(record)).flags.includes('critical'),
+    );
+    expect(opened).toHaveLength(2);
+    expect(critical.map(({ resource }) => resource)).toEqual([utf8(JSON.stringify(potassium))]);
+
+    await alice.records.upload({
+      patient,
+      records: [{ ...resourceRecord(result(northCode('KS'), [2.1])), amends: critical[0]!.hit }],
+    });
+    expect((await alerts()).map((one) => at(one, 'valueQuantity', 'value'))).toContain(2.1);
+  });
+
+  it('do not make an import store its records again', async () => {
+    const { network, maria } = await ward();
+    const file = bundleFile(result(northCode('KS'), [4.5], { id: 'k' }));
+    await network.client(maria.keys, { localCodes: sampleCodes() }).chart().import(file);
+    expect(await maria.chart().import(file)).toMatchObject({ stored: 0, alreadyPresent: 1 });
+  });
+});
+
+it("leaves programs of release 0.3.0 their alerts, and their devices the patient's limits", async () => {
+  const { network, maria, alice, patient, write } = await ward();
+  const folder = mkdtempSync(join(tmpdir(), 'phr-released-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { sdk, backend } = await unpackReleasedPrograms(folder);
+  const released = (keys: PhrClient['keys']) =>
+    sdk.createClient({
+      baseUrl: 'http://node.test',
+      genesis: network.genesisBytes,
+      nodeId: toHex(network.nodes[0]!.id),
+      fetch: network.fetchOf(),
+      clock: { now: () => network.timeMs },
+      backend,
+      keys,
+    });
+  const keys = network.person('watch');
+  const answer = deviceAnswer(network.backend, { chainId: network.chainId, patient }, keys);
+  await maria.care.enrolDevice({ ...answer, categories: ['vital-signs'], months: [NOVEMBER] });
+  const limits = { '8867-4': { low: 40, high: 110 }, '14334-7': { low: null, high: 1.2 } };
+  await alice.alerts.setLimits(patient, { limits });
+  expect((await network.client(keys).alerts.writerLimits(patient)).limits).toEqual(limits);
+
+  await released(keys).createResource(result('8867-4', [115, '/min'], VITAL), { patient });
+  await write(
+    [result(northCode('KS'), [7.5]), result('14334-7', [1.3, 'mmol/L'])],
+    network.client(maria.keys, { localCodes: sampleCodes() }),
+  );
+  const { alerts } = await released(alice.keys).alerts.list({ patient });
+  expect(new Set(alerts.map(({ resource }) => at(resource, 'valueQuantity', 'value')))).toEqual(
+    new Set([115, 7.5, 1.3]),
+  );
+});
