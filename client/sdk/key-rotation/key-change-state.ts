@@ -1,6 +1,7 @@
 /** What the ledger shows about a person's latest change of keys, and what is still sealed to her former keys. */
 import { equalBytes } from '#crypto';
 import {
+  findReceptionist,
   readCare,
   readCount,
   readFormerKeys,
@@ -90,7 +91,7 @@ export async function findOutdatedRecords(
   );
 }
 
-/** The teams that this person lost by a recovery, and those whose newest key her former keys still open. */
+/** The teams that this person lost by a recovery, and those whose newest key or roster key her former keys still open. */
 export async function findOutdatedTeams(
   client: PhrClient,
   { role, height }: KeyChange,
@@ -107,7 +108,10 @@ export async function findOutdatedTeams(
         if (team === undefined || ![...team.members, ...readReceptionists(get, one)].some(isMe)) return [];
         const key = readTeamKey(get, one, team.keyNumber);
         const isMember = worksFor(get, one, id);
-        const isOutdated = key !== undefined && key.height <= height && key.boxes.some(isMe);
+        const desk = findReceptionist(get, one, id);
+        const isOutdated = desk
+          ? desk.keyNumber === team.keyNumber && desk.sinceHeight <= height
+          : key !== undefined && key.height <= height && key.boxes.some(isMe);
         return isMember && !isOutdated ? [] : { team: one, isMember };
       }),
     options,

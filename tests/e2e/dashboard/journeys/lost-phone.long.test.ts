@@ -180,7 +180,7 @@ describe('a lost phone', () => {
     await expect.poll(() => page.locator('main .loading').count()).toBe(0);
     await inspect(page, 'locked-home');
     expect(await page.locator('main .failure').count()).toBe(1);
-    expect(await page.locator('main h1').innerText()).toBe('Hello');
+    expect(await page.locator('main h1').innerText()).toBe('Hello, Maria Keller');
     owner = page;
     await activate(page.getByRole('link', { name: uiText('patient.sealed.link') }));
     await page.getByText(uiText('sealed.what')).waitFor();

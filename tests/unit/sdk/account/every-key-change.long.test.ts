@@ -86,6 +86,20 @@ const ROLES: Record<string, Role> = {
     remaining: [['team-key'], ['team']],
     work: readAndWrite,
   },
+  receptionist: {
+    name: 'trainee',
+    isInTeam: true,
+    async setUp(world) {
+      const [ward, trainee] = [await world.team('ward'), await world.id('trainee')];
+      await (await world.as('chief')).teams.addMembers(ward, [trainee], { job: 'receptionist' });
+    },
+    remaining: [['team-key'], ['team']],
+    async work(world, client) {
+      const team = await world.team('ward');
+      await client.cards.enrol({ profile: { given: 'Erna', family: 'Berg' }, team, emergency: false });
+      expect((await client.roster.list(team)).entries).toMatchObject([{ family: 'Berg' }]);
+    },
+  },
   researcher: {
     name: 'rosa',
     setUp: (world) => world.share('pat', 'rosa'),
@@ -169,7 +183,12 @@ async function help(world: World, { name }: Role, task: KeyChangeTask): Promise<
     : [0, 1].map((i) => world.administrator(0, i)).find(({ keys }) => toHex(keys.id) === id)!;
   const me = await world.id(name);
   if (task.kind === 'own-record' || task.kind === 'record') await helper.care.giveKeys(world.patient, me);
-  else if (task.kind === 'team') await helper.teams.addMembers(task.team, [me], { isLead: name === 'gp' });
+  else if (task.kind === 'team')
+    await helper.teams.addMembers(
+      task.team,
+      [me],
+      name === 'trainee' ? { job: 'receptionist' } : { isLead: name === 'gp' },
+    );
   else if (task.kind === 'team-key') await helper.teams.renewKey(task.team);
   else if (task.kind === 'share') await world.share(known!, name);
   else
