@@ -185,7 +185,9 @@ async function checkEmergency({ world, model, name, client }: Reader): Promise<v
   );
   const current = model.entriesWithin('summary');
   if (found.complete) return compare(what, found, current);
-  must(model.summaryMayLag || model.rules < 4, `${what} is incomplete`, found.summary);
+  // SDK.md: `devices` means that "only devices have written since it was last checked".
+  const mayLag = model.summaryMayLag || model.rules < 4 || found.summary === 'devices';
+  must(mayLag, `${what} is incomplete`, found.summary);
   // A summary that is behind may quote what has been corrected since. A box also opens the entries themselves.
   compare(what, found, model.entries, model.emergencyAccess === 'box' ? current : []);
 }
