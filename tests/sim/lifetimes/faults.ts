@@ -135,7 +135,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
-/** Runs a step under its fault, as a user would: a call that fails is made once more. */
+/** Runs a step under its fault, as a user would: a call that fails, or says that it is incomplete, is made once more. */
 export async function withFault(world: World, transition: Transition, run: () => unknown): Promise<void> {
   const { name, args } = transition.step.fault!;
   const heal = (): void => {
@@ -158,11 +158,12 @@ export async function withFault(world: World, transition: Transition, run: () =>
 async function repeatOnce(world: World, call: () => Promise<unknown>, heal: () => void): Promise<unknown> {
   const { height } = world.network;
   try {
-    return await call();
+    const result = await call();
+    if ((result as { complete?: boolean } | undefined)?.complete !== false) return result;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    heal();
   }
+  heal();
   const wasPartlyDone = world.network.height > height;
   return await call().catch((error: unknown) => {
     // The user is told that it is done already. The checks find out whether all of it is.

@@ -1,7 +1,7 @@
 /** `npm run lifetimes`: the command line of the simulator. */
-import { Command, InvalidArgumentError } from 'commander';
+import { Command } from 'commander';
 import { play, type Outcome } from './lifetime.ts';
-import { allowedPart, formatScript, formatStep, parseScript, type Script } from './script.ts';
+import { allowedPart, formatScript, formatStep, parseRules, parseScript, type Script } from './script.ts';
 import { shrink } from './shrink.ts';
 import { drawScript, FEATURES } from './swarm.ts';
 
@@ -10,39 +10,35 @@ interface RunOptions {
   acts?: string[];
   without?: string[];
   steps: number;
+  rules?: number;
   keepGoing?: boolean;
 }
 
 const processorSeconds = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
 
 function parseNumber(text: string): number {
-  if (!(Number(text) > 0)) throw new InvalidArgumentError('It must be a positive number.');
+  if (!(Number(text) > 0)) throw new SyntaxError('It must be a positive number.');
   return Number(text);
 }
 
 function parseSeeds(text: string): { first: number; last?: number } {
   const [, first, dash, last] = /^(\d+)(-)?(\d+)?$/.exec(text) ?? [];
-  if (!first) throw new InvalidArgumentError('Give a seed such as 7, or a range such as 1-20 or 100-.');
+  if (!first) throw new SyntaxError('Give a seed such as 7, or a range such as 1-20 or 100-.');
   return { first: Number(first), last: dash ? Number(last ?? Infinity) : Number(first) };
 }
 
 function parseFeatures(text: string): string[] {
   const unknown = text.split(',').find((name) => !FEATURES.includes(name));
-  if (unknown !== undefined)
-    throw new InvalidArgumentError(`There is no act or fault "${unknown}"; see --help.`);
+  if (unknown !== undefined) throw new SyntaxError(`There is no act or fault "${unknown}"; see --help.`);
   return text.split(',');
 }
 
 function parseAllowedScript(text: string): Script {
-  try {
-    const script = parseScript(text);
-    const allowed = allowedPart(script).steps;
-    const refused = script.steps.find((step) => !allowed.includes(step));
-    if (refused) throw new SyntaxError(`The model does not allow "${formatStep(refused)}" at that point.`);
-    return script;
-  } catch (error) {
-    throw error instanceof SyntaxError ? new InvalidArgumentError(error.message) : error;
-  }
+  const script = parseScript(text);
+  const allowed = allowedPart(script).steps;
+  const refused = script.steps.find((step) => !allowed.includes(step));
+  if (refused) throw new SyntaxError(`The model does not allow "${formatStep(refused)}" at that point.`);
+  return script;
 }
 
 function report({ script, failure }: Outcome): void {
@@ -52,13 +48,13 @@ function report({ script, failure }: Outcome): void {
 }
 
 async function run(seeds: ReturnType<typeof parseSeeds> | undefined, options: RunOptions): Promise<void> {
-  const { minutes, acts: features, without, steps, keepGoing } = options;
+  const { minutes, acts: features, without, steps, rules, keepGoing } = options;
   const first = seeds?.first ?? (minutes ? Math.floor(Math.random() * 1e9) : 1);
   const last = seeds?.last ?? (minutes ? Infinity : 10);
   const total = { lifetimes: 0, steps: 0, days: 0, failed: 0 };
   const kinds = new Set<string>();
   for (let seed = first; seed <= last && performance.now() < (minutes ?? Infinity) * 60_000; seed++) {
-    const outcome = await play(drawScript(seed, { features, without, steps }));
+    const outcome = await play(drawScript(seed, { features, without, steps, rules }));
     const { script, days, failure } = outcome;
     total.lifetimes += 1;
     total.steps += script.steps.length;
@@ -96,6 +92,7 @@ program
   .option('--acts <names>', 'use only these acts and faults, and those that they need', parseFeatures)
   .option('--without <names>', 'never use these acts and faults', parseFeatures)
   .option('--steps <number>', 'steps in a lifetime, before the closing checks', parseNumber, 30)
+  .option('--rules <version>', 'found every network with these rules', parseRules)
   .option('--keep-going', 'go on after a failure, and shrink one of each kind')
   .action(run);
 program
@@ -122,4 +119,7 @@ program.addHelpText(
   'afterAll',
   `\nActs and faults:\n${FEATURES.join(', ').replaceAll(/(.{1,76})(?: |$)/g, '  $1\n')}`,
 );
-await program.parseAsync();
+await program.parseAsync().catch((error: unknown) => {
+  if (error instanceof SyntaxError) program.error(error.message);
+  throw error;
+});

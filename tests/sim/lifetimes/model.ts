@@ -9,6 +9,7 @@ import { CAST, PEOPLE } from './cast.ts';
 import { SUMMARY_KINDS, type EntryKind } from './entries.ts';
 import { Exposure } from './exposure.ts';
 
+export const OLDEST_RULES = 3;
 export const NEWEST_RULES = 5;
 export const CARE_DAYS = 92;
 

@@ -9,7 +9,7 @@
 import { ACTS } from './acts/index.ts';
 import { PEOPLE } from './cast.ts';
 import { FAULTS } from './faults.ts';
-import { Model, NEWEST_RULES } from './model.ts';
+import { Model, NEWEST_RULES, OLDEST_RULES } from './model.ts';
 
 export interface Call {
   readonly name: string;
@@ -50,10 +50,19 @@ function parseStep(text: string): Step {
   return { ...parseCall(act, ACTS), fault: fault === undefined ? undefined : parseCall(fault, FAULTS) };
 }
 
+export function parseRules(text: string): number {
+  const rules = Number(text);
+  if (Number.isInteger(rules) && OLDEST_RULES <= rules && rules <= NEWEST_RULES) return rules;
+  throw new SyntaxError(`The model knows rules ${OLDEST_RULES} to ${NEWEST_RULES}.`);
+}
+
 export function parseScript(text: string): Script {
   const lines = text.split(/[;\n]/).filter((line) => line.trim() !== '');
   const rules = /^\s*rules (\d+)\s*$/.exec(lines[0] ?? '')?.[1];
-  return { rules: Number(rules ?? NEWEST_RULES), steps: lines.slice(rules ? 1 : 0).map(parseStep) };
+  return {
+    rules: rules ? parseRules(rules) : NEWEST_RULES,
+    steps: lines.slice(rules ? 1 : 0).map(parseStep),
+  };
 }
 
 export const participantsOf = ({ args }: Call): string[] => args.filter((arg) => PEOPLE.includes(arg));

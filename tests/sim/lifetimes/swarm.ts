@@ -8,7 +8,7 @@ import { Random } from '../consensus/random.ts';
 import { ACTS } from './acts/index.ts';
 import { PEOPLE, TEAM_NAMES, TEAMS } from './cast.ts';
 import { FAULTS } from './faults.ts';
-import { Model, NEWEST_RULES } from './model.ts';
+import { Model, NEWEST_RULES, OLDEST_RULES } from './model.ts';
 import { advance, isInSeason, participantsOf, type Script, type Step } from './script.ts';
 
 export const FEATURES = [...Object.keys(ACTS), ...Object.keys(FAULTS)];
@@ -31,17 +31,19 @@ export interface DrawOptions {
   readonly features?: readonly string[] | undefined;
   readonly without?: readonly string[] | undefined;
   readonly steps?: number | undefined;
+  /** The version with which the network is founded. */
+  readonly rules?: number | undefined;
 }
 
 export function drawScript(
   seed: number,
-  { features, without = [], steps: length = 30 }: DrawOptions = {},
+  { features, without = [], steps: length = 30, rules: chosenRules }: DrawOptions = {},
 ): Script {
   const random = new Random(seed);
   const swarm = drawSwarm(random, features, without);
   const canVote = swarm.acts.some(({ name }) => name === 'vote');
   const isOld = random.chance(canVote ? 0.9 : features ? 0 : 0.2);
-  const rules = isOld ? random.between(3, NEWEST_RULES - 1) : NEWEST_RULES;
+  const rules = chosenRules ?? (isOld ? random.between(OLDEST_RULES, NEWEST_RULES - 1) : NEWEST_RULES);
   const steps: Step[] = [];
   let model = new Model(rules);
   const take = (step: Step): boolean => {
