@@ -15,9 +15,9 @@ export const ENTRY_KINDS = Object.keys(CATEGORY_OF) as EntryKind[];
 /** What a reader with the summary scope sees. */
 export const SUMMARY_KINDS: readonly EntryKind[] = ['allergy', 'condition'];
 
-/** The tokens that a value quotes anywhere, sorted. */
+/** The tokens that a value quotes anywhere, sorted. Parts of random base64 do not count. */
 export const tokensIn = (value: unknown): string[] =>
-  [...new Set(JSON.stringify(value).match(/\bzq[a-z0-9]+/g) ?? [])].toSorted();
+  [...new Set(JSON.stringify(value).match(/(?<![\w+/-])zq[a-z0-9]+(?![\w+/=-])/g) ?? [])].toSorted();
 
 export const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
