@@ -192,10 +192,14 @@ function Duplicates({ person, name, onAsk }: { person: string; name: string; onA
         if (held.length === 0) return <p>{t('alerts.duplicates.erased', { number })}</p>;
         return (
           <>
-            <Deadline
-              label={t('alerts.duplicates.wait')}
-              atMs={Math.max(...held.map(({ fromMs }) => fromMs))}
-            />
+            {held.some(({ erasure }) => erasure === 'unrequested') ? (
+              <p>{t('alerts.duplicates.unrequested')}</p>
+            ) : (
+              <Deadline
+                label={t('alerts.duplicates.wait')}
+                atMs={Math.max(...held.map(({ fromMs }) => fromMs))}
+              />
+            )}
             <p>
               <DecisionButton decision={{ act: 'erase-without-duplicates', person }} {...{ name, onAsk }} />
             </p>

@@ -24,7 +24,14 @@ import {
 import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { erasureWindowMs, followState, listGuardianships } from '#client/sdk';
+import { mapPerClient } from '../cache/per-client.ts';
+import {
+  erasureWindowMs,
+  followState,
+  listGuardianships,
+  mapConcurrently,
+  type PhrClient,
+} from '#client/sdk';
 import { currentInstitutions } from '../institutions.ts';
 import { isRenewalDue } from '../guardianships.ts';
 
@@ -117,7 +124,33 @@ async function peopleAround({ signedIn, signal }: WorkerContext): Promise<Uint8A
   // A practice has thousands of patients, so look only at people for whom a recovery or a guardianship was begun.
   const homes = currentInstitutions(client).map((home) => home.id);
   const { entries } = await client.people.listed(homes, ['recovery', 'guardianship'], { signal });
-  return [id, ...assigned, ...entries.map((entry) => entry.person.id)];
+  const teams = await client.teams.mine({ signal });
+  const members = teams.flatMap((team) => team.members.map((member) => member.person));
+  const closed = await closedByDoctors(client, members, signal);
+  return [id, ...assigned, ...closed, ...entries.map((entry) => entry.person.id)];
+}
+
+/** An erasure waits at least a week, so this list can be an hour old. */
+const CLOSED_AGE_MS_MAX = 3_600_000;
+const closedRecords = mapPerClient<{ atMs: number; ids: Uint8Array[] }>();
+
+/** The records that the doctors among these people have closed. The patient whose record one was merged into can ask to erase it. */
+async function closedByDoctors(
+  client: PhrClient,
+  members: readonly Uint8Array[],
+  signal: AbortSignal,
+): Promise<Uint8Array[]> {
+  const closedBy = async (member: Uint8Array): Promise<Uint8Array[]> => {
+    const known = closedRecords(client).get(toHex(member));
+    if (known !== undefined && Date.now() < known.atMs + CLOSED_AGE_MS_MAX) return known.ids;
+    const { entries } = await client.people.acts(member, { signal });
+    const ids = entries.flatMap(({ kind, about }) => (kind === 'person.close' ? about : []));
+    closedRecords(client).set(toHex(member), { atMs: Date.now(), ids });
+    return ids;
+  };
+  const { get } = await client.read(members.map(stateKeys.person), { signal });
+  const doctors = members.filter((id) => readPerson(get, id)?.role === 'doctor');
+  return (await mapConcurrently(doctors, closedBy)).flat();
 }
 
 /** A doctor has hundreds of patients and this runs after every block, so a first, small read sorts out the quiet ones. */

@@ -9,6 +9,7 @@ import type { WorkerContext } from '../../../../dashboard/app/worker/rpc/context
 import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
 import { notificationTargets } from '../../../../node/services/notification-targets.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
 import {
   failureCode,
   openClinic,
@@ -223,4 +224,19 @@ it('offers to complete an erasure only after thirty days for a patient without a
   await decide(context, { act: 'request-erasure', person: toHex(patient) });
   expect(await erasuresAfter(29)).toMatchObject([{ mayComplete: false }]);
   expect(await erasuresAfter(2)).toMatchObject([{ mayComplete: true }]);
+});
+
+it('shows a duplicate’s home doctors that the surviving patient has asked to erase it', async () => {
+  using world = await World.open(4);
+  await world.write('pat', 'allergy', 'zqlatex');
+  await world.assign('gp');
+  const { patient: twin } = await world.enrol('twin');
+  await world.close('gp', { reason: 'duplicate', survivor: world.patient }, 'twin');
+  await world.voteRules();
+  await expect((await world.as('pat')).erasure.erasePerson(world.patient)).rejects.toThrow('must wait');
+
+  const partner = benchWorkerContext(await world.as('partner'), 'doctor');
+  expect(await alertsOf(partner)).toMatchObject([{ kind: 'erasure', person: toHex(twin), records: null }]);
+  await decide(partner, { act: 'cancel-erasure', person: toHex(twin) });
+  expect(await alertsOf(partner)).toEqual([]);
 });
