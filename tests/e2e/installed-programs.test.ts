@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { toHex } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
-import type { PhrClient } from '#client/sdk';
+import { deviceAnswer, type PhrClient } from '#client/sdk';
 import { findFreeBasePort } from '../../scripts/devnet/ports.ts';
 import { genesisFile } from '../../scripts/devnet/prepare.ts';
-import { seededPassphrase } from '../../scripts/devnet/seeded-keys.ts';
+import { seededPassphrase, seededPersonKeys } from '../../scripts/devnet/seeded-keys.ts';
 import { unpackReleasedPrograms, type ReleasedPrograms } from '../support/released-programs.ts';
 import { until } from '../until.ts';
 import { ReleasedNetwork, releasedStatusOutput, runNodeProgram } from './support/released-network.ts';
@@ -29,6 +29,7 @@ const file = (name: string): string => join(network.scratch, name);
 const urlOf = (node: number): string => network.plan.nodes[node]!.apiUrl;
 let old: ReleasedPrograms;
 let patient: PhrClient;
+let stay: Uint8Array;
 
 function signIn(name: string, node: number): Promise<PhrClient> {
   const unlock = { kind: 'passphrase', name, passphrase: seededPassphrase(network.plan.seed, name) } as const;
@@ -47,10 +48,29 @@ const allergy = (text: string) => ({ resourceType: 'AllergyIntolerance', code: {
 const reaches = (client: PhrClient, height: number) =>
   until(async () => expect((await client.head()).height).toBeGreaterThanOrEqual(height));
 
+/** Today's client enrols a patient for one stay, and a wearable for the patient whom the old programs then serve. */
+async function useNewKinds(): Promise<void> {
+  const consultant = await network.signIn('noor-jansen', NODE.south, 'keys');
+  const own = await network.signIn(PATIENT, NODE.south, 'keys');
+  const { backend, chainId } = consultant;
+  const team = (await consultant.teams.mine())[0]!.id;
+  const profile = { given: 'Nils', family: 'Holm', birthDate: '1960-01-01' };
+  stay = (await consultant.cards.enrol({ profile, team, emergency: false, stay: true })).patient;
+  await own.carePeriods.open({ patient: own.keys.id, team });
+  const watch = seededPersonKeys(backend, network.plan.seed, 'watch');
+  await consultant.care.enrolDevice({
+    ...deviceAnswer(backend, { chainId, patient: own.keys.id }, watch),
+    patient: own.keys.id,
+    categories: ['vital-signs'],
+    months: [new Date().toISOString().slice(0, 7)],
+  });
+}
+
 beforeAll(async () => {
   old = await unpackReleasedPrograms(file('installed'));
   await network.start();
   await network.adoptRules(RULES_KNOWN);
+  await useNewKinds();
   patient = await signIn(PATIENT, NODE.south);
 });
 afterAll(() => network.stop());
@@ -94,6 +114,17 @@ it('lets a team member admit a patient, write for her and read', async () => {
   const found = await doctor.searchResources({ patient: admitted.patient, categories: ['allergy'] });
   expect(found.complete).toBe(true);
   expect(JSON.stringify(found.resources)).toContain('Latex');
+});
+
+it('lists a patient who was enrolled for one stay, and lets a team member write for her', async () => {
+  const consultant = await signIn('noor-jansen', NODE.south);
+  const { entries } = await until(() => consultant.people.listed([consultant.nodeId], ['patient']));
+  expect(entries[0]).toMatchObject({ person: { id: stay }, act: { kind: 'person.enrol' } });
+  await consultant.createResource(allergy('Iodine'), { patient: stay });
+  expect(await consultant.searchResources({ patient: stay, categories: ['allergy'] })).toMatchObject({
+    resources: [allergy('Iodine')],
+    complete: true,
+  });
 });
 
 it('lets phr show the status and the members, export records, and save and verify an audit', async () => {

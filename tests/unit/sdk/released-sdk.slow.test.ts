@@ -1,0 +1,403 @@
+/**
+ * The SDK that release 0.3.0 built, beside today's, on patients and teams that use what rules version 5 added. It must go on
+ * working, and never call an answer complete that is not. tests/e2e/installed-programs.test.ts runs it against real nodes.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { linkOf, toHex, utf8 } from '#crypto';
+import {
+  CONSORTIUM,
+  decodeTransaction,
+  readKitSerial,
+  readNonce,
+  readTeam,
+  signTransaction,
+} from '#consensus/ledger';
+import { auditEventsOf } from '#client/clinical';
+import { auditCsv, auditRange, verifyAudit, type PhrClient } from '#node/client';
+import { DAY_MS, World } from '../../sim/lifetimes/world.ts';
+import { unpackReleasedPrograms, type ReleasedPrograms } from '../../support/released-programs.ts';
+
+const scratch = mkdtempSync(join(tmpdir(), 'phr-released-sdk-'));
+let released: ReleasedPrograms;
+beforeAll(async () => {
+  released = await unpackReleasedPrograms(scratch);
+});
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+/** A person on a new device that runs release 0.3.0. */
+async function old(world: World, name: string): Promise<PhrClient> {
+  const { id, root } = (await world.as(name)).keys;
+  const { home } = world.person(name);
+  return oldClient(world, { ...released.sdk.derivePersonKeys(released.backend, root.slice()), id }, home);
+}
+
+function oldClient({ network, wire }: World, keys: PhrClient['keys'], node: number): PhrClient {
+  return released.sdk.createClient({
+    baseUrl: 'http://node.test',
+    genesis: network.genesisBytes,
+    nodeId: toHex(network.nodes[node]!.id),
+    backend: released.backend,
+    fetch: wire.fetchOf(node, keys.id),
+    keys,
+    members: 'trust-node',
+    clock: { now: () => network.timeMs },
+  });
+}
+
+const refusalOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'ok',
+    (error: Error & { code?: string }) => released.sdk.ledgerRefusalOf(error) ?? error.code ?? String(error),
+  );
+
+const serialOf = ({ network, patient }: World): number =>
+  readKitSerial((key) => network.state.get(key), patient);
+
+/** Both releases find exactly these records, and say that nothing is missing. */
+async function expectAllRead(
+  world: World,
+  readers: readonly string[],
+  tokens: readonly string[],
+): Promise<void> {
+  const everything = { tokens: tokens.toSorted(), complete: true };
+  for (const name of readers) {
+    expect(await world.read(await old(world, name)), `${name} with 0.3.0`).toMatchObject(everything);
+    expect(await world.read(name), name).toMatchObject(everything);
+  }
+}
+
+/**
+ * Writers of the two releases take turns without renewing each other's keys at every write. An old client renews keys that are
+ * a day old if they have a box for a reader whom it does not know, such as a dormant team.
+ */
+async function expectStableKeys(world: World, oldWriter: string, newWriter: string): Promise<void> {
+  const client = await old(world, oldWriter);
+  world.wait(2);
+  const takeTurns = async (): Promise<number> => {
+    await world.write(client, 'lab', 'plain');
+    await world.write(newWriter, 'lab', 'plain');
+    return serialOf(world);
+  };
+  expect(await takeTurns()).toBe(await takeTurns());
+}
+
+/** The real acts in the patient's audit list, after checking that each release verifies the other's file. */
+async function auditedActs(world: World, reader: string): Promise<string[]> {
+  const { patient, network } = world;
+  const [earlier, today] = [(await old(world, reader)).audit, (await world.as(reader)).audit];
+  const [oldFile, newFile] = [await earlier.export(patient), await today.export(patient)];
+  const { lines } = await today.whoHasSeen(patient);
+  const kinds = lines.map(({ kind }) => kind);
+  expect((await earlier.whoHasSeen(patient)).lines.map(({ kind }) => kind)).toEqual(kinds);
+  expect(released.sdk.verifyAudit(released.backend, network.genesisBytes, newFile).lines).toHaveLength(
+    kinds.length,
+  );
+  expect(verifyAudit(network.backend, network.genesisBytes, oldFile).lines).toHaveLength(kinds.length);
+
+  const acts = lines.flatMap(({ act }) => act ?? []);
+  const verified = verifyAudit(network.backend, network.genesisBytes, newFile);
+  const newest = (await today.newest(patient, { limit: 1_000 })).entries.toReversed();
+  for (const list of [verified.lines, newest]) expect(list.flatMap(({ act }) => act ?? [])).toEqual(acts);
+  const events = lines.flatMap((line) => auditEventsOf(line, { patient: toHex(patient), chainId: '' }));
+  for (const text of [auditCsv(auditRange(verified)), JSON.stringify(events)])
+    for (const act of acts) expect(text).toContain(act);
+  return acts;
+}
+
+/** A patient with only a card and one allergy, whose home team is the practice. */
+async function openPractice(): Promise<World> {
+  const world = await World.open();
+  await world.enrol();
+  await world.write('gp', 'allergy', 'zqlatex');
+  return world;
+}
+
+describe('a patient who was enrolled for one stay', () => {
+  async function openStay(): Promise<World> {
+    const world = await World.open();
+    const team = await world.team('ward');
+    const profile = { given: 'pat', family: 'Example', birthDate: '1941-03-02' };
+    const { patient, card } = await (
+      await world.as('nurse')
+    ).cards.enrol({ profile, team, emergency: true, stay: true });
+    world.people.set('pat', { id: patient, home: 1 });
+    world.card = card;
+    return world;
+  }
+
+  it('is treated, discharged, admitted elsewhere and listed', async () => {
+    using world = await openStay();
+    const [{ patient, card }, ward, practice] = [
+      world,
+      await world.team('ward'),
+      await world.team('practice'),
+    ];
+    const [night, gp] = [await old(world, 'night'), await old(world, 'gp')];
+    await world.write(night, 'allergy', 'zqlatex');
+    await expectAllRead(world, ['chief'], ['zqlatex']);
+    const { entries } = await night.people.listed([night.nodeId], ['patient']);
+    expect(entries).toMatchObject([{ person: { id: patient }, act: { kind: 'person.enrol' } }]);
+
+    await night.carePeriods.end(patient, ward);
+    world.wait(2);
+    await gp.carePeriods.admit({ card, team: practice });
+    await world.write(gp, 'condition', 'zqasthma');
+    expect(await refusalOf(world.read(await old(world, 'chief')))).toBe('no-access');
+    await expectStableKeys(world, 'gp', 'partner');
+    await expectAllRead(world, ['partner'], ['zqlatex', 'zqasthma']);
+    expect(await auditedActs(world, 'gp')).toEqual(['person.enrol-stay']);
+  });
+
+  it('is read by the woken team, which is told if it lacks what an old client wrote last', async () => {
+    using world = await openStay();
+    const [{ patient, card }, ward, practice] = [
+      world,
+      await world.team('ward'),
+      await world.team('practice'),
+    ];
+    const [chief, gp] = [await world.as('chief'), await old(world, 'gp')];
+    await world.write(chief, 'allergy', 'zqlatex');
+    await chief.carePeriods.end(patient, ward);
+    world.wait(2);
+    await gp.carePeriods.admit({ card, team: practice });
+    await world.write(gp, 'condition', 'zqasthma');
+    await world.administrator(1).cards.block(patient);
+    await chief.cards.wake(patient);
+    const outsider = oldClient(world, world.network.administrators[2]![0]!, 2);
+    await world.approvePending(outsider, CONSORTIUM);
+
+    for (const reader of [await old(world, 'chief'), await world.fresh('chief')]) {
+      const { tokens, complete } = await world.read(reader);
+      expect(tokens).toContain('zqlatex');
+      expect(complete).toBe(tokens.includes('zqasthma'));
+    }
+    await world.write(gp, 'lab', 'zqresult');
+    await expectAllRead(world, ['chief'], ['zqlatex', 'zqasthma', 'zqresult']);
+    expect(await auditedActs(world, 'chief')).toEqual(['person.enrol-stay', 'care.wake']);
+  });
+});
+
+describe('a home team’s new rights', () => {
+  it('cover that a home doctor named gets the keys that an old client starts, or is told that it lacks them', async () => {
+    using world = await openPractice();
+    const [{ patient }, locum] = [world, await world.id('locum')];
+    await (
+      await world.as('gp')
+    ).guardians.cover({ patient, doctors: [locum], untilMs: world.now + 20 * DAY_MS });
+    const partner = await old(world, 'partner');
+    await partner.care.startGeneration(patient);
+    await world.write(partner, 'condition', 'zqasthma');
+    for (const reader of [await old(world, 'locum'), await world.fresh('locum')]) {
+      const { tokens, complete } = await world.read(reader);
+      expect(complete).toBe(tokens.length === 2);
+    }
+    await expectStableKeys(world, 'partner', 'gp');
+    expect(await world.read('locum')).toMatchObject({ tokens: ['zqasthma', 'zqlatex'], complete: true });
+
+    world.wait(30);
+    const serial = serialOf(world);
+    await world.write(partner, 'lab', 'zqlater');
+    expect(serialOf(world)).toBe(serial + 1);
+  });
+
+  it('a wearable that a doctor enrolled writes with the old SDK, across keys that an old client starts', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.refer('pat', 'practice');
+    const watch = await world.device('gp');
+    await world.write(await old(world, watch), 'pulse', 'zqfirst');
+    const partner = await old(world, 'partner');
+    await partner.care.startGeneration(world.patient);
+    await world.write(await old(world, watch), 'pulse', 'zqsecond');
+    await (await old(world, 'pat')).care.startGeneration(world.patient);
+    await world.write(await old(world, watch), 'pulse', 'zqthird');
+    await expectAllRead(world, ['partner', 'pat'], ['zqlatex', 'zqfirst', 'zqsecond', 'zqthird']);
+    expect(await auditedActs(world, 'partner')).toEqual(['device.enrol-for']);
+
+    await (await world.as('gp')).submit('device.revoke', { device: await world.id(watch) });
+    const serial = serialOf(world);
+    await world.write(partner, 'lab', 'zqlater');
+    expect(serialOf(world)).toBe(serial + 1);
+  });
+
+  it('a wearable of a patient without an account needs today’s SDK, and old clients keep it supplied', async () => {
+    using world = await openPractice();
+    const watch = await world.device('gp');
+    expect(await refusalOf(world.write(await old(world, watch), 'pulse', 'zqlost'))).toBe('role-not-allowed');
+    await (await old(world, 'partner')).care.startGeneration(world.patient);
+    await world.write(watch, 'pulse', 'zqfirst');
+    await expectAllRead(world, ['partner'], ['zqlatex', 'zqfirst']);
+  });
+});
+
+describe('a suspended patient', () => {
+  it('is treated and found in an emergency by old clients, and reads everything once she is reinstated', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await (await world.as('pat')).emergencies.allow(world.patient);
+    await world.refer('pat', 'ward');
+    await world.suspend('pat');
+    await world.write('nurse', 'condition', 'zqasthma');
+    await world.write(await old(world, 'night'), 'allergy', 'zqnickel');
+    await expectStableKeys(world, 'night', 'nurse');
+    const emergency = await world.emergency('erik');
+    const tokens = ['zqasthma', 'zqlatex', 'zqnickel'];
+    expect(await world.readEmergency(await old(world, 'erik'), emergency)).toMatchObject({
+      tokens,
+      complete: true,
+    });
+
+    await world.reinstate('pat');
+    const early = await world.read(await old(world, 'pat'));
+    expect(early.complete).toBe(early.tokens.length === 3);
+    // Only an updated client notices that she lacks the keys that were started while she was suspended.
+    await world.write('nurse', 'lab', 'zqresult');
+    await expectAllRead(world, ['pat'], [...tokens, 'zqresult']);
+  });
+});
+
+describe('a right that ends with its ground', () => {
+  it('a bar by an old client ends the team’s share, and the delegate’s old client says so', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.refer('pat', 'ward');
+    const grant = await world.share('chief', 'bob');
+    const [pat, bob] = [await old(world, 'pat'), await old(world, 'bob')];
+    expect((await world.read(bob, { grant })).tokens).toEqual(['zqlatex']);
+    await pat.carePeriods.bar(world.patient, await world.team('ward'));
+    expect(await refusalOf(world.read(bob, { grant }))).not.toBe('ok');
+    expect(await pat.sharing.grantsOf(world.patient)).toMatchObject([{ revokedHeight: expect.any(Number) }]);
+    expect(await auditedActs(world, 'pat')).toEqual([]);
+  });
+
+  it('an old client’s erasure takes the merged duplicate too', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.assign('gp');
+    const { patient } = await world.enrol('twin');
+    await world.write('gp', 'condition', 'zqasthma', { patient });
+    await world.close('gp', { reason: 'duplicate', survivor: world.patient }, 'twin');
+    await (await old(world, 'pat')).erasure.erasePerson(world.patient);
+    const found = await world.read(await old(world, 'gp'), { patient }).catch(() => undefined);
+    expect(found?.tokens ?? []).toEqual([]);
+  });
+});
+
+describe('cards and guardians', () => {
+  it('a card that an administrator’s old client issued is refused by name for a week, and then admits', async () => {
+    using world = await openPractice();
+    const [{ patient }, team] = [world, await world.team('ward')];
+    const office = oldClient(world, world.network.administrators[0]![0]!, 0);
+    await office.cards.block(patient);
+    const { card } = await office.cards.issue(patient);
+    await world.approvePending(await old(world, 'gp'));
+    const nurse = await old(world, 'nurse');
+    expect(await refusalOf(nurse.carePeriods.admit({ card, team }))).toBe('card-on-hold');
+    world.wait(8);
+    await nurse.carePeriods.admit({ card, team });
+    await expectAllRead(world, ['nurse'], ['zqlatex']);
+  });
+
+  it('a guardian whose time was renewed goes on with an old client', async () => {
+    using world = await World.open();
+    await world.write('pat', 'allergy', 'zqlatex');
+    await world.assign('alice');
+    await world.appoint('mum', 'alice', 30);
+    world.wait(20);
+    await world.appoint('mum', 'alice', 365);
+    world.wait(60);
+    await world.write(await old(world, 'mum'), 'condition', 'zqasthma');
+    await expectAllRead(world, ['mum', 'pat'], ['zqlatex', 'zqasthma']);
+  });
+});
+
+describe('jobs in a team', () => {
+  it('an old lead renews the team’s key without giving it to the receptionist', async () => {
+    using world = await openPractice();
+    const [team, desk, locum] = [
+      await world.team('practice'),
+      await world.id('desk'),
+      await world.id('locum'),
+    ];
+    await (await world.as('gp')).teams.addMembers(team, [desk], { job: 'receptionist' });
+    const partner = await old(world, 'partner');
+    await partner.teams.addMembers(team, [locum]);
+    await partner.teams.removeMember(team, await world.id('gp'));
+    world.wait(2);
+    await world.write(partner, 'condition', 'zqasthma');
+    await expectAllRead(world, ['locum'], ['zqlatex', 'zqasthma']);
+    for (const client of [await old(world, 'desk'), await world.fresh('desk')])
+      expect(await refusalOf(world.read(client))).toBe('no-access');
+  });
+
+  it('an old member reads past a link to an earlier team key', async () => {
+    using world = await openPractice();
+    const [team, gp] = [await world.team('practice'), await world.as('gp')];
+    await world.hire('gp', 'practice', 'locum', 'carl');
+    await world.dismiss('gp', 'practice', 'carl');
+    await gp.submit('team.link', { team, number: 1, keyNumber: 2, box: linkOf('raw', utf8('x')) });
+    await world.write(await old(world, 'locum'), 'condition', 'zqasthma');
+    await expectAllRead(world, ['partner'], ['zqlatex', 'zqasthma']);
+  });
+
+  it('an old program works for a patient whom a receptionist admitted', async () => {
+    using world = await openPractice();
+    const [team, chief] = [await world.team('ward'), await world.as('chief')];
+    await chief.teams.addMembers(team, [await world.id('trainee')], { job: 'receptionist' });
+    await chief.teams.addMembers(team, [await world.id('night')], { job: 'program' });
+    await world.admit('trainee', 'ward');
+    await world.write(await old(world, 'night'), 'lab', 'zqresult');
+    await expectStableKeys(world, 'night', 'nurse');
+    await expectAllRead(world, ['night', 'gp'], ['zqlatex', 'zqresult']);
+  });
+});
+
+describe('a block that also holds new kinds', () => {
+  it('leaves an old client’s revocations, receipts and searches intact', async () => {
+    using world = await openPractice();
+    const { network, patient } = world;
+    const [team, { keys }] = [await world.team('practice'), await world.as('partner')];
+    await world.id('bob');
+    const get = (key: Uint8Array) => network.state.get(key);
+    const commit = network.commit.bind(network);
+    const kinds = new Set<string>();
+    vi.spyOn(network, 'commit').mockImplementation((transactions) => {
+      for (const wire of transactions) kinds.add(decodeTransaction(wire).transaction.kind);
+      const body = {
+        team,
+        patient,
+        keyNumber: readTeam(get, team)!.keyNumber,
+        entry: linkOf('raw', utf8('x')),
+      };
+      const envelope = {
+        version: 1,
+        chainId: network.chainId,
+        sender: keys.id,
+        expiresAtHeight: network.height + 9,
+      };
+      const newer = { ...envelope, nonce: readNonce(get, keys.id), kind: 'roster.set', body };
+      return commit([...transactions, signTransaction(network.backend, newer, keys.sign.secretKey)]);
+    });
+
+    const [gp, bob] = [await old(world, 'gp'), await old(world, 'bob')];
+    await world.write(gp, 'allergy', 'zqnickel');
+    const terms = { categories: ['allergy'], includeNew: true, expiresAtMs: world.now + DAY_MS };
+    const { grant } = await gp.sharing.grant({ ...terms, patient, delegate: bob.keys.id });
+    const { hits } = await bob.sharing.search({ grant, keywords: '*' });
+    const { records, receipts } = await bob.sharing.openShared({ grant, hits });
+    expect(records).toHaveLength(2);
+    for (const receipt of receipts)
+      released.sdk.verifyReceipt(released.backend, network.genesisBytes, receipt);
+    await gp.sharing.revoke(grant);
+    await world.write(gp, 'allergy', 'zqiodine');
+    await expectAllRead(world, ['gp'], ['zqlatex', 'zqnickel', 'zqiodine']);
+    expect([...kinds]).toEqual(expect.arrayContaining(['access.request', 'grant.revoke', 'keyring.start']));
+
+    // A program that reads whole blocks stops, and must be updated before the vote.
+    await expect(gp.chain.events()).rejects.toThrow('proof-invalid');
+    expect((await (await world.as('gp')).chain.events()).entries[0]).toMatchObject({ kind: 'roster.set' });
+  });
+});
