@@ -146,6 +146,7 @@ export class CommittedKeyring implements KeyStore {
     const isCurrent =
       last !== undefined &&
       !mayUnlockMore &&
+      !last.isSuspended &&
       equalBytes(last.generations.sealedIn, generations.sealedIn) &&
       last.generations.supplementCount === generations.supplementCount &&
       // Anything but a false box may pass: a block returns, or a team's key is repaired.

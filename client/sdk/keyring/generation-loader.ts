@@ -18,6 +18,7 @@ import {
   readKeyringEntries,
   readKitSerial,
   readLockedBoxes,
+  readPerson,
   readRestartHeight,
   stateKeys,
   type Generations,
@@ -41,6 +42,8 @@ export interface LoadedGenerations extends GenerationChain {
   readonly supplements: readonly AuthoredSupplement[];
   /** Why a box or a supplement could not be used. */
   readonly faults: readonly ClientError[];
+  /** This reader is suspended, and may open more once she is reinstated. */
+  readonly isSuspended: boolean;
 }
 
 interface LoadInit {
@@ -124,15 +127,18 @@ export async function loadGenerations(
   const isCovered = (box: LockedBox): boolean =>
     !isPersonalBox(box, patient) && rights.some((right) => coversBox(right, box));
   const wasEverReader = scope === 'full' && readKeyringEntries(get, patient, keys.id).length > 0;
-  let mayUnlockOwn: Promise<boolean> | undefined;
+  let own: { mayUnlock: boolean; isSuspended: boolean } | undefined;
   /** A generation that began while this reader was suspended has a box with two locks for her. */
   const openSuspended = async (generation: LedgerGeneration): Promise<Uint8Array | undefined> => {
-    mayUnlockOwn ??= followState(
+    own ??= await followState(
       state,
-      (more, moment) => mayUnlockOwnBox(more, patient, keys.id, moment),
+      (more, moment) => ({
+        mayUnlock: mayUnlockOwnBox(more, patient, keys.id, moment),
+        isSuspended: readPerson(more, keys.id)?.status === 'suspended',
+      }),
       options,
     );
-    if (!(await mayUnlockOwn)) return undefined;
+    if (!own.mayUnlock) return undefined;
     try {
       return await openLocked(generation, (box) => isPersonalBox(box, keys.id));
     } catch (error) {
@@ -183,5 +189,12 @@ export async function loadGenerations(
   const lacking = all.flatMap(({ serial, height }) =>
     held.has(serial) || height < readRestartHeight(get, patient) ? [] : serial,
   );
-  return { ...chain, generations, lacking, supplements: supplements.flat(), faults };
+  return {
+    ...chain,
+    generations,
+    lacking,
+    supplements: supplements.flat(),
+    faults,
+    isSuspended: own?.isSuspended === true,
+  };
 }

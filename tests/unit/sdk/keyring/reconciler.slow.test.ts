@@ -32,6 +32,16 @@ describe('a reinstated reader', () => {
     expect(keyHolders(world.network, world.patient)).toEqual([await world.id(name)]);
   });
 
+  it('reads on a client that stayed open and tried during the suspension', async () => {
+    using world = await World.open();
+    await world.assign('alice');
+    const alice = await world.as('alice');
+    await writeDuringSuspension(world, 'alice', 'pat');
+    await outcomeOf(alice.care.fetchKeys(world.patient));
+    await world.reinstate('alice');
+    expect(await world.read(alice)).toMatchObject(everything('zqpenicillin'));
+  });
+
   it('gives a ward and a delegate the whole record', async () => {
     using world = await World.open();
     await world.assign('alice');
@@ -144,6 +154,21 @@ describe('the box that waits for a suspended reader', () => {
     expect(serialOf(world)).toBe(before);
     expect(readLockedBoxes(stateOf(world), world.patient, before).boxes).toHaveLength(1);
   });
+});
+
+it('keeps working when the nodes do not unlock the box of a reinstated doctor, and catches up later', async () => {
+  using world = await World.open();
+  await world.assign('alice');
+  await writeDuringSuspension(world, 'alice', 'pat');
+  await world.reinstate('alice');
+  const alice = await world.fresh('alice');
+  world.wire.intercept = async (path, send) =>
+    path === '/key-answers' ? Response.json({ code: 'forbidden' }, { status: 403 }) : await send();
+  await world.write(alice, 'allergy', 'zqlatex');
+  expect(await world.read(alice)).toMatchObject({ tokens: ['zqlatex'], complete: false });
+  world.wire.intercept = undefined;
+  await world.refer('alice', 'ward');
+  expect(await world.read('nurse')).toMatchObject(everything('zqlatex', 'zqpenicillin'));
 });
 
 it('makes no new reader, and says who can', async () => {
