@@ -218,6 +218,26 @@ it.each([4, 5])('stops a share of a suspended patient under rules version %i', a
   expect(serialOf(world)).toBe(rules === 5 ? 1 : 0);
 });
 
+it.each([
+  ['a receptionist', 'trainee', 1],
+  ['a nurse', 'nurse', 0],
+])(
+  'renews the keys at once after a receptionist’s admission, and only then: %s',
+  async (_, name, started) => {
+    using world = await World.open();
+    await world.enrol();
+    await world.write('gp', 'allergy', 'zqpenicillin');
+    const ward = await world.team('ward');
+    await (
+      await world.as('chief')
+    ).teams.addMembers(ward, [await world.id('trainee')], { job: 'receptionist' });
+    await world.admit(name, 'ward');
+    const before = serialOf(world);
+    for (const token of ['zqone', 'zqtwo']) await world.write('night', 'lab', token);
+    expect(serialOf(world)).toBe(before + started);
+  },
+);
+
 describe('a nurse who keeps only the summary scope', () => {
   async function scene() {
     const world = await World.open();
