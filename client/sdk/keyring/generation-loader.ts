@@ -32,6 +32,7 @@ import { followState } from '../ledger/follow-state.ts';
 import type { BoxUnlocker } from '../teams/box-unlocker.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { openGenerationChain, type GenerationChain, type LedgerGeneration } from './generation-chain.ts';
+import type { KeyringCache } from './open-keyring.ts';
 import { decryptSupplement, type AuthoredSupplement } from './supplements.ts';
 import { fetchIfStored } from './stored-block.ts';
 
@@ -170,9 +171,34 @@ export async function loadGenerations(
   });
   const chain = await openGenerationChain(all, scope, known, openBox);
 
+  const supplements = await loadSupplements(connection, { generations, held: chain.held, cache }, options);
+  const held = new Set(chain.held.map(({ serial }) => serial));
+  const lacking = all.flatMap(({ serial, height }) =>
+    held.has(serial) || height < readRestartHeight(get, patient) ? [] : serial,
+  );
+  return {
+    ...chain,
+    generations,
+    lacking,
+    supplements: supplements.opened,
+    faults: [...faults, ...supplements.faults],
+    isSuspended: own?.isSuspended === true,
+  };
+}
+
+async function loadSupplements(
+  connection: Connection,
+  {
+    generations,
+    held,
+    cache,
+  }: Pick<LoadedGenerations, 'generations' | 'held'> & { readonly cache: KeyringCache | undefined },
+  options: CallOptions,
+): Promise<{ opened: AuthoredSupplement[]; faults: ClientError[] }> {
+  const faults: ClientError[] = [];
   const supplements = await Promise.all(
     generations.supplements.map(async ({ author, serial, block: link }): Promise<AuthoredSupplement[]> => {
-      const generation = chain.held.find((one) => one.serial === serial);
+      const generation = held.find((one) => one.serial === serial);
       if (generation === undefined) return [];
       const kept = await cache?.get(link.toString());
       const block = kept ?? (await fetchIfStored(connection, link, options));
@@ -185,16 +211,5 @@ export async function loadGenerations(
       return supplement ? [{ ...supplement, author }] : [];
     }),
   );
-  const held = new Set(chain.held.map(({ serial }) => serial));
-  const lacking = all.flatMap(({ serial, height }) =>
-    held.has(serial) || height < readRestartHeight(get, patient) ? [] : serial,
-  );
-  return {
-    ...chain,
-    generations,
-    lacking,
-    supplements: supplements.flat(),
-    faults,
-    isSuspended: own?.isSuspended === true,
-  };
+  return { opened: supplements.flat(), faults };
 }
