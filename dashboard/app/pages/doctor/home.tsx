@@ -69,8 +69,8 @@ function DoctorWorklist() {
         <div class="stack">
           <Panel title={t('doctor.home.waiting')} icon="message">
             <CallResult state={home}>{(view) => <Tasks view={view} />}</CallResult>
-            {home.kind === 'ready' ? <MissingKeys work={home.value.work} /> : null}
           </Panel>
+          {home.kind === 'ready' ? <MissingKeys work={home.value.work} /> : null}
           <AppointmentsPanel />
         </div>
       </div>
