@@ -82,9 +82,6 @@ export const periodsOfCarer = (get: Get, patient: Uint8Array, id: Uint8Array, ti
     ({ team }) => findMember(get, team, id) !== undefined,
   );
 
-export const isFullCarer = (get: Get, patient: Uint8Array, id: Uint8Array, timeMs: number): boolean =>
-  periodsOfCarer(get, patient, id, timeMs).some(({ scope }) => scope === 'full');
-
 /** The home team's period. A patient who was enrolled for one stay has none, so that hospital's full periods stand in. */
 export function homePeriods(get: Get, patient: Uint8Array, timeMs: number): CarePeriod[] {
   const care = readCare(get, patient);

@@ -1,12 +1,12 @@
 import { deriveCardKeys, derivePersonKeys, encodeCard, equalBytes, recordIdOf } from '#crypto';
 import {
   isEnrolling,
-  isFullCarer,
   isSameId,
   readCare,
   readWriters,
   RULES,
   rulesAt,
+  standing,
   STATE,
   type Bodies,
 } from '#consensus/ledger';
@@ -146,10 +146,10 @@ export class Cards {
     const { keys, state } = this.#connection;
     const { hasWritten, isCarer, isDesk } = await followState(
       state,
-      (get, { timeMs }) => ({
+      (get, block) => ({
         hasWritten: readWriters(get, patient).some((id) => equalBytes(id, keys.id)),
-        isCarer: isFullCarer(get, patient, keys.id, timeMs),
-        isDesk: isEnrolling(get, patient, keys.id, timeMs),
+        isCarer: standing(get, patient, keys.id, block).scope === 'full',
+        isDesk: isEnrolling(get, patient, keys.id, block.timeMs),
       }),
       options,
     );

@@ -112,6 +112,13 @@ function DelegationItem(props: {
         <span>
           {t('doctor.requests.about')} <Literal>{personNameText(one.patientName, one.patient)}</Literal>
         </span>
+        {one.isMine ? null : (
+          <span>
+            {one.issuerName === ''
+              ? t('doctor.shares.by-patient')
+              : t('patient.sharing.by', { name: one.issuerName })}
+          </span>
+        )}
         <span>{one.purpose === '' ? t('design.unknown') : purposeName(one.purpose)}</span>
         {one.includesNew ? <span>{t('doctor.delegations.includes-new')}</span> : null}
         {one.state === 'revoked' || one.state === 'keys-changed' ? null : (

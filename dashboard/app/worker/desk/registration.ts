@@ -1,6 +1,6 @@
 /** A patient's card, account and closure, and what the signed-in member of staff may do about them. */
 import { decodeCard, deriveCardKeys, equalBytes, toHex } from '#crypto';
-import { CONSORTIUM, readCare, readPerson, runningPeriods, standing, wasGivenKeys } from '#consensus/ledger';
+import { CONSORTIUM, readCare, readPerson, runningPeriods, standing } from '#consensus/ledger';
 import { objectsOf } from '#client/clinical';
 import { ClientError, errorFor, followState, isOwner } from '#client/sdk';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
@@ -20,7 +20,7 @@ export async function getRegistration(context: WorkerContext, input: { patient: 
       person: readPerson(get, patient),
       care: readCare(get, patient),
       periods: runningPeriods(readCare(get, patient), block.timeMs),
-      hasKeys: wasGivenKeys(get, patient, patient, block.timeMs),
+      hasKeys: standing(get, patient, patient, block).hasKeys,
       mine: standing(get, patient, me.id, block),
     }),
     options,

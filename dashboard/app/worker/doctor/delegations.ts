@@ -12,6 +12,8 @@ export interface Delegation extends ShareRow {
   patient: string;
   patientName: string;
   isMine: boolean;
+  /** Empty if the patient or a guardian gave it. */
+  issuerName: string;
 }
 
 /** The shares that this doctor gave or, with `patient`, all shares of that patient. */
@@ -31,17 +33,21 @@ export async function listDelegations(
       const chart = patientChartAccess(context, toHex(patient));
       const grants = (await client.sharing.grantsOf(patient, chart.options)).filter(isListed);
       if (grants.length === 0) return [];
-      const delegates = grants.map(({ delegate }) => delegate);
+      const people = grants.flatMap(({ delegate, issuer }) => (only ? [delegate, issuer] : [delegate]));
       const [shares, person, who] = await Promise.all([
         chartOf(chart).shares(chart.options),
         hasKeys ? tryLoadPatientIdentity(chart) : UNNAMED_PATIENT,
-        lookUpPeople(client, delegates, chart.options),
+        lookUpPeople(client, people, chart.options),
       ]);
       return shares.filter(isListed).map((share) => ({
         ...shareRow(share, who),
         patient: toHex(patient),
         patientName: person.name,
         isMine: toHex(share.issuer) === own,
+        issuerName:
+          only && who(share.issuer).role === 'doctor'
+            ? who(share.issuer).name || toHex(share.issuer).slice(0, 8)
+            : '',
       }));
     }),
   );

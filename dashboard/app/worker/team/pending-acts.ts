@@ -3,18 +3,17 @@ import { cardIdOf, equalBytes, teamIdOf, toHex } from '#crypto';
 import {
   CONSORTIUM,
   findMember,
-  homeTeamDoctors,
-  inChargeOf,
-  isFullCarer,
   isSameId,
   JOINT_ACT_LIFETIME_MS,
   readCare,
   readPerson,
   readTeam,
   runningPeriods,
+  standing,
   STATE,
   type Bodies,
   type Get,
+  type Moment,
   type Person,
 } from '#consensus/ledger';
 import { errorFor, followState, mapConcurrently, readableProfile, type PendingAct } from '#client/sdk';
@@ -74,10 +73,10 @@ async function findActs(context: WorkerContext, { isHomeOnly = false } = {}) {
   const acts = lists.flat().toSorted((a, b) => b.timeMs - a.timeMs);
   return await followState(
     client,
-    (get, { timeMs }) =>
+    (get, block) =>
       acts.flatMap((act) => {
         const first = readPerson(get, act.by);
-        if (first?.status !== 'active' || ![me, first].every((one) => isParty(get, act, one, timeMs)))
+        if (first?.status !== 'active' || ![me, first].every((one) => isParty(get, act, one, block)))
           return [];
         const canApprove = act.kind === 'team.set' ? !equalBytes(first.id, me.id) : first.role !== me.role;
         return [{ ...act, canApprove }];
@@ -86,16 +85,15 @@ async function findActs(context: WorkerContext, { isHomeOnly = false } = {}) {
   );
 }
 
-function isParty(get: Get, act: ListedAct, person: Person, timeMs: number): boolean {
+function isParty(get: Get, act: ListedAct, person: Person, block: Moment): boolean {
   const isAdministrator = person.role === 'administrator';
-  const isPerson = (id: Uint8Array): boolean => equalBytes(id, person.id);
   if (act.kind === 'team.set') return isAdministrator;
   const { patient } = act.body;
   const care = readCare(get, patient);
   if (care.closure !== null && act.kind !== 'person.close') return false;
   if (act.kind === 'care.extend') {
     const { team } = act.body;
-    const isRunning = runningPeriods(care, timeMs).some(
+    const isRunning = runningPeriods(care, block.timeMs).some(
       (one) => one.untilMs !== null && equalBytes(one.team, team),
     );
     const isWaking = !isRunning && care.card === null && isSameId(STATE.dormantTeam.read(get, patient), team);
@@ -106,9 +104,10 @@ function isParty(get: Get, act: ListedAct, person: Person, timeMs: number): bool
       : findMember(get, team, person.id) !== undefined;
   }
   if (isAdministrator) return isSameId(readPerson(get, patient)?.home, person.home);
-  if (act.kind === 'card.set') return homeTeamDoctors(get, patient, timeMs).some(isPerson);
+  if (act.kind === 'card.set')
+    return standing(get, patient, person.id, block).grounds.includes('home-doctor');
   return [patient, act.body.closure?.survivor ?? patient].every(
-    (id) => isFullCarer(get, id, person.id, timeMs) || inChargeOf(get, id, timeMs).some(isPerson),
+    (id) => standing(get, id, person.id, block).scope === 'full',
   );
 }
 

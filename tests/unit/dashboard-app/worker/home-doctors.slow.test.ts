@@ -108,7 +108,9 @@ it('a ward’s doctor shares and its nurse does not, and the home doctor bars th
   expect(await outcomeOf(nurse('doctor.delegate', share))).toMatch(/^no-access/);
   await chief('doctor.delegate', share);
   expect(await gp('doctor.delegations')).toEqual([]);
-  expect(await gp('doctor.delegations', { patient })).toMatchObject([{ isMine: false, state: 'running' }]);
+  expect(await gp('doctor.delegations', { patient })).toMatchObject([
+    { isMine: false, issuerName: (await hexOf(world, 'chief')).slice(0, 8), state: 'running' },
+  ]);
   expect(await chief('team.care', { patient })).toMatchObject({ canRefer: true, canBar: false });
   expect(await gp('team.care', { patient })).toMatchObject({ canRefer: true, canBar: true });
   await gp('team.bar', { patient, team: toHex(await world.team('ward')) });
