@@ -6,6 +6,7 @@ import { deepStrictEqual } from 'node:assert';
 import { grantIdOf, toHex } from '#crypto';
 import {
   lockedReaders,
+  lockedRecipients,
   OBJECTION_WINDOW_MS,
   readAudit,
   readAuditCount,
@@ -340,6 +341,32 @@ export const CARE_STORIES = {
     deepStrictEqual(STATE.teamLinks.read(chain.get, team, 1).links.length, 2);
     s.ok('leaver', 'team.remove', { team, person: idOf('leaver') });
     s.step('team-key-outdated', 'link nurse', 'team.link', body);
+  },
+
+  'a reinstated doctor unlocks her own box, and a nurse passes the team key on'(s) {
+    const { chain, patient } = s;
+    const names = ['absent lead', 'acting lead', 'ward sister'];
+    const team = addTeam(chain, 'interrupted team', 'north', names);
+    const account = { person: idOf('absent lead'), reason: null };
+    s.register('absent lead');
+    const leads = teamChange(chain, team, names);
+    s.ok('absent lead', 'team.change', {
+      ...leads,
+      members: leads.members.map((one, i) => ({ ...one, isLead: i < 2 })),
+    });
+    s.ok('north-admin-1', 'person.suspend', account);
+    s.ok('acting lead', 'team.change', teamChange(chain, team, names.slice(1)));
+    const start = teamStart(chain, s.name, 1, lockedRecipients(chain.get, patient, chain), patient);
+    s.ok(s.name, 'keyring.start', start);
+    const request = { networkKey: 1, items: [{ patient, serial: 1, position: 0 }] };
+    s.step('sender-not-active', 'absent lead', 'key.request', request);
+    for (const by of ['north-admin-1', 'north-admin-2']) s.ok(by, 'person.reinstate', account);
+    s.step('not-in-care', s.name, 'key.request', request);
+    s.ok('absent lead', 'key.request', request);
+
+    const gift = (name) => ({ ...teamChange(chain, team, [name]), key: null, keyNumber: 3 });
+    s.step('not-a-lead', 'ward sister', 'team.change', gift('practice nurse'));
+    s.ok('ward sister', 'team.change', gift('absent lead'));
   },
 
   'a card that an administrator handled waits for objections'(s) {

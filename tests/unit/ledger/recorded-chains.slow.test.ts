@@ -101,9 +101,9 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 2,
   },
   'rules-5-care.chain': {
-    root: 'ece2c8b5fecf6b3483bbfbf049e5b8522d9ad7b040a993e2fb868b61dedf442b',
-    versions: { 5: { from: 1, kinds: 51 } },
-    refusals: 62,
+    root: '95856f2a60b6c93d06a4fa3a8978866be3bc7e668efd93be021536d55f411dbd',
+    versions: { 5: { from: 1, kinds: 52 } },
+    refusals: 65,
   },
 };
 
