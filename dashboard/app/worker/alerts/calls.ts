@@ -90,7 +90,9 @@ export interface LimitsView {
 
 async function getLimits(context: WorkerContext, input: { patient: string }): Promise<LimitsView> {
   const { client, patient, options } = await requireInCharge(context, input.patient);
-  const { limits, birthDate, local, silenceHours, unreached } = await client.alerts.limits(patient, options);
+  // This changes nothing, so each entry of the state needs to be proven only once.
+  const once = { ...options, known: new Map() };
+  const { limits, birthDate, local, silenceHours, unreached } = await client.alerts.limits(patient, once);
   const defaults = defaultLimits(birthDate, Date.now(), local);
   return {
     defaults,
