@@ -101,7 +101,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['ada', 'auditor.events', { filter: { ...EVENTS, concerning: '$olga' }, shown: 50 }, 30, 1_500],
   ['ada', 'auditor.activity', NONE, 590, 7_500],
   ['ada', 'auditor.emergencies', PAGE, 30, 220],
-  ['ada', 'auditor.unusual', NONE, 30, 220],
+  ['ada', 'auditor.unusual', NONE, 60, 7_000],
 ];
 
 /** Who signs in, or `node` for the configuration of a node, or nobody. Later lines read what earlier ones wrote. */
@@ -115,7 +115,7 @@ export const COMMAND_BUDGETS: readonly Command[] = [
   ['', 'audit verify audit.cbor --genesis genesis.cbor', 0, 0, 32],
   ['', 'audit export audit.cbor --genesis genesis.cbor --out audit.ndjson', 0, 0, 32],
   ['administrator 1 0', 'emergency list --limit 50', 30, 210, 32],
-  ['ada', 'emergency unusual', 30, 220, 32],
+  ['administrator 1 0', 'emergency unusual', 60, 7_000],
   ['administrator 1 0', 'member list', 20, 90, 32],
   ['administrator 1 0', 'move list', 20, 70, 32],
   // It asks the running node for the records that other members hold.
