@@ -52,7 +52,7 @@ export const TEAM_BOXES_MAX = 512;
 /** Staff of one team whose job a lead has chosen: all its members, and as many receptionists. */
 export const TEAM_STAFF_MAX = 2 * TEAM_MEMBERS_MAX;
 /** Repairs of the link to one earlier team key. They cannot be verified, so a false one must not displace a true one. */
-export const TEAM_LINKS_MAX = TEAM_MEMBERS_MAX;
+export const TEAM_LINKS_MAX = 256;
 /** Grounds of one team's care period besides the one that it shows. */
 export const OTHER_GROUNDS_MAX = 4;
 /** Live shares of one patient that rest on a team's care, and those that one team gave. A bar revokes them in one block. */

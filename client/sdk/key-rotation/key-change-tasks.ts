@@ -97,13 +97,11 @@ async function gapTasks(
   return await followState(
     client,
     (get, block) =>
-      gaps
-        .flat()
-        .map((patient) => ({
-          kind: 'newer-records' as const,
-          patient,
-          helpers: readKeyHolders(get, patient, id, block),
-        })),
+      gaps.flat().map((patient) => ({
+        kind: 'newer-records' as const,
+        patient,
+        helpers: readKeyHolders(get, patient, id, block),
+      })),
     options,
   );
 }

@@ -73,9 +73,7 @@ const LIST_SECTIONS: Partial<Record<KeyInformationSectionId, string>> = {
 const owners = mapPerClient<Resource>();
 
 /** Everything of a whole life that may hold today, opened. */
-export async function keyInformationRecords(
-  chart: ChartAccess,
-): Promise<{
+export async function keyInformationRecords(chart: ChartAccess): Promise<{
   records: readonly OpenedRecord[];
   proof: ProofView;
   isComplete: boolean;
