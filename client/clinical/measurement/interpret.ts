@@ -13,7 +13,7 @@ import { parseLabUnit } from '../laboratory/lab-units.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
 import { decodeSamples } from '../vitals/sampled-data.ts';
 import { DIASTOLIC, GLUCOSE, LOINC, SYSTOLIC } from '../vitals/vital-sign-codes.ts';
-import { convertValue, isBloodPressurePanel, type Test } from './known-tests.ts';
+import { convertValue, isBloodPressurePanel, onlyUnitOf, type Test } from './known-tests.ts';
 import { labelsOf, type LocalMeaning } from './local-meaning.ts';
 import { parseWrittenValue } from './written-value.ts';
 
@@ -134,7 +134,8 @@ function interpretPart(
     test?.unit === undefined ? undefined : convertValue(value, unit, test.unit, test);
   const quantity = quantityOf(part, (unit) => (convert(1, unit) ?? parseLabUnit(unit)) !== undefined);
   const holder = part['valueQuantity'] ?? at(part, 'valueSampledData', 'origin');
-  const units = unitsOf(holder, quantity?.unit, assumedUnit, part['referenceRange']);
+  const assumed = assumedUnit ?? (test && isCoded ? onlyUnitOf(test) : undefined);
+  const units = unitsOf(holder, quantity?.unit, assumed, part['referenceRange']);
   const unit = units.find((one) => convert(1, one) !== undefined) ?? units[0] ?? '';
   const interpretation = [...[part['interpretation'] ?? []].flat(), ...(quantity?.flags ?? [])].map(
     (concept: unknown) => withLocalFlag(concept, local),

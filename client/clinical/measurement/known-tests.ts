@@ -28,6 +28,12 @@ export function testOfCode(loinc: string): Test {
   };
 }
 
+/** The unit of a test that nobody reports on another scale: a rate per minute, or an ion whose mmol/L equals its mEq/L. */
+export function onlyUnitOf({ unit, analyte }: Test): string | undefined {
+  const isSimpleIon = analyte?.valence === 1 && analyte.molarMass === undefined;
+  return unit === '/min' || isSimpleIon ? unit : undefined;
+}
+
 export const isBloodPressurePanel = (loinc: string): boolean =>
   [BLOOD_PRESSURE_PANEL.code, '55284-4', '35094-2'].includes(loinc);
 

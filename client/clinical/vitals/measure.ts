@@ -127,13 +127,17 @@ export const recordLaboratoryResult = (result: LaboratoryResult, context: Measur
   ...result,
 });
 
+/** Beside a low systolic pressure, a very low diastolic one is no artefact, and refusing it would hide the shock. */
+const DIASTOLIC_IN_SHOCK: VitalSign = { ...DIASTOLIC, plausible: [10, DIASTOLIC.plausible[1]] };
+
 /** A blood pressure with both parts. @throws RecordsError `unit-unknown`, `implausible`. */
 export function measureBloodPressure(
   systolic: MeasuredValue,
   diastolic: MeasuredValue,
   context: MeasureContext,
 ): Observation {
-  const [high, low] = [toSignQuantity(SYSTOLIC, systolic), toSignQuantity(DIASTOLIC, diastolic)];
+  const high = toSignQuantity(SYSTOLIC, systolic);
+  const low = toSignQuantity(high.value < SYSTOLIC.usual[0] ? DIASTOLIC_IN_SHOCK : DIASTOLIC, diastolic);
   if (!(high.value > low.value)) throw new RecordsError('implausible');
   return {
     ...baseObservation(context, 'vital-signs'),

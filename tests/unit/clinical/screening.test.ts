@@ -4,6 +4,7 @@ import {
   createRecordContext,
   displayResource,
   ENGLISH_DISPLAY_MESSAGES,
+  measureBloodPressure,
   resourceListLines,
   screenRecord,
   trendLines,
@@ -73,7 +74,13 @@ describe('an urgent value', () => {
     ],
     [
       'the unit of its range',
-      result('2823-3', [7], { referenceRange: [{ high: { value: 5.1, unit: 'mmol/L' } }] }),
+      result('718-7', [6], { referenceRange: [{ high: { value: 16, unit: 'g/dL' } }] }),
+    ],
+    ['a potassium without a unit', result('2823-3', [7.5])],
+    ['a pulse without a unit', result('8867-4', [190], VITAL)],
+    [
+      'shock from a table',
+      measureBloodPressure({ value: 62 }, { value: 18 }, { subject: 'Patient/1', effective: RESULT_TIME }),
     ],
     ['a test strip', result('2340-8', [28, 'mg/dL'])],
     ['a local code with a known name', result(northCode('K', 'Potassium'), [7.5, 'mmol/L'], flag('H'))],

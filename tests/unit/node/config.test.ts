@@ -252,7 +252,7 @@ describe('the environment', () => {
   it('leaves alone what others call alike', () => {
     const file = fileOf(JSON.stringify(sound));
     const before = loadConfig(file);
-    for (const name of ['PHR_SERVICE_HOST', 'PHR_PORT', 'PHR_GENESIS', 'PHR_NORTH_API'])
+    for (const name of ['PHR_SERVICE_HOST', 'PHR_PORT', 'PHR_GENESIS', 'PHR_NORTH_API', 'PHR_LOCAL_CODES'])
       vi.stubEnv(name, 'x');
     expect(loadConfig(file)).toEqual(before);
   });

@@ -69,7 +69,7 @@ describe("a doctor's lists", () => {
       result('Ammonia', [30, 'umol/L'], range('10-50')),
       result('Ammonia', '300 ! umol/L', range('10-50')),
       result('Ammonia', [300, 'umol/L'], flag('CH')),
-      result('2823-3', [7.5]),
+      result('718-7', [6.5]),
     ]);
     const ids = notable.map(({ recordId }) => recordId);
     expect(await alerts()).toEqual([]);
