@@ -133,7 +133,7 @@ export class Cards {
     await forgettingAfterEnrolment(
       this.#connection,
       this.#keyrings,
-      { patient, team },
+      patient,
       () => this.#writeName(patient, profile, options),
       options,
     );

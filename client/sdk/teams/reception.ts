@@ -5,6 +5,7 @@ import { ClientError, errorFor, hasReason } from '#node/api';
 import type { Connection } from '../connection.ts';
 import { Keyrings } from '../keyring/keyring.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
+import { readCountedList } from '../ledger/counted-list.ts';
 import { followState } from '../ledger/follow-state.ts';
 import { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -44,17 +45,24 @@ export async function passKeysToTeam(
 
 /** Runs the part of an enrolment that needs the patient's first keys. They stay after a failure, so that a retry can finish. */
 export async function forgettingAfterEnrolment(
-  { keys, state }: Connection,
+  connection: Connection,
   keyrings: Keyrings,
-  { patient, team }: { readonly patient: Uint8Array; readonly team: Uint8Array },
+  patient: Uint8Array,
   writeName: () => Promise<void>,
   options: CallOptions,
 ): Promise<void> {
-  const receptionist = await followState(state, (get) => findReceptionist(get, team, keys.id), options);
+  const { keys, state } = connection;
+  // She may enrol for any team of her institution, not only for her own.
+  const teams = await readCountedList(connection, 'teams-of', keys.id, options);
+  const isReceptionist = await followState(
+    state,
+    (get) => teams.filter((team) => findReceptionist(get, team, keys.id)).length > 0,
+    options,
+  );
   await writeName().catch((error: unknown) => {
     throw hasReason(error, 'receptionist') ? errorFor('enrolment-unfinished') : error;
   });
-  if (receptionist) keyrings.forget(patient);
+  if (isReceptionist) keyrings.forget(patient);
 }
 
 /** The same session, state and nonces, with no keyrings in the vault and no cache on the device. */

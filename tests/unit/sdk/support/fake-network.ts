@@ -182,6 +182,7 @@ export class FakeNetwork {
       ...(options.vault ? { vault: options.vault } : {}),
       ...(options.members === undefined ? {} : { members: options.members }),
       ...(options.matching === undefined ? {} : { matching: options.matching }),
+      ...(options.keptKeyrings && { keptKeyrings: options.keptKeyrings }),
       offlineStore: options.offlineStore,
       reportStore: options.reportStore,
       localCodes: options.localCodes,

@@ -22,6 +22,7 @@ import { changedAdministratorKeys, rosterUpdateKeys } from '#node/api';
 import type { FakeNetwork } from './fake-network.ts';
 import { rosterKeys } from '#node/api';
 import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
+import type { ConnectionInit } from '../../../../client/sdk/connection.ts';
 import { listInstitutionIds, type DirectoryResult } from '#node/services';
 import type { ConnectionInit } from '../../../../client/sdk/connection.ts';
 
@@ -82,6 +83,7 @@ export interface FakeClientOptions extends Pick<ConnectionInit, 'localCodes' | '
   members?: string;
   now?: () => number;
   matching?: 'device' | 'questions';
+  keptKeyrings?: ConnectionInit['keptKeyrings'];
   offlineStore?: ReportStore;
   reportStore?: ReportStore;
 }
