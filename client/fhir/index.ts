@@ -26,3 +26,4 @@ export { RecordSet, type FhirRepository } from './account/record-set.ts';
 export type { FhirRequest, FhirResponse } from './request-response.ts';
 export { PatientDrafts } from './write/patient-drafts.ts';
 export { ATOMIC_RESOURCES_MAX } from './write/atomicity.ts';
+export { isReceptionistLogin } from './auth/receptionists.ts';

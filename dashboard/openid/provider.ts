@@ -1,6 +1,11 @@
 import { dirname, join } from 'node:path';
-import { sha256, toHex, utf8 } from '#crypto';
-import { OpenIdError, PAGES_CALLBACK_PATH, RelyingParty, type ProviderSession } from '#node/api/openid.ts';
+import {
+  loginOf,
+  OpenIdError,
+  PAGES_CALLBACK_PATH,
+  RelyingParty,
+  type ProviderSession,
+} from '#node/api/openid.ts';
 import { HttpError } from '../api/errors.ts';
 import type { DashboardOptions, OpenIdOptions } from '../options.ts';
 import { SESSION_ABSOLUTE_MS, type Sessions } from '../security/sessions.ts';
@@ -76,15 +81,8 @@ export class OpenIdProvider {
     return this.#node.clock.now() - signedInAtMs < this.options.outageHours * HOUR_MS;
   }
 
-  /** Links on the ledger hold this hash, so its input must never change. */
   #loginOf(subject: string): string {
-    const parts = [
-      'openid-login',
-      toHex(this.#node.services.chainId),
-      new URL(this.options.issuer).href,
-      subject,
-    ];
-    return toHex(sha256(utf8(JSON.stringify(parts))));
+    return loginOf(this.#node.services.chainId, this.options.issuer, subject);
   }
 
   #fail(error: unknown): never {

@@ -3,12 +3,17 @@
  * It is not exported from `index.ts`, so that the pages and the SDK do not load `openid-client`.
  */
 import * as oidc from 'openid-client';
+import { sha256, toHex, utf8 } from '#crypto';
 
 const PROVIDER_TIMEOUT_SECONDS = 10;
 /** How far the provider's clock may lag behind ours, as in `openid-client`. */
 const CLOCK_LAG_MS_MAX = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
+
+/** A user's login in hex. Links on the ledger hold this hash, so its input must never change. */
+export const loginOf = (chainId: Uint8Array, issuer: string, subject: string): string =>
+  toHex(sha256(utf8(JSON.stringify(['openid-login', toHex(chainId), new URL(issuer).href, subject]))));
 
 /** The path of a node's redirect URI. */
 export const PAGES_CALLBACK_PATH = '/sign-in/callback';

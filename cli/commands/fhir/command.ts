@@ -78,7 +78,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
       throw new UsageError(`--index serves care teams, so it cannot be used with --${other}`);
   const hl7Options = readHl7Options(args);
   const { token, isNew } = tokenOf(args);
-  const { FhirServer, PersonAccount, FhirRouter } = await import('#client/fhir');
+  const { FhirServer, PersonAccount, FhirRouter, isReceptionistLogin } = await import('#client/fhir');
   const authorization = await readAuthorization(args);
   const onFailure = (error: unknown): void =>
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
@@ -102,12 +102,18 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     onFailure,
   });
   const hl7 = hl7Options && (await openHl7Listener(hl7Options, { router, repository: served }, io));
+  const { openId } = authorization;
+  const isReceptionist = async (subject: string): Promise<boolean> =>
+    openId !== undefined &&
+    index !== undefined &&
+    (await isReceptionistLogin(served.account.clientFor(''), openId.settings.issuer, subject));
   const server = new FhirServer({
     pages: hl7 ? [hl7.page] : [],
     router,
     port,
     token,
     ...authorization,
+    ...(openId && { openId: { ...openId, isReceptionist } }),
     ...(url === undefined ? {} : { url }),
     onFailure,
   });

@@ -17,9 +17,9 @@ export async function openTeamAccount(
   onFailure: (error: unknown) => void,
 ): Promise<TeamAccount> {
   const fhir = await import('#client/fhir');
-  if ((await client.teams.mine({ signal: io.signal })).length === 0)
+  if ((await client.teams.mine({ signal: io.signal })).every(({ job }) => job === 'receptionist'))
     io.err(
-      'Warning: this account is in no care team. It has no patients until the lead of a team adds it.\n',
+      'Warning: this account is in no care team. It has no patients until the lead of a team adds it with the job "program".\n',
     );
   let nextLogMs = 0;
   const onProgress = (waiting: number, patients: number): void => {

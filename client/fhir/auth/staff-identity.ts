@@ -14,6 +14,8 @@ const NAME_LENGTH_MAX = 128;
 export interface OpenIdInit {
   readonly settings: OpenIdSettings;
   readonly clientSecret: string;
+  /** Such a user is refused, whatever the access rules say. Asked at sign-in and at each recheck. */
+  readonly isReceptionist?: (subject: string) => Promise<boolean>;
   /** Receives lines for the security log. */
   onEvent(line: {
     readonly event: 'signed-in' | 'sign-in-refused' | 'locked-out' | 'provider-failure';
@@ -77,8 +79,9 @@ export class StaffIdentity {
     try {
       await this.#session.recheck();
       const current = matchingRules(this.#init.settings, this.user.subject, this.#session.claims);
-      if (this.rules.every((rule) => current.includes(rule))) this.#confirmedMs = askedMs;
-      else this.#lockOut('left_group');
+      if (!this.rules.every((rule) => current.includes(rule))) this.#lockOut('left_group');
+      else if (await this.#init.isReceptionist?.(this.user.subject)) this.#lockOut('receptionist');
+      else this.#confirmedMs = askedMs;
     } catch (error) {
       if (error instanceof OpenIdError && error.code === 'refused') return this.#lockOut(error.reason);
       this.#retryMs = Date.now() + RETRY_MS;

@@ -105,6 +105,8 @@ export class StaffSignIn {
       const identity = new StaffIdentity(init, session);
       if (identity.rules.length === 0)
         return this.#refusal(request, attempt.returnTo, { subject: session.subject, reason: 'no_rule' });
+      if (await init.isReceptionist?.(session.subject))
+        return this.#refusal(request, attempt.returnTo, { subject: session.subject, reason: 'receptionist' });
       init.onEvent({ event: 'signed-in', subject: session.subject });
       return this.#open(request, identity, attempt.returnTo);
     } catch (error) {

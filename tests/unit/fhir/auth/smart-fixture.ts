@@ -55,7 +55,17 @@ const ECHO_PAGE: StaffPage = {
 /** A FHIR server with the apps `chart` and `other`. With `access` rules, staff sign in at a real provider. */
 export async function startSmartServer(
   router: FhirRouter,
-  { access, clients = [], prompt }: { access?: object[]; clients?: object[]; prompt?: string },
+  {
+    access,
+    clients = [],
+    prompt,
+    isReceptionist,
+  }: {
+    access?: object[];
+    clients?: object[];
+    prompt?: string;
+    isReceptionist?: (subject: string) => Promise<boolean>;
+  },
 ) {
   const provider = await LocalOpenIdProvider.start({ users: [] });
   const events: object[] = [];
@@ -80,6 +90,7 @@ export async function startSmartServer(
         prompt,
       }),
       clientSecret: SECRET,
+      isReceptionist,
       onEvent: (event) => void events.push(event),
     },
     onFailure: () => undefined,

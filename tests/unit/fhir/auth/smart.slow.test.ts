@@ -32,6 +32,9 @@ const neighbour = createServer(({ url = '' }, response) => {
   response.end(JSON.stringify({ keys, padding: url === '/large' ? 'x'.repeat(70_000) : '' }));
 });
 
+const receptionists = new Set(['rosa']);
+const isReceptionist = async (subject: string): Promise<boolean> => receptionists.has(subject);
+
 let ward: Ward;
 let smart: SmartServer;
 let doctor: CookieJar;
@@ -53,7 +56,7 @@ beforeAll(async () => {
       jwks_uri: `${neighbourUrl}/${id}`,
     })),
   ];
-  smart = await startSmartServer((await ward.start()).router, { access: ACCESS, clients });
+  smart = await startSmartServer((await ward.start()).router, { access: ACCESS, clients, isReceptionist });
   doctor = await smart.signIn('ana', 'doctors');
 });
 afterEach(() => void vi.useRealTimers());
@@ -85,6 +88,20 @@ describe('staff sign-in', () => {
     expect((await smart.approve(clerk, 'user/*.cruds')).scope).toBe('user/Patient.rs');
     expect(await (await clerk.fetch(`${smart.home}/echo`)).text()).toContain('Dr &lt;clerk&gt;');
     expect((await doctor.fetch(`${smart.home}/echo`)).status).toBe(403);
+  });
+
+  it('refuses a receptionist whom a rule names, and locks out a user who becomes one', async () => {
+    await smart.signIn('rosa', 'doctors');
+    expect(smart.events).toContainEqual({
+      event: 'sign-in-refused',
+      subject: 'rosa',
+      reason: 'receptionist',
+    });
+    const held = await smart.approve(await smart.signIn('nils', 'doctors'), OFFLINE);
+    expect(await smart.status(held, 'Patient')).toBe(200);
+    receptionists.add('nils');
+    skipSeconds(61);
+    expect(await smart.status(held, 'Patient')).toBe(401);
   });
 
   it("takes neither the server's token nor an unregistered app in place of a sign-in", async () => {

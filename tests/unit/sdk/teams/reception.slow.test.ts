@@ -1,8 +1,12 @@
-import { describe, expect, it } from 'vitest';
-import { equalBytes, toHex } from '#crypto';
+import { describe, expect, it, vi } from 'vitest';
+import { equalBytes, fromHex, toHex } from '#crypto';
 import { readTeamKey, STATE } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
-import { administratorsAt, ERNA, keyHolders, openRegion } from '../support/region.ts';
+import { isReceptionistLogin } from '#client/fhir';
+import { loginOf } from '#node/api/openid.ts';
+import { TeamJobs } from '../../../../client/sdk/teams/jobs.ts';
+import { World } from '../../../sim/lifetimes/world.ts';
+import { administratorsAt, createTeam, ERNA, keyHolders, openRegion } from '../support/region.ts';
 
 const GRETA = { family: 'Sandvik', given: 'Gréta', birthDate: '1950-06-07', number: 'P-2041' };
 const AS_RECEPTIONIST = { code: 'no-access', reason: 'receptionist' };
@@ -45,6 +49,19 @@ describe('a receptionist', () => {
     expect(await read(gp, { patient })).toEqual(['Sandvik']);
   });
 
+  it('keeps no keys of a patient whom she enrols for another team, and is removed by a lead', async () => {
+    const { network, gp, partner, desk, practice } = await withReceptionists();
+    const team = await createTeam(network, 'Oak Lane', 0, [partner, gp]);
+    const rosa = network.client(desk.keys);
+    const { patient } = await rosa.cards.enrol({ profile: GRETA, team, emergency: true });
+    await expect(rosa.searchResources({ patient })).rejects.toMatchObject({ code: 'no-access' });
+    expect(heldSecrets(rosa)).toEqual([]);
+
+    await gp.teams.removeMember(practice, desk.keys.id);
+    expect(await rosa.teams.mine()).toEqual([]);
+    expect(await gp.teams.find([practice])).toMatchObject([{ keyNumber: 2, receptionists: [] }]);
+  });
+
   it('admits with a card, and is left with nothing that opens the record', async () => {
     const { network, clerk, desk, gp, dayNurse, ward, patient, card, write, read } =
       await withReceptionists();
@@ -69,6 +86,9 @@ describe('a receptionist', () => {
     const ids = hits.map(({ recordId }) => recordId);
     await expect(rosa.alerts.acknowledge(patient, ids)).rejects.toMatchObject(AS_RECEPTIONIST);
     expect(await read(dayNurse)).toEqual(['Berg', 'alcohol dependence']);
+    const nurse = network.client(dayNurse.keys, { keptKeyrings });
+    await nurse.searchResources({ patient });
+    expect(Math.min(heldSecrets(nurse).length, kept.size)).toBeGreaterThan(0);
 
     await desk.cards.block(patient);
     await rosa.carePeriods.end(patient, ward);
@@ -111,6 +131,16 @@ describe('jobs', () => {
     await dayNurse.alerts.acknowledge(patient, ids);
   });
 
+  it('need version 5 of the rules, without which members join as before', async () => {
+    using world = await World.open(4);
+    const [lead, nurse, ward] = [await world.as('chief'), await world.as('nurse'), await world.team('ward')];
+    await expect(lead.teams.addMembers(ward, [nurse.keys.id], { job: 'receptionist' })).rejects.toMatchObject(
+      { reason: 'jobs-need-vote' },
+    );
+    await expect(lead.roster.list(ward)).rejects.toMatchObject({ reason: 'jobs-need-vote' });
+    await lead.teams.addMembers(ward, [nurse.keys.id]);
+  });
+
   it('are refused, before anything changes, for a doctor, a lead and anybody but a lead', async () => {
     const { consultant, dayNurse, nightNurse, ward } = await openRegion();
     const choose = (by: PhrClient, { keys }: PhrClient, more: object) =>
@@ -130,6 +160,16 @@ describe('jobs', () => {
     });
     expect((await consultant.head()).height).toBe(height);
   });
+});
+
+it('a FHIR server knows the linked login of a receptionist of its teams', async () => {
+  const { network, clerk, desk, dayNurse, nightNurse: server } = await withReceptionists();
+  const issuer = 'https://id.hospital.example';
+  const users = Object.entries({ clerk, desk, dayNurse });
+  for (const [subject, client] of users)
+    await client.submit('login.link', { login: fromHex(loginOf(network.chainId, issuer, subject)) });
+  const found = await Promise.all(users.map(([subject]) => isReceptionistLogin(server, issuer, subject)));
+  expect(found).toEqual([true, false, false]);
 });
 
 describe('the roster', () => {
@@ -186,6 +226,17 @@ describe('the roster', () => {
     await gp.roster.fill(practice);
     expect(await namesIn(network.client(desk.keys), practice)).toEqual(['Berg', 'Sandvik']);
     await expect(leaver.roster.list(practice)).rejects.toMatchObject({ code: 'no-access' });
+  });
+
+  it('reaches a receptionist again after a renewal that gave her nothing, as one by release 0.3.0', async () => {
+    const { network, gp, partner, desk, practice } = await withReceptionists();
+    await gp.roster.fill(practice);
+    const give = vi.spyOn(TeamJobs.prototype, 'giveRosterKeys').mockResolvedValue();
+    await gp.teams.resetKey(practice).finally(() => give.mockRestore());
+    await partner.cards.enrol({ profile: GRETA, team: practice, emergency: false });
+    expect(await namesIn(desk, practice)).toEqual(['Berg', 'no-key']);
+    await gp.teams.renewKey(practice);
+    expect(await namesIn(network.client(desk.keys), practice)).toEqual(['Berg', 'Sandvik']);
   });
 
   it('gets a new key when a receptionist is suspended, which she gets only once reinstated', async () => {

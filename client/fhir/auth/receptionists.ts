@@ -1,0 +1,22 @@
+/** The server reads with its own account, so the ledger's rules do not see a receptionist who signs in to it. */
+import { loginOf } from '#node/api/openid.ts';
+import type { PhrClient } from '#client/sdk';
+
+/**
+ * Whether the provider's user is a receptionist in one of the server's teams and a member of none. The server can tell only
+ * if she has linked her account to that provider.
+ */
+export async function isReceptionistLogin(
+  client: PhrClient,
+  issuer: string,
+  subject: string,
+): Promise<boolean> {
+  const teams = await client.teams.mine();
+  const login = loginOf(client.chainId, issuer, subject);
+  const isAmong = async (people: Uint8Array[]): Promise<boolean> =>
+    (await client.logins.of(people)).includes(login);
+  return (
+    (await isAmong(teams.flatMap(({ receptionists }) => receptionists))) &&
+    !(await isAmong(teams.flatMap(({ members }) => members.map(({ person }) => person))))
+  );
+}
