@@ -26,6 +26,7 @@ import { importCommand } from './commands/import/command.ts';
 import { initCommand } from './commands/init.ts';
 import { keysCommand } from './commands/keys.ts';
 import { lostCommand } from './commands/lost.ts';
+import { teamCommand } from './commands/team.ts';
 import { recoverCommand } from './commands/recover.ts';
 import { memberCommand } from './commands/member/command.ts';
 import { moveCommand } from './commands/move.ts';
@@ -83,6 +84,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         uploadCommand,
         openCommand,
         readCommand,
+        teamCommand,
         lostCommand,
         outboxCommand,
       ),

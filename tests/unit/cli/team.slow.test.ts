@@ -1,0 +1,40 @@
+import { tmpdir } from 'node:os';
+import { expect, it } from 'vitest';
+import { Options } from '#cli';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { TEAM_ACTIONS } from '../../../cli/commands/team.ts';
+import { openRegion } from '../sdk/support/region.ts';
+
+async function run(client: PhrClient, action: string, positionals: string[] = [], values = {}) {
+  let out = '';
+  const io = { out: (text: string) => void (out += text), signal: new AbortController().signal };
+  const code = await TEAM_ACTIONS[action](client, {
+    options: new Options(values, tmpdir()),
+    positionals,
+    io,
+  });
+  return { code, out };
+}
+
+it('phr team chooses and shows jobs, and lists a missing name until a member adds it', async () => {
+  const { gp, desk, patient } = await openRegion();
+  const rosa = toHex(desk.keys.id);
+  await expect(run(gp, 'add', ['rosa'])).rejects.toThrow('64 hexadecimal digits');
+  await expect(run(desk, 'patients')).rejects.toThrow('not in a care team');
+  await run(gp, 'add', [rosa], { job: 'receptionist' });
+  expect((await run(desk, 'list')).out).toMatch(
+    new RegExp(`^Elm Street Practice .*${rosa}  receptionist`, 's'),
+  );
+
+  expect(await run(desk, 'patients', ['lund'])).toEqual({
+    code: 3,
+    out: `${toHex(patient)}  name missing (no-entry)\n`,
+  });
+  await run(gp, 'patients', [], { fill: true });
+  expect(await run(desk, 'patients', ['ber'])).toEqual({
+    code: 0,
+    out: `${toHex(patient)}  Berg, Erna  1941-03-02\n`,
+  });
+  expect((await run(desk, 'patients', ['lund'])).out).toBe('No patients found.\n');
+});
