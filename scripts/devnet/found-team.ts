@@ -1,5 +1,6 @@
 import { equalBytes } from '#crypto';
-import type { CallOptions, PhrClient } from '#client/sdk';
+import type { TeamJob } from '#consensus/ledger';
+import { hasReason, type CallOptions, type PhrClient } from '#client/sdk';
 
 /** Two administrators create a team, and its lead adds the other members. All must use one node. Returns the team's id. */
 export async function foundTeam(
@@ -18,4 +19,18 @@ export async function foundTeam(
     options,
   );
   return team;
+}
+
+/** Adds a member of staff with a job. A devnet that an earlier release began has no jobs, so there she joins without one. */
+export async function addStaff(
+  lead: PhrClient,
+  team: Uint8Array,
+  { keys }: PhrClient,
+  job: TeamJob,
+  options: CallOptions,
+): Promise<void> {
+  await lead.teams.addMembers(team, [keys.id], { ...options, job }).catch(async (error: unknown) => {
+    if (!hasReason(error, 'jobs-need-vote')) throw error;
+    await lead.teams.addMembers(team, [keys.id], options);
+  });
 }

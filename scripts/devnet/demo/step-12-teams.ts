@@ -2,7 +2,7 @@ import { toHex } from '#crypto';
 import { createNativeBackend } from '#crypto/native';
 import { signKeyChange } from '#consensus/ledger';
 import { ClientError, type PhrClient } from '#client/sdk';
-import { foundTeam } from '../found-team.ts';
+import { addStaff, foundTeam } from '../found-team.ts';
 import { signalNode } from '../processes/lifecycle.ts';
 import { Region } from './region.ts';
 import { assertEqual, assertSameItems, type DemoStep } from './step.ts';
@@ -28,9 +28,14 @@ export const teamsStep: DemoStep = {
       hireThree('north'),
       hireThree('east'),
     ]);
+    const partner = await region.hire('doctor', 'north');
     const [practice, ward] = await Promise.all([
-      foundTeam('Practice', region.administrators('north'), [gp, desk], options),
-      foundTeam('Ward', region.administrators('east'), [consultant, nurse], options),
+      foundTeam('Practice', region.administrators('north'), [gp, partner], options),
+      foundTeam('Ward', region.administrators('east'), [consultant], options),
+    ]);
+    await Promise.all([
+      addStaff(gp, practice, desk, 'receptionist', options),
+      addStaff(consultant, ward, nurse, 'clinician', options),
     ]);
     const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02' };
     const { patient, card } = await desk.cards.enrol({ profile, team: practice, emergency: true }, options);

@@ -1,6 +1,6 @@
 import { emptyProfile } from '#client/sdk';
 import { toHex } from '#crypto';
-import { foundTeam } from '../found-team.ts';
+import { addStaff, foundTeam } from '../found-team.ts';
 import type { DevnetPlan } from '../plan.ts';
 import { openAccounts } from '../scenario/accounts.ts';
 import { ScenarioCast } from '../scenario/cast.ts';
@@ -17,7 +17,8 @@ export async function openWard(dataDir: string, plan: DevnetPlan, signal: AbortS
   await program.people.register({ role: 'staff', home: cast.nodeId(HOME), profile }, options);
   for (const administrator of office) await administrator.people.approve(program.keys.id, options);
   await openAccounts(cast, [{ account: PROGRAM_ACCOUNT }], signal);
-  const team = await foundTeam(WARD.name, office, [lead, program], options);
+  const team = await foundTeam(WARD.name, office, [lead], options);
+  await addStaff(lead, team, program, 'program', options);
   for (const account of WARD.patients) {
     const patient = await clientOf(account);
     await patient.carePeriods.open({ patient: patient.keys.id, team }, options);

@@ -66,6 +66,7 @@ const OTHERS = [
   person('sana-iqbal', 'researcher', 'west', { field: 'Pharmacology' }),
   person('ada-nilsen', 'auditor', 'north', { field: 'Data protection' }),
   person('nils-ekberg', 'staff', 'south', { field: 'Nursing' }),
+  person('hanna-roos', 'staff', 'west', { field: 'Nursing' }),
   person('rosa-marin', 'staff', 'west', { field: 'Reception' }),
 ] as const;
 

@@ -1,6 +1,6 @@
 import type { PhrClient } from '#client/sdk';
 import { toHex } from '#crypto';
-import { foundTeam } from '../found-team.ts';
+import { addStaff, foundTeam } from '../found-team.ts';
 import type { ScenarioContext } from './play-clinic.ts';
 
 /** A practice enrols a patient who has no account, and refers her to a ward of another institution. */
@@ -13,9 +13,14 @@ export async function playTeams({ cast, report, signal }: ScenarioContext): Prom
   const [doctor, desk] = [cast.client('elena-petrova'), cast.client('rosa-marin')];
   const consultant = cast.client('noor-jansen');
   const [practice, ward] = await Promise.all([
-    foundTeam('Harbour Road Practice', office('west'), [doctor, desk], options),
-    foundTeam('Respiratory Ward', office('south'), [consultant, cast.client('nils-ekberg')], options),
+    foundTeam('Harbour Road Practice', office('west'), [doctor], options),
+    foundTeam('Respiratory Ward', office('south'), [consultant], options),
   ]);
+  await Promise.all([
+    addStaff(doctor, practice, cast.client('hanna-roos'), 'clinician', options),
+    addStaff(consultant, ward, cast.client('nils-ekberg'), 'clinician', options),
+  ]);
+  await addStaff(doctor, practice, desk, 'receptionist', options);
   const profile = { family: 'Vogel', given: 'Erna', birthDate: '1941-03-02', sex: 'female' } as const;
   const identity = { familyName: profile.family, givenNames: profile.given, birthDate: profile.birthDate };
   const { identifiers } = await desk.identities.check(desk.keys.id, identity, options);
