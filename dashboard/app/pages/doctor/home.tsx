@@ -16,6 +16,7 @@ import {
 import { useCall } from '../../state/use-call.ts';
 import { ALERTS_PATH, areTasksCounted, taskCounts } from '../../state/tasks.ts';
 import type { DoctorHome } from '../../worker/doctor/home.ts';
+import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { categoryNames } from '../../i18n/clinical-names.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import {
@@ -40,6 +41,9 @@ export function Page() {
 function StaffWorklist() {
   // A shift begins with the ward list, so its code is fetched while the worklist loads.
   useEffect(() => void import('../team/ward-list.tsx').catch(() => undefined), []);
+  const teams = useOwnTeams();
+  if (teams.length > 0 && teams.every(({ isReceptionist }) => isReceptionist)) return <ReceptionHome />;
+  const count = jobsToChoose(teams);
   return (
     <PageLayout
       title={t('doctor.home.hello')}
@@ -52,6 +56,42 @@ function StaffWorklist() {
     >
       <UrgentPanel />
       <SilentDevicesPanel />
+      {count === 0 ? null : (
+        <Notice tone="wait">
+          <Link to="/doctor/team">{t('team.job.task', { count })}</Link>
+        </Notice>
+      )}
+    </PageLayout>
+  );
+}
+
+/** Empty until they are loaded, so that they never hold up the urgent values. */
+function useOwnTeams(): readonly OwnTeamRow[] {
+  const teams = useCall('team.mine', undefined);
+  return teams.kind === 'ready' ? teams.value : [];
+}
+
+const jobsToChoose = (teams: readonly OwnTeamRow[]): number =>
+  teams.reduce((sum, team) => sum + team.jobsToChoose, 0);
+
+const DESK_PAGES = [
+  { to: '/doctor/ward', icon: 'search', title: 'team.list.title' },
+  { to: '/doctor/admit', icon: 'people', title: 'team.admit.title' },
+  { to: '/doctor/enrol', icon: 'add', title: 'desk.enrol.title' },
+  { to: '/doctor/lost-card', icon: 'key', title: 'desk.lost.title' },
+  { to: '/doctor/confirm', icon: 'administrative', title: 'desk.confirm.title' },
+] as const;
+
+function ReceptionHome() {
+  return (
+    <PageLayout title={t('doctor.home.hello')}>
+      <Panel title={t('team.reception')} icon="people">
+        <List>
+          {DESK_PAGES.map(({ to, icon, title }) => (
+            <ListRow key={to} to={to} icon={icon} title={t(title)} action={<Icon name="next" />} />
+          ))}
+        </List>
+      </Panel>
     </PageLayout>
   );
 }
@@ -98,6 +138,7 @@ function Tasks({ view }: { view: DoctorHome }) {
   const { requests, shared, emergencies } = view;
   const counted = (page: string): number => taskCounts.value[page] ?? 0;
   const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
+  const jobs = jobsToChoose(useOwnTeams());
   const tasks = [
     { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealed },
     { to: '/doctor/requests', icon: 'people', text: 'doctor.home.requests', count: requests },
@@ -124,6 +165,7 @@ function Tasks({ view }: { view: DoctorHome }) {
       text: 'doctor.home.answers',
       count: counted('/doctor/delegations'),
     },
+    { to: '/doctor/team', icon: 'people', text: 'team.job.task', count: jobs },
   ] as const;
   const waiting = tasks.filter(({ count }) => count > 0);
   if (waiting.length === 0)

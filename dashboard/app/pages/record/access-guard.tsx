@@ -15,6 +15,12 @@ export function RecordAccessGuard<T>(props: {
 }) {
   const { state, chart, children } = props;
   if (state.kind === 'failed' && state.error.code === 'no-access') {
+    if (state.error.reason === 'receptionist')
+      return (
+        <EmptyState {...titleAndText('team.reception.no-chart')}>
+          <Link to="/doctor/ward">{t('team.list.title')}</Link>
+        </EmptyState>
+      );
     if (isStaff())
       return (
         <EmptyState {...titleAndText('team.no-access')}>

@@ -1,39 +1,56 @@
 import { useState } from 'preact/hooks';
-import { fieldErrorIf, Form, PageLayout, SubmitRow, type FieldError } from '../../design/index.ts';
+import { fieldErrorIf, Form, Notice, PageLayout, SubmitRow, type FieldError } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { navigate } from '../../router/location.ts';
 import { useAction } from '../../state/use-action.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { OwnTeam } from './own-team.tsx';
+import { Roster } from './roster.tsx';
 import { CardField } from './team-fields.tsx';
 
 /** Admits a patient by her card. The card's text is a key, so the form keeps no draft. */
 export function Page() {
   return (
     <PageLayout title={t('team.admit.title')} lead={t('team.admit.lead')}>
-      <OwnTeam>{(team) => <AdmitForm team={team} />}</OwnTeam>
+      <OwnTeam>
+        {(team, _, { isReceptionist }) => <AdmitForm team={team} isReceptionist={isReceptionist} />}
+      </OwnTeam>
     </PageLayout>
   );
 }
 
-function AdmitForm({ team }: { team: string }) {
+function AdmitForm({ team, isReceptionist }: { team: string; isReceptionist: boolean }) {
+  const [admitted, setAdmitted] = useState<string>();
   const admit = useAction('team.admit');
   const [card, setCard] = useState('');
   const [problems, setProblems] = useState<FieldError[]>([]);
   const submit = async (): Promise<void> => {
     const found = fieldErrorIf(card.trim() === '', 'card', t('team.card.missing'));
     setProblems(found);
+    setAdmitted(undefined);
     if (found.length > 0) return;
     const patient = await admit.run({ team, card });
     // A scanner would type the next card after this one.
     setCard('');
-    if (patient !== undefined) navigate(`/doctor/patients/${patient}`);
+    if (isReceptionist) setAdmitted(patient);
+    else if (patient !== undefined) navigate(`/doctor/patients/${patient}`);
   };
   return (
-    <Form onSubmit={submit} problems={problems}>
-      <CardField hint={t('team.card.hint')} value={card} onInput={setCard} />
-      <ActionStatus of={admit} working={t('design.commit.waiting')} />
-      <SubmitRow label={t('team.admit.action')} isBusy={admit.isRunning} />
-    </Form>
+    <>
+      <Form onSubmit={submit} problems={problems}>
+        <CardField hint={t('team.card.hint')} value={card} onInput={setCard} />
+        <ActionStatus of={admit} working={t('design.commit.waiting')} />
+        <SubmitRow
+          label={t(isReceptionist ? 'team.admit.only' : 'team.admit.action')}
+          isBusy={admit.isRunning}
+        />
+      </Form>
+      {admitted === undefined ? null : (
+        <>
+          <Notice tone="good" text={t('team.admit.done')} />
+          <Roster team={team} only={admitted} />
+        </>
+      )}
+    </>
   );
 }

@@ -11,6 +11,8 @@ const BUTTON_KINDS = {
   remove: 'danger',
   extend: 'primary',
   discharge: 'danger',
+  'discharge-patient': 'danger',
+  fill: 'primary',
   emergency: 'primary',
   consent: 'primary',
   withdraw: 'danger',
@@ -26,7 +28,7 @@ const BUTTON_KINDS = {
   'cancel-card': 'danger',
 } as const;
 
-/** A button that explains its action before making the call. `subject` is the member or team concerned. */
+/** A button that explains its action before making the call. `subject` is the person or team concerned. */
 export function ConfirmButton<N extends CallName>({
   action,
   subject,

@@ -1,15 +1,17 @@
 import { useState } from 'preact/hooks';
-import { PageLayout, SelectField, Table, Tag, type DataTableColumn } from '../../design/index.ts';
-import { t } from '../../i18n/translate.ts';
+import { Notice, PageLayout, SelectField, Table, Tag, type DataTableColumn } from '../../design/index.ts';
+import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { PersonName, shortId } from '../common/person-name.tsx';
 import { ConfirmButton } from './confirm-button.tsx';
+import { JobButton } from './job-button.tsx';
 import { KeyNotices } from './key-notices.tsx';
 import { OwnTeam } from './own-team.tsx';
+import { MissingNames } from './roster.tsx';
 
-/** A team's members. A lead adds, promotes and removes them. */
+/** A team's members. A lead adds, promotes and removes them, and chooses the jobs of staff. */
 export function Page() {
   return (
     <PageLayout title={t('team.members.title')} isWide>
@@ -18,18 +20,47 @@ export function Page() {
   );
 }
 
+type MembersView = OutputOf<'team.members'>;
+
 export function Members({ team, onChanged }: { team: string; onChanged: () => void }) {
   const state = useCall('team.members', { team });
-  const [chosen, setChosen] = useState('');
   const onDone = (): void => {
-    setChosen('');
     state.reload();
     onChanged();
   };
-  const actions = (canPromote: boolean): DataTableColumn<OutputOf<'team.members'>['members'][number]> => ({
+  return (
+    <CallResult state={state}>
+      {(view) => (
+        <>
+          <KeyNotices renewal={view.renewal} earlierKeyHolders={view.earlierKeyHolders} />
+          <JobsNotice view={view} />
+          <MemberTable team={team} view={view} onDone={onDone} />
+          {view.candidates.length === 0 || view.renewal !== null ? null : (
+            <AddMember team={team} view={view} onDone={onDone} />
+          )}
+          {view.canFillRoster ? <MissingNames team={team} /> : null}
+        </>
+      )}
+    </CallResult>
+  );
+}
+
+interface MembersProps {
+  team: string;
+  view: MembersView;
+  onDone: () => void;
+}
+
+function MemberTable({ team, view, onDone }: MembersProps) {
+  const { members, canManage, canRemove, hasJobs, renewal } = view;
+  const canChange = canManage && renewal === null;
+  const actions: DataTableColumn<MembersView['members'][number]> = {
     label: t('team.actions'),
     cell: (member) => (
       <div class="actions">
+        {canChange && hasJobs && member.role === 'staff' ? (
+          <JobButton team={team} person={member} onDone={onDone} />
+        ) : null}
         <ConfirmButton
           action="remove"
           subject={member}
@@ -37,7 +68,7 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
           input={{ team, person: member.id }}
           onDone={onDone}
         />
-        {member.isLead || !canPromote ? null : (
+        {member.isLead || member.job === 'receptionist' || !canChange ? null : (
           <ConfirmButton
             action="promote"
             subject={member}
@@ -48,66 +79,81 @@ export function Members({ team, onChanged }: { team: string; onChanged: () => vo
         )}
       </div>
     ),
-  });
+  };
   return (
-    <CallResult state={state}>
-      {({ members, candidates, canManage, canRemove, renewal, earlierKeyHolders }) => {
-        const candidate = candidates.find(({ id }) => id === chosen);
-        return (
-          <>
-            <KeyNotices renewal={renewal} earlierKeyHolders={earlierKeyHolders} />
-            <Table
-              caption={t('team.members.title')}
-              isCaptionHidden
-              rows={members}
-              keyOf={({ id }) => id}
-              columns={[
-                {
-                  label: t('team.members.name'),
-                  isHead: true,
-                  cell: ({ name, id }) => <PersonName name={name} id={id} />,
-                },
-                {
-                  label: t('team.members.role'),
-                  cell: ({ role, isLead }) => (
-                    <span>
-                      {t(`shell.role.${role}`)} {isLead ? <Tag>{t('team.members.lead')}</Tag> : null}
-                    </span>
-                  ),
-                },
-                ...(canRemove ? [actions(canManage && renewal === null)] : []),
-              ]}
-            />
-            {candidates.length === 0 || renewal !== null ? null : (
-              <SelectField
-                name="colleague"
-                label={t('team.members.colleague')}
-                value={chosen}
-                onChange={setChosen}
-                options={[
-                  { value: '', label: t('team.choose') },
-                  ...candidates.map(({ id, name }) => ({
-                    value: id,
-                    label: `${name} (${shortId(id)})`,
-                    isLiteral: true,
-                  })),
-                ]}
-              />
-            )}
-            {candidate === undefined ? null : (
-              <div class="actions">
-                <ConfirmButton
-                  action="add"
-                  subject={candidate}
-                  call="team.add-member"
-                  input={{ team, person: chosen, isLead: false }}
-                  onDone={onDone}
-                />
-              </div>
-            )}
-          </>
-        );
-      }}
-    </CallResult>
+    <Table
+      caption={t('team.members.title')}
+      isCaptionHidden
+      rows={members}
+      keyOf={({ id }) => id}
+      columns={[
+        {
+          label: t('team.members.name'),
+          isHead: true,
+          cell: ({ name, id }) => <PersonName name={name} id={id} />,
+        },
+        {
+          label: t('team.members.role'),
+          cell: ({ role, job, isLead }) => (
+            <span>
+              {t(role === 'doctor' || job === null ? `shell.role.${role}` : `team.job.${job}`)}{' '}
+              {job === null && hasJobs ? <Tag tone="wait">{t('team.job.none')}</Tag> : null}{' '}
+              {isLead ? <Tag>{t('team.members.lead')}</Tag> : null}
+            </span>
+          ),
+        },
+        ...(canRemove ? [actions] : []),
+      ]}
+    />
   );
+}
+
+function AddMember({ team, view: { candidates, hasJobs }, onDone }: MembersProps) {
+  const [chosen, setChosen] = useState('');
+  const candidate = candidates.find(({ id }) => id === chosen);
+  const onAdded = (): void => {
+    setChosen('');
+    onDone();
+  };
+  return (
+    <>
+      <SelectField
+        name="colleague"
+        label={t('team.members.colleague')}
+        value={chosen}
+        onChange={setChosen}
+        options={[
+          { value: '', label: t('team.choose') },
+          ...candidates.map(({ id, name }) => ({
+            value: id,
+            label: `${name} (${shortId(id)})`,
+            isLiteral: true,
+          })),
+        ]}
+      />
+      {candidate === undefined ? null : (
+        <div class="actions">
+          {candidate.isStaff && hasJobs ? (
+            <JobButton team={team} person={candidate} onDone={onAdded} />
+          ) : (
+            <ConfirmButton
+              action="add"
+              subject={candidate}
+              call="team.add-member"
+              input={{ team, person: chosen, isLead: false }}
+              onDone={onAdded}
+            />
+          )}
+        </div>
+      )}
+    </>
+  );
+}
+
+function JobsNotice({ view: { members, canManage, hasJobs } }: { view: MembersView }) {
+  if (!canManage) return null;
+  if (!hasJobs) return <Notice {...titleAndText('team.job.off')} />;
+  return members.some(({ job }) => job === null) ? (
+    <Notice tone="wait" {...titleAndText('team.job.due')} />
+  ) : null;
 }

@@ -3,12 +3,17 @@ import type { ComponentChildren } from 'preact';
 import { EmptyState, ErrorMessage, Literal, SelectField } from '../../design/index.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
+import type { OwnTeamRow } from '../../worker/team/teams.ts';
 import { CallResult } from '../common/call-result.tsx';
 
 const chosen = signal('');
 
-/** Shows a page for one of the clinician's teams, and keeps her choice between pages. A visit repairs her teams' keys. */
-export function OwnTeam({ children }: { children: (team: string, reload: () => void) => ComponentChildren }) {
+/** Shows a page for one of the user's teams, and keeps her choice between pages. A visit repairs her teams' keys. */
+export function OwnTeam({
+  children,
+}: {
+  children: (team: string, reload: () => void, row: OwnTeamRow) => ComponentChildren;
+}) {
   const state = useCall('team.mine', undefined);
   return (
     <CallResult state={state}>
@@ -32,7 +37,7 @@ export function OwnTeam({ children }: { children: (team: string, reload: () => v
               />
             )}
             <div class="stack" key={team.id}>
-              {children(team.id, state.reload)}
+              {children(team.id, state.reload, team)}
             </div>
           </>
         );

@@ -19,14 +19,22 @@ import { CallResult } from '../common/call-result.tsx';
 import { PersonName } from '../common/person-name.tsx';
 import { CareEnd } from './care-teams.tsx';
 import { OwnTeam } from './own-team.tsx';
+import { Roster } from './roster.tsx';
 import { navigate } from '../../router/location.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 
 /** The patients of a ward or a practice, a page at a time. */
 export function Page() {
   return (
-    <PageLayout title={t('team.list.title')} lead={t('team.list.lead')} isWide>
-      <OwnTeam>{(team) => <Patients team={team} />}</OwnTeam>
+    <PageLayout title={t('team.list.title')} isWide>
+      <OwnTeam>
+        {(team, _, { isReceptionist }) => (
+          <>
+            <p class="soft">{t(isReceptionist ? 'team.roster.lead' : 'team.list.lead')}</p>
+            {isReceptionist ? <Roster team={team} /> : <Patients team={team} />}
+          </>
+        )}
+      </OwnTeam>
     </PageLayout>
   );
 }

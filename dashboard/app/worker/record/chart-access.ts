@@ -3,6 +3,7 @@ import type { ShareReader } from '../sharing/share-reader.ts';
 import { standing, type Act, type Assignment, type Ground } from '#consensus/ledger';
 import {
   ClientError,
+  errorFor,
   followState,
   type CallOptions,
   type Chart,
@@ -119,6 +120,7 @@ export async function requireInCharge(
   const { grounds, acts, scope } = await chart.client.care.standing(chart.patient, chart.options);
   // A doctor in charge who lacks the keys gets as far as the page that explains this.
   const isAllowed = act === undefined ? scope !== null || grounds.includes('doctor') : acts.has(act);
+  if (!isAllowed && scope === null && grounds.includes('reception')) throw errorFor('receptionist');
   if (!isAllowed) throw new ClientError('no-access', { what: 'not in charge' });
   return { ...chart, grounds: [...grounds], acts: [...acts], isSummary: scope === 'summary' };
 }

@@ -5,6 +5,7 @@ import { endCover, listCover, nameCover } from './cover.ts';
 import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from './history.ts';
 import { barTeam, blockCard, getPatientTeams, issueOwnCard } from './patient-teams.ts';
 import { approveAct, listPendingActs } from './pending-acts.ts';
+import { fillRoster, getRoster } from './roster.ts';
 import { getTeamSettings, listInstitutionTeams, proposeTeam } from './settings.ts';
 import { addMember, getMembers, listAllTeams, listOwnTeams, renewKeys } from './teams.ts';
 import { getWardList } from './ward-list.ts';
@@ -25,6 +26,8 @@ export const teamCalls = {
   ),
   'team.renew-keys': renewKeys,
   'team.patients': getWardList,
+  'team.roster': getRoster,
+  'team.fill-roster': fillRoster,
   'team.care': getCare,
   'team.cover': listCover,
   'team.name-cover': nameCover,

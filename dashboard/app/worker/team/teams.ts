@@ -1,6 +1,13 @@
 import { equalBytes, toHex, type Scope } from '#crypto';
-import { RULES, rulesAt, TEAM_MEMBERS_MIN, type Team } from '#consensus/ledger';
-import { ClientError, followState, mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
+import { RULES, rulesAt, TEAM_MEMBERS_MIN, type Team, type TeamJob } from '#consensus/ledger';
+import {
+  ClientError,
+  followState,
+  mapConcurrently,
+  type CallOptions,
+  type CareTeam,
+  type PhrClient,
+} from '#client/sdk';
 import { peopleAt } from '../administrator/person-rows.ts';
 import { describeProfessional, institutionDisplayName, lookUpPeople, parseHexId } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
@@ -17,12 +24,12 @@ export interface TeamRow extends TeamName {
   isMine: boolean;
 }
 
-export const teamRow = (client: PhrClient, team: Team & { name: string }): TeamRow => ({
+export const teamRow = (client: PhrClient, team: CareTeam): TeamRow => ({
   id: toHex(team.id),
   name: team.name || toHex(team.id).slice(0, 8),
   home: institutionDisplayName(client, team.home),
   scope: team.scope,
-  isMine: team.members.some(({ person }) => equalBytes(person, client.keys.id)),
+  isMine: team.job !== null || team.members.some(({ person }) => equalBytes(person, client.keys.id)),
 });
 
 /** Names teams. A patient may bar any id, so one that is no team gets its first digits. */
@@ -39,6 +46,11 @@ export async function lookUpTeams(
 export const areTeamsAvailable = (client: PhrClient, options: CallOptions): Promise<boolean> =>
   followState(client, (get, { height }) => rulesAt(get, height + 1) >= RULES.careTeams, options);
 
+const areJobsAvailable = (client: PhrClient, options: CallOptions): Promise<boolean> =>
+  followState(client, (get, { height }) => rulesAt(get, height + 1) >= RULES.teamJobs, options);
+
+const countWithoutJob = ({ members }: CareTeam): number => members.filter(({ job }) => job === null).length;
+
 export const canTakePatients = ({ keyNumber, members }: Team): boolean =>
   keyNumber > 0 && members.length >= TEAM_MEMBERS_MIN;
 
@@ -50,10 +62,23 @@ const isLeadOf = (client: PhrClient, team: Team): boolean =>
 
 export const byName = (a: { name: string }, b: { name: string }): number => a.name.localeCompare(b.name);
 
-export async function listOwnTeams(context: WorkerContext): Promise<(TeamRow & { isLead: boolean })[]> {
+export interface OwnTeamRow extends TeamRow {
+  isLead: boolean;
+  isReceptionist: boolean;
+  /** Staff whose job this lead has yet to choose. */
+  jobsToChoose: number;
+}
+
+export async function listOwnTeams(context: WorkerContext): Promise<OwnTeamRow[]> {
   const { client, options } = callerOf(context);
-  return (await client.teams.mine(options))
-    .map((team) => ({ ...teamRow(client, team), isLead: isLeadOf(client, team) }))
+  const [teams, hasJobs] = await Promise.all([client.teams.mine(options), areJobsAvailable(client, options)]);
+  return teams
+    .map((team) => ({
+      ...teamRow(client, team),
+      isLead: isLeadOf(client, team),
+      isReceptionist: team.job === 'receptionist',
+      jobsToChoose: hasJobs && isLeadOf(client, team) ? countWithoutJob(team) : 0,
+    }))
     .toSorted(byName);
 }
 
@@ -68,22 +93,33 @@ export async function listAllTeams(context: WorkerContext): Promise<TeamRow[]> {
     .toSorted(byName);
 }
 
-/** A team's members and, for a lead, the colleagues whom she could add. */
+/** A team's members and receptionists and, for a lead, the colleagues whom she could add. */
 export async function getMembers(context: WorkerContext, input: { team: string }) {
   const { client, options } = callerOf(context);
   const [team] = await client.teams.find([parseHexId(input.team)], options);
   if (team === undefined) throw new ClientError('not-found', { what: 'team' });
-  const ids = team.members.map(({ person }) => toHex(person));
+  const people = [
+    ...team.members,
+    ...team.receptionists.map(
+      (person) => ({ person, role: 'staff', isLead: false, job: 'receptionist' }) as const,
+    ),
+  ];
+  const ids = people.map(({ person }) => toHex(person));
   const canManage = isLeadOf(client, team);
-  const who = await lookUpPeople(client, ids, options);
+  const [who, hasJobs] = await Promise.all([
+    lookUpPeople(client, ids, options),
+    areJobsAvailable(client, options),
+  ]);
   const candidates = canManage
     ? await activeClinicians(client, team.home, (id) => !ids.includes(id), options)
     : [];
   const canRemove = canManage || context.signedIn().person.role === 'administrator';
-  const members = team.members.map(({ person, role, isLead }) => ({ ...who(person), role, isLead }));
+  const members = people.map(({ person, role, isLead, job }) => ({ ...who(person), role, isLead, job }));
   members.sort(byName);
   const { renewal, earlierKeyHolders } = await pendingKeyWork(client, team, members, options);
-  return { canManage, canRemove, members, candidates, renewal, earlierKeyHolders };
+  const isMember = team.members.some(({ person }) => equalBytes(person, client.keys.id));
+  const canFillRoster = isMember && team.receptionists.length > 0;
+  return { canManage, canRemove, canFillRoster, hasJobs, members, candidates, renewal, earlierKeyHolders };
 }
 
 /**
@@ -128,17 +164,19 @@ export async function activeClinicians(
 ) {
   const { people } = await peopleAt(client, [home], ['doctor', 'staff'], options);
   const wanted = people.filter(({ id, status }) => status === 'active' && isWanted(toHex(id)));
-  return (await mapConcurrently(wanted, (person) => describeProfessional(client, person, options))).toSorted(
-    byName,
-  );
+  const described = await mapConcurrently(wanted, async (person) => ({
+    ...(await describeProfessional(client, person, options)),
+    isStaff: person.role === 'staff',
+  }));
+  return described.toSorted(byName);
 }
 
 export async function addMember(
   context: WorkerContext,
-  { team, person, isLead }: { team: string; person: string; isLead: boolean },
+  { team, person, ...choice }: { team: string; person: string; isLead?: boolean; job?: TeamJob },
 ): Promise<true> {
   const { client, options } = callerOf(context);
-  await client.teams.addMembers(parseHexId(team), [parseHexId(person)], { ...options, isLead });
+  await client.teams.addMembers(parseHexId(team), [parseHexId(person)], { ...options, ...choice });
   return true;
 }
 

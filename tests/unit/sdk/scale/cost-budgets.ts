@@ -185,6 +185,7 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'team.care', HERS, 20, 110],
   ['then', 'team.cover', HERS, 20, 110],
   ['then', 'team.members', TEAM, 20, 110],
+  ['then', 'team.roster', TEAM, 20, 110],
   ['then', 'team.renew-keys', NONE, 20, 70],
   ['then', 'doctor.add-note', { ...HERS, title: 'Round', text: 'Slept well.' }, 30, 150],
   ['then', 'team.extend', { ...HERS, ...TEAM }, 10, 70],
@@ -241,6 +242,8 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
     team.propose team.approve team.bar team.block-card desk.enrol desk.issue-card desk.block-card desk.bar desk.set-emergency
     desk.wake desk.end-emergency desk.set-name desk.close desk.request-claim desk.consent desk.claim-keys`,
   'copies a whole record, which is what it is for': 'desk.copy',
+  'opens the details of every patient who is missing from a roster': 'team.fill-roster',
+  'makes the calls of team.mine, team.add-member and team.roster': 'team',
   'opens every record that may be a copy of one entry': 'patient.erase',
   'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
   'works through a FHIR server, which the aged network does not have': 'hl7 pull',

@@ -1,0 +1,114 @@
+/** A receptionist's day. `PHR_SCREENS=folder` keeps a screenshot of each page. */
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import type { PhrClient } from '#client/sdk';
+import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
+import type { NodeName } from '../../support/four-nodes.ts';
+import { ClockFixture } from '../support/clock-fixture.ts';
+import { click, confirm, fillIdentity, inspect, scan, see, shownCard } from '../support/desk-steps.ts';
+import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
+import { uiText } from '../support/ui-text.ts';
+
+let fixture: ClockFixture;
+let gp: PhrClient;
+let visitor: { patient: Uint8Array; card: string };
+let desk: Page;
+
+async function signIn(name: string): Promise<Page> {
+  const page = await fixture.window('north');
+  await signInToHome(page, name, 'doctor');
+  return page;
+}
+
+const listed = (): Promise<string[]> => desk.locator('tbody th').allInnerTexts();
+
+beforeAll(async () => {
+  fixture = await ClockFixture.open('journey reception', 26_300);
+  const hire = (given: string, role: 'doctor' | 'staff') =>
+    fixture.admit(given.toLowerCase(), { role, given, family: 'Lind', at: 'north' });
+  const [greta, partner, rosa] = await Promise.all([
+    hire('Greta', 'doctor'),
+    hire('Sami', 'doctor'),
+    hire('Rosa', 'staff'),
+  ]);
+  gp = greta;
+  const office = fixture.nodes.administrators('north');
+  const practice = await foundTeam('Elm Street', office, [gp, partner, rosa], {});
+  const other = await foundTeam('Oak Lane', office, [partner, await hire('Nils', 'staff')], {});
+  const enrol = (family: string) =>
+    partner.cards.enrol({
+      profile: { family, given: 'Ove', birthDate: '1951-03-14', number: 'P-2041' },
+      team: other,
+      emergency: false,
+    });
+  visitor = await enrol('Sandvik');
+  await partner.carePeriods.open({ patient: (await enrol('Holm')).patient, team: practice });
+  await Promise.all(
+    fixture.nodes.plan.nodes.map(({ name }) =>
+      fixture.nodes.administrators(name as NodeName)[0].identities.ensureKey(),
+    ),
+  );
+});
+afterAll(() => fixture?.close());
+
+it('asks the lead to choose a job, and to add the names that reception lacks', async () => {
+  const page = await signIn('greta');
+  await page.getByRole('link', { name: /need a job chosen/ }).click();
+  await see(page, uiText('team.job.due'));
+  await inspect(page, 'jobs-due');
+  await click(page, `${uiText('team.job.choose')}: Rosa Lind`);
+  await click(page, uiText('team.job.save'));
+  await page.getByRole('dialog').getByText(uiText('team.job.missing')).waitFor();
+  await page.getByRole('radio', { name: uiText('team.job.receptionist') }).check();
+  await inspect(page, 'job-dialog');
+  await click(page, uiText('team.job.save'));
+  await see(page, uiText('team.fill.why'));
+  expect(await page.getByText(uiText('team.job.due')).count()).toBe(0);
+  await inspect(page, 'jobs-chosen');
+  await confirm(page, uiText('team.fill'));
+  await see(page, uiText('team.fill.done'));
+  await page.close();
+});
+
+it('lets the receptionist enrol, admit and find patients', async () => {
+  desk = await signIn('rosa');
+  await see(desk, uiText('team.reception'));
+  expect(await desk.getByText(uiText('urgent.title')).count()).toBe(0);
+  await inspect(desk, 'reception-home');
+
+  await navigateAndWait(desk, '/doctor/enrol');
+  await fillIdentity(desk);
+  for (const choice of ['#purpose', '#emergency']) await desk.locator(choice).check();
+  await click(desk, uiText('desk.enrol.action'));
+  await shownCard(desk);
+  await click(desk, uiText('desk.enrol.handed'));
+  await desk.locator('#find-family').waitFor();
+
+  await navigateAndWait(desk, '/doctor/admit');
+  await scan(desk, visitor.card);
+  await see(desk, 'Sandvik, Ove');
+  await inspect(desk, 'reception-admit');
+
+  await navigateAndWait(desk, '/doctor/ward');
+  await see(desk, 'Vogel, Erna');
+  expect(await listed()).toHaveLength(3);
+  await inspect(desk, 'reception-list');
+  await desk.locator('#roster-search').fill('sandv');
+  await expect.poll(listed).toEqual([expect.stringContaining('Sandvik')]);
+  expect((await gp.searchResources({ patient: visitor.patient })).resources).toHaveLength(1);
+});
+
+it('tells her why a chart does not open, and lets her discharge', async () => {
+  const chart = `/doctor/patients/${toHex(visitor.patient)}`;
+  for (const path of [`${chart}/note`, chart]) {
+    await navigateAndWait(desk, path);
+    await see(desk, uiText('team.reception.no-chart'));
+  }
+  await inspect(desk, 'reception-no-chart');
+  await navigateAndWait(desk, '/doctor/ward');
+  await confirm(desk, uiText('team.discharge-patient'), 'Sandvik, Ove');
+  await expect.poll(listed).toHaveLength(2);
+  await click(desk, `${uiText('card.title')}: Vogel, Erna`);
+  await desk.getByRole('button', { name: uiText('desk.cancel') }).waitFor();
+});
