@@ -40,10 +40,14 @@ function JobDialog({
   const save = useAction('team.add-member');
   const [chosen, setChosen] = useState<string>(person.job ?? '');
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
+  // The call has stopped to warn of a loss of keys, and goes on if it is made again.
+  const allowKeyLoss = save.error?.reason === 'last-key-holder';
+  const action = person.job === undefined ? title : t('team.job.save');
   const submit = async (): Promise<void> => {
     const job = JOBS.find((one) => one === chosen);
     setProblems(fieldErrorIf(job === undefined, 'job', t('team.job.missing')));
-    if (job === undefined || (await save.run({ team, person: person.id, job })) === undefined) return;
+    if (job === undefined || (await save.run({ team, person: person.id, job, allowKeyLoss })) === undefined)
+      return;
     onClose();
     onDone();
   };
@@ -64,7 +68,7 @@ function JobDialog({
       />
       <ActionStatus of={save} working={t('design.commit.waiting')} />
       <Button isBusy={save.isRunning} onClick={() => void submit()}>
-        {person.job === undefined ? title : t('team.job.save')}
+        {allowKeyLoss ? t('design.anyway') : action}
       </Button>
     </Dialog>
   );

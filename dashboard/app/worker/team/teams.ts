@@ -173,7 +173,11 @@ export async function activeClinicians(
 
 export async function addMember(
   context: WorkerContext,
-  { team, person, ...choice }: { team: string; person: string; isLead?: boolean; job?: TeamJob },
+  {
+    team,
+    person,
+    ...choice
+  }: { team: string; person: string; isLead?: boolean; job?: TeamJob; allowKeyLoss?: boolean },
 ): Promise<true> {
   const { client, options } = callerOf(context);
   await client.teams.addMembers(parseHexId(team), [parseHexId(person)], { ...options, ...choice });
