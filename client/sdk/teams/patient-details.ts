@@ -1,7 +1,7 @@
 /** What a team's roster says about a patient: where it comes from, how it is encoded, and how it is searched. */
 import { CryptoError, decode, encode, expectMap, expectText } from '#crypto';
 import { objectsOf, textOf, type Resource } from '#client/clinical';
-import { DESK_SYSTEM, isOwner } from '../people/owner-resource.ts';
+import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Records } from '../records/records.ts';
 import { tryParseResource } from '../records/resource-record.ts';
@@ -55,14 +55,14 @@ export function ownerDetails(
 
 /** Opens a patient's personal details, with the usual audit lines. Without a registration, an imported Patient counts. */
 export async function readDetails(
-  records: Pick<Records, 'search' | 'openAll'>,
+  records: Pick<Records, 'named' | 'search' | 'openAll'>,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<PatientDetails | undefined> {
-  const { hits } = await records.search(
-    { patient, categories: ['demographics'], keywords: ['type:Patient'] },
-    options,
-  );
+  // A search reads her whole log, so it is only for details that she did not write herself.
+  const { hit } = await records.named({ patient, ...OWNER_RECORD }, options);
+  const query = { patient, categories: ['demographics'], keywords: ['type:Patient'] };
+  const hits = hit ? [hit] : (await records.search(query, options)).hits;
   const current = hits.filter(({ amendedBy }) => amendedBy === null);
   const resources = currentPatients(await records.openAll(current, options));
   return ownerDetails(patient, resources) ?? (resources[0] && detailsOf(resources[0]));

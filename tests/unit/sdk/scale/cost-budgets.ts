@@ -179,7 +179,8 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'desk.awaited', { card: '$card' }, 20, 70],
   ['then', 'desk.card-holder', { card: '$card' }, 10, 70],
   ['then', 'desk.registration', { patient: '$erna' }, 20, 70],
-  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
+  // The roster needs her name. She has no record of it under a known id, so this searches her log, as opening her chart does.
+  ['then', 'team.admit', { ...TEAM, card: '$card' }, 90, 5_500],
   ['walter', 'desk.home-notices', NONE, 40, 1_000],
   ['walter', 'team.patients', { ...TEAM, page: 1 }, 70, 5_500],
   ['then', 'team.care', HERS, 20, 110],
