@@ -38,5 +38,5 @@ export const emergencyViewLines = (context: RecordContext, words: DisplayMessage
 /** The sections of a patient summary, each line under the title of its section. */
 export const patientSummaryLines = (context: RecordContext, words: DisplayMessages): string[] =>
   patientSummarySections(context, words).flatMap(({ title, lines, quotes, omitted }) =>
-    [...lines, ...quotes, ...omitted].map((line) => `${title}: ${line}`),
+    [...lines, ...quotes, ...omitted].map((line) => `${title}: ${line.replaceAll('\n', ' ')}`),
   );

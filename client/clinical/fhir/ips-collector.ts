@@ -1,7 +1,7 @@
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isDocument, xmlOriginalsOf } from '../display/summary/document-sections.ts';
 import { countFindings, type FindingCounts } from '../display/summary/patient-summary.ts';
-import { keyInformationSectionFor } from '../display/summary/sections.ts';
+import { isUnclassifiedFinding, keyInformationSectionFor } from '../display/summary/sections.ts';
 import { createRecordContext, ENGLISH_DISPLAY_MESSAGES, patientSummarySections } from '../display/index.ts';
 import { resourceSubject } from '../display/record-context.ts';
 import { originOf } from '../identity/origin.ts';
@@ -55,6 +55,7 @@ export class SummaryCollector<Name> {
         WHOSE.has(resourceType) ||
         isDocument(resource) ||
         isLimitsResource(resource) ||
+        isUnclassifiedFinding(resource) ||
         keyInformationSectionFor(resource)
       )
         this.#always.push(place);

@@ -28,11 +28,16 @@ export function listNarrative(lines: readonly string[]) {
 }
 
 /** Quotes and counts are in no entry, so they get paragraphs that a reader of the summary can find again. */
-function sectionNarrative(lines: readonly string[], { quotes, omitted }: SummarySection) {
+function sectionNarrative(lines: readonly string[], { quotes, notes: empty = [], omitted }: SummarySection) {
   const paragraphs = (name: string, texts: readonly string[]): string =>
     texts.map((text) => `<p class="${name}">${escapeMarkup(text)}</p>`).join('');
   const notes =
-    paragraphs(SUMMARY_NOTE_CLASSES.text, quotes) + paragraphs(SUMMARY_NOTE_CLASSES.count, omitted);
+    paragraphs(
+      SUMMARY_NOTE_CLASSES.text,
+      quotes.filter((quote) => !empty.includes(quote)),
+    ) +
+    paragraphs(SUMMARY_NOTE_CLASSES.note, empty) +
+    paragraphs(SUMMARY_NOTE_CLASSES.count, omitted);
   const list = listNarrative(lines);
   if (notes === '') return list;
   return {
@@ -130,7 +135,7 @@ export interface SummaryInit {
 
 /**
  * The Composition of an International Patient Summary, and its entries in order, the patient first. Its text is what
- * `patientSummarySections` reads: what was refuted or has ended is only counted, and "none" only where somebody said so.
+ * `patientSummarySections` reads: what was refuted or ended long ago is only counted, and "none" only where somebody said so.
  */
 export function composeSummary(init: SummaryInit): {
   composition: Authored<'Composition'>;

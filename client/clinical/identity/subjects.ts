@@ -1,5 +1,5 @@
 /** Whose record it is, and which of its resources are about somebody else. */
-import { at, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { originOf } from './origin.ts';
 import { comparePeople, differInSex, isSamePerson, lacksNameOf, shareBirthDate } from './people.ts';
 import {
@@ -27,6 +27,21 @@ const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Pat
 const isTwin = (person: Resource): boolean =>
   person['multipleBirthBoolean'] === true || person['multipleBirthInteger'] !== undefined;
 
+const SECTION_DEPTH_MAX = 6;
+
+/** The references in all sections of a Composition. */
+export const sectionEntries = (parent: JsonObject, depth = 0): JsonObject[] =>
+  depth > SECTION_DEPTH_MAX
+    ? []
+    : objectsOf(parent['section']).flatMap((one) => [
+        ...objectsOf(one['entry']),
+        ...sectionEntries(one, depth + 1),
+      ]);
+
+/** Whether an entry with a broken subject may count as its document's. A measured value would join a trend unseen. */
+export const mayFollowDocument = (entry: JsonObject): boolean =>
+  at(resourceSubject(entry), 'display') === undefined && !('valueQuantity' in entry || 'component' in entry);
+
 export class Subjects {
   readonly patient: Resource | null;
   readonly #resolver: ReferenceResolver;
@@ -36,6 +51,8 @@ export class Subjects {
   readonly #knowing = new Set<string | undefined>();
   /** Exports of this product: they join many sources, and name one person in as many ways. */
   readonly #merged = new Set<string | undefined>();
+  /** The entries of her own documents. */
+  readonly #listed = new Set<unknown>();
   /** In one file without a Patient, the subject of most resources. */
   readonly #commonSubject: { key: string; source: string | undefined } | undefined;
 
@@ -55,6 +72,10 @@ export class Subjects {
       if (isAccountReference(isPatient(one) ? resourceKeyOf(one) : resourceSubject(one)))
         this.#merged.add(this.#sourceOf(one));
     this.#commonSubject = this.patient === null && isOneSource ? this.#findCommonSubject(all) : undefined;
+    for (const one of all)
+      if (one.resourceType === 'Composition' && this.of(resourceSubject(one), one) !== 'other')
+        for (const entry of sectionEntries(one))
+          for (const target of resolver.resolve(entry, one).targets) this.#listed.add(target);
   }
 
   /** Whom a reference in a resource means. */
@@ -65,6 +86,9 @@ export class Subjects {
     const found = new Set(targets.map((person) => this.#ofPerson(person)));
     const [only] = found;
     const read = only === undefined ? this.#ofUnresolved(reference, from) : found.size > 1 ? 'unsure' : only;
+    // Her own document lists it, and its reference leads to nobody: the reference is more likely wrong than the document.
+    const isLoose = only === undefined && read === 'other' && from !== undefined && this.#listed.has(from);
+    if (isLoose && mayFollowDocument(from) && originOf(from).about !== 'other') return 'unsure';
     const isSubject =
       from !== undefined && referenceKeyOf(reference) === referenceKeyOf(resourceSubject(from));
     const settled = isSubject ? originOf(from).about : undefined;

@@ -5,6 +5,7 @@ import {
   referenceTextOf,
   resourceSubject,
 } from '../identity/reference.ts';
+import { mayFollowDocument, sectionEntries } from '../identity/subjects.ts';
 import { at, objectsOf, SUBJECT_MEMBERS, textOf, type JsonObject, type Resource } from '../resource.ts';
 import type { ImportItem } from './import-item.ts';
 import { matchPatient, matchPatients } from './patient-match.ts';
@@ -119,6 +120,10 @@ export class FilePeople {
   readonly #called = new Map<string, number>();
   /** The id of a Patient by the one in the address that a Bundle gives it. */
   readonly #ids = new Map<string, string>();
+  /** The subject of the document that lists an entry, by the entry's id. */
+  readonly #listedFor = new Map<string | undefined, string>();
+  /** For an id that only the entries of one person's documents refer to, that person's id. Null for any other id. */
+  readonly #loose = new Map<string, string | null>();
   /** The file is an export of one account, whose sources name its patient in as many ways. */
   #isExport = false;
 
@@ -133,6 +138,7 @@ export class FilePeople {
     const [key] = subjectIdsOf(item);
     if (person === undefined || key === undefined) return;
     const isOwn = resource.resourceType === 'Patient';
+    this.#noteListing(item, person.id);
     const inUrl = isOwn && url !== undefined ? placeOf(url).id : undefined;
     if (inUrl !== undefined && inUrl !== person.id) this.#ids.set(inUrl, person.id);
     this.#isExport ||=
@@ -141,6 +147,20 @@ export class FilePeople {
     const entry = { ...person, isOwn, records: 1 };
     const best = isOwn || before === undefined ? entry : (fullest([before, entry]) ?? entry);
     this.#people.set(key, { ...best, records: (before?.records ?? 0) + 1 });
+  }
+
+  /** A document's Composition comes before its entries. */
+  #noteListing({ resource, origin }: Pick<ImportRecord, 'resource' | 'origin'>, id: string): void {
+    if (resource.resourceType === 'Composition')
+      for (const entry of sectionEntries(resource)) {
+        const listed = placeOf(referenceTextOf(entry) ?? '').id;
+        if (listed !== undefined) this.#listedFor.set(listed, id);
+      }
+    const owner =
+      this.#listedFor.get(textOf(resource['id'])) ?? this.#listedFor.get(placeOf(origin?.fullUrl ?? '').id);
+    const follows = owner !== undefined && resource.resourceType !== 'Patient' && mayFollowDocument(resource);
+    const before = this.#loose.get(id);
+    this.#loose.set(id, follows && (before === undefined || before === owner) ? owner : null);
   }
 
   /** Takes over what the Patients of other files say: bulk data has them in a file of their own. */
@@ -192,7 +212,10 @@ export class FilePeople {
 
   /** One entry for each id, unless servers give it to different people: these go by their full URLs. */
   #distinct(): Entry[] {
-    const byId = Map.groupBy(this.#people, ([, { id }]) => this.#ids.get(id) ?? id);
+    const byId = Map.groupBy(this.#people, ([, { id, isOwn }]) => {
+      const meant = (isOwn || this.#ids.has(id) ? undefined : this.#loose.get(id)) ?? id;
+      return this.#ids.get(meant) ?? meant;
+    });
     return [...byId.values()].flatMap((group) => {
       const entries = group.map(([, entry]) => entry);
       const main = fullest(entries);

@@ -2,6 +2,7 @@ import { isConvertedOriginal } from '../hl7/names.ts';
 import { normaliseKeyword } from '#crypto';
 import { numericBucketKeywords } from './numeric-buckets.ts';
 import { createRecordContext, displayResource, type Phrase, type ResourceDisplay } from '../display/index.ts';
+import { FINDING_KEYWORD, isUnclassifiedFinding } from '../display/summary/sections.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import { isObject, lookupOwn, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
 import { wordsOf } from './tokenizer.ts';
@@ -155,6 +156,7 @@ export function keywordsOf(resource: unknown, context: KeywordContext): string[]
     // Every chart opens its documents to build the banner, and a feed stores thousands of originals.
     ...(type === '' || isConvertedOriginal(resource) ? [] : [`type:${type}`]),
     ...(context.author === undefined ? [] : [`author:${context.author}`]),
+    ...(isObject(resource) && isUnclassifiedFinding(resource) ? [FINDING_KEYWORD] : []),
     ...flagKeywords(display),
     ...found.codes,
   ];

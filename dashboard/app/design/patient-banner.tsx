@@ -8,7 +8,7 @@ import { Literal } from './literal.tsx';
 /** Shown on every page of a record: the patient, directives, allergies and blood group. */
 export function PatientBanner({ banner }: { banner: BannerView }) {
   const { name, hasDied, identity, directives, allergies, noAllergies, gap } = banner;
-  const { omittedDirectives, omittedAllergies, bloodGroup = [] } = banner;
+  const { omittedDirectives, allergyNotes, omittedAllergies, bloodGroup = [] } = banner;
   return (
     <section class="patient-banner" aria-label={t('clinical.banner.label')}>
       <p class="patient-name">{name === '' ? t('clinical.banner.unnamed') : <Literal>{name}</Literal>}</p>
@@ -34,6 +34,7 @@ export function PatientBanner({ banner }: { banner: BannerView }) {
           ) : (
             <dd class="is-grave">{listText(allergies.map(formatPhrase), '; ')}</dd>
           )}
+          {allergyNotes.length === 0 ? null : <dd>{listText(allergyNotes.map(formatPhrase), '; ')}</dd>}
           {gap === null || allergies.length === 0 ? null : (
             <dd class="soft small">({t(`clinical.gap.rest.${gap}`)})</dd>
           )}

@@ -25,6 +25,63 @@ export const plainText = (note: unknown): string =>
       .replaceAll(/&(#?\w+);/g, entityText),
   ) ?? '';
 
+/** What the tools of HL7 write lists every element once more, by names and codes that are for machines. */
+const MACHINE_TEXT =
+  /^Generated Narrative|^(\w+: [^;]*; )?status: [\w-]+; |^\[Put rendering here\]$|Identifier: urn:|\bEntries:; [A-Z][A-Za-z]+\/|^Code: [^;]*\(https?:[^ ]*#[\w-]+\)$/;
+
+/** A paragraph, an item of a list, or a row of a table. */
+export interface NarrativeRow {
+  readonly cells: readonly string[];
+  readonly isHeading: boolean;
+}
+
+const BLOCK_TAGS = new Set('br p li div h1 h2 h3 h4 h5 h6 caption dt dd table tr'.split(' '));
+
+/** All rows of an XHTML narrative, uncut. An empty cell keeps its place, so that no value moves under another heading. */
+export function narrativeRows(div: string): NarrativeRow[] {
+  const rows: NarrativeRow[] = [];
+  let [cells, isHeading, cellDepth] = [[''], true, 0];
+  const write = (text: string): void => void cells.push(`${cells.pop() ?? ''}${text}`);
+  const endRow = (): void => {
+    const texts = cells.map((cell) =>
+      cell
+        .split('\n')
+        .map((line) =>
+          line
+            .replaceAll(/&(#?\w+);/g, entityText)
+            .replaceAll(/\s+/g, ' ')
+            .trim(),
+        )
+        .filter(Boolean)
+        .join(' / '),
+    );
+    const inRow = texts.length > 1 && texts[0] === '' ? texts.slice(1) : texts;
+    if (texts.some(Boolean))
+      rows.push({ cells: inRow.map((cell) => cell || '–'), isHeading: isHeading && texts.length > 1 });
+    [cells, isHeading] = [[''], true];
+  };
+  const visible = div.replaceAll(/<!--[\s\S]*?(?:-->|$)|<(style|script)\b[\s\S]*?(?:<\/\1\s*>|$)/gi, '');
+  for (const piece of visible.split(/(<[^<>]*>)/)) {
+    const [, slash, tag] = /^<(\/?)(?:\w+:)?(\w+)/.exec(piece) ?? [];
+    const name = tag?.toLowerCase();
+    if (name === undefined) write(piece.replaceAll(/\s+/g, ' '));
+    else if (name === 'td' || name === 'th') {
+      if (slash === '' && cellDepth === 0) cells.push('');
+      else write('\n');
+      isHeading &&= name === 'th';
+      cellDepth = Math.max(0, cellDepth + (slash === '/' ? -1 : piece.endsWith('/>') ? 0 : 1));
+    } else if (name === 'sup' && slash === '') write('^');
+    else if (BLOCK_TAGS.has(name) && cellDepth > 0) write('\n');
+    else if (BLOCK_TAGS.has(name)) endRow();
+  }
+  endRow();
+  return rows;
+}
+
+/** Whether a narrative only lists the elements of its resources for machines. */
+export const isMachineNarrative = (div: string): boolean =>
+  div.length < LENGTH_MAX * 16 && narrativeText(div) === '';
+
 /** The text of an XHTML narrative, without its markup: cells and lines stay apart, nothing in it can become a page. */
 export function narrativeText(narrative: unknown): string {
   const div = textOf(at(narrative, 'div')) ?? textOf(narrative) ?? '';
@@ -39,13 +96,7 @@ export function narrativeText(narrative: unknown): string {
     .replaceAll(/\s+/g, ' ')
     .replaceAll(/(?:[;|]\s*)*;\s*(?:[;|]\s*)*/g, '; ')
     .replaceAll(/^[\s;|]+|[\s;|]+$/g, '');
-  // What the tools of HL7 write lists every element once more, by names and codes that are for machines.
-  if (
-    /^Generated Narrative|^(\w+: [^;]*; )?status: [\w-]+; |^\[Put rendering here\]$|Identifier: urn:|\bEntries:; [A-Z][A-Za-z]+\/|^Code: [^;]*\(https?:[^ ]*#[\w-]+\)$/.test(
-      text,
-    )
-  )
-    return '';
+  if (MACHINE_TEXT.test(text)) return '';
   return text.length > LENGTH_MAX ? `${text.slice(0, LENGTH_MAX)} …` : text;
 }
 

@@ -207,7 +207,12 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
   const draft = drugDraft(request, context, request['dosageInstruction'], start);
   // US Core: what a patient takes by her own choice is a reported "plan".
   const isReported = request['reportedBoolean'] === true || isObject(request['reportedReference']);
-  const intent = isReported ? undefined : INTENT_LABELS[firstConceptCode(request['intent'])];
+  // GP Connect: a "plan" with a prescription type authorises the prescriptions that are issued under it.
+  const isAuthorisation = objectsOf(request['extension']).some(({ url }) =>
+    textOf(url)?.endsWith('-PrescriptionType-1'),
+  );
+  const intent =
+    isReported || isAuthorisation ? undefined : INTENT_LABELS[firstConceptCode(request['intent'])];
   const over = last !== undefined && isOver(last, context.nowMs) && draft.standing === 'current';
   const standing =
     intent !== undefined && draft.standing === 'current' ? 'proposed' : over ? 'ended' : draft.standing;
@@ -217,7 +222,7 @@ export const medicationRequestRule: DisplayRule = (request, context) => {
     ...draft,
     ...(standing === undefined ? {} : { standing }),
     labels: [
-      intent === undefined ? '' : keyedPhrase(intent),
+      intent === undefined || (intent === 'planned' && draft.standing === 'ended') ? '' : keyedPhrase(intent),
       ...(draft.labels ?? []),
       over ? keyedPhrase('ended') : '',
       isDoNotPerform(request)

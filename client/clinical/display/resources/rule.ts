@@ -1,4 +1,4 @@
-import { objectsOf, type JsonObject } from '../../resource.ts';
+import { objectsOf, textOf, type JsonObject } from '../../resource.ts';
 import { conceptNames } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs } from '../datatypes/date.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
@@ -31,11 +31,23 @@ export function endIfExpired(draft: DisplayDraft, nowMs: number): DisplayDraft {
     : draft;
 }
 
+/** STU3 has no `statusReason` on medicines, so guides such as GP Connect keep the reason and its date in an extension. */
+const statusReasonParts = ({ extension }: JsonObject): JsonObject[] =>
+  objectsOf(extension)
+    .filter(({ url }) => /status-?reason/i.test(textOf(url) ?? ''))
+    .flatMap((one) => [one, ...objectsOf(one['extension'])]);
+
+export const statusChangeDate = (resource: JsonObject): string | undefined =>
+  statusReasonParts(resource).flatMap(({ valueDateTime }) => textOf(valueDateTime) ?? [])[0];
+
 /** Why a thing was not done, or ended. */
 export const statusReasonPhrase = (resource: JsonObject, language: string): Phrase =>
   joinPhrases([
     ...conceptNames(resource['statusReason'], language),
     ...conceptNames(resource['cancelationReason'], language),
+    ...statusReasonParts(resource).flatMap((one) =>
+      conceptNames(one['valueCodeableConcept'] ?? one['valueString'], language),
+    ),
     ...objectsOf(resource['statusReasonCodeableConcept']).flatMap((one) => conceptNames(one, language)),
   ]);
 

@@ -1,8 +1,8 @@
 /** Recognises entries that state an absence, such as "no known allergies". */
 import { codingsOf, lookupOwn, objectsOf, resourceTypeOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, conceptName, stripSemanticTag } from '../datatypes/codeable-concept.ts';
-import type { DisplayMessageKey } from '../english.ts';
-import { isEmptyPhrase, keyedPhrase, type Phrase } from '../phrase.ts';
+import { ENGLISH_DISPLAY_MESSAGES, type DisplayMessageKey } from '../english.ts';
+import { isEmptyPhrase, keyedPhrase, renderPhrase, type Phrase } from '../phrase.ts';
 
 type Section = 'allergies' | 'conditions' | 'drugs' | 'devices' | 'immunizations' | 'procedures';
 
@@ -47,6 +47,11 @@ const ABSENT: Readonly<Record<string, AbsenceStatement>> = {
   'no-procedure-info': unknown('procedures', 'no-information-procedure'),
   'no-known-procedures': none('procedures', 'none-known-procedure'),
 };
+
+/** The statements by their English names, which sources also send without the code. */
+const BY_NAME = new Map(
+  Object.values(ABSENT).map((one) => [renderPhrase(one.text, ENGLISH_DISPLAY_MESSAGES), one]),
+);
 
 /** The statement that a section has nothing at all. */
 export const noneKnownIn = (section: string): AbsenceStatement | undefined =>
@@ -101,6 +106,7 @@ const ABSENCE_LENGTH_MAX = 80;
 export function writtenAbsence(written: string, section: string): AbsenceStatement | undefined {
   if (written.length > ABSENCE_LENGTH_MAX) return undefined;
   const text = written.trim().replace(/\.$/, '');
+  if (BY_NAME.has(text.toLowerCase())) return BY_NAME.get(text.toLowerCase());
   if (BARE_NONE.test(text)) return noneKnownIn(section);
   const [, code = ''] = WRITTEN.find(([pattern]) => pattern.test(text)) ?? [];
   if (code !== '' || section !== 'allergies') return lookupOwn(ABSENT, code);
@@ -163,6 +169,11 @@ export function absenceStatement(resource: JsonObject): AbsenceStatement | undef
   }
   return undefined;
 }
+
+/** Whether an entry is coded as "no information", whatever its text says. */
+export const isCodedUnknown = (resource: JsonObject): boolean =>
+  CONCEPTS.some((member) => codedAbsence(resource[member])?.kind === 'no-information') &&
+  !namesReaction(resource);
 
 /** Whether a concept's text is missing, or only repeats a code or its display. */
 function saysOnlyItsCode(concept: unknown): boolean {

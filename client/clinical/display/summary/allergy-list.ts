@@ -1,4 +1,4 @@
-/** One allergy list across all sources, with a line for each substance, joined by a shared code or an equal name. */
+/** One allergy list across all sources, with a line for each name. */
 import { conceptCodes } from '../datatypes/codeable-concept.ts';
 import { headPhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
@@ -9,10 +9,9 @@ import {
   dayPhrase,
   distinctPhrases,
   groupByContent,
-  joinByKeys,
+  groupByName,
   newestFirst,
   omit,
-  substanceKeys,
   withoutHeadingLabels,
   type Entry,
   type Item,
@@ -31,18 +30,11 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
       allergyRiskRank(b.resource) - allergyRiskRank(a.resource) ||
       newestFirst(a, b),
   );
-  const substances = joinByKeys(sorted, ({ resource, display }) =>
-    substanceKeys(resource['code'], display.statement),
-  );
+  const substances = groupByName(sorted, ({ resource }) => resource['code']);
   const items = substances.flatMap((same): Item[] => {
     const [main] = same;
     if (main === undefined || !isCurrent(main)) return [];
-    const statement = namesOf(same.filter(isCurrent));
-    // Entries that only spell the name differently say the same.
-    const named = same.map((one) =>
-      isCurrent(one) ? { ...one, display: { ...one.display, statement } } : one,
-    );
-    const parts = groupByContent(named).map((group, i) => {
+    const parts = groupByContent(same).map((group, i) => {
       const entry = joinPhrases([contentPhrase(group[0].display), dayPhrase(group[0]), sourcesOf(group)]);
       return i === 0 ? entry : keyedPhrase('another-entry', { entry });
     });
@@ -53,24 +45,14 @@ export function buildAllergyList(entries: readonly Entry[], sourcesOf: SourceNam
   return { items, omitted: omitted.map((entry) => omit(entry)) };
 }
 
-/** Every name that the entries use. A plural is left out where the singular is there. */
-function namesOf(entries: readonly Entry[]): Phrase {
-  const names = distinctPhrases(entries.map(({ display }) => display.statement));
-  const plurals = new Set(names.map((name) => `${comparable(name)}s`));
-  return joinPhrases(
-    names.filter((name) => !plurals.has(comparable(name))),
-    ' / ',
-  );
-}
-
 /** The short form for the banner: the substance, its risk, how certain it is, and each entry's worst reaction. */
 export function shortAllergyPhrase({ entries, ...main }: Item, language: string): Phrase {
   const current = entries.filter(isCurrent);
-  const name = namesOf(current);
+  const name = main.display.statement;
   const disputed = current.length < entries.length ? keyedPhrase('entries-disagree') : '';
   if (!current.some(isAllergyResource)) {
     const display = withoutHeadingLabels(main.display);
-    const named = { ...display, statement: name, qualifiers: [...display.qualifiers, disputed] };
+    const named = { ...display, qualifiers: [...display.qualifiers, disputed] };
     // An observation names the substance in its value.
     return main.resource.resourceType === 'Observation' ? contentPhrase(named) : headPhrase(named);
   }

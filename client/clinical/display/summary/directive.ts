@@ -22,7 +22,7 @@ const CODES = [...DIRECTIVE_CODES, 'dnr', 'hcd', 'acd', 'adr', 'polst', 'advance
 const NOT_TREATMENT = ['patient-privacy', 'research', '57016-8', 'idscl', 'infa', 'npp'];
 const PROVISION_DEPTH_MAX = 8;
 
-const DOCUMENT_NAME =
+export const DIRECTIVE_NAME =
   /advance (care |health ?care )?(directive|decision)|living will|patientenverfügung|wilsverklaring|directives? anticip|\blata\b|limitation .*th[ée]rapeuti/i;
 /** An instruction, which cannot be mistaken for a report such as "not intubated". */
 const INSTRUCTION =
@@ -48,7 +48,7 @@ export const isNamed = (concepts: readonly unknown[], ...patterns: readonly RegE
 
 /** For resources that state a wish or a warning by their nature, any negated mention of resuscitation counts. */
 const statesWish = (concepts: readonly unknown[]): boolean =>
-  isNamed(concepts, DOCUMENT_NAME, INSTRUCTION, REFUSAL) ||
+  isNamed(concepts, DIRECTIVE_NAME, INSTRUCTION, REFUSAL) ||
   namesOf(concepts).some((name) => RESUSCITATION.test(name) && NEGATION.test(name));
 
 /** `except` is STU3's name for a provision. */
@@ -81,15 +81,15 @@ export function isDirective(resource: Resource): boolean {
     case 'CarePlan':
       return (
         isCoded(category, CODES) ||
-        isNamed([category, resource['title'], resource['description']], DOCUMENT_NAME, INSTRUCTION)
+        isNamed([category, resource['title'], resource['description']], DIRECTIVE_NAME, INSTRUCTION)
       );
     case 'Condition':
-      return isCoded(code, CODES) || isNamed([code], DOCUMENT_NAME, INSTRUCTION, REFUSAL);
+      return isCoded(code, CODES) || isNamed([code], DIRECTIVE_NAME, INSTRUCTION, REFUSAL);
     case 'Observation':
       return (
         isCoded([code, valueCodeableConcept], CODES) ||
         isNamed([code], CODE_STATUS) ||
-        isNamed([code, valueCodeableConcept], DOCUMENT_NAME, INSTRUCTION)
+        isNamed([code, valueCodeableConcept], DIRECTIVE_NAME, INSTRUCTION)
       );
     default:
       return false;

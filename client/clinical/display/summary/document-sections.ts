@@ -1,24 +1,46 @@
 /**
  * The allergy, medication, problem, directive, alert and implant sections of CDA documents, FHIR Compositions and Lists. Sections are found by
- * their LOINC codes, or by their titles if they have none, and quoted as text; nothing in the text is interpreted, except a bare "none".
+ * their LOINC codes, or by their titles if they have none, and quoted with their titles and rows. Nothing in the text is interpreted, except a bare "none".
  */
+import { categoryOf } from '../../category.ts';
+import { documentWordsText, hasDocumentTag } from '../../fhir/document-index.ts';
 import { isConvertedOriginal } from '../../hl7/names.ts';
 import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
 import { RecordsError } from '../../records-error.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
-import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
-import { narrativeText, sectionTexts } from '../datatypes/narrative.ts';
+import { conceptCodes, conceptName, firstConceptCode } from '../datatypes/codeable-concept.ts';
+import { isMachineNarrative, narrativeRows, type NarrativeRow } from '../datatypes/narrative.ts';
+import { displayResource } from '../display-resource.ts';
 import type { Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
 import { attachedText } from '../resources/document.ts';
-import { noneKnownIn, writtenAbsence, type AbsenceStatement } from './absence.ts';
-import type { KeyInformationSectionId } from './sections.ts';
+import {
+  absenceStatement,
+  isCodedUnknown,
+  noneKnownIn,
+  writtenAbsence,
+  type AbsenceStatement,
+} from './absence.ts';
+import { DIRECTIVE_CODES, DIRECTIVE_NAME } from './directive.ts';
+import { comparable } from './entry.ts';
+import { ALLERGY_NAME, keyInformationSectionFor, type KeyInformationSectionId } from './sections.ts';
 
 /** What a document says in one section: a text to quote, that there is nothing, or something that is out of reach. */
-export type DocumentSection = { readonly section: KeyInformationSectionId } & (
-  | { readonly kind: 'text' | 'count'; readonly text: string }
+export type DocumentSection = {
+  readonly section: KeyInformationSectionId;
+  readonly title?: string | undefined;
+} & (
+  | {
+      /** `note`: the section's codes say that it is empty, so its text is probably no entry. */
+      readonly kind: 'text' | 'note' | 'count';
+      readonly text: string;
+      /** The text without the rows that the section's entries name. */
+      readonly rest?: string;
+      /** The text consists of names that only the section's coded entries have. */
+      readonly isFromCodes?: boolean;
+    }
   | { readonly kind: 'unreadable' }
-  | { readonly kind: 'contained'; readonly resource: Resource }
+  | { readonly kind: 'listed'; readonly resource: Resource }
   | { readonly kind: 'absence'; readonly absence: AbsenceStatement; readonly asOf?: Phrase }
 );
 
@@ -35,7 +57,7 @@ const SECTION_CODES: Readonly<Record<string, KeyInformationSectionId>> = {
   '11535-2': 'conditions',
   '78375-3': 'conditions',
   '29548-5': 'conditions',
-  '42348-3': 'directives',
+  ...Object.fromEntries(DIRECTIVE_CODES.map((code) => [code, 'directives'])),
   '104605-1': 'alerts',
   '46264-8': 'devices',
 };
@@ -43,18 +65,29 @@ const SECTION_TITLES: readonly (readonly [RegExp, KeyInformationSectionId])[] = 
   [/all?[eé]rg|intol[eé]ran|unverträglich/i, 'allergies'],
   [/m[eé]di[ck](a|ine)|\bdrugs\b/i, 'drugs'],
   [/probl[eè]m|diagn[oó]s(is|es|e|en)\b/i, 'conditions'],
+  [DIRECTIVE_NAME, 'directives'],
 ];
 /** Templates print these sections even when there is nothing to put in them. */
 const OPTIONAL_SECTIONS: ReadonlySet<KeyInformationSectionId> = new Set(['directives', 'alerts', 'devices']);
 const PLACEHOLDER = /^(none|n\/a|unknown|no (information|data)( available)?|not (indicated|recorded))\.?$/i;
 const LOINC_CODE = /^\d+-\d$/;
 const SECTION_DEPTH_MAX = 6;
+/** Pages show each row on its own line. In a single line, the semicolon keeps the rows apart. */
+const ROW_BREAK = ';\n';
 
 /** Classes of the paragraphs in which our own patient summaries keep what their entries do not say. */
-export const SUMMARY_NOTE_CLASSES = { text: 'summary-quote', count: 'summary-omitted' } as const;
+export const SUMMARY_NOTE_CLASSES = {
+  text: 'summary-quote',
+  note: 'summary-quote note',
+  count: 'summary-omitted',
+} as const;
 /** The section in which our own patient summaries keep entries that the IPS guide does not allow in theirs, such as a Device. */
 export const CODED_ENTRIES = 'Coded entries';
-const SUMMARY_NOTE = /<p class="summary-(quote|omitted)">([^<]*)<\/p>/g;
+const SUMMARY_NOTE = /<p class="summary-(quote|quote note|omitted)">([^<]*)<\/p>/g;
+/** The sections with which our own patient summaries begin, and the only markup that they use. */
+const OWN_TITLES = ['Medication summary', 'Allergies and intolerances', 'Problem list'];
+const OWN_MARKUP =
+  /^<div [^<>]*>(<ul>(<li>[^<]*<\/li>)*<\/ul>)?(<p class="summary-[\w ]+">[^<]*<\/p>)*<\/div>$/;
 /** How our own patient summaries write a dated "none". */
 const DATED_NONE = /^none known \((?:as of (\S+)|no date)\)$/;
 
@@ -62,14 +95,16 @@ const DATED_NONE = /^none known \((?:as of (\S+)|no date)\)$/;
 export const summaryQuotes = (composition: JsonObject): string[] =>
   objectsOf(composition['section'])
     .flatMap(({ text }) => [...(textOf(at(text, 'div')) ?? '').matchAll(SUMMARY_NOTE)])
-    .flatMap(([, kind, text = '']) => (kind === 'quote' ? [text] : []));
+    .flatMap(([, kind, text = '']) => (kind === 'omitted' ? [] : [text]));
 
 function sectionFor(codes: readonly string[], title = ''): KeyInformationSectionId | undefined {
   const loinc = codes.filter((code) => LOINC_CODE.test(code));
   const titled = SECTION_TITLES.find(([pattern]) => pattern.test(title))?.[1];
   const coded = loinc.map((code) => lookupOwn(SECTION_CODES, code)).find((section) => section !== undefined);
-  // Another code may mean past or administered drugs, but allergies count under any code.
-  return coded ?? (loinc.length === 0 || titled === 'allergies' ? titled : undefined);
+  // Another code may mean past or administered drugs, but allergies and directives count under any code.
+  return (
+    coded ?? (loinc.length === 0 || titled === 'allergies' || titled === 'directives' ? titled : undefined)
+  );
 }
 
 const sectionOfPart = ({ code, title }: JsonObject): KeyInformationSectionId | undefined =>
@@ -90,13 +125,36 @@ export function documentSections(document: Resource, context: RecordContext): Do
   if (document.resourceType === 'List') return listSections(document, context);
   if (document.resourceType === 'Composition')
     return hasKeySection(document) ? compositionSections(document, document, context, 0) : undefined;
-  const sections = cdaSectionsOf(document, context).flatMap(({ code, title, text }) => {
-    const section = sectionFor([code], title);
-    return section === undefined
-      ? []
-      : quoted(section, text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, '; '));
-  });
+  const sections = cdaSectionsOf(document, context).flatMap(
+    ({ code, title, text, isCodedEmpty, substances }) => {
+      const section = sectionFor([code], title);
+      const rows = text.replaceAll(/^\| | \|$/gm, '').replaceAll(/\n+/g, ROW_BREAK);
+      if (section === undefined) return [];
+      const isEmpty = isCodedEmpty || (!rows.includes(ROW_BREAK) && deniesAllergies(rows.split(' | ')));
+      // The text may give a substance another strength or salt, so its first word is enough.
+      const unnamed = substances.filter(
+        (name) => !comparable(text).includes(/\p{L}{3,}/u.exec(comparable(name))?.[0] ?? ''),
+      );
+      const isSubstanceList = section === 'allergies' || section === 'drugs';
+      return [
+        ...quoted(section, rows, { title, kind: isEmpty ? 'note' : 'text' }),
+        ...(isSubstanceList ? quoted(section, unnamed.join(ROW_BREAK), { title, isFromCodes: true }) : []),
+      ];
+    },
+  );
   return sections.length === 0 ? undefined : sections;
+}
+
+/** The whole text of a document that has no sections to quote; undefined if some of it is out of reach, like a scan. */
+export function documentText(document: Resource, context: RecordContext): string | undefined {
+  if (document.resourceType !== 'DocumentReference' || categoryOf(document) === 'imaging')
+    return JSON.stringify([document['text'], document['section']]);
+  if (hasDocumentTag(document, 'text-all')) return documentWordsText(document);
+  const texts = objectsOf(document['content'])
+    .flatMap(({ attachment }) => objectsOf(attachment))
+    .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
+    .map((file) => attachedText(file?.['contentType'], file?.['data']));
+  return texts.length === 0 || texts.includes('') ? undefined : texts.join('\n');
 }
 
 /** Whether a CDA document has text in sections that summaries do not quote, such as results. No other record holds it. */
@@ -120,28 +178,33 @@ function listSections(list: Resource, context: RecordContext): DocumentSection[]
     .map(({ item }) => textOf(at(item, 'display')));
   return [
     ...(absence === undefined ? [] : [{ kind: 'absence' as const, section, absence }]),
-    ...containedEntries(
+    ...listedEntries(
       section,
       objectsOf(list['entry']).map(({ item, deleted }) => (deleted === true ? undefined : item)),
       list,
       context,
     ),
-    ...quoted(section, missing.filter((name) => name !== undefined).join('; ')),
+    ...quoted(section, missing.filter((name) => name !== undefined).join(ROW_BREAK)),
     ...(missing.includes(undefined) ? [{ kind: 'unreadable' as const, section }] : []),
   ];
 }
 
-/** Entries that exist only inside their list or document, so that the record has no resource for them. */
-const containedEntries = (
+/** Entries that would not reach the section otherwise: those inside their list or document, and those of another type. */
+const listedEntries = (
   section: KeyInformationSectionId,
   references: readonly unknown[],
   holder: Resource,
   context: RecordContext,
 ): DocumentSection[] =>
-  references
-    .filter((reference) => textOf(at(reference, 'reference'))?.startsWith('#'))
-    .flatMap((reference) => context.resolve(reference, holder) ?? [])
-    .map((resource) => ({ kind: 'contained', section, resource }));
+  references.flatMap((reference) => {
+    const resource = context.resolve(reference, holder);
+    if (resource === undefined || resource.resourceType === 'List') return [];
+    const isInside = textOf(at(reference, 'reference'))?.startsWith('#') === true;
+    const title = textOf(holder['title']);
+    return isInside || keyInformationSectionFor(resource) === undefined
+      ? { kind: 'listed' as const, section, resource, ...(holder.resourceType === 'List' && { title }) }
+      : [];
+  });
 
 const xmlAttachments = (reference: JsonObject): JsonObject[] =>
   objectsOf(reference['content'])
@@ -173,67 +236,109 @@ function parseSections({ contentType, data }: JsonObject): readonly CdaSection[]
   }
 }
 
-function quoted(section: KeyInformationSectionId, text: string): DocumentSection[] {
+function quoted(
+  section: KeyInformationSectionId,
+  text: string,
+  details: { kind?: 'text' | 'note'; title?: string | undefined; rest?: string; isFromCodes?: boolean } = {},
+): DocumentSection[] {
   if (text === '' || (OPTIONAL_SECTIONS.has(section) && PLACEHOLDER.test(text))) return [];
   const absence = writtenAbsence(text, section);
   return [
-    absence?.section === section ? { kind: 'absence', section, absence } : { kind: 'text', section, text },
+    absence?.section === section
+      ? { kind: 'absence', section, absence }
+      : { kind: 'text', section, text, ...details },
   ];
 }
 
-const isNilKnown = (holder: JsonObject): boolean => firstConceptCode(holder['emptyReason']) === 'nilknown';
+/** Whether a row begins with a whole statement such as "No known allergies". Its other cells may still qualify it. */
+const deniesAllergies = ([first = '']: readonly string[]): boolean =>
+  ALLERGY_NAME.test(first) && writtenAbsence(first, 'allergies') !== undefined;
 
+const isNilKnown = (holder: JsonObject): boolean => firstConceptCode(holder['emptyReason']) === 'nilknown';
+const divOf = (section: JsonObject | undefined): string => textOf(at(section, 'text', 'div')) ?? '';
+const rowsText = (rows: readonly NarrativeRow[]): string =>
+  rows.map(({ cells }) => cells.join(' | ')).join(ROW_BREAK);
+
+/** We wrote the text of our own summaries from their entries, so it is the one text that is known to add nothing. */
+function isOwnSummary(composition: Resource): boolean {
+  const sections = objectsOf(composition['section']);
+  return (
+    composition['title'] === 'Patient summary' &&
+    OWN_TITLES.every((title, i) => sections[i]?.['title'] === title && OWN_MARKUP.test(divOf(sections[i])))
+  );
+}
+
+/** @param inherited the kind of the section around these */
 function compositionSections(
   parent: JsonObject,
   composition: Resource,
   context: RecordContext,
   depth: number,
+  inherited?: KeyInformationSectionId,
 ): DocumentSection[] {
   if (depth > SECTION_DEPTH_MAX) return [];
   return objectsOf(parent['section']).flatMap((part): DocumentSection[] => {
-    const section = sectionOfPart(part);
-    const div = textOf(at(part, 'text', 'div')) ?? '';
-    const notes = [...div.matchAll(SUMMARY_NOTE)].map(([, kind, text]): DocumentSection => ({
-      kind: kind === 'quote' ? 'text' : 'count',
-      section: section ?? 'other',
-      text: [
-        section === undefined && at(part, 'code', 'coding') !== undefined ? textOf(part['title']) : '',
-        narrativeText(text),
-      ]
-        .filter(Boolean)
-        .join(': '),
-    }));
-    if (section === undefined)
-      return [...notes, ...compositionSections(part, composition, context, depth + 1)];
-    const written = narrativeText(div.replaceAll(SUMMARY_NOTE, ''));
-    // Converters fill the required text with the title.
-    const text = written === part['title'] ? '' : written;
-    const none = isNilKnown(part) ? noneKnownIn(section) : undefined;
-    const dated = DATED_NONE.exec(text);
-    if (none !== undefined && (text === '' || dated !== null)) {
-      const asOf = dated === null ? {} : { asOf: dated[1] ?? '' };
-      return [{ kind: 'absence', section, absence: none, ...asOf }, ...notes];
-    }
-    const isQuoted = (one: JsonObject): boolean => notes.length === 0 && saysMore(one, composition, context);
-    const texts = [isQuoted(part) ? text : '', ...sectionTexts(part['section'], isQuoted)];
-    const rest = [...containedEntries(section, objectsOf(part['entry']), composition, context), ...notes];
-    if (texts.join('') === '' && hasMissingEntry(part, composition, context))
-      return [{ kind: 'unreadable', section }, ...rest];
-    return [...quoted(section, texts.filter((one) => one !== '').join('; ')), ...rest];
+    const section = sectionOfPart(part) ?? inherited;
+    const heading =
+      section === undefined && at(part, 'code', 'coding') !== undefined ? textOf(part['title']) : '';
+    const notes = [...divOf(part).matchAll(SUMMARY_NOTE)].map(([, kind, text = '']): DocumentSection => {
+      const lines = text.split('\n').map((line) => rowsText(narrativeRows(line)));
+      return {
+        kind: kind === 'omitted' ? 'count' : kind === 'quote note' ? 'note' : 'text',
+        section: section ?? 'other',
+        text: [heading, lines.join('\n')].filter(Boolean).join(': '),
+      };
+    });
+    return [
+      ...(section === undefined ? [] : sectionContent(part, section, composition, context)),
+      ...notes,
+      ...compositionSections(part, composition, context, depth + 1, section),
+    ];
   });
 }
 
-/** Whether a section's text may say something that the summary does not get from the section's entries. */
-function saysMore(section: JsonObject, composition: Resource, context: RecordContext): boolean {
-  const status = textOf(at(section, 'text', 'status'));
-  const entries = objectsOf(section['entry']);
-  if (status === 'additional' || isNilKnown(section)) return true;
-  if (entries.length > 0) return hasMissingEntry(section, composition, context);
-  if (status !== 'generated') return true;
-  if (section['emptyReason'] !== undefined) return false;
-  const coded = objectsOf(composition['section']).find(({ code }) => at(code, 'text') === CODED_ENTRIES);
-  return coded === undefined || hasMissingEntry(coded, composition, context);
+/** Whether an entry gets a line of its own or states an absence. Otherwise the text is all that the reader has of it. */
+function isShownAsItIs(entry: Resource, context: RecordContext): boolean {
+  const { standing, about, isSafe } = displayResource(entry, context);
+  return about === null && isSafe && (standing === 'current' || absenceStatement(entry) !== undefined);
 }
 
-const hasMissingEntry = (section: JsonObject, composition: Resource, context: RecordContext): boolean =>
-  objectsOf(section['entry']).some((entry) => context.resolve(entry, composition) === undefined);
+/** What one section says by itself, without the sections inside it. */
+function sectionContent(
+  part: JsonObject,
+  section: KeyInformationSectionId,
+  composition: Resource,
+  context: RecordContext,
+): DocumentSection[] {
+  const title = textOf(part['title']);
+  const div = divOf(part).replaceAll(SUMMARY_NOTE, '');
+  const references = objectsOf(part['entry']);
+  const entries = references.flatMap((entry) => context.resolve(entry, composition) ?? []);
+  const isWhole = entries.length === references.length;
+  // Converters fill the required text with the title.
+  const written = narrativeRows(div).filter(({ cells }) => comparable(cells) !== comparable(title ?? ''));
+  const none = isNilKnown(part) ? noneKnownIn(section) : undefined;
+  const dated = DATED_NONE.exec(rowsText(written));
+  if (none !== undefined && (written.length === 0 || dated !== null))
+    return [{ kind: 'absence', section, absence: none, ...(dated && { asOf: dated[1] ?? '' }) }];
+  const rows = isWhole && (isOwnSummary(composition) || isMachineNarrative(div)) ? [] : written;
+  const listed = listedEntries(section, references, composition, context).map((one) => ({ ...one, title }));
+  if (rows.length === 0) return isWhole ? listed : [{ kind: 'unreadable', section }, ...listed];
+  const names = new Set(
+    entries
+      .filter((one) => isShownAsItIs(one, context))
+      .map((one) =>
+        comparable(conceptName(one['code'] ?? one['medicationCodeableConcept'], context.language)),
+      ),
+  );
+  const unnamed = rows.filter(({ cells }) => !cells.some((cell) => names.has(comparable(cell))));
+  const rest = unnamed.every(({ isHeading }) => isHeading) && entries.length > 0 ? '' : rowsText(unnamed);
+  const isEmpty =
+    references.length === 0
+      ? part['emptyReason'] !== undefined ||
+        rows.every(({ cells, isHeading }) => isHeading || deniesAllergies(cells))
+      : isWhole && entries.every((one) => absenceStatement(one) !== undefined || isCodedUnknown(one));
+  // A text that holds nothing but the names of the entries adds nothing to their lines.
+  if (rest === '' && (isEmpty || rows.every(({ cells }) => cells.length === 1))) return listed;
+  return [...quoted(section, rowsText(rows), { title, rest, kind: isEmpty ? 'note' : 'text' }), ...listed];
+}

@@ -33,6 +33,7 @@ const OMISSION_REASONS = [
   'proposed',
   'supply',
   'dispensed',
+  'finding',
   'absence',
 ] as const;
 export type OmissionReason = (typeof OMISSION_REASONS)[number];
@@ -140,48 +141,25 @@ export function sourceNamer(context: RecordContext): SourceNamer {
   };
 }
 
-/** Code systems for "unknown" and "other", which unrelated entries share. */
-const NULL_SYSTEMS = /NullFlavor|data-absent-reason|absent-unknown|113883\.5\.1008$/i;
-/** SNOMED CT concepts that name a kind of entry, such as "Drug allergy", and no substance. */
-const GENERAL_CODES: ReadonlySet<string> = new Set(
-  `416098002 419511003 418038007 419199007 414285001 420134006 609328004 418471000 59037007 235719002
-  74964007 261665006 105590001 410942007 373873005 763158003`.split(/\s+/),
-);
-const ATC_SUBSTANCE_LENGTH = 7;
-
-/** Keys that identify a substance: its specific codes, and its name if the record gives one. */
-export function substanceKeys(concept: unknown, name: Phrase): string[] {
-  const codes = codingsOf(concept).filter(
-    ({ system, code }) =>
-      !NULL_SYSTEMS.test(system) &&
-      !GENERAL_CODES.has(code) &&
-      !(/\batc\b/i.test(system) && code.length < ATC_SUBSTANCE_LENGTH),
+/**
+ * Groups entries that have the same name, in the order of their first appearance. A shared code never joins two names,
+ * because sources also give one code to everything that they could not code. It only puts their groups side by side.
+ */
+export function groupByName<T extends Entry>(entries: readonly T[], conceptOf: (entry: T) => unknown): T[][] {
+  const groups = Map.groupBy(entries, ({ resource, display: { statement } }) =>
+    isEmptyPhrase(statement) || (typeof statement === 'object' && 'word' in statement)
+      ? resource
+      : comparable(statement),
   );
-  const isOurWord = typeof name === 'object' && 'word' in name;
-  return [
-    ...codes.map(({ system, code }) => `${system}|${code}`),
-    ...(isOurWord || isEmptyPhrase(name) ? [] : [`name:${comparable(name)}`]),
-  ];
+  const firstWithCode = new Map<string, number>();
+  const ranked = [...groups.values()].map((group, i) => {
+    const codes = group.flatMap((entry) => codeKeys(conceptOf(entry)));
+    const rank = codes.reduce((first, code) => Math.min(first, firstWithCode.get(code) ?? i), i);
+    for (const code of codes) if (!firstWithCode.has(code)) firstWithCode.set(code, rank);
+    return { group, rank };
+  });
+  return ranked.toSorted((a, b) => a.rank - b.rank).map(({ group }) => group);
 }
 
-/** Groups the values that share a key, directly or through other values (union-find). Keeps their order. */
-export function joinByKeys<T>(values: readonly T[], keysOf: (value: T) => readonly unknown[]): T[][] {
-  const parents = values.map((_, i) => i);
-  const rootOf = (start: number): number => {
-    let i = start;
-    while (parents[i] !== i) {
-      const grandparent = parents[parents[i] ?? i] ?? i;
-      parents[i] = grandparent;
-      i = grandparent;
-    }
-    return i;
-  };
-  const firstWith = new Map<unknown, number>();
-  for (const [i, value] of values.entries()) {
-    for (const key of keysOf(value)) {
-      parents[rootOf(i)] = rootOf(firstWith.get(key) ?? i);
-      if (!firstWith.has(key)) firstWith.set(key, i);
-    }
-  }
-  return [...Map.groupBy(values, (_, i) => rootOf(i)).values()];
-}
+export const codeKeys = (concept: unknown): string[] =>
+  codingsOf(concept).map(({ system, code }) => `${system}|${code}`);

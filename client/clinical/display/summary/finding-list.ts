@@ -33,7 +33,9 @@ export function buildFindingList(
   const omitted = sorted.flatMap((entry) => {
     const { resource, display } = entry;
     const timeMs = entryTimeMs(entry);
-    if (display.standing !== 'current') return [omit(entry)];
+    // A wish that is only planned or proposed is still a wish, and its label says so.
+    const isWish = section === 'directives' && ['planned', 'proposed'].includes(display.standing);
+    if (display.standing !== 'current' && !isWish) return [omit(entry)];
     if (section === 'contacts' && resource['active'] === false) return [omit(entry, 'ended')];
     if (section === 'blood-group' && isRedCellAntibody(resource) && !hasAntibody(display))
       return [omit(entry, 'ruled-out')];

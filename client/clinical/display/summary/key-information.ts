@@ -11,9 +11,9 @@ import { displayResource } from '../display-resource.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { hasKnownOwnModifiers } from '../status.ts';
-import { absenceStatement, type AbsenceStatement } from './absence.ts';
+import { absenceStatement, isCodedUnknown, type AbsenceStatement } from './absence.ts';
 import { buildAllergyList } from './allergy-list.ts';
-import { documentSections, hasUnquotedSections, isDocument } from './document-sections.ts';
+import { documentSections, documentText, hasUnquotedSections, isDocument } from './document-sections.ts';
 import {
   comparable,
   contentPhrase,
@@ -34,6 +34,8 @@ import {
 import { bloodGroupsDisagree, buildFindingList } from './finding-list.ts';
 import { buildMedicationList } from './medication-list.ts';
 import {
+  ALLERGY_NAME,
+  isUnclassifiedFinding,
   KEY_INFORMATION_SECTIONS,
   keyInformationSectionFor,
   MEDICATION_SECTIONS,
@@ -44,11 +46,16 @@ import { notesPhrase } from '../datatypes/value.ts';
 
 /** A text that is shown as it was written. */
 export interface Quote extends Entry {
-  /** The document and its date. */
+  /** The document, its date and the title of the section. */
   readonly source: Phrase;
   readonly text: Phrase;
-  /** True for an earlier summary's count of what it left out, which contradicts nothing. */
-  readonly isCount: boolean;
+  /** The text without the rows that have a line of their own, if that is less. */
+  readonly rest?: string | undefined;
+  /**
+   * `note`: the source's codes say that there is no entry. `count`: an earlier summary's count of what it left out, which
+   * contradicts nothing.
+   */
+  readonly kind: 'text' | 'note' | 'count';
 }
 
 export interface KeyInformationGroup extends Listing {
@@ -68,9 +75,10 @@ export interface KeyInformationGroup extends Listing {
 
 /** Sections whose silence would be taken for "none". */
 const REQUIRED: ReadonlySet<KeyInformationSectionId> = new Set(['allergies', 'conditions', 'drugs']);
-/** Each letter repeats the medication and problem lists of its day. Every different allergy section is quoted. */
-const QUOTES_MAX = 3;
-const QUOTE_LENGTH_MAX = 4_000;
+/** Each letter repeats the medication and problem lists of its day, so those of old letters are only counted. */
+const REPEATED: ReadonlySet<KeyInformationSectionId> = new Set(['drugs-quoted', 'conditions']);
+const OLD_DOCUMENTS_MAX = 3;
+const RECENT_MS = 366 * 86_400_000;
 
 interface StatedAbsence extends Entry {
   readonly absence: AbsenceStatement;
@@ -101,7 +109,11 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
     return { items, omitted: section === 'drugs' ? medication.omitted : [] };
   };
   const groups = KEY_INFORMATION_SECTIONS.map((section) =>
-    groupOf(section, materials[section], listingOf(section), section === 'drugs' ? medication.items : []),
+    groupOf(section, materials[section], listingOf(section), {
+      nowMs: context.nowMs,
+      medication: section === 'drugs' ? medication.items : [],
+      hasLists: section === 'drugs' && materials['drugs-quoted'].quotes.length > 0,
+    }),
   );
   // A heading such as "Pregnancy" above a mere count would suggest something that is not there.
   const isVisible = ({ section, items, quotes, absence, omitted }: KeyInformationGroup): boolean =>
@@ -124,16 +136,49 @@ function collect(context: RecordContext): Materials {
       { entries: [], quotes: [], absences: [], omitted: [] },
     ]),
   ) as Materials;
+  const unread: Entry[] = [];
   for (const resource of context.resources) {
     if (context.isSuperseded(resource) || isEnteredInError(resource)) continue;
     const section = keyInformationSectionFor(resource);
+    if (section === undefined && isUnclassifiedFinding(resource))
+      materials.conditions.omitted.push({ reason: 'finding', resource });
     if (section === undefined && !isDocument(resource)) continue;
     const entry = { resource, display: displayResource(resource, context) };
-    if (section === undefined) collectDocument(entry, materials, context);
-    else collectEntry(entry, section, materials);
+    if (section !== undefined) collectEntry(entry, section, materials);
+    else if (!collectDocument(entry, materials, context)) unread.push(entry);
+  }
+  const mayNameAllergy = allergyDocumentTest(materials.allergies, context);
+  for (const entry of unread) {
+    const isOwn = entry.display.about === null;
+    const section = isOwn && mayNameAllergy(entry) ? 'allergies' : 'other';
+    materials[section].omitted.push(omit(entry, isOwn ? 'unread-document' : 'other-person'));
   }
   return materials;
 }
+
+/**
+ * Whether a document that is not quoted could change the allergy list. A warning about every document would stand on
+ * every banner, and nobody would read it.
+ */
+function allergyDocumentTest(
+  { entries, quotes, absences }: Material,
+  context: RecordContext,
+): (document: Entry) => boolean {
+  const knownMs = [
+    ...[...entries, ...quotes.filter(({ kind }) => kind === 'text')].map(entryTimeMs),
+    ...absences.filter(({ absence }) => absence.kind === 'none').map(({ timeMs }) => timeMs),
+  ].reduce<number>((newest, ms) => Math.max(newest, ms ?? -Infinity), -Infinity);
+  return (document) => {
+    const isNewer = (entryTimeMs(document) ?? Infinity) > knownMs;
+    if (!isNewer && entries.length > 0) return false;
+    const text = documentText(document.resource, context);
+    return text === undefined ? isNewer : ALLERGY_NAME.test(text);
+  };
+}
+
+/** A document's medication list has its own title and statuses, so it must not stand under "Current medication". */
+const quotesFor = (section: KeyInformationSectionId, materials: Materials): Quote[] =>
+  materials[section === 'drugs' ? 'drugs-quoted' : section].quotes;
 
 function collectEntry(entry: Entry, own: KeyInformationSectionId, materials: Materials): void {
   const { resource, display } = entry;
@@ -148,10 +193,17 @@ function collectEntry(entry: Entry, own: KeyInformationSectionId, materials: Mat
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
     else if (!isReadable) omitted.push(omit(entry, 'unreadable'));
     else if (resource.resourceType === 'MedicationDispense') omitted.push(omit(entry, 'dispensed'));
+    else if (absence === undefined && isCodedUnknown(resource))
+      quotesFor(section, materials).push({
+        ...entry,
+        source: '',
+        text: keyedPhrase('quoted', { text: joinPhrases([display.statement, note], '; ') }),
+        kind: 'note',
+      });
     else if (absence === undefined) entries.push(section === own ? entry : withPlace(entry));
     else if (isEmptyPhrase(note)) absences.push(statedAbsence(entry, absence));
     // The note may qualify the "none", so the reader gets both as they were written.
-    else quotes.push({ ...entry, source: '', text: [absence.text, '; ', note], isCount: false });
+    else quotes.push({ ...entry, source: '', text: [absence.text, '; ', note], kind: 'text' });
   }
 }
 
@@ -164,36 +216,51 @@ const withPlace = ({ resource, display }: Entry): Entry => ({
       : display,
 });
 
-function collectDocument(entry: Entry, materials: Materials, context: RecordContext): void {
+/** @returns false if the document has no sections that can be quoted */
+function collectDocument(entry: Entry, materials: Materials, context: RecordContext): boolean {
   const { resource, display } = entry;
   const sections = documentSections(resource, context);
-  if (sections === undefined) {
-    materials.other.omitted.push(omit(entry, display.about === null ? 'unread-document' : 'other-person'));
-    return;
-  }
+  if (sections === undefined) return false;
   if (display.about === null && hasUnquotedSections(resource, context))
     materials.other.omitted.push(omit(entry, 'other-sections'));
-  const source = joinPhrases([display.statement, dayPhrase(entry)]);
-  const contained = new Map<KeyInformationSectionId, Phrase[]>();
   for (const part of sections) {
     const { quotes, absences, omitted } = materials[part.section];
+    const source = joinPhrases(
+      distinctPhrases([
+        display.statement,
+        dayPhrase(entry),
+        part.title ?? '',
+        'isFromCodes' in part ? keyedPhrase('from-codes') : '',
+      ]),
+    );
     if (display.about !== null) omitted.push(omit(entry, 'other-person'));
     else if (!display.isSafe || part.kind === 'unreadable') omitted.push(omit(entry, 'unreadable'));
     else if (display.standing === 'ended') omitted.push(omit(entry, 'earlier'));
     else if (part.kind === 'absence') absences.push(statedAbsence(entry, part.absence, part.asOf));
-    else if (part.kind !== 'contained')
-      quotes.push({ ...entry, source, text: part.text, isCount: part.kind === 'count' });
-    else if (!isEnteredInError(part.resource)) {
+    else if (part.kind !== 'listed') {
+      const { kind, text, rest } = part;
+      (kind === 'count' ? quotes : quotesFor(part.section, materials)).push({
+        ...entry,
+        source,
+        kind,
+        text,
+        rest,
+      });
+    } else if (!isEnteredInError(part.resource)) {
       const inner = { resource: part.resource, display: displayResource(part.resource, context) };
       const absence = absenceStatement(inner.resource);
       if (absence?.section === part.section) absences.push(statedAbsence(entry, absence));
-      else if (inner.display.standing !== 'current') omitted.push(omit(inner));
+      else if (inner.display.standing !== 'current' && part.section !== 'drugs') omitted.push(omit(inner));
       else
-        contained.set(part.section, [...(contained.get(part.section) ?? []), contentPhrase(inner.display)]);
+        quotesFor(part.section, materials).push({
+          ...entry,
+          source,
+          kind: 'text',
+          text: contentPhrase(inner.display),
+        });
     }
   }
-  for (const [section, texts] of contained)
-    materials[section].quotes.push({ ...entry, source, text: joinPhrases(texts, '; '), isCount: false });
+  return true;
 }
 
 const STATED_AT = [
@@ -218,38 +285,68 @@ function statedAbsence(entry: Entry, absence: AbsenceStatement, asOf?: Phrase): 
   return { ...entry, absence, timeMs: fhirDateStartMs(date), asOf: asOf ?? day };
 }
 
-/** @param medication the whole medication list, for the section of current medication */
+/** Every different text, newest first, apart from the lists of old letters. */
+function shownQuotes(section: KeyInformationSectionId, all: readonly Quote[], nowMs: number): Quote[] {
+  const same = Map.groupBy(all.toSorted(newestFirst), ({ text }) => comparable(text));
+  // One document may list a drug both on admission and on discharge.
+  const quotes = [...same.values()].flatMap((group) => [
+    ...new Map(
+      group
+        .filter(({ resource }) => resource === group[0]?.resource)
+        .map((one) => [comparable(one.source), one]),
+    ).values(),
+  ]);
+  const newest = [...new Set(quotes.map(({ resource }) => resource))].slice(0, OLD_DOCUMENTS_MAX);
+  return quotes.filter(
+    (quote) =>
+      !REPEATED.has(section) ||
+      quote.kind === 'count' ||
+      newest.includes(quote.resource) ||
+      nowMs - (entryTimeMs(quote) ?? nowMs) < RECENT_MS,
+  );
+}
+
+interface Surroundings {
+  readonly nowMs: number;
+  /** For the section of current medication: the whole list, and whether documents hold lists of their own. */
+  readonly medication: readonly (Item & { readonly section: KeyInformationSectionId })[];
+  readonly hasLists: boolean;
+}
+
 function groupOf(
   section: KeyInformationSectionId,
   material: Material,
   { items, omitted: unlisted }: Listing,
-  medication: readonly (Item & { readonly section: KeyInformationSectionId })[],
+  { nowMs, medication, hasLists }: Surroundings,
 ): KeyInformationGroup {
-  const texts = [
-    ...Map.groupBy(material.quotes.toSorted(newestFirst), ({ text }) => comparable(text)).values(),
-  ];
-  const quotes = texts
-    .flatMap(([newest]) => newest ?? [])
-    .filter((quote, i) => section === 'allergies' || quote.isCount || i < QUOTES_MAX);
+  const quotes = shownQuotes(section, material.quotes, nowMs);
   const quoted = new Set(quotes.map(({ resource }) => resource));
-  const unquoted = material.quotes.filter(({ resource }) => !quoted.has(resource));
-  const hasContent = items.length > 0 || quotes.some(({ isCount }) => !isCount);
+  const unquoted = [...new Set(material.quotes.map(({ resource }) => resource))].filter(
+    (one) => !quoted.has(one),
+  );
+  const hasContent = items.length > 0 || quotes.some(({ kind }) => kind !== 'count');
   const isDoubtful = hasContent || material.omitted.some(({ reason }) => reason === 'unreadable');
   const dispensedMs = material.omitted
     .filter(({ reason }) => reason === 'dispensed')
     .map(({ resource }) => fhirDateStartMs(textOf(resource['whenHandedOver'])) ?? Infinity);
   const stands = ({ timeMs }: StatedAbsence): boolean =>
     !isDoubtful &&
+    !hasLists &&
     dispensedMs.every((ms) => ms < (timeMs ?? 0)) &&
-    medication.every(
-      (item) => item.section === 'drugs-ended' && (entryTimeMs(item) ?? Infinity) < (timeMs ?? 0),
-    );
+    medication.every((item) => item.section === 'drugs-ended');
   const standing = material.absences.filter(stands);
   const isBlank = !isDoubtful && (standing.length > 0 || REQUIRED.has(section));
-  const isListed = section === 'drugs' && (hasContent || medication.length > 0);
+  const isListed =
+    section === 'drugs' &&
+    (hasContent || hasLists || medication.some((item) => item.section !== 'drugs-ended'));
   const hasHistory = section === 'drugs' && unlisted.length + dispensedMs.length > 0;
-  const silence =
-    medication.length > 0 ? 'no-further-information' : hasHistory ? 'no-current-use' : 'no-information';
+  const silence = hasLists
+    ? 'see-documents'
+    : medication.length > 0
+      ? 'no-further-information'
+      : hasHistory
+        ? 'no-current-use'
+        : 'no-information';
   return {
     section,
     items,
@@ -258,7 +355,7 @@ function groupOf(
     omitted: [
       ...material.omitted,
       ...unlisted,
-      ...unquoted.map((quote) => omit(quote, 'more-documents')),
+      ...unquoted.map((resource) => ({ reason: 'more-documents' as const, resource })),
       ...material.absences.filter((one) => !stands(one)).map((one) => omit(one, 'absence')),
     ],
     warning:
@@ -290,14 +387,9 @@ function absenceOf(stated: readonly StatedAbsence[], silence: Phrase): KeyInform
   return { text, kind, resources: stated.map(({ resource }) => resource) };
 }
 
-/** A quote after the name of its document. A text that is cut says so. */
-export function quotePhrase({ source, text }: Quote, lengthMax = QUOTE_LENGTH_MAX): Phrase {
-  const isCut = typeof text === 'string' && text.length > lengthMax;
-  const shown = isCut
-    ? keyedPhrase('continued', { text: text.slice(0, lengthMax).replace(/\s+\S*$/, '') })
-    : text;
-  return isEmptyPhrase(source) ? shown : keyedPhrase('quote', { source, text: shown });
-}
+/** A quote after the name of its document. It is never cut: the last row may be the one that matters. */
+export const quotePhrase = ({ source, text }: Pick<Quote, 'source' | 'text'>): Phrase =>
+  isEmptyPhrase(source) ? text : keyedPhrase('quote', { source, text });
 
 /** One line of a section, as plain data. */
 export interface KeyInformationLine {
@@ -306,6 +398,8 @@ export interface KeyInformationLine {
   readonly text: Phrase;
   /** The name of an entry, with its qualifiers. `text` usually begins with it. */
   readonly head?: Phrase;
+  /** Set on a quote whose source says in codes that there is no entry. */
+  readonly isNote?: boolean;
   /** The resource to open for details. */
   readonly resource?: Resource;
 }
@@ -315,10 +409,11 @@ export function sectionLines(group: KeyInformationGroup): KeyInformationLine[] {
   const { items, quotes, absence, warning, omitted } = group;
   const quoteLines = (isCount: boolean): KeyInformationLine[] =>
     quotes
-      .filter((quote) => quote.isCount === isCount)
+      .filter((quote) => (quote.kind === 'count') === isCount)
       .map((quote) => ({
         kind: isCount ? 'omitted' : 'quote',
         text: quotePhrase(quote),
+        ...(quote.kind === 'note' && { isNote: true }),
         resource: quote.resource,
       }));
   const lines: KeyInformationLine[] = [

@@ -1,21 +1,23 @@
 /**
- * One medication list across all sources, with a line for each drug. Entries are joined only by a shared code, an equal
- * name or an explicit reference, and a line shows every different name and dose among its open entries.
+ * One medication list across all sources, with a line for each name. The entries' own statuses choose the heading, and a
+ * line shows every different dose among its open entries. Stops are listed by name, so that none depends on a join.
  */
 import { at, objectsOf, type JsonObject, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
+import { isSaidIn } from '../datatypes/repetition.ts';
 import { valuePhrase } from '../line.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
+import { statusReasonPhrase } from '../resources/rule.ts';
 import {
+  codeKeys,
   contentPhrase,
   DAY_LENGTH,
   dayPhrase,
   distinctPhrases,
   groupByContent,
-  joinByKeys,
+  groupByName,
   omit,
-  substanceKeys,
   type Entry,
   type Item,
   type Omission,
@@ -35,8 +37,14 @@ const SECTION_BY_STATE: readonly (readonly [MedicationState, MedicationSectionId
   ['taken', 'drugs'],
   ['paused', 'drugs-paused'],
   ['planned', 'drugs-planned'],
-  ['lapsed', 'drugs-ended'],
 ];
+
+const DAY_MS = 86_400_000;
+/** How long an entry is listed after it was closed without a reason. */
+const RECENT_MS: Readonly<Partial<Record<MedicationState, number>>> = {
+  stopped: 366 * DAY_MS,
+  over: 92 * DAY_MS,
+};
 
 const OMITTED_AS: Readonly<Partial<Record<MedicationState, OmissionReason>>> = {
   stopped: 'ended',
@@ -47,7 +55,7 @@ const OMITTED_AS: Readonly<Partial<Record<MedicationState, OmissionReason>>> = {
 };
 
 /** States in which a prescription has taken the place of its `priorPrescription`. */
-const REPLACING: ReadonlySet<MedicationState> = new Set(['taken', 'paused', 'lapsed', 'stopped', 'over']);
+const REPLACING: ReadonlySet<MedicationState> = new Set(['taken', 'paused', 'stopped', 'over']);
 
 /** The members in which an entry names the prescription that it reports on. */
 const BASES = ['basedOn', 'derivedFrom'];
@@ -90,16 +98,18 @@ export function buildMedicationList(
   const entries = read
     .map((entry): MedicationEntry =>
       replaced.has(entry.resource) && OMITTED_AS[entry.state] === undefined
-        ? { ...entry, state: 'lapsed', remark: keyedPhrase('replaced-prescription') }
+        ? { ...entry, remark: keyedPhrase('replaced-prescription') }
         : entry,
     )
     .toSorted((a, b) => (fhirDateStartMs(b.date) ?? 0) - (fhirDateStartMs(a.date) ?? 0));
-  const drugs = joinByKeys(entries, (entry) => [
-    ...drugKeys(entry, context),
-    entry.resource,
-    ...linksOf(entry.resource, BASES),
-  ]);
-  const items = drugs.flatMap((drug) => drugItem(drug, linksOf, sourcesOf) ?? []);
+  const drugs = groupByName(entries, (entry) => conceptOf(entry, context));
+  const reader = { context, linksOf, sourcesOf, replaced, entries };
+  const remarked = new Set(
+    entries.filter(({ remark }) => !isEmptyPhrase(remark)).map(({ resource }) => resource),
+  );
+  const items = drugs
+    .flatMap((drug) => openItem(drug, reader) ?? closedItem(drug, reader) ?? [])
+    .toSorted((a, b) => Number(remarked.has(a.resource)) - Number(remarked.has(b.resource)));
   const shown = new Set(items.flatMap((item) => item.entries.map(({ resource }) => resource)));
   return {
     items,
@@ -109,13 +119,19 @@ export function buildMedicationList(
   };
 }
 
-function drugKeys({ resource, display }: Entry, context: RecordContext): string[] {
-  const concept =
-    resource['medicationCodeableConcept'] ??
-    at(resource, 'medication', 'concept') ??
-    context.resolve(resource['medicationReference'], resource)?.['code'];
-  return substanceKeys(concept, display.statement);
+interface ListReader {
+  readonly context: RecordContext;
+  readonly linksOf: LinkReader;
+  readonly sourcesOf: SourceNamer;
+  readonly replaced: ReadonlySet<Resource>;
+  /** The whole list. */
+  readonly entries: readonly MedicationEntry[];
 }
+
+const conceptOf = ({ resource }: Entry, context: RecordContext): unknown =>
+  resource['medicationCodeableConcept'] ??
+  at(resource, 'medication', 'concept') ??
+  context.resolve(resource['medicationReference'], resource)?.['code'];
 
 /** False if either entry has no date, or if their dates overlap. */
 const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
@@ -124,19 +140,33 @@ const isBefore = (a: MedicationEntry, b: MedicationEntry): boolean =>
 /** Whether a stop or a pause may apply to an open entry. It does unless dates or references show otherwise. */
 function contradicts(stop: MedicationEntry, open: MedicationEntry, linksOf: LinkReader): boolean {
   if (linksOf(stop.resource, BASES).includes(open.resource)) return true;
-  // A change of dose stops the old prescription and writes the new one at the same time.
-  const stopsAnother = linksOf(stop.resource, ['priorPrescription']).length > 0;
+  // A change of dose or a renewal closes the old prescription and writes the new one at the same time.
+  const stopsAnother = linksOf(stop.resource, ['priorPrescription', 'basedOn']).length > 0;
   return stopsAnother ? isBefore(open, stop) : !isBefore(stop, open);
 }
 
-/** The line for one drug, from its entries, newest first; undefined if all of them are closed. */
-function drugItem(
-  drug: readonly MedicationEntry[],
-  linksOf: LinkReader,
-  sourcesOf: SourceNamer,
-): MedicationList['items'][number] | undefined {
+/** Whether one name contains the other, as "Warfarin 5 mg tablet" does "Warfarin", or the stop refers to the entry. */
+const mayBeSameDrug = (stop: Entry, open: Entry, linksOf: LinkReader): boolean =>
+  linksOf(stop.resource, BASES).includes(open.resource) ||
+  isSaidIn(open.display.statement, stop.display.statement) ||
+  isSaidIn(stop.display.statement, open.display.statement);
+
+const hasReason = ({ resource }: Entry): boolean =>
+  resource['statusReasonReference'] !== undefined || !isEmptyPhrase(statusReasonPhrase(resource, 'en'));
+
+/** An entry without a date may be recent. */
+const isRecent = ({ state, closed }: MedicationEntry, nowMs: number): boolean =>
+  nowMs - (fhirDateEndMs(closed ?? '') ?? nowMs) < (RECENT_MS[state] ?? -Infinity);
+
+type DrugItem = MedicationList['items'][number];
+
+/** The line for one name, from its entries, newest first; undefined if all of them are closed. */
+function openItem(drug: readonly MedicationEntry[], reader: ListReader): DrugItem | undefined {
+  const { linksOf, replaced } = reader;
   const having = (...states: MedicationState[]): MedicationEntry[] =>
-    states.flatMap((state) => drug.filter((entry) => entry.state === state));
+    states
+      .flatMap((state) => drug.filter((entry) => entry.state === state))
+      .toSorted((a, b) => Number(replaced.has(a.resource)) - Number(replaced.has(b.resource)));
   // A supply request is listed only when nothing else says how the drug is used.
   const [state, section] = SECTION_BY_STATE.find(([one]) => having(one).length > 0) ?? [
     'supply',
@@ -150,20 +180,56 @@ function drugItem(
   const isDisputed = stops.length > 0 && (state === 'taken' || state === 'paused');
   const open = state === 'supply' ? having('supply') : having('taken', 'paused', 'planned');
   // An earlier stop is history, but its reason may still matter: "stopped after a bleed".
-  const reasoned = having('stopped').filter(({ resource }) => resource['statusReason'] !== undefined);
-  const entries = [...new Set([...open, ...having('lapsed'), ...stops, ...reasoned])];
-  const doses = distinctPhrases(having('taken').map(({ display }) => valuePhrase({ ...display, note: '' })));
-  const warning = isDisputed ? 'entries-disagree' : doses.length > 1 ? 'doses-differ' : undefined;
-  const parts = [...Map.groupBy(entries, (entry) => entry.state).values()]
+  const entries = [...new Set([main, ...open, ...stops, ...having('stopped').filter(hasReason)])];
+  const doses = having('taken')
+    .filter(({ resource }) => !replaced.has(resource))
+    .map(({ display }) => valuePhrase({ ...display, note: '' }));
+  const warning = isDisputed
+    ? 'entries-disagree'
+    : distinctPhrases(doses).length > 1
+      ? 'doses-differ'
+      : undefined;
+  const namesakes = reader.entries
+    .filter((one) => (one.state === 'stopped' || one.state === 'paused') && !drug.includes(one))
+    .filter((stop) => contradicts(stop, main, linksOf) && mayBeSameDrug(stop, main, linksOf))
+    .map(({ display }) => keyedPhrase('see-stop', { name: display.statement }));
+  const remarks = [warning === undefined ? '' : keyedPhrase(warning), ...distinctPhrases(namesakes)];
+  return itemOf(main, entries, isDisputed ? 'drugs-disputed' : section, remarks, reader);
+}
+
+/** The line for a name that has only closed entries; undefined if they are history that bears on nothing. */
+function closedItem(drug: readonly MedicationEntry[], reader: ListReader): DrugItem | undefined {
+  const { context, linksOf } = reader;
+  const bearsOnOpenEntry = (stop: MedicationEntry): boolean => {
+    const codes = codeKeys(conceptOf(stop, context));
+    return reader.entries.some(
+      (open) =>
+        OMITTED_AS[open.state] === undefined &&
+        contradicts(stop, open, linksOf) &&
+        (codeKeys(conceptOf(open, context)).some((code) => codes.includes(code)) ||
+          mayBeSameDrug(stop, open, linksOf)),
+    );
+  };
+  const listed = drug.filter(
+    (entry) =>
+      isRecent(entry, context.nowMs) ||
+      (entry.state === 'stopped' && (hasReason(entry) || bearsOnOpenEntry(entry))),
+  );
+  const entries = listed.filter((entry, i) => i === 0 || entry.state === 'stopped');
+  return entries[0] && itemOf(entries[0], entries, 'drugs-ended', [], reader);
+}
+
+function itemOf(
+  { resource, display }: Entry,
+  entries: readonly MedicationEntry[],
+  section: MedicationSectionId,
+  remarks: readonly Phrase[],
+  { sourcesOf, replaced }: ListReader,
+): DrugItem {
+  const parts = [...Map.groupBy(entries, (one) => `${one.state} ${replaced.has(one.resource)}`).values()]
     .flatMap((same) => groupByContent(same))
     .map((same, i) => entryPhrase(same, i === 0, sourcesOf));
-  return {
-    resource: main.resource,
-    display: main.display,
-    section: isDisputed ? 'drugs-disputed' : section,
-    entries,
-    text: joinPhrases([...parts, warning === undefined ? '' : keyedPhrase(warning)], '; '),
-  };
+  return { resource, display, section, entries, text: joinPhrases([...parts, ...remarks], '; ') };
 }
 
 /** Entries that say the same, with the newest one's date and all their sources. */
@@ -173,7 +239,7 @@ function entryPhrase(
   sourcesOf: SourceNamer,
 ): Phrase {
   const [entry] = same;
-  const { display, written, remark, state } = entry;
+  const { display, written, remark } = entry;
   const day = dayPhrase(entry);
   const writtenDay = written?.slice(0, DAY_LENGTH);
   const isNews = writtenDay !== undefined && writtenDay !== display.time?.start?.slice(0, DAY_LENGTH);
@@ -184,6 +250,5 @@ function entryPhrase(
     remark,
     sourcesOf(same),
   ]);
-  if (isFirst) return text;
-  return keyedPhrase(state === 'lapsed' ? 'probably-ended-entry' : 'another-entry', { entry: text });
+  return isFirst ? text : keyedPhrase('another-entry', { entry: text });
 }

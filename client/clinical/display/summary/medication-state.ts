@@ -1,15 +1,15 @@
-/** What one prescription or medication statement says about today, read from its status, periods and supply. */
+/** What one prescription or medication statement says about today, as its status states it. A calculation only adds a remark. */
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { decimalOf } from '../datatypes/decimal.ts';
 import { joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
+import { statusChangeDate } from '../resources/rule.ts';
 import { NICTIZ_STOP_TYPE } from '../status.ts';
 import { isCoded } from './directive.ts';
 import { comparable, DAY_LENGTH, type Entry } from './entry.ts';
 
 /**
- * - `lapsed`: nobody closed the entry, but its course or supply has run out. This is a guess.
  * - `stopped`: says that the patient does not take the drug, so it can contradict another entry.
  * - `over`: one prescription has run its course, which says nothing about others.
  * - `supply`: asks a pharmacy to dispense, and is no instruction to take the drug.
@@ -18,7 +18,6 @@ export type MedicationState =
   | 'taken'
   | 'paused'
   | 'planned'
-  | 'lapsed'
   | 'stopped'
   | 'over'
   | 'supply'
@@ -27,18 +26,18 @@ export type MedicationState =
 
 export interface MedicationEntry extends Entry {
   readonly state: MedicationState;
-  /** Why it has that state, where the entry's own line does not say. */
+  /** What the entry's own line does not say, such as that its course should have finished. */
   readonly remark: Phrase;
   /** The latest FHIR date at which the entry is known to have held. */
   readonly date: string | undefined;
   /** The FHIR date on which it was written down. */
   readonly written: string | undefined;
+  /** For a closed entry: the stated end, or else the latest FHIR date that it has. */
+  readonly closed: string | undefined;
 }
 
 const DAY_MS = 86_400_000;
 const UNIT_DAYS: Readonly<Record<string, number>> = { h: 1 / 24, d: 1, wk: 7, mo: 31, a: 366 };
-/** Patients fill prescriptions late and have tablets left over. */
-const SUPPLY_GRACE_MS = 90 * DAY_MS;
 
 /** Dutch medication process (MP9): extensions, and SNOMED CT codes of a supply request and of two kinds of stop. */
 const NICTIZ_PERIOD = /nictiz\.nl\/.*(TimeInterval.Period|PeriodOfUse)$/;
@@ -46,7 +45,10 @@ const NICTIZ_DURATION = /nictiz\.nl\/.*(TimeInterval.Duration|UseDuration)$/;
 const NICTIZ_REGISTERED = /nictiz\.nl\/.*RegistrationDateTime$/;
 const [SUPPLY_REQUEST, SUSPENDED, CANCELLED] = ['52711000146108', '385655000', '89925002'];
 
-const STOPPED = comparable(keyedPhrase('stopped'));
+/** Labels that a date or an intent gave to an entry which is still open. Its remark replaces them. */
+const DERIVED_LABELS = new Set(
+  (['stopped', 'ended', 'planned'] as const).map((key) => comparable(keyedPhrase(key))),
+);
 
 const extensionOf = (extensions: unknown, url: RegExp): JsonObject | undefined =>
   objectsOf(extensions).find((one) => url.test(textOf(one['url']) ?? ''));
@@ -106,26 +108,19 @@ function instructionMs(repeat: unknown): number {
   return Math.ceil(count / (decimalOf(at(repeat, 'frequency')) ?? 1)) * (periodMs ?? Infinity);
 }
 
-/** Why an open entry has probably ended; undefined if nothing suggests that it has. */
-function lapseOf(resource: JsonObject, start: string | undefined, nowMs: number): Phrase | undefined {
-  const startMs = fhirDateEndMs(start ?? '') ?? Infinity;
+/** What suggests that an open entry has ended; '' if nothing does. */
+function doubtAbout(resource: JsonObject, start: string | undefined, nowMs: number): Phrase {
   const repeats = repeatsOf(resource);
   const courseMs = repeats.reduce<number>((sum, repeat) => sum + instructionMs(repeat), 0);
-  const isCourse = repeats.length > 0 && Number.isFinite(courseMs);
-  if (isCourse && Number.isFinite(startMs))
-    return startMs + courseMs < nowMs ? keyedPhrase('course-over') : undefined;
-  const request = resource['dispenseRequest'];
-  const fillMs = durationMs(at(request, 'expectedSupplyDuration'));
-  const validMs = fhirDateEndMs(textOf(at(request, 'validityPeriod', 'end')) ?? '');
-  if (validMs !== undefined)
-    return validMs + (fillMs ?? 0) + SUPPLY_GRACE_MS < nowMs
-      ? keyedPhrase('prescription-expired')
-      : undefined;
-  const fills = 1 + (decimalOf(at(request, 'numberOfRepeatsAllowed')) ?? 0);
-  return startMs + fills * (fillMs ?? Infinity) + SUPPLY_GRACE_MS < nowMs
-    ? keyedPhrase('supply-used-up')
-    : undefined;
+  if (repeats.length > 0 && (fhirDateEndMs(start ?? '') ?? Infinity) + courseMs < nowMs)
+    return keyedPhrase('course-over');
+  return (fhirDateEndMs(validUntil(resource) ?? '') ?? Infinity) < nowMs
+    ? keyedPhrase('prescription-expired')
+    : '';
 }
+
+const validUntil = (resource: JsonObject): string | undefined =>
+  textOf(at(resource, 'dispenseRequest', 'validityPeriod', 'end'));
 
 const dutchStop = (resource: JsonObject): JsonObject | undefined =>
   extensionOf(resource['modifierExtension'], NICTIZ_STOP_TYPE);
@@ -150,10 +145,15 @@ function closedState(
     return codes.includes(SUSPENDED) ? 'paused' : 'stopped';
   }
   if (display.standing === 'not-done') return isStatement ? 'stopped' : 'cancelled';
+  if (status === 'active')
+    return display.standing === 'proposed' && !isPlan(resource) ? 'proposed' : undefined;
   if (display.standing === 'ended' || isElapsed === true) return isStatement ? 'stopped' : 'over';
-  const isPlan = status === 'active' && firstConceptCode(resource['intent']) === 'plan';
-  return display.standing === 'proposed' && !isPlan ? 'proposed' : undefined;
+  return display.standing === 'proposed' ? 'proposed' : undefined;
 }
+
+/** British practices record a repeat authorisation as an active plan. */
+const isPlan = ({ status, intent }: JsonObject): boolean =>
+  firstConceptCode(status) === 'active' && firstConceptCode(intent) === 'plan';
 
 export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   const { resource, display } = entry;
@@ -168,25 +168,31 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   const isFuture = (fhirDateStartMs(start) ?? 0) > nowMs;
   // History that was written down later dates from when the use ended.
   const date = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
+  const changed = latest([date, validUntil(resource), at(resource, 'meta', 'lastUpdated')]);
+  const dates = { date, written, closed: statusChangeDate(resource) ?? end ?? changed };
   const closed = closedState(entry, isElapsed);
-  const isStopAhead = closed === undefined && dutchStop(resource) !== undefined && end !== undefined;
-  const as = (state: MedicationState, remark: Phrase = ''): MedicationEntry => ({
-    resource,
-    // The remark says when it stops; until then the drug must not read as stopped.
-    display: isStopAhead
-      ? { ...display, labels: display.labels.filter((label) => comparable(label) !== STOPPED) }
-      : display,
-    state,
-    remark,
-    date,
-    written,
-  });
-  if (closed !== undefined) return as(closed);
-  if (isSupplyRequest(resource)) return as('supply', keyedPhrase('supply-request'));
+  if (closed !== undefined) return { ...entry, ...dates, state: closed, remark: '' };
+  if (isSupplyRequest(resource))
+    return { ...entry, ...dates, state: 'supply', remark: keyedPhrase('supply-request') };
   const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
-  const stops = isStopAhead ? keyedPhrase('stop-ahead', { end: day(end) }) : '';
-  if (isFuture) return as('planned', joinPhrases([keyedPhrase('starts', { start: day(start) }), stops]));
-  if (display.standing === 'planned' || display.standing === 'proposed') return as('planned');
-  const lapse = isElapsed === false ? undefined : lapseOf(resource, start ?? written, nowMs);
-  return lapse === undefined ? as('taken', stops) : as('lapsed', lapse);
+  const isPlanned = isFuture || display.standing === 'planned';
+  const remark = joinPhrases([
+    isFuture ? keyedPhrase('starts', { start: day(start) }) : '',
+    dutchStop(resource) !== undefined && end !== undefined
+      ? keyedPhrase('stop-ahead', { end: day(end) })
+      : '',
+    !isPlanned && display.standing === 'proposed' ? keyedPhrase('plan-only') : '',
+    isElapsed === true ? keyedPhrase('period-over') : '',
+    isElapsed === undefined && !isPlanned ? doubtAbout(resource, start ?? written, nowMs) : '',
+  ]);
+  const labels = display.labels.filter(
+    (label) => display.standing === 'planned' || !DERIVED_LABELS.has(comparable(label)),
+  );
+  return {
+    resource,
+    display: { ...display, labels },
+    ...dates,
+    state: isPlanned ? 'planned' : 'taken',
+    remark,
+  };
 }

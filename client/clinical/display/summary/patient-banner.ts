@@ -1,7 +1,7 @@
 import type { DisplayMessages } from '../english.ts';
 import { shortAllergyPhrase } from './allergy-list.ts';
-import { omissionPhrase, omit } from './entry.ts';
-import { buildKeyInformation, quotePhrase } from './key-information.ts';
+import { omissionPhrase } from './entry.ts';
+import { buildKeyInformation, quotePhrase, type KeyInformationGroup, type Quote } from './key-information.ts';
 import { headPhrase, valuePhrase } from '../line.ts';
 import { currentNameOf, deathOf, demographicPhrases } from '../datatypes/person.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
@@ -16,34 +16,30 @@ export interface PatientBannerData {
   readonly identity: readonly Phrase[];
   /** `Do not: resuscitation` and the like, with what was refused. */
   readonly directives: readonly Phrase[];
-  /** Counts the directives that are not shown; '' when there are none. */
+  /** Counts the directives that are not shown, after the text of a section that is coded as empty; '' when there are none. */
   readonly omittedDirectives: Phrase;
   /** The most dangerous first: `Penicillin (high risk: Anaphylaxis, severe)`. Then the allergy sections of documents. */
   readonly allergies: readonly Phrase[];
+  /** Texts from sections and entries that are coded as "none" or "no information". They are not allergies. */
+  readonly allergyNotes: readonly Phrase[];
   /** In place of allergies: none known, or no information. '' when there are some. */
   readonly noAllergies: Phrase;
-  /** Counts the allergy entries that are not shown and the documents that were not read; '' when there are none. */
+  /** Counts the allergy entries that are not shown and the unread documents that may name one; '' when there are none. */
   readonly omittedAllergies: Phrase;
 }
 
-const QUOTES_MAX = 2;
-const QUOTE_LENGTH_MAX = 400;
+/** The quotes of one kind, without the rows that the banner shows as entries. */
+const quotesIn = (group: KeyInformationGroup | undefined, kind: Quote['kind']): Phrase[] =>
+  (group?.quotes ?? [])
+    .filter((quote) => quote.kind === kind && quote.rest !== '')
+    .map(({ source, text, rest }) => quotePhrase({ source, text: rest ?? text }));
 
 export function buildPatientBanner(context: RecordContext): PatientBannerData {
   const { patient, nowMs, language } = context;
   const groups = buildKeyInformation(context);
   const allergies = groups.find(({ section }) => section === 'allergies');
   const directives = groups.find(({ section }) => section === 'directives');
-  const quotes = allergies?.quotes.filter(({ isCount }) => !isCount) ?? [];
-  const directiveQuotes = directives?.quotes ?? [];
-  const omitted = [
-    ...(allergies?.omitted ?? []),
-    ...quotes.slice(QUOTES_MAX).map((quote) => omit(quote, 'more-documents')),
-    ...groups.flatMap((group) => group.omitted.filter(({ reason }) => reason === 'unread-document')),
-  ];
-  const earlierCounts = [allergies, groups.find(({ section }) => section === 'other')]
-    .flatMap((group) => group?.quotes.filter(({ isCount }) => isCount) ?? [])
-    .map((quote) => quotePhrase(quote));
+  const omitted = allergies?.omitted.filter(({ reason }) => reason !== 'absence') ?? [];
   return {
     name: patient === null ? '' : currentNameOf(patient, nowMs),
     hasDied: patient !== null && deathOf(patient) !== null,
@@ -52,23 +48,23 @@ export function buildPatientBanner(context: RecordContext): PatientBannerData {
       ...(directives?.items ?? []).map(({ display }) =>
         joinPhrases([headPhrase(display), valuePhrase(display)], ': '),
       ),
-      ...directiveQuotes
-        .filter(({ isCount }) => !isCount)
-        .map((quote) => [keyedPhrase('section.directives'), ': ', quotePhrase(quote, QUOTE_LENGTH_MAX)]),
+      ...quotesIn(directives, 'text').map((quote) => [keyedPhrase('section.directives'), ': ', quote]),
     ],
     omittedDirectives: joinPhrases(
       [
+        ...quotesIn(directives, 'note'),
         omissionPhrase(directives?.omitted ?? []),
-        ...directiveQuotes.filter(({ isCount }) => isCount).map((quote) => quotePhrase(quote)),
+        ...quotesIn(directives, 'count'),
       ],
       '; ',
     ),
     allergies: [
       ...(allergies?.items.map((item) => shortAllergyPhrase(item, language)) ?? []),
-      ...quotes.slice(0, QUOTES_MAX).map((quote) => quotePhrase(quote, QUOTE_LENGTH_MAX)),
+      ...quotesIn(allergies, 'text'),
     ],
+    allergyNotes: quotesIn(allergies, 'note'),
     noAllergies: allergies?.absence?.text ?? '',
-    omittedAllergies: joinPhrases([omissionPhrase(omitted), ...earlierCounts], '; '),
+    omittedAllergies: joinPhrases([omissionPhrase(omitted), ...quotesIn(allergies, 'count')], '; '),
   };
 }
 
@@ -83,13 +79,13 @@ export const bannerIdentityLines = (
 
 /** The banner as lines: name, identity, directives, allergies. */
 export function bannerLines(banner: PatientBannerData, words: DisplayMessages): string[] {
-  const { directives, omittedDirectives, allergies, noAllergies, omittedAllergies } = banner;
+  const { directives, omittedDirectives, allergies, allergyNotes, noAllergies, omittedAllergies } = banner;
   const under = (section: 'directives' | 'allergies', text: Phrase): Phrase =>
     isEmptyPhrase(text) ? '' : [keyedPhrase(`section.${section}`), ': ', text];
   const lines = [
     ...directives,
     under('directives', omittedDirectives),
-    under('allergies', joinPhrases([...allergies, noAllergies, omittedAllergies], '; ')),
+    under('allergies', joinPhrases([...allergies, ...allergyNotes, noAllergies, omittedAllergies], '; ')),
   ];
   return [...bannerIdentityLines(banner, words), ...renderNonEmpty(lines, words)];
 }

@@ -11,7 +11,7 @@ import {
 } from './key-information.ts';
 import { keyInformationSectionFor, MEDICATION_SECTIONS, type KeyInformationSectionId } from './sections.ts';
 import { renderDisplayLine } from '../line.ts';
-import { keyedPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
+import { keyedPhrase, renderPhrase, renderPhraseInline, type Phrase } from '../phrase.ts';
 import { newestResults } from '../measurements/newest-results.ts';
 import { isEnteredInError, type RecordContext } from '../record-context.ts';
 
@@ -21,8 +21,10 @@ export interface SummarySection {
   /** LOINC code of the section (International Patient Summary, 2.0); '' for the closing count of what is left out. */
   readonly code: string;
   readonly lines: readonly string[];
-  /** Texts quoted from documents, for which there is no resource. */
+  /** Texts quoted from documents, for which there is no resource. Each row has its own line. */
   readonly quotes: readonly string[];
+  /** Those of the quotes whose source says in codes that there is no entry. */
+  readonly notes?: readonly string[];
   /** Counts of what the section leaves out. */
   readonly omitted: readonly string[];
   readonly resources: readonly Resource[];
@@ -129,9 +131,11 @@ function keySection(
   if (groups.length === 0) return [];
   const all = groups.flatMap((group, i) => {
     const heading: Phrase = i === 0 ? '' : [keyedPhrase(`section.${group.section}`), ': '];
-    return sectionLines(group).map(({ kind, text }) => ({
+    return sectionLines(group).map(({ kind, text, isNote }) => ({
       kind,
-      text: renderPhraseInline([heading, text], words),
+      isNote,
+      // A quote names its own section.
+      text: kind === 'quote' ? renderPhrase(text, words) : renderPhraseInline([heading, text], words),
     }));
   });
   const textsOf = (...kinds: KeyInformationLine['kind'][]): string[] =>
@@ -144,6 +148,7 @@ function keySection(
       code,
       lines: [...textsOf('entry', 'absence'), ...textsOf('warning')],
       quotes: textsOf('quote'),
+      notes: all.filter(({ isNote }) => isNote).map(({ text }) => text),
       omitted: textsOf('omitted'),
       resources,
       empty: resources.length > 0 ? null : isNoneKnown ? 'nilknown' : 'unavailable',

@@ -1,18 +1,19 @@
 /** The sections of the key information, which resources belong to each, and the keywords that find those resources. */
 import { CATEGORIES, categoryOf } from '../../category.ts';
-import { codingsOf, isObject, type Resource } from '../../resource.ts';
+import { codingsOf, isObject, type JsonObject, type Resource } from '../../resource.ts';
 import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 import { isDoNotPerform } from '../resources/medication.ts';
 import { DIRECTIVE_CODES, isCoded, isDirective, isNamed } from './directive.ts';
 import { isRedCellAntibody } from './red-cell-antibody.ts';
 
-/** The parts of the one medication list: taken, disputed, paused, not yet begun, and probably ended. */
+/** The parts of the one medication list: taken, disputed, paused, not yet begun, stopped, and the lists that documents hold. */
 export const MEDICATION_SECTIONS = [
   'drugs',
   'drugs-disputed',
   'drugs-paused',
   'drugs-planned',
   'drugs-ended',
+  'drugs-quoted',
 ] as const;
 export type MedicationSectionId = (typeof MEDICATION_SECTIONS)[number];
 
@@ -46,12 +47,16 @@ export const ALLERGY_KEYWORDS: readonly string[] = [
   ...'allergy allergies allergie allergien alergia alergias'.split(' '),
 ];
 
+/** The keyword of an unclassified finding, which has no type or code to find it by. */
+export const FINDING_KEYWORD = 'type:finding';
+
 /**
  * Keywords that find the records with key information: types, and codes or words where a type would match half of the
  * record. Extra matches do no harm: `buildKeyInformation` decides.
  */
 export const KEY_INFORMATION_KEYWORDS: readonly string[] = [
   ...ALLERGY_KEYWORDS,
+  FINDING_KEYWORD,
   ...typesOf('RelatedPerson'),
   ...typesOf('MedicationStatement MedicationRequest MedicationOrder MedicationDispense'),
   // What other versions of FHIR call a ServiceRequest and a DeviceUseStatement.
@@ -128,13 +133,21 @@ export function keyInformationSectionFor(resource: Resource): KeyInformationSect
   }
 }
 
-const ALLERGY_NAME =
+export const ALLERGY_NAME =
   /all?[eé]rg|ana(ph|f)[iy]la|hypersensitiv|überempfindlich|unverträglich|overgevoelig|adverse (drug )?reaction|(?<!(glucose|exercise|activity|heat|cold|orthostatic) )intol[eé]ran/i;
 /** ICD-10 and ICD-9: allergy status, and anaphylaxis or allergy as a diagnosis. */
 const ALLERGY_ICD = /^(Z88|Z91\.?0|T78\.?[0-4]|T88\.?6)/;
 const ALLERGY_ICD_9 = /^(V14|V15\.?0|995\.?(0|27|3|6))/;
 /** SNOMED CT: allergy to penicillin, a drug, a food, peanut, latex, a substance; anaphylaxis. */
 const ALLERGY_SNOMED = '91936005 416098002 414285001 91935009 300916003 419199007 39579001'.split(' ');
+
+/** An Observation with a name but no result and no category. Some systems record a whole medical history this way. */
+export const isUnclassifiedFinding = (resource: JsonObject): boolean =>
+  resource['resourceType'] === 'Observation' &&
+  !Object.keys(resource).some((name) =>
+    /^(value(?!Boolean)|component|hasMember|dataAbsentReason)/.test(name),
+  ) &&
+  categoryOf(resource) === 'other';
 
 /** An answer to a question about allergies, as opposed to a test for them. */
 const isAllergyHistory = (observation: Resource): boolean =>

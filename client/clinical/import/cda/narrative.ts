@@ -10,6 +10,10 @@ export interface CdaSection {
   readonly title: string;
   /** Its text without its title, followed by the titles and texts of the sections inside it. */
   readonly text: string;
+  /** Its codes say that it has no information, or deny each of its entries. */
+  readonly isCodedEmpty: boolean;
+  /** The names of the allergens and drugs in its entries that are not negated. */
+  readonly substances: readonly string[];
 }
 
 /** What people read of a CDA document. */
@@ -36,6 +40,10 @@ const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 /** A section, while it is read. */
 interface Section {
   entries: number;
+  /** For each entry, whether its first observation or drug is negated. */
+  readonly negated: boolean[];
+  readonly substances: Set<string>;
+  readonly isNull: boolean;
   hasText: boolean;
   code: string;
   title: string;
@@ -61,10 +69,19 @@ class NarrativeReader {
     if (this.#path.push(name) > DEPTH_MAX) throw new RecordsError('too-large', { depthMax: DEPTH_MAX });
     const section = this.#sections.at(-1);
     if (this.#block?.is === 'text') this.#lines.open(name, said);
-    else if (this.#block !== undefined) return;
+    else if (this.#block !== undefined) this.#openInEntry(name, parent, said);
     else if (name === 'section') {
       this.#finish(section);
-      this.#sections.push({ entries: 0, hasText: false, code: '', title: '', start: this.#lines.length });
+      this.#sections.push({
+        entries: 0,
+        negated: [],
+        substances: new Set(),
+        isNull: said('nullFlavor') !== '',
+        hasText: false,
+        code: '',
+        title: '',
+        start: this.#lines.length,
+      });
     } else if (section !== undefined && parent === 'section' && name === 'code') section.code = said('code');
     else if (parent === 'section' && name === 'title') this.#lines.line('\n');
     else if (parent === 'section' && name === 'text') {
@@ -74,6 +91,26 @@ class NarrativeReader {
       section.entries += 1;
       this.#block = { is: 'entry', depth: this.#path.length };
     } else this.#openHeader(said);
+  }
+
+  #openInEntry(name: string, parent: string | undefined, said: (attribute: string) => string): void {
+    const section = this.#sections.at(-1);
+    if (section === undefined) return;
+    const entry = section.entries - 1;
+    if (name === 'observation' || name === 'substanceAdministration')
+      section.negated[entry] ??= said('negationInd') === 'true';
+    // A reaction may name the drug that treated it, and a drug its solvent.
+    const isOwn =
+      this.#path.filter((one) => one === 'observation' || one === 'substanceAdministration').length === 1;
+    const isSubstance = name === 'code' && (parent === 'playingEntity' || parent === 'manufacturedMaterial');
+    if (
+      isSubstance &&
+      isOwn &&
+      section.negated[entry] !== true &&
+      said('nullFlavor') === '' &&
+      said('displayName') !== ''
+    )
+      section.substances.add(said('displayName'));
   }
 
   #openHeader(said: (attribute: string) => string): void {
@@ -143,6 +180,9 @@ class NarrativeReader {
         code: section.code,
         title: section.title,
         text: this.#lines.textFrom(section.start),
+        substances: [...section.substances],
+        isCodedEmpty:
+          section.entries === 0 ? section.isNull : section.negated.filter(Boolean).length === section.entries,
       });
   }
 

@@ -16,12 +16,13 @@ const SECTION_ICONS = new Map<string, IconName>([
   ['drugs', 'medication'],
   ['drugs-disputed', 'warning'],
   ['drugs-paused', 'medication'],
+  ['drugs-ended', 'medication'],
+  ['drugs-quoted', 'medication'],
   ['conditions', 'condition'],
   ['contacts', 'people'],
   ['pregnancy', 'info'],
   ['devices', 'device'],
   ['drugs-planned', 'medication'],
-  ['drugs-ended', 'medication'],
   ['blood-group', 'blood-group'],
   ['procedures', 'procedure'],
   ['immunizations', 'immunization'],
@@ -74,7 +75,8 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
   const items = lines.filter(({ isItem }) => isItem);
   // Warnings and counts stay visible however long the list is; a gap replaces only the word that there is nothing.
   const remarks = lines.filter(({ isItem, kind }) => !isItem && (gap === null || kind !== 'absence'));
-  const shown = isExpanded || isGrave || section === 'drugs' ? items.length : SHOWN_FIRST;
+  const shown =
+    isExpanded || isGrave || section === 'drugs' || section === 'drugs-quoted' ? items.length : SHOWN_FIRST;
   const title = formatPhrase({ word: `section.${section}` });
   const form = ENTRY_FORMS.get(section);
   // An empty section of a share has a gap, so only those who may write get the link.
@@ -89,7 +91,11 @@ function Section({ view, base }: Pick<KeyInformationProps, 'base'> & { view: Key
       {gap === null ? null : <p>{t(`clinical.gap.${gap}`)}</p>}
       {isPartial && gap === null ? <p class="small">{t('record.partial')}</p> : null}
       {items.length + remarks.length === 0 ? null : (
-        <ul class="held" data-section={section} data-grave={isGrave && items.length > 0 ? '' : undefined}>
+        <ul
+          class="held"
+          data-section={section}
+          data-grave={isGrave && items.some(({ isNote }) => isNote !== true) ? '' : undefined}
+        >
           {[...items, ...remarks].map(({ kind, text, head, record, isItem }, i) => (
             <li key={i} data-kind={kind} class={isItem && i >= shown ? 'print-only' : undefined}>
               {kind === 'warning' ? <Icon name={section === 'drugs' ? 'info' : 'warning'} /> : null}

@@ -102,7 +102,7 @@ function Patients({ team }: { team: string }) {
 }
 
 /** As in the chart's banner, a record that was not read in full never says "none". */
-function Allergies({ allergies, noAllergies, omittedAllergies, gap }: WardBanner) {
+function Allergies({ allergies, allergyNotes, noAllergies, omittedAllergies, gap }: WardBanner) {
   const absence = gap === null ? formatPhrase(noAllergies) : t(`clinical.gap.${gap}`);
   return (
     <div>
@@ -113,6 +113,7 @@ function Allergies({ allergies, noAllergies, omittedAllergies, gap }: WardBanner
           <Literal>{listText(allergies.map(formatPhrase), '; ')}</Literal>
         </strong>
       )}
+      {allergyNotes.length === 0 ? null : <div>{listText(allergyNotes.map(formatPhrase), '; ')}</div>}
       {gap === null || allergies.length === 0 ? null : (
         <div class="soft small">{t(`clinical.gap.rest.${gap}`)}</div>
       )}

@@ -46,6 +46,7 @@ export interface KeyInformationSectionView {
     head?: Phrase | undefined;
     record: string;
     isItem: boolean;
+    isNote?: boolean;
   }[];
   /** Why nothing stands here, when that does not mean that there is nothing. */
   gap: MissingReason | null;
@@ -195,8 +196,9 @@ export function buildKeyInformationView(
     ),
     banner: { ...banner, gap, bloodGroup },
     sections: keyInformation.map((group) => {
-      const lines = sectionLines(group).map(({ kind, text, head, resource }) => ({
+      const lines = sectionLines(group).map(({ kind, text, head, resource, isNote }) => ({
         kind,
+        ...(isNote && { isNote }),
         text,
         head,
         record: (resource && ids.get(resource)) ?? '',

@@ -19,7 +19,7 @@ import type { WorkerContext } from '../rpc/context.ts';
 /** The parts of a banner that `ALLERGY_KEYWORDS` cover. */
 export type WardBanner = Pick<
   BannerView,
-  'name' | 'identity' | 'allergies' | 'noAllergies' | 'omittedAllergies' | 'gap'
+  'name' | 'identity' | 'allergies' | 'allergyNotes' | 'noAllergies' | 'omittedAllergies' | 'gap'
 >;
 
 const QUERY = { ...KEY_INFORMATION_QUERY, anyOf: ALLERGY_KEYWORDS };
@@ -47,10 +47,13 @@ export async function withWardBanners<Row extends { id: string }>(
   return await Promise.all(
     charts.map(async ({ row, chart }, i) => {
       const found = results[i];
-      const { name, identity, allergies, noAllergies, omittedAllergies, gap } =
+      const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap } =
         (found && (await readBanner(chart, found).catch(tolerate))) ??
         (await identityOnlyView(chart, 'unread')).banner;
-      return { ...row, banner: { name, identity, allergies, noAllergies, omittedAllergies, gap } };
+      return {
+        ...row,
+        banner: { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap },
+      };
     }),
   );
 }

@@ -178,6 +178,75 @@ describe('the summaries of any record', () => {
   });
 });
 
+describe('the summaries of a record whose entries share codes', () => {
+  const KINDS = ['allergy', 'directive', 'active', 'on-hold', 'stopped', 'completed'] as const;
+  const SECTIONS = { allergy: '48765-2', directive: '42348-3' } as Record<string, string>;
+  const anyFact = fc.record({
+    kind: one(...KINDS),
+    // An entry of its own, a row of a section's text, or both.
+    place: one('entry', 'text', 'both'),
+    code: one('-', 'freitext', '1'),
+    started: one('2015-01-01', '2026-11-01'),
+    padding: one(0, 5_000),
+    isStatement: fc.boolean(),
+  });
+  type Fact = typeof anyFact extends fc.Arbitrary<infer T> ? T : never;
+  const nameOf = (i: number): string => `Substance${i}x`;
+  const subject = { reference: 'Patient/p' };
+
+  function entryOf({ kind, code, started, isStatement }: Fact, i: number): Resource {
+    const [id, named] = [`r${i}`, { text: nameOf(i), ...coded(code) }];
+    if (kind === 'allergy') return { resourceType: 'AllergyIntolerance', id, patient: subject, code: named };
+    const order = { id, subject, status: 'active', intent: isStatement ? 'plan' : 'order' };
+    if (kind === 'directive')
+      return { ...order, resourceType: 'ServiceRequest', doNotPerform: true, code: named };
+    const medicine = { ...order, status: kind, medicationCodeableConcept: named };
+    const end = kind === 'active' ? {} : { end: '2026-12-01' };
+    return isStatement
+      ? { ...medicine, resourceType: 'MedicationStatement', effectivePeriod: { start: started, ...end } }
+      : {
+          ...medicine,
+          resourceType: 'MedicationRequest',
+          authoredOn: started,
+          meta: { lastUpdated: '2026-12-01T00:00:00Z' },
+          dispenseRequest: { expectedSupplyDuration: { value: 7, code: 'd' } },
+        };
+  }
+
+  const documentOf = (fact: Fact, i: number, { kind, place, padding } = fact): Resource => ({
+    resourceType: 'Composition',
+    id: `d${i}`,
+    subject,
+    date: '2026-12-01',
+    section: [
+      {
+        code: coded(SECTIONS[kind] ?? '10160-0', 'http://loinc.org'),
+        text: { status: 'generated', div: `<div><p>${'. '.repeat(padding)}</p><p>${nameOf(i)}</p></div>` },
+        ...(place === 'both' && { entry: [{ reference: `${entryOf(fact, i).resourceType}/r${i}` }] }),
+      },
+    ],
+  });
+
+  it('name every allergen, directive and current or recently stopped drug', () => {
+    fc.assert(
+      fc.property(fc.array(anyFact, { maxLength: 10, size: 'max' }), (facts) => {
+        const resources = facts.flatMap((fact, i) => [
+          ...(fact.place === 'text' ? [] : [entryOf(fact, i)]),
+          ...(fact.place === 'entry' ? [] : [documentOf(fact, i)]),
+        ]);
+        for (const context of [contextOf(resources), throughIps(resources)]) {
+          const [head, ...views] = [banner(context), emergency(context), summary(context)];
+          for (const [i, { kind }] of facts.entries())
+            for (const text of kind in SECTIONS ? [head, ...views] : views) expect(text).toContain(nameOf(i));
+          for (const line of emergency(context).split('\n'))
+            expect(new Set(line.match(/Substance\d+x/g)).size, line).toBeLessThan(2);
+        }
+      }),
+      { numRuns: byTier(25, 1_000) },
+    );
+  });
+});
+
 describe('a CDA document', () => {
   const section = (code: string, title: string, text: string, inner = ''): string =>
     `<component><section><code code="${code}"/><title>${title}</title><text>${text}</text>${inner}</section></component>`;
@@ -199,7 +268,7 @@ describe('a CDA document', () => {
 
   it('is quoted by the codes of its sections, whatever their titles', async () => {
     const context = contextOf(await letter());
-    const allergies = 'Discharge letter, 13-Mar-2026: “Penicillin | Hives & wheeze”';
+    const allergies = 'Discharge letter, 13-Mar-2026, Cave: “Penicillin | Hives & wheeze”';
     expect(banner(context)).toContain(`Allergies: ${allergies}`);
     for (const text of [emergency(context), summary(context)]) {
       expect(text).toContain(allergies);
@@ -218,6 +287,47 @@ describe('a CDA document', () => {
     const resources = (await letter()).filter(({ resourceType }) => resourceType !== 'Binary');
     for (const context of [contextOf(resources), throughIps(resources)])
       expect(banner(context)).toContain('contents of 1 document');
+  });
+
+  it('keeps the title of each medication section, and calls none of them current', async () => {
+    const titles = ['On admission', 'On discharge', 'Inhalers', 'Injections'];
+    const resources = await imported(...titles.map((title, i) => section('10160-0', title, `Drug ${i % 3}`)));
+    for (const context of [contextOf(resources), throughIps(resources)]) {
+      for (const [i, title] of titles.entries())
+        expect(emergency(context)).toContain(`${title}: “Drug ${i % 3}”`);
+      expect(emergency(context)).not.toMatch(/^Current medication.*Drug \d/m);
+    }
+  });
+
+  it('has its last allergen in the banner, and no warning about its other sections', async () => {
+    const rows = [...Array.from({ length: 200 }, (_, i) => `Pollen ${i}`), 'Penicillin'];
+    const table = `<table>${rows.map((name) => `<tr><td>${name}</td><td>entered by a nurse</td></tr>`).join('')}</table>`;
+    const resources = await imported(
+      section('48765-2', 'Allergies', table),
+      section('29762-2', 'Habits', 'Smoker'),
+    );
+    for (const context of [contextOf(resources), throughIps(resources)]) {
+      expect(banner(context)).toContain('Penicillin');
+      expect(banner(context)).not.toContain('not shown');
+    }
+  });
+
+  it('is not taken for an allergy where its entries are negated', async () => {
+    const negated = '<entry><act><observation negationInd="true"/></act></entry>';
+    const resources = await imported(section('48765-2', 'Allergies', 'Inga kända allergier', negated));
+    for (const context of [contextOf(resources), throughIps(resources)]) {
+      expect(buildPatientBanner(context).allergies).toEqual([]);
+      expect(banner(context)).toContain('Inga kända allergier');
+    }
+  });
+
+  it('names an allergen that only a coded entry has, unless that entry is negated', async () => {
+    const entry = (name: string, isNegated: boolean): string =>
+      `<entry><observation negationInd="${isNegated}"><playingEntity><code displayName="${name}"/></playingEntity></observation></entry>`;
+    const entries = entry('Latex', false) + entry('Codeine', false) + entry('Peanut', true);
+    const text = banner(contextOf(await imported(section('48765-2', 'Allergies', 'Latex', entries))));
+    expect(text).toContain('status not read: “Codeine”');
+    expect(text).not.toContain('Peanut');
   });
 
   it('gives its "none" a date, which a patient summary keeps', async () => {

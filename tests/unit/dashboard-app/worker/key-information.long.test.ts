@@ -380,7 +380,7 @@ describe('imported CDA documents', () => {
     }
     const { banner } = await recordCalls['record.holds'](tomas, { patient: '' });
     expect(allergiesIn(banner)).toBe(
-      'Allergies: Letter, 13-Mar-2026: “Latex”; Letter, 01-Jan-2025: “Penicillin”',
+      'Allergies: Letter, 13-Mar-2026, Cave: “Latex”; Letter, 01-Jan-2025, Cave: “Penicillin”',
     );
     const selection = { patient: client.keys.id, categories: ['emergency'], months: ['all'] };
     const { hits } = await client.records.search({ ...selection, keywords: 'summary:emergency' });

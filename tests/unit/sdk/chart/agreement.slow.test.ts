@@ -252,6 +252,9 @@ const CHARTS = {
 const namesIn = (value) => [...new Set(JSON.stringify(value).match(/Entry-\w+-\w+/g))].toSorted();
 const resourcesIn = ({ entry, entries = entry }) => entries.map(({ resource }) => resource);
 
+/** Recent stops are listed too, under a heading of their own. */
+const isOpen = ({ id }: { id: string }): boolean => id !== 'drugs-ended';
+
 function expectNewestVersions(resources) {
   const { current = [], ended = [] } = Object.groupBy(
     resources.filter(({ resourceType }) => /^(?:Allergy|Condition|Medication)/.test(resourceType)),
@@ -268,7 +271,7 @@ it.each(Object.entries(CHARTS))('the chart of %s has the newest version of each 
   expect([found.missing, exported.missing]).toEqual([[], []]);
   expectNewestVersions(resourcesIn(found));
   expectNewestVersions(resourcesIn(await exported.bundle()));
-  expect(namesIn((await chart.keyInformation()).sections.map(({ lines }) => lines))).toEqual(
+  expect(namesIn((await chart.keyInformation()).sections.filter(isOpen).map(({ lines }) => lines))).toEqual(
     expected.current.toSorted(),
   );
   const authorOf = (name) => found.entries.find(({ resource }) => namesIn(resource).includes(name)).author;
@@ -303,16 +306,18 @@ it.each([
   ['a delegate', () => [page(bob), { patient: '', grant: toHex(grant) }]],
 ])('the pages list the current entries for %s', async (_, input) => {
   const { sections } = await recordCalls['record.holds'](...input());
-  const lines = sections.flatMap((section) =>
-    section.lines.map(({ text }) => renderPhraseInline(text, ENGLISH_DISPLAY_MESSAGES)),
-  );
+  const lines = sections
+    .filter(({ section }) => isOpen({ id: section }))
+    .flatMap((section) =>
+      section.lines.map(({ text }) => renderPhraseInline(text, ENGLISH_DISPLAY_MESSAGES)),
+    );
   expect(namesIn(lines)).toEqual(expected.current.toSorted());
 });
 
 it('an emergency doctor gets the current entries, without their history or authors', async () => {
   const chart = locum.chart({ emergency });
   const { sections, complete } = await chart.keyInformation();
-  expect([namesIn(sections.map(({ lines }) => lines)), complete]).toEqual([
+  expect([namesIn(sections.filter(isOpen).map(({ lines }) => lines)), complete]).toEqual([
     expected.current.toSorted(),
     true,
   ]);
