@@ -85,6 +85,7 @@ export class Model {
 
   patient: 'unknown' | 'card-only' | 'account' | 'erased' = 'unknown';
   patientHasKeys = false;
+  enrolledBy: string | undefined;
   hasCard = false;
   hasRecoveryDeposit = false;
   hasMoved = false;

@@ -92,7 +92,8 @@ function drawSwarm(
     .filter(([name]) => names.has(name))
     .map(([name, { weight, args }]) => ({
       name,
-      weight: weight * random.pick([0.5, 1, 1, 3])!,
+      // A write repairs most faults, so some lifetimes have very few.
+      weight: weight * random.pick(name === 'write' ? [0.1, 0.3, 1, 1] : [0.5, 1, 1, 3])!,
       choices: combinations(args.map((values) => values.filter((value) => !absent.has(value)))),
     }));
   return {

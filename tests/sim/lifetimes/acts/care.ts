@@ -9,6 +9,7 @@ const SCOPES = ['full', 'full', 'summary'];
 function enrol(model: Model, by: string): void {
   Object.assign(model, { patient: 'card-only', hasCard: true, emergencyAccess: 'box', summaryMayLag: true });
   model.registered.add(by);
+  model.enrolledBy = by;
   // LEDGER.md, "Who can read what": the desk reads the generation in which it wrote her name.
   model.exposure.follow(by, 'full', model.day);
 }

@@ -134,8 +134,8 @@ async function checkNewestFile({ world, model, client }: Reader): Promise<void> 
 async function checkOutsider({ world, model, name, client, isOnNewDevice }: Reader): Promise<void> {
   const found = await unlessRefused(world.read(client, { patient: world.patient, months: monthsOf(model) }));
   must(!found?.tokens.length, 'an outsider reads', found?.tokens.join());
-  // Somebody who is appointed and waits for the keys may write as far as the ledger is concerned.
-  if (isOnNewDevice || name === 'pat' || model.roleOf(name)) return;
+  // LEDGER.md lets somebody write who is appointed and waits for the keys, or has enrolled her within the hour.
+  if (isOnNewDevice || name === 'pat' || name === model.enrolledBy || model.roleOf(name)) return;
   must(!(await unlessRefused(world.write(client, 'allergy', 'zqforbidden'))), 'an outsider writes');
 }
 
@@ -175,6 +175,14 @@ async function checkShare(reader: Reader, share: Share): Promise<void> {
   const mayLag = model.sharesMayLag || share.isForFormerKeys;
   compare('a share', found, shared, mayLag ? [] : shared.filter(({ number }) => number <= share.promised));
   must(found.complete || mayLag || share.promised < Infinity, 'a running share is incomplete', found.gap);
+  if (found.complete) return;
+  // SDK.md, "Incomplete searches": a search that names its months is exempt from some warnings, and must still be true.
+  const month = monthOfDay(Math.min(model.day, share.lastDay));
+  const query = { grant: world.grants.get(name), categories: ['allergy', 'vital-signs'], months: [month] };
+  const narrow = await unlessRefused(world.read(reader.client, query));
+  const ofMonth = shared.filter(({ day }) => monthOfDay(day) === month).map(({ token }) => token);
+  const missing = narrow?.complete ? ofMonth.filter((token) => !narrow.tokens.includes(token)) : [];
+  must(missing.length === 0, 'a share misses entries of a month and says "complete"', missing.join());
 }
 
 async function checkEmergency({ world, model, name, client }: Reader): Promise<void> {
