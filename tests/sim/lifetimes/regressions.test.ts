@@ -1,4 +1,4 @@
-/** Scripts with which the simulator once found a fault. */
+/** Scripts that fail without the fix of a known fault. */
 import { expect, it } from 'vitest';
 import { play } from './lifetime.ts';
 import { allowedPart, parseScript } from './script.ts';
@@ -6,6 +6,19 @@ import { allowedPart, parseScript } from './script.ts';
 const SCRIPTS = {
   'a client that searched an empty record before a vote finds its first entry':
     'rules 3; register; check pat warm; vote; write pat condition',
+  'a wearable keeps the keys of a doctor who has left':
+    'register; assign pat erik; wearable erik; share erik rosa; revoke erik rosa; unassign office erik; measure pulse',
+  'trying an older recovery code first loses nothing':
+    'register; write pat pulse; regain sheet; regain sheets',
+  'a lead who missed a team key cuts no new member off':
+    'found practice; enrol; suspend gp; hire partner practice locum; hire partner practice carl; reinstate gp; ' +
+    'dismiss gp practice carl; hire gp practice alice',
+  'a reinstated doctor reads what was written meanwhile':
+    'register; assign pat gp; suspend gp; write pat file; reinstate gp',
+  'a share by a doctor who lacks keys does not say "complete"':
+    'rules 4; register; assign pat alice; suspend alice; write pat allergy; reinstate alice; share alice bob',
+  'a team writes while its patient is suspended':
+    'register; found practice; refer pat practice full; suspend pat; write partner lab',
 };
 
 it.each(Object.entries(SCRIPTS))('%s', async (_claim, text) => {

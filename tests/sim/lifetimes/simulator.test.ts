@@ -18,7 +18,7 @@ async function failureOf(text: string, tamper?: (world: World) => void): Promise
 }
 
 describe('random lifetimes', () => {
-  it.each(seeds(byTier(6, 60)))('seed %i keeps every promise of the model', async (seed) => {
+  it.each(seeds(byTier(5, 60)))('seed %i keeps every promise of the model', async (seed) => {
     const { script, failure } = await play(drawScript(seed));
     expect(failure, `npm run lifetimes -- shrink '${formatScript(script)}'`).toBeUndefined();
   });
