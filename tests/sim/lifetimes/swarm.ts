@@ -9,7 +9,7 @@ import { ACTS } from './acts/index.ts';
 import { PEOPLE, TEAM_NAMES, TEAMS } from './cast.ts';
 import { FAULTS } from './faults.ts';
 import { Model, NEWEST_RULES, OLDEST_RULES } from './model.ts';
-import { advance, isInSeason, participantsOf, type Script, type Step } from './script.ts';
+import { advance, isInSeason, type Script, type Step } from './script.ts';
 
 export const FEATURES = [...Object.keys(ACTS), ...Object.keys(FAULTS)];
 /** Without these a lifetime shows nothing. */
@@ -82,7 +82,8 @@ function drawSwarm(
   for (const name of without) names.delete(name);
 
   const enrolling = [names.has('enrol') && 'practice', names.has('enrol-stay') && 'ward'];
-  const teams = TEAM_NAMES.filter((team) => enrolling.includes(team) || random.chance(0.6));
+  const teamChance = random.pick([0.1, 0.5, 0.8])!;
+  const teams = TEAM_NAMES.filter((team) => enrolling.includes(team) || random.chance(teamChance));
   const founders = teams.flatMap((team) => [...TEAMS[team]!.leads, ...TEAMS[team]!.members]);
   const absent = new Set([
     ...TEAM_NAMES.filter((team) => !teams.includes(team)),
@@ -116,17 +117,26 @@ function drawStep(random: Random, swarm: Swarm, model: Model): Step | undefined 
   let point = random.fraction() * possible.reduce((sum, { weight }) => sum + weight, 0);
   const act = possible.find(({ weight }) => (point -= weight) < 0);
   if (!act) return undefined;
-  // People who have just come back or lack keys are the interesting ones.
-  const behind = act.choices.filter((args) =>
-    participantsOf({ name: '', args }).some((one) => model.isBehind(one)),
-  );
-  const args = random.pick(behind.length > 0 && random.chance(0.5) ? behind : act.choices)!;
+  const args = drawArguments(random, model, act.choices);
   const fault = random.chance(swarm.faultChance) && !ACTS[act.name]!.isFaultless && random.pick(swarm.faults);
   if (!fault) return { name: act.name, args };
   const writers = PEOPLE.filter((name) => model.scopeOf(name));
   const choose = (values: readonly string[]): string =>
     random.pick(values === PEOPLE ? writers : values) ?? 'pat';
   return { name: act.name, args, fault: { name: fault, args: FAULTS[fault]!.args.map(choose) } };
+}
+
+/** Prefers an actor who lacks keys, and then one who hands keys out: a gap matters when somebody can pass it on. */
+function drawArguments(random: Random, model: Model, choices: readonly string[][]): string[] {
+  const isLead = (name: string): boolean => [...model.teams.values()].some(({ leads }) => leads.has(name));
+  for (const isPreferred of [
+    (name: string) => model.isBehind(name),
+    (name: string) => isLead(name) || model.isKeyHolder(name),
+  ]) {
+    const preferred = choices.filter(([actor = '']) => isPreferred(actor));
+    if (preferred.length > 0 && random.chance(0.6)) return random.pick(preferred)!;
+  }
+  return random.pick(choices)!;
 }
 
 const combinations = (lists: readonly (readonly string[])[]): string[][] =>
