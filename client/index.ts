@@ -127,7 +127,7 @@ export type { EmergencyOpening } from './sdk/emergency/compartment.ts';
 export type { SummaryStatus } from './sdk/emergency/summary-status.ts';
 
 // Rights
-export type { Act, Ground, Standing } from '#consensus/ledger';
+export type { Act as StandingAct, Ground, Standing } from '#consensus/ledger';
 
 // Devices
 export type { EnrolDeviceInit } from './sdk/care/care.ts';

@@ -31,6 +31,7 @@ export const GROUNDS = [
   /** A doctor whom administrators removed recently. */
   'former-doctor',
 ] as const;
+/** A reason why a person has access to a patient's record. */
 export type Ground = (typeof GROUNDS)[number];
 
 /** The conditions under which a ground permits an act. */
@@ -108,6 +109,7 @@ export const RIGHTS = {
   object: { ...HER_CIRCLE, 'former-doctor': YES },
 } satisfies Record<string, Rights>;
 
+/** Something that a person may do for a patient, or with her record. */
 export type Act = keyof typeof RIGHTS;
 export const ACTS = Object.keys(RIGHTS) as Act[];
 

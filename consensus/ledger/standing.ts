@@ -14,6 +14,7 @@ export interface Moment {
   readonly height: number;
 }
 
+/** Why a person has access to a patient's record, and what she may do. */
 export interface Standing {
   /** Empty for a stranger, and for a delegate, whose rights come from the share alone. */
   readonly grounds: readonly Ground[];

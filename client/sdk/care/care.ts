@@ -84,7 +84,7 @@ export class Care {
    *
    * @example
    * const { acts } = await doctor.care.standing(patient);
-   * if (acts.has('refer')) await doctor.carePeriods.open({ patient, team });
+   * if (acts.has('refer')) await doctor.carePeriods.open({ patient, team: ward });
    */
   async standing(
     patient: Uint8Array,
@@ -278,7 +278,7 @@ export class Care {
    *
    * @example
    * await doctor.care.renewKeys(patient);
-   * for (const { kind, people } of await doctor.care.keyFindings(patient)) console.log(kind, people.map(toHex));
+   * for (const { kind, people } of await doctor.care.keyFindings(patient)) show({ kind, people });
    */
   async keyFindings(patient: Uint8Array, options: CallOptions = {}): Promise<KeyFinding[]> {
     return await this.#keyrings.findings(patient, options);

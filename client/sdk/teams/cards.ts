@@ -187,8 +187,8 @@ export class Cards {
    *
    * @example
    * const { card } = await doctor.cards.issue(patient);
-   * const [act] = await administrator.teams.pending(institution);
-   * if (act?.kind === 'card.set') await administrator.cards.approve(act.body);
+   * const [act] = await admin.teams.pending(institution);
+   * if (act?.kind === 'card.set') await admin.cards.approve(act.body);
    * await doctor.cards.activate(patient);
    */
   async issue(patient: Uint8Array, options: CallOptions = {}): Promise<IssuedCard> {

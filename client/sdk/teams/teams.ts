@@ -216,7 +216,7 @@ export class Teams {
    * roster, but gets no team key and opens no record; making a member a receptionist renews the team's key.
    *
    * @example
-   * await lead.teams.addMembers(practice, [rosa], { job: 'receptionist' });
+   * await doctor.teams.addMembers(practice, [colleague], { job: 'receptionist' });
    * @throws ClientError as `renewKey` and `removeMember` do, but from version 5 of the rules a lead who was never given the
    * current key can add members; `input-invalid` for a job before that version
    */
