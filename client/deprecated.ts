@@ -321,10 +321,12 @@ export {
   /** @deprecated Use `verifyAudit` for one patient, or the auditor's pages to replay the whole ledger. */
   REPLAY_EVENTS_MAX,
   /** @deprecated Use `verifyAudit` for one patient, or the auditor's pages to replay the whole ledger. */
-  type ReplayedEvent,
-  /** @deprecated Use `verifyAudit` for one patient, or the auditor's pages to replay the whole ledger. */
   type ReplayReport,
 } from './sdk/ledger/chain-replay.ts';
+export {
+  /** @deprecated Use `verifyAudit` for one patient, or the auditor's pages to replay the whole ledger. */
+  type ReplayedEvent,
+} from './sdk/ledger/event-details.ts';
 export {
   /** @deprecated Use `client.chain`, whose type is `PhrClient['chain']`. */
   Chain,

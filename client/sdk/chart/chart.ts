@@ -16,7 +16,7 @@ import { entriesOf, type ChartEntry } from './entry.ts';
 import { eraseEntry, type ErasureResult } from './erase/erase.ts';
 import type { EraseOptions } from './erase/plan.ts';
 import type { ChartExport } from './export/chart-export.ts';
-import { exportChart, type ExportOptions } from './export/export.ts';
+import type { ExportOptions } from './export/export.ts';
 import type { ExportScope } from './export/select.ts';
 import type { Completeness } from './gaps.ts';
 import { readHistory } from './history.ts';
@@ -142,6 +142,7 @@ export class Chart {
    * @throws ClientError `input-invalid`, `no-access`, or the node's error if it cannot get a record now
    */
   async export(scope: ExportScope = {}, options: ExportOptions = {}): Promise<ChartExport> {
+    const { exportChart } = await import('./export/export.ts');
     return await exportChart(this.#context, scope, options);
   }
 

@@ -1,7 +1,7 @@
 import type { Header } from '#consensus';
 import { readEmergency, readGrant, readPerson, readRequest, stateKeys, type Get } from '#consensus/ledger';
 import { CertifiedBlocks, decodeAnyCertified, type CertifiedBlock } from '../ledger/certified-blocks.ts';
-import { eventDetails, type ReplayedEvent } from '../ledger/chain-replay.ts';
+import { eventDetails, type ReplayedEvent } from '../ledger/event-details.ts';
 import type { NewestItems, NewestOptions } from '../ledger/counted-list.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';

@@ -1,17 +1,8 @@
 import { equalBytes, toHex } from '#crypto';
 import { roundInTerm } from '#consensus';
-import {
-  applyTransactions,
-  genesisState,
-  validatorsAt,
-  type Bodies,
-  type LedgerEvent,
-  type LedgerState,
-  type Transaction,
-  type TransactionKind,
-  type UnknownTransaction,
-} from '#consensus/ledger';
+import { applyTransactions, genesisState, validatorsAt, type LedgerState } from '#consensus/ledger';
 import { decodeCertifiedTransaction, type CertifiedBlock } from './certified-blocks.ts';
+import { eventDetails, type ReplayedEvent } from './event-details.ts';
 import { ClientError } from '#node/api';
 import type { PhrClient } from '../client.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -19,18 +10,6 @@ import { SerialQueue } from '../transport/concurrency.ts';
 
 /** Events that a replay keeps in memory; a longer chain is audited with `phr audit` and a node of one's own. */
 export const REPLAY_EVENTS_MAX = 250_000;
-
-/** What happened, and what the transaction itself says of it. */
-export interface ReplayedEvent extends LedgerEvent {
-  /** Person, doctor, device or delegate whom it is about, when the transaction names one. */
-  readonly subject: Uint8Array | null;
-  readonly grant: Uint8Array | null;
-  readonly emergency: Uint8Array | null;
-  /** Records that it names. */
-  readonly records: number;
-  /** A code in it: role, reason of an emergency, verdict, what was reported. */
-  readonly code: string | null;
-}
 
 export interface ReplayReport {
   readonly blocks: number;
@@ -151,27 +130,4 @@ export class ChainReplay {
       proposers: this.#proposers,
     };
   }
-}
-
-type EventDetails = Pick<ReplayedEvent, 'subject' | 'grant' | 'emergency' | 'records' | 'code'>;
-
-/** What of a body an audit names; every member of every kind that is an id, a code or a number. */
-export function eventDetails({ kind, body }: Transaction | UnknownTransaction['transaction']): EventDetails {
-  const said = body as Partial<Bodies[TransactionKind]> & Readonly<Record<string, unknown>>;
-  const idOf = (...names: string[]): Uint8Array | null => {
-    const found = names.map((name) => said[name]).find((value) => value instanceof Uint8Array);
-    return found instanceof Uint8Array && found.length === 32 ? found : null;
-  };
-  const codeOf = (...names: string[]): string | null => {
-    const found = names.map((name) => said[name]).find((value) => typeof value === 'string');
-    return typeof found === 'string' ? found : null;
-  };
-  const records = said['records'] ?? (kind === 'access.request' ? said['items'] : undefined);
-  return {
-    subject: idOf('person', 'doctor', 'delegate', 'device', 'guardian', 'to'),
-    grant: idOf('grant'),
-    emergency: idOf('emergency'),
-    records: Array.isArray(records) ? records.length : 0,
-    code: codeOf('role', 'reason', 'verdict', 'action'),
-  };
 }

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { ChainReplay, type EventRange, type LedgerEventSummary } from '#client/sdk';
-import type { ReplayedEvent } from '../../../../client/sdk/ledger/chain-replay.ts';
+import type { ReplayedEvent } from '../../../../client/sdk/ledger/event-details.ts';
 import { failureCode, openClinic, registerAndApprove, type Clinic } from '../support/clinic.ts';
 
 /** More blocks with events than a stretch has; and in all more than the newest that the directory names at once. */
