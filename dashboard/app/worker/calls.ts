@@ -1,25 +1,20 @@
+import { ClientError } from '#client/sdk';
 import { accountCalls } from './account/calls.ts';
-import { administratorCalls } from './administrator/calls.ts';
 import { alertCalls } from './alerts/calls.ts';
-import { auditorCalls } from './auditor/calls.ts';
 import { messagingCalls } from './messaging/calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
-import { deskCalls } from './desk/calls.ts';
-import { doctorCalls } from './doctor/calls.ts';
 import { draftCalls } from './browser-store/drafts.ts';
 import { entryCalls } from './entry/calls.ts';
 import { loginCalls } from './logins.ts';
 import { patientCalls } from './patient/calls.ts';
 import { phoneCalls } from './phones.ts';
 import { recordCalls } from './record/calls.ts';
-import { researcherCalls } from './researcher/calls.ts';
-import { teamCalls } from './team/calls.ts';
+import type { staffCalls } from './staff-calls.ts';
 
-/** Every call that the page can make, by name. */
-const calls = {
+/** The calls of patients, and those that every role makes. */
+const commonCalls = {
   ...accountCalls,
   ...alertCalls,
-  ...deskCalls,
   ...draftCalls,
   ...entryCalls,
   ...loginCalls,
@@ -27,14 +22,10 @@ const calls = {
   ...recordCalls,
   ...patientCalls,
   ...phoneCalls,
-  ...doctorCalls,
-  ...teamCalls,
-  ...researcherCalls,
-  ...administratorCalls,
-  ...auditorCalls,
 };
 
-export type Calls = typeof calls;
+/** Every call that the page can make, by name. */
+export type Calls = typeof commonCalls & typeof staffCalls;
 export type CallName = keyof Calls;
 export type InputOf<N extends CallName> = Parameters<Calls[N]>[1];
 export type OutputOf<N extends CallName> = Awaited<ReturnType<Calls[N]>>;
@@ -42,5 +33,14 @@ export type OutputOf<N extends CallName> = Awaited<ReturnType<Calls[N]>>;
 /** Every handler has this form; the page's types for a call are those of its handler. */
 type Handler = (context: WorkerContext, input: never) => unknown;
 
-/** The same calls, for names that are only known at run time. */
-export const HANDLERS: ReadonlyMap<string, Handler> = new Map(Object.entries(calls));
+type Handlers = ReadonlyMap<string, Handler>;
+
+export const COMMON_HANDLERS: Handlers = new Map(Object.entries(commonCalls));
+
+/** @throws ClientError `unreachable` if the script cannot be fetched */
+export async function loadStaffHandlers(): Promise<Handlers> {
+  const loaded = await import('./staff-calls.ts').catch(() => {
+    throw new ClientError('unreachable');
+  });
+  return new Map(Object.entries(loaded.staffCalls));
+}

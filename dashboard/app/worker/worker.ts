@@ -1,7 +1,8 @@
 import './jitless.ts';
+import { ClientError } from '#client/sdk';
 import { AccountState } from './account/state.ts';
 import { loadFastGroup } from './account/worker-backend.ts';
-import { HANDLERS } from './calls.ts';
+import { COMMON_HANDLERS, loadStaffHandlers } from './calls.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import type { FromWorker, ToWorker } from './rpc/protocol.ts';
 import { serializeError } from './rpc/serialize-error.ts';
@@ -27,13 +28,26 @@ const working = new Set<AbortController>();
 const account = new AccountState(
   (session) => {
     scope.postMessage({ kind: 'session', session });
-    if (session.kind === 'signed-in' && ['doctor', 'staff'].includes(session.person.role))
-      void loadFastGroup();
+    if (session.kind !== 'signed-in' || session.person.role === 'patient') return;
+    // Fetched at once, so that the script is there if the network fails later. A call that needs it reports a failure.
+    loadStaffHandlers().catch(() => undefined);
+    if (['doctor', 'staff'].includes(session.person.role)) void loadFastGroup();
   },
   () => {
     for (const controller of working) controller.abort();
   },
 );
+
+const signedInId = ({ view }: AccountState): string | undefined =>
+  view.kind === 'signed-in' ? view.person.id : undefined;
+
+/** A call that waits for the script must not run with the keys of somebody who signs in meanwhile. */
+async function findStaffHandler(name: string) {
+  const caller = signedInId(account);
+  const handlers = await loadStaffHandlers();
+  if (signedInId(account) !== caller) throw new ClientError('no-keys');
+  return handlers.get(name);
+}
 
 async function answer(id: number, name: string, input: unknown): Promise<void> {
   const controller = new AbortController();
@@ -47,7 +61,7 @@ async function answer(id: number, name: string, input: unknown): Promise<void> {
     part: (output) => scope.postMessage({ kind: 'part', id, output }),
   };
   try {
-    const handler = HANDLERS.get(name);
+    const handler = COMMON_HANDLERS.get(name) ?? (await findStaffHandler(name));
     if (handler === undefined) throw new TypeError('unknown call');
     scope.postMessage({ kind: 'done', id, output: await handler(context, input as never) });
   } catch (error) {

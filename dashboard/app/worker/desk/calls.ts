@@ -1,7 +1,6 @@
 import { toHex } from '#crypto';
 import { parseHexId } from '../directory.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
-import { getClaimStep, requestClaim } from './claim.ts';
 import { deskFeatures, listAwaitedConsents } from './consents.ts';
 import { listHomeNotices, markHomeNoticesSeen } from './home-notices.ts';
 import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
@@ -64,15 +63,10 @@ export const deskCalls = {
     const { client, options } = callerOf(context);
     return client.cards.copyDuplicate(parseHexId(patient), options);
   },
-  'desk.request-claim': requestClaim,
   'desk.awaited': listAwaitedConsents,
   /** `key` is the signing key of the recovery, or the id of the guardian, that the user was shown. */
   'desk.consent': transaction(
     ({ client, options }, { patient, key, ...card }: PatientInput & { key: string; card?: string }) =>
       client.cards.consent({ patient: parseHexId(patient), subject: parseHexId(key), ...card }, options),
-  ),
-  'desk.claim-step': getClaimStep,
-  'desk.claim-keys': transaction(({ client, options }, { card }: { card: string }) =>
-    client.cards.claimKeys(card, options),
   ),
 };

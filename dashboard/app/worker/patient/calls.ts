@@ -14,11 +14,15 @@ import * as institution from './institution.ts';
 import * as unseal from './unseal.ts';
 import * as devices from './devices.ts';
 import { refuseRequest } from '../sharing/incoming-requests.ts';
-import type { WorkerContext } from '../rpc/context.ts';
+import { transaction, type WorkerContext } from '../rpc/context.ts';
 import { requireWriteAccess, type WriteTarget } from '../record/resolve-access.ts';
 import { giveShare, revokeShare, type ShareInput } from '../sharing/share-calls.ts';
+import { getClaimStep, requestClaim } from '../desk/claim.ts';
+import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from '../team/history.ts';
+import { barTeam, blockCard, getPatientTeams, issueOwnCard } from '../team/patient-teams.ts';
+import { listAllTeams } from '../team/teams.ts';
 
-/** What a patient does with her own record. */
+/** What a patient does with her own record, her teams and her card. */
 export const patientCalls = {
   'patient.home': home.getPatientHome,
   /** How much waits for her, by the page where it is. */
@@ -67,4 +71,17 @@ export const patientCalls = {
   'patient.invite': devices.createDeviceInvitation,
   'patient.enrol': devices.completeDeviceEnrolment,
   'patient.revoke-device': devices.revokeDevice,
+  'team.all': listAllTeams,
+  'team.of-patient': getPatientTeams,
+  'team.bar': barTeam,
+  'team.block-card': blockCard,
+  'team.new-card': issueOwnCard,
+  'team.key-history': getKeyHistory,
+  'team.card-audit': getNewCardUses,
+  'team.acknowledge-card': acknowledgeCardUses,
+  'desk.request-claim': requestClaim,
+  'desk.claim-step': getClaimStep,
+  'desk.claim-keys': transaction(({ client, options }, { card }: { card: string }) =>
+    client.cards.claimKeys(card, options),
+  ),
 };

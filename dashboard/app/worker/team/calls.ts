@@ -2,12 +2,10 @@ import { parseHexId } from '../directory.ts';
 import { departure, transaction } from '../rpc/context.ts';
 import { admit, getCare, refer } from './care.ts';
 import { endCover, listCover, nameCover } from './cover.ts';
-import { acknowledgeCardUses, getKeyHistory, getNewCardUses } from './history.ts';
-import { barTeam, blockCard, getPatientTeams, issueOwnCard } from './patient-teams.ts';
 import { approveAct, listPendingActs } from './pending-acts.ts';
 import { fillRoster, getRoster } from './roster.ts';
 import { getTeamSettings, listInstitutionTeams, proposeTeam } from './settings.ts';
-import { addMember, getMembers, listAllTeams, listOwnTeams, renewKeys } from './teams.ts';
+import { addMember, getMembers, listOwnTeams, renewKeys } from './teams.ts';
 import { getWardList } from './ward-list.ts';
 
 interface PeriodInput {
@@ -15,10 +13,9 @@ interface PeriodInput {
   team: string;
 }
 
-/** Calls for care teams: their members', their administrators' and their patients'. */
+/** Calls for care teams: their members' and their administrators'. */
 export const teamCalls = {
   'team.mine': listOwnTeams,
-  'team.all': listAllTeams,
   'team.members': getMembers,
   'team.add-member': addMember,
   'team.remove-member': departure(({ client, options }, input: { team: string; person: string }) =>
@@ -45,11 +42,4 @@ export const teamCalls = {
   'team.propose': proposeTeam,
   'team.queue': listPendingActs,
   'team.approve': approveAct,
-  'team.of-patient': getPatientTeams,
-  'team.bar': barTeam,
-  'team.block-card': blockCard,
-  'team.new-card': issueOwnCard,
-  'team.key-history': getKeyHistory,
-  'team.card-audit': getNewCardUses,
-  'team.acknowledge-card': acknowledgeCardUses,
 };

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { administratorCalls } from '../../../../dashboard/app/worker/administrator/calls.ts';
 import { deskCalls } from '../../../../dashboard/app/worker/desk/calls.ts';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { countHomeNotices } from '../../../../dashboard/app/worker/desk/home-notices.ts';
 import {
   administratorsAt,
@@ -72,5 +73,5 @@ it('asks a claimant for her card although her stay is over', async () => {
     (subject) => dayNurse.cards.consent({ patient, subject, card }),
     1,
   );
-  expect(await deskCalls['desk.claim-step'](fakeWorkerContext(erna))).toBe('show-card');
+  expect(await patientCalls['desk.claim-step'](fakeWorkerContext(erna))).toBe('show-card');
 });

@@ -13,7 +13,7 @@ import { CHAIN_BLOCKS_MAX } from '#node/api';
 import { verifyAudit } from '#client/sdk';
 import { dataLayout } from '#node/config';
 import { openJournal } from '#storage';
-import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
+import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/worker/calls.ts';
 import { phrCommandLine } from '../../../../cli/program.ts';
 import { HOME_PAGE_CALLS } from '../../../bench/dashboard/home-page-calls.ts';
 import {
@@ -270,7 +270,7 @@ describe('with long lists and a long life as well', { timeout: LONG_MS }, () => 
   });
 });
 
-test('every call of a page and every command has a ceiling, or a reason why not', () => {
+test('every call of a page and every command has a ceiling, or a reason why not', async () => {
   const { commands } = phrCommandLine(() => Promise.reject(new Error('no node here')));
   const named = new Set([
     ...[...PAGE_BUDGETS, ...FULL_PAGE_BUDGETS, ...WRITE_BUDGETS, ...TEAM_BUDGETS].map(([, call]) => call),
@@ -279,6 +279,10 @@ test('every call of a page and every command has a ceiling, or a reason why not'
     ),
     ...Object.values(UNMEASURED).flatMap((names) => names.split(/\s+/)),
   ]);
-  const all = [...HANDLERS.keys(), ...commands.map(({ name }) => name)];
+  const all = [
+    ...COMMON_HANDLERS.keys(),
+    ...(await loadStaffHandlers()).keys(),
+    ...commands.map(({ name }) => name),
+  ];
   expect(all.filter((name) => !named.has(name) && !named.has(name.replace(/\..*/, '.*')))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { runCli } from '#cli';
 import { createClient, type PhrClient } from '#client/sdk';
 import { createNativeBackend } from '#crypto/native';
-import { HANDLERS } from '../../../../dashboard/app/worker/calls.ts';
+import { COMMON_HANDLERS, loadStaffHandlers } from '../../../../dashboard/app/worker/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { keysFromName } from '../support/fake-responses.ts';
 
@@ -56,6 +56,8 @@ function inUse(): number {
   return heapUsed + arrayBuffers;
 }
 
+const handlers = new Map([...COMMON_HANDLERS, ...(await loadStaffHandlers())]);
+
 const IDLE_BYTES = inUse();
 
 async function open({ call, input, session: begun }: PageTask): Promise<unknown> {
@@ -64,7 +66,7 @@ async function open({ call, input, session: begun }: PageTask): Promise<unknown>
     session = { client: createClient({ ...begun, backend, keys }), role: begun.role };
     await session.client.signIn();
   }
-  return await HANDLERS.get(call)!(benchWorkerContext(session!.client, session!.role), input as never);
+  return await handlers.get(call)!(benchWorkerContext(session!.client, session!.role), input as never);
 }
 
 async function run(words: string[], cwd: string): Promise<void> {

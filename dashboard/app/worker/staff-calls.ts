@@ -1,0 +1,16 @@
+import { administratorCalls } from './administrator/calls.ts';
+import { auditorCalls } from './auditor/calls.ts';
+import { deskCalls } from './desk/calls.ts';
+import { doctorCalls } from './doctor/calls.ts';
+import { researcherCalls } from './researcher/calls.ts';
+import { teamCalls } from './team/calls.ts';
+
+/** The calls that a patient never makes. They are a script of their own, so import this file only for its types. */
+export const staffCalls = {
+  ...administratorCalls,
+  ...auditorCalls,
+  ...deskCalls,
+  ...doctorCalls,
+  ...researcherCalls,
+  ...teamCalls,
+};
