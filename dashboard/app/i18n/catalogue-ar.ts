@@ -1,3 +1,4 @@
+import { staffTextsAr } from './catalogue-ar-staff.ts';
 import account from './ar/account.json' with { type: 'json' };
 import administrator from './ar/administrator.json' with { type: 'json' };
 import alerts from './ar/alerts.json' with { type: 'json' };
@@ -31,6 +32,7 @@ export { recordDisplayAr } from './ar/record-display.ts';
 
 /** All Arabic texts of the pages, by key. This module is loaded when Arabic is chosen. */
 export const arabicCatalogue: Catalogue = {
+  ...staffTextsAr,
   ...account,
   ...administrator,
   ...alerts,

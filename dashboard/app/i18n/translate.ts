@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import type * as Arabic from './catalogue-ar.ts';
-import { englishCatalogue, type TranslationKey } from './catalogue-en.ts';
+import { commonTexts } from './catalogue-en-common.ts';
+import type { TranslationKey } from './catalogue-en.ts';
 import { LANGUAGES, type Catalogue, type Language, type TranslationText } from './types.ts';
 
 export type TranslationParams = Readonly<Record<string, string | number>>;
@@ -8,7 +9,7 @@ export type TranslationParams = Readonly<Record<string, string | number>>;
 /** The language of the page; reading it in a component makes the component follow it. */
 export const language = signal<Language>('en');
 
-const english: Catalogue = englishCatalogue;
+let english: Catalogue = commonTexts;
 const rules = new Map<string, Intl.PluralRules>();
 /** Only tests ask for the pseudo language: it comes when it is chosen. */
 let pseudo = (text: string): string => text;
@@ -67,6 +68,13 @@ const grouped = (count: number): string => grouping.format(count);
 /** A name or code keeps its own direction inside a right-to-left sentence (Unicode FSI, PDI). */
 export function bidiIsolate(fact: string): string {
   return language.value === 'ar' ? `\u2068${fact}\u2069` : fact;
+}
+
+/** Adds the English texts that only the routes of staff show. */
+export async function loadStaffTexts(): Promise<void> {
+  if (english !== commonTexts) return;
+  const { staffTexts } = await import('./catalogue-en-staff.ts');
+  english = { ...commonTexts, ...staffTexts };
 }
 
 const LANGUAGE_KEY = 'phr.language';

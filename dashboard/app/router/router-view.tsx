@@ -7,7 +7,7 @@ import { connectionState, lastEventAtMs } from '../state/network.ts';
 import { session } from '../state/session.ts';
 import { ALERTS_PATH, totalTaskCount } from '../state/tasks.ts';
 import { CallError } from '../worker/rpc/call-error.ts';
-import { language, t } from '../i18n/translate.ts';
+import { language, loadStaffTexts, t } from '../i18n/translate.ts';
 import { ALL_ROUTES } from './all-routes.ts';
 import { currentPath } from './location.ts';
 import { matchRoute } from './match.ts';
@@ -62,6 +62,12 @@ type Loaded = { retry: () => void } & (
   | ({ kind: 'shown' } & RoutePage)
 );
 
+async function loadPage({ role, page }: PageRoute): ReturnType<PageRoute['page']> {
+  const isStaffRoute = !['public', 'signed-in', 'patient'].includes(role);
+  const [loaded] = await Promise.all([page(), isStaffRoute ? loadStaffTexts() : undefined]);
+  return loaded;
+}
+
 function useLoaded(route: PageRoute | undefined): Loaded {
   const [shown, setShown] = useState<RoutePage>();
   const [failed, setFailed] = useState<PageRoute>();
@@ -70,7 +76,7 @@ function useLoaded(route: PageRoute | undefined): Loaded {
   useEffect(() => {
     if (route === undefined) return;
     let isCurrent = true;
-    route.page().then(
+    loadPage(route).then(
       ({ Page }) => {
         if (!isCurrent) return;
         setFailed(undefined);

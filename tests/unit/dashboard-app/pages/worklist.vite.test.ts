@@ -1,13 +1,15 @@
-import { expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { HEART_RATE, measure } from '#client/clinical';
 import { Icon, Panel } from '../../../../dashboard/app/design/index.ts';
-import { t } from '../../../../dashboard/app/i18n/translate.ts';
+import { loadStaffTexts, t } from '../../../../dashboard/app/i18n/translate.ts';
 import { AcknowledgeButton } from '../../../../dashboard/app/pages/alerts/acknowledge-button.tsx';
 import { Ago } from '../../../../dashboard/app/pages/alerts/alert-value.tsx';
 import { ReviewPanel, UrgentPanel } from '../../../../dashboard/app/pages/alerts/worklist-panels.tsx';
 import { worklist } from '../../../../dashboard/app/state/worklist.ts';
 import { alertView } from '../../../../dashboard/app/worker/alerts/alert-view.ts';
 import { NO_WORK } from '../../../../dashboard/app/worker/alerts/scan-chart.ts';
+
+beforeAll(loadStaffTexts);
 
 /** The texts of an element, and the props of its Acknowledge buttons. Components with hooks are not called. */
 function contentOf(node) {

@@ -1,0 +1,22 @@
+import administrator from './ar/staff/administrator.json' with { type: 'json' };
+import auditor from './ar/staff/auditor.json' with { type: 'json' };
+import desk from './ar/staff/desk.json' with { type: 'json' };
+import doctor from './ar/staff/doctor.json' with { type: 'json' };
+import movesAndGuardians from './ar/staff/moves-and-guardians.json' with { type: 'json' };
+import proposals from './ar/staff/proposals.json' with { type: 'json' };
+import researcher from './ar/staff/researcher.json' with { type: 'json' };
+import team from './ar/staff/team.json' with { type: 'json' };
+import urgent from './ar/staff/urgent.json' with { type: 'json' };
+
+/** The Arabic for `catalogue-en-staff.ts`. It loads with the rest of the language. */
+export const staffTextsAr = {
+  ...administrator,
+  ...auditor,
+  ...desk,
+  ...doctor,
+  ...movesAndGuardians,
+  ...proposals,
+  ...researcher,
+  ...team,
+  ...urgent,
+};

@@ -1,0 +1,56 @@
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, it } from 'vitest';
+import { staffTexts } from '../../../../dashboard/app/i18n/catalogue-en-staff.ts';
+import { hasTranslation, loadStaffTexts } from '../../../../dashboard/app/i18n/translate.ts';
+
+const APP = fileURLToPath(new URL('../../../../dashboard/app/', import.meta.url));
+const STAFF_ROUTES = /pages\/(administrator|auditor|doctor|researcher)\/routes\.ts$/;
+const STATIC_IMPORT = /^(?:import|export) (?!type )[^;]*?from '(\.[^']+\.tsx?)'/gm;
+const DYNAMIC_IMPORT = /import\('(\.[^']+\.tsx?)'\)/g;
+
+const captures = (source: string, pattern: RegExp): string[] =>
+  [...source.matchAll(pattern)].map(([, captured = '']) => captured);
+
+/** The files that can run before a staff route has been opened. */
+function commonFiles(): string[] {
+  const files = new Set([join(APP, 'main.tsx')]);
+  for (const file of files) {
+    const source = readFileSync(file, 'utf8');
+    const onDemand = STAFF_ROUTES.test(file) ? [] : captures(source, DYNAMIC_IMPORT);
+    for (const path of [...captures(source, STATIC_IMPORT), ...onDemand])
+      files.add(join(dirname(file), path));
+  }
+  return [...files];
+}
+
+/** The staff texts that a file names, by their whole key or by its beginning. */
+function staffKeysIn(file: string): string[] {
+  const source = readFileSync(file, 'utf8');
+  const names = captures(source, /['"]([a-z-]+\.[\w.-]+)['"]/g);
+  const prefixes = captures(source, /`([a-z-]+\.[\w.-]+)\$\{/g);
+  // A template such as `team.${action}` would match a whole catalogue, so only the file's own words count for it.
+  const words = captures(source, /([\w-]+)[':]/g);
+  for (const area of captures(source, /`([a-z-]+\.)\$\{/g)) names.push(...words.map((word) => area + word));
+  return Object.keys(staffTexts).filter(
+    (key) =>
+      names.includes(key) ||
+      names.includes(key.replace(/\.(title|lead|text)$/, '')) ||
+      prefixes.some((prefix) => key.startsWith(prefix)),
+  );
+}
+
+it('only the staff routes show staff texts', () => {
+  expect(commonFiles().flatMap(staffKeysIn)).toEqual([]);
+  // Controls: the search reaches pages that load on demand, and finds the texts of a staff page.
+  expect(commonFiles()).toContain(join(APP, 'pages/patient/home-cards.tsx'));
+  expect(staffKeysIn(join(APP, 'pages/doctor/home.tsx'))).not.toEqual([]);
+});
+
+it('the staff texts are there once they are loaded, and include no error text', async () => {
+  const keys = Object.keys(staffTexts);
+  expect(keys.filter((key) => hasTranslation(key) || /^(error|refusal)\./.test(key))).toEqual([]);
+  await loadStaffTexts();
+  expect(keys.filter((key) => !hasTranslation(key))).toEqual([]);
+});
