@@ -24,7 +24,6 @@ import { rosterKeys } from '#node/api';
 import type { NodeStatus, ReportStore, Vault } from '#client/sdk';
 import type { ConnectionInit } from '../../../../client/sdk/connection.ts';
 import { listInstitutionIds, type DirectoryResult } from '#node/services';
-import type { ConnectionInit } from '../../../../client/sdk/connection.ts';
 
 /** Keys that a name gives, the same in every run. */
 export const keysFromName = (backend: Backend, name: string): PersonKeys =>
