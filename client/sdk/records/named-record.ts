@@ -18,6 +18,8 @@ export interface RecordName {
   readonly category: string;
   /** Chosen by the software that writes the record and looks for it. */
   readonly name: string;
+  /** Who wrote its first version, if not the patient. */
+  readonly writer?: Uint8Array;
 }
 
 export interface NamedRecord {
@@ -36,7 +38,7 @@ export interface NamedRecord {
 export async function findNamedRecord(
   connection: Connection,
   seeds: readonly SearchSeed[],
-  { patient, name }: RecordName,
+  { patient, name, writer = patient }: RecordName,
   options: CallOptions,
 ): Promise<NamedRecord> {
   const { backend, state } = connection;
@@ -44,7 +46,7 @@ export async function findNamedRecord(
   const first = compartments.at(-1);
   if (first === undefined) return { nonce: backend.random(32) };
   const nonces = Array.from({ length: NONCES_TRIED }, (_, i) => contentNonceOf(first, utf8(name), i));
-  const ids = nonces.map((nonce) => recordIdOf(patient, patient, nonce));
+  const ids = nonces.map((nonce) => recordIdOf(patient, writer, nonce));
   const { get } = await state.read([...ids.map(stateKeys.record), stateKeys.person(patient)], options);
   // Of a patient who was erased the ledger keeps the index.
   const isErased = readPerson(get, patient)?.status === 'revoked';

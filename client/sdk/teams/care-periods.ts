@@ -126,8 +126,9 @@ export class CarePeriods {
       withConsent(this.#connection, card, 'care.open', body),
       options,
     );
+    // A receptionist has no later chance to find the name. A member finds it when she opens the chart.
     const enterName = (records: Records): Promise<void> =>
-      this.#roster.enterIfMissing(team, patient, records, options);
+      this.#roster.enterIfMissing(team, patient, { records, maySearch: isReceptionist }, options);
     if (isReceptionist) {
       await passKeysToTeam(this.#connection, { card, team }, enterName, options);
       return { ...submitted, patient };

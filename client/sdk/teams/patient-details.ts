@@ -1,10 +1,14 @@
 /** What a team's roster says about a patient: where it comes from, how it is encoded, and how it is searched. */
-import { CryptoError, decode, encode, expectMap, expectText } from '#crypto';
+import { CryptoError, decode, encode, equalBytes, expectMap, expectText } from '#crypto';
+import { readWriters } from '#consensus/ledger';
 import { objectsOf, textOf, type Resource } from '#client/clinical';
+import type { Connection } from '../connection.ts';
+import { followState } from '../ledger/follow-state.ts';
 import { DESK_SYSTEM, isOwner, OWNER_RECORD } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Records } from '../records/records.ts';
 import { tryParseResource } from '../records/resource-record.ts';
+import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 const FIELDS = ['family', 'given', 'birthDate', 'number'] as const;
@@ -53,19 +57,42 @@ export function ownerDetails(
   return owner && detailsOf(owner);
 }
 
+export interface DetailsSource {
+  readonly state: Connection['state'];
+  readonly records: Pick<Records, 'named' | 'search' | 'openAll'>;
+  /** Whether to search the patient's whole log for details that have no known id, such as an imported Patient. */
+  readonly maySearch: boolean;
+}
+
 /** Opens a patient's personal details, with the usual audit lines. Without a registration, an imported Patient counts. */
 export async function readDetails(
-  records: Pick<Records, 'named' | 'search' | 'openAll'>,
+  source: DetailsSource,
   patient: Uint8Array,
   options: CallOptions,
 ): Promise<PatientDetails | undefined> {
-  // A search reads her whole log, so it is only for details that she did not write herself.
-  const { hit } = await records.named({ patient, ...OWNER_RECORD }, options);
-  const query = { patient, categories: ['demographics'], keywords: ['type:Patient'] };
-  const hits = hit ? [hit] : (await records.search(query, options)).hits;
+  const { records } = source;
+  const hits = await findDetails(source, patient, options);
+  if (hits.length === 0) return undefined;
   const current = hits.filter(({ amendedBy }) => amendedBy === null);
   const resources = currentPatients(await records.openAll(current, options));
   return ownerDetails(patient, resources) ?? (resources[0] && detailsOf(resources[0]));
+}
+
+/** The patient's own record of her details, or else that of the desk that enrolled her, which was her first writer. */
+async function findDetails(
+  { state, records, maySearch }: DetailsSource,
+  patient: Uint8Array,
+  options: CallOptions,
+): Promise<readonly Hit[]> {
+  const own = await records.named({ patient, ...OWNER_RECORD }, options);
+  if (own.hit) return [own.hit];
+  const [writer] = await followState(state, (get) => readWriters(get, patient), options);
+  if (writer && !equalBytes(writer, patient)) {
+    const { hit } = await records.named({ patient, writer, ...OWNER_RECORD }, options);
+    if (hit) return [hit];
+  }
+  const query = { patient, categories: ['demographics'], keywords: ['type:Patient'] };
+  return maySearch ? (await records.search(query, options)).hits : [];
 }
 
 export const isSameDetails = (a: PatientDetails, b: PatientDetails): boolean =>

@@ -15,7 +15,6 @@ import type { Connection } from '../connection.ts';
 import { fetchIfStored } from '../keyring/stored-block.ts';
 import { followState } from '../ledger/follow-state.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
-import type { Records } from '../records/records.ts';
 import { tryParseResource } from '../records/resource-record.ts';
 import type { UploadInit } from '../records/seal-and-upload.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -28,6 +27,7 @@ import {
   isSameDetails,
   ownerDetails,
   readDetails,
+  type DetailsSource,
   type PatientDetails,
 } from './patient-details.ts';
 import { RosterKeyring } from './roster-keys.ts';
@@ -181,7 +181,7 @@ export class RosterEntries {
   async enterIfMissing(
     team: Uint8Array,
     patient: Uint8Array,
-    records: Records,
+    source: Omit<DetailsSource, 'state'>,
     options: CallOptions,
   ): Promise<void> {
     try {
@@ -190,7 +190,7 @@ export class RosterEntries {
       const [entry] = await this.read(team, [patient], options);
       if (typeof entry === 'object') return;
       await this.writingKey(team, options);
-      const details = await readDetails(records, patient, options);
+      const details = await readDetails({ ...source, state }, patient, options);
       if (details) await this.update([{ patient, details }], options);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;

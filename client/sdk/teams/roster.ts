@@ -83,10 +83,11 @@ export class Roster {
     const { missing } = await this.list(team, quiet);
     // Nobody's record is opened for an entry that cannot be written.
     if (missing.length > 0) await this.#entries.writingKey(team, quiet);
+    const source = { state: this.#connection.state, records: this.#records, maySearch: true };
     let done = 0;
     for (const batch of chunks(missing, FILL_BATCH_PATIENTS)) {
       const found = await Promise.all(
-        batch.map(({ patient }) => readDetails(this.#records, patient, quiet).catch(skipPatient)),
+        batch.map(({ patient }) => readDetails(source, patient, quiet).catch(skipPatient)),
       );
       for (const [i, { patient }] of batch.entries()) {
         const details = found[i];
