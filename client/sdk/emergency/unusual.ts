@@ -2,6 +2,7 @@
 import { toHex } from '#crypto';
 import {
   CONSORTIUM,
+  emergencyPhase,
   listCountKey,
   listItemKey,
   readCount,
@@ -22,7 +23,8 @@ const BASELINE_DAYS_MAX = 28;
 /** A shorter history counts as this long, so that a few emergencies yesterday do not make a dozen usual today. */
 const BASELINE_DAYS_MIN = 7;
 const REPORTED_DAYS = 30;
-const PAGE_SIZE = 256;
+/** One request in this many is read to find where the period begins. */
+const SAMPLE_STEP = 256;
 /** Requests of one institution that are read. */
 const REQUESTS_MAX = 20_000;
 
@@ -47,6 +49,7 @@ export interface UnusualEmergencyReport {
 }
 
 type Opened = Pick<Emergency, 'id' | 'doctor' | 'timeMs'>;
+type ListedRequest = Opened & { readonly position: number; readonly isOpened: boolean };
 type Finding = Omit<UnusualEmergencies, 'institution'>;
 
 export async function unusualEmergencies(
@@ -129,26 +132,57 @@ function between(opened: readonly Opened[], afterMs: number, untilMs: number): O
 }
 
 /** An institution's countersigned emergencies, oldest first. Other requests open nothing, and must not raise the average. */
-async function readOpened({ state }: Connection, institution: Uint8Array, options: CallOptions) {
-  const { get, header } = await state.read([listCountKey('emergencies-at', institution)], options);
+async function readOpened(connection: Connection, institution: Uint8Array, options: CallOptions) {
+  const { get, header } = await connection.state.read([listCountKey('emergencies-at', institution)], options);
   const nowMs = header?.time ?? 0;
   const sinceMs = nowMs - (REPORTED_DAYS + BASELINE_DAYS_MAX + 1) * DAY_MS;
-  let unread = readCount(get, 'emergencies-at', institution);
-  let requests: Emergency[] = [];
-  const isComplete = (): boolean => unread === 0 || (requests[0]?.timeMs ?? Infinity) < sinceMs;
-  while (!isComplete() && requests.length < REQUESTS_MAX) {
-    const first = Math.max(0, unread - PAGE_SIZE);
-    const positions = Array.from({ length: unread - first }, (_, i) => first + i);
-    const items = await state.read(
-      positions.map((position) => listItemKey('emergencies-at', institution, position)),
-      options,
-    );
-    const ids = positions.flatMap(
-      (position) => readItem(items.get, 'emergencies-at', institution, position) ?? [],
-    );
-    requests = [...(await state.entries(STATE.emergency, ids, options)), ...requests];
-    unread = first;
-  }
-  const opened = requests.filter(({ countersignedBy }) => countersignedBy !== null);
-  return { opened, nowMs, isComplete: isComplete() };
+  const count = readCount(get, 'emergencies-at', institution);
+  const oldest = Math.max(0, count - REQUESTS_MAX);
+  const read = (positions: readonly number[]): Promise<ListedRequest[]> =>
+    readRequests(connection, { institution, positions, nowMs }, options);
+  // Samples show where the period begins. The rest is then one read, in which the proofs share the most hashes.
+  const samples = await read(range(oldest, count).filter((at) => at > 0 && at % SAMPLE_STEP === 0));
+  const before = samples.findLast(({ timeMs }) => timeMs < sinceMs);
+  const requests = await read(range(before?.position ?? oldest, count));
+  const isComplete = oldest === 0 || (requests[0]?.timeMs ?? Infinity) < sinceMs;
+  return { opened: requests.filter(({ isOpened }) => isOpened), nowMs, isComplete };
+}
+
+const range = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
+
+/** Requests that can no longer be countersigned, by term and institution, and then by position. A later check reuses them. */
+const settledRequests = new WeakMap<Connection, Map<string, Map<number, ListedRequest>>>();
+
+async function readRequests(
+  connection: Connection,
+  { institution, positions, nowMs }: { institution: Uint8Array; positions: readonly number[]; nowMs: number },
+  options: CallOptions,
+): Promise<ListedRequest[]> {
+  const name = `${connection.state.term}/${toHex(institution)}`;
+  const lists = settledRequests.get(connection) ?? new Map<string, Map<number, ListedRequest>>();
+  const settled = lists.get(name) ?? new Map<number, ListedRequest>();
+  settledRequests.set(connection, lists.set(name, settled));
+  const unread = positions.filter((position) => !settled.has(position));
+  if (unread.length === 0) return positions.flatMap((position) => settled.get(position) ?? []);
+  const { get } = await connection.state.read(
+    unread.map((position) => listItemKey('emergencies-at', institution, position)),
+    options,
+  );
+  const ids = new Map(unread.map((at) => [at, readItem(get, 'emergencies-at', institution, at)]));
+  const entries = await connection.state.entries(
+    STATE.emergency,
+    [...ids.values()].flatMap((id) => id ?? []),
+    options,
+  );
+  const byId = new Map(entries.map((one) => [toHex(one.id), one]));
+  return positions.flatMap((position) => {
+    const listed = ids.get(position);
+    const found = listed && byId.get(toHex(listed));
+    if (found === undefined) return settled.get(position) ?? [];
+    const { id, doctor, timeMs, countersignedBy } = found;
+    const request = { id, doctor, timeMs, position, isOpened: countersignedBy !== null };
+    if (emergencyPhase(found, nowMs) !== 'waiting' && settled.size < REQUESTS_MAX)
+      settled.set(position, request);
+    return request;
+  });
 }

@@ -1,6 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { stateKeys } from '#consensus/ledger';
 import { ledgerRefusalOf } from '#client/sdk';
+import { ProvenState } from '../../../../client/sdk/ledger/proven-state.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
+import { growList } from '../scale/long-lists.ts';
 import { mailsOf } from '../support/notifications.ts';
 import {
   administratorsAt,
@@ -183,5 +186,19 @@ describe('the home team of a patient without an account', () => {
       ],
       incomplete: [],
     });
+
+    // With a longer list, only a sample of the requests from before the period is read.
+    growList(network, 'emergencies-at', network.nodes[3].id, stateKeys.emergency);
+    wait(network, 60 * DAY_MS);
+    const reads = vi.spyOn(ProvenState.prototype, 'entries');
+    const entriesRead = async () => {
+      reads.mockClear();
+      expect(await auditor.emergencies.unusual()).toEqual({ findings: [], incomplete: [] });
+      return reads.mock.calls.flatMap(([, ids]) => ids).length;
+    };
+    const counts = [await entriesRead(), await entriesRead()];
+    reads.mockRestore();
+    expect(counts[0]).toBeLessThan(300);
+    expect(counts[1]).toBe(0);
   });
 });
