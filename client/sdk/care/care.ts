@@ -248,8 +248,14 @@ export class Care {
     const { keys, submission } = this.#connection;
     const submit = (given: CallOptions): Promise<Submitted> =>
       submission.submit('assignment.end', { patient, doctor }, given);
+    const isOwn = equalBytes(keys.id, patient);
+    // Her keys must be loaded for the new generation anyway. If she has all of them, nobody else's need checking.
+    if (isOwn && (await this.#keyrings.loadsCompletely(patient, options))) {
+      await submit(options);
+      return { ...(await this.#keyrings.startGeneration(patient, [], options)), wasLastKeyHolder: false };
+    }
     const ended = await this.#keyrings.depart(patient, doctor, submit, options);
-    if (!equalBytes(keys.id, patient)) return ended;
+    if (!isOwn) return ended;
     return { ...ended, ...(await this.startGeneration(patient, undefined, options)) };
   }
 

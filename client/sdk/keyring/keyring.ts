@@ -234,6 +234,18 @@ export class Keyrings {
     return this.#storeOf(await this.load(patient, options)).newest;
   }
 
+  /** Loads the keyring, and says whether this client then holds every generation. */
+  async loadsCompletely(patient: Uint8Array, options: CallOptions): Promise<boolean> {
+    try {
+      const { seeds } = await this.load(patient, options);
+      const { serial, ledgerSerial, hasGap, isSound } = this.status(patient);
+      return seeds.length > 0 && serial === ledgerSerial && isSound && !hasGap;
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.code === 'aborted') throw error;
+      return false;
+    }
+  }
+
   /** A person or device in the proven state. @throws ClientError `not-found` */
   async person(id: Uint8Array, options: CallOptions): Promise<Person> {
     const proven = await this.#connection.state.read([stateKeys.person(id)], options);
