@@ -101,7 +101,7 @@ export const PAGE_BUDGETS: readonly Page[] = [
   ['ada', 'auditor.events', { filter: { ...EVENTS, concerning: '$olga' }, shown: 50 }, 30, 1_500],
   ['ada', 'auditor.activity', NONE, 590, 7_500],
   ['ada', 'auditor.emergencies', PAGE, 30, 220],
-  ['ada', 'auditor.unusual', NONE, 60, 7_000],
+  ['ada', 'auditor.unusual', NONE, 40, 6_500],
 ];
 
 /** Who signs in, or `node` for the configuration of a node, or nobody. Later lines read what earlier ones wrote. */
@@ -115,7 +115,7 @@ export const COMMAND_BUDGETS: readonly Command[] = [
   ['', 'audit verify audit.cbor --genesis genesis.cbor', 0, 0, 32],
   ['', 'audit export audit.cbor --genesis genesis.cbor --out audit.ndjson', 0, 0, 32],
   ['administrator 1 0', 'emergency list --limit 50', 30, 210, 32],
-  ['administrator 1 0', 'emergency unusual', 60, 7_000],
+  ['administrator 1 0', 'emergency unusual', 40, 6_500],
   ['administrator 1 0', 'member list', 20, 90, 32],
   ['administrator 1 0', 'move list', 20, 70, 32],
   // It asks the running node for the records that other members hold.
@@ -179,11 +179,11 @@ export const TEAM_BUDGETS: readonly Page[] = [
   ['then', 'desk.awaited', { card: '$card' }, 20, 70],
   ['then', 'desk.card-holder', { card: '$card' }, 10, 70],
   ['then', 'desk.registration', { patient: '$erna' }, 20, 70],
-  // The roster needs her name. She has no record of it under a known id, so this searches her log, as opening her chart does.
-  ['then', 'team.admit', { ...TEAM, card: '$card' }, 90, 5_500],
+  ['then', 'team.admit', { ...TEAM, card: '$card' }, 50, 260],
   ['walter', 'desk.home-notices', NONE, 40, 1_000],
   ['walter', 'team.patients', { ...TEAM, page: 1 }, 70, 5_500],
   ['then', 'team.care', HERS, 20, 110],
+  ['then', 'record.key-helpers', HERS, 20, 170],
   ['then', 'team.cover', HERS, 20, 110],
   ['then', 'team.members', TEAM, 20, 110],
   ['then', 'team.roster', TEAM, 20, 110],
@@ -246,7 +246,7 @@ export const UNMEASURED: Readonly<Record<string, string>> = {
   'opens the details of every patient who is missing from a roster': 'team.fill-roster',
   'makes the calls of team.mine, team.add-member and team.roster': 'team',
   'opens every record that may be a copy of one entry': 'patient.erase',
-  'reads no ledger': 'setup keys init genesis config explain completion doctor dashboard',
+  'reads no ledger': 'setup keys init genesis config codes explain completion doctor dashboard',
   'works through a FHIR server, which the aged network does not have': 'hl7 pull',
   'runs until it is stopped': 'start gateway fhir devnet',
 };
