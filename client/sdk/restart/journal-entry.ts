@@ -71,7 +71,8 @@ export function journalBody(
   }
   if (kind === 'team.assign') {
     const { team, people } = body as Bodies['team.assign'];
-    return { team, members: people.map(({ person }) => person) };
+    const [job, ...others] = new Set(people.map((one) => one.job));
+    return { team, members: people.map(({ person }) => person), ...(others.length === 0 && job && { job }) };
   }
   const isKept = (name: string): boolean =>
     KEPT_FIELDS.has(name) && !(kind === 'record.anchor' && name === 'records');

@@ -12,7 +12,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { mapConcurrently } from '../transport/concurrency.ts';
 import { PERSON_FIELDS, type JournalEntry, type JournalRecord } from './journal-entry.ts';
 import { findLostRecords, findUnavailable, type LossReason } from './lost-records.ts';
-import { isOpposite } from './revocations.ts';
+import { isJobChange, isOpposite } from './revocations.ts';
 import { JOURNAL_AGE_MS_MAX, type JournalRow, type WriteJournal } from './write-journal.ts';
 
 /** A network restart and the period that it rolled back: whatever was saved between `sinceMs` and `timeMs` is undone. */
@@ -193,9 +193,10 @@ export class Restarts {
     const { journal, state } = this.#connection;
     const revocations = opened((await journal.rows('revocations')).filter(isUndone));
     // Nobody is asked to give again what she took away afterwards.
-    const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(
-      (change) => !revocations.some((one) => isLater(one, change) && isOpposite(one, change)),
-    );
+    const stands = (change: JournalEntry): boolean =>
+      !revocations.some((one) => isLater(one, change) && isOpposite(one, change));
+    const changes = opened((await journal.rows('changes')).filter(isUndone)).filter(stands);
+    const unrepeated = revocations.filter((one) => !one.isRepeated && (!isJobChange(one) || stands(one)));
     const describe = (entries: readonly JournalEntry[]): Promise<UndoneChange[]> =>
       mapConcurrently(
         entries.toSorted((a, b) => a.timeMs - b.timeMs),
@@ -209,7 +210,7 @@ export class Restarts {
     return {
       erased: new Set(revocations.flatMap(({ body }) => (body['records'] ?? []) as Uint8Array[]).map(toHex)),
       repeated: await describe(revocations.filter(({ isRepeated }) => isRepeated)),
-      toRedo: await describe([...changes, ...revocations.filter(({ isRepeated }) => !isRepeated)]),
+      toRedo: await describe([...changes, ...unrepeated]),
       isTruncated: isUnreadable || isUndone(await journal.mark('pruned')),
     };
   }

@@ -6,7 +6,7 @@ import type { CallOptions } from '../transport/call-options.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
 import { isAbandoned, isLater } from '../ledger/position.ts';
 import type { JournalEntry } from './journal-entry.ts';
-import { inspectRevocation, isOpposite } from './revocations.ts';
+import { inspectRevocation, isJobChange, isOpposite } from './revocations.ts';
 import type { WriteJournal } from './write-journal.ts';
 
 /** Pause after a failed attempt, so that a network that cannot commit does not delay every read. */
@@ -60,7 +60,9 @@ export class RevocationRepeater {
     const { connection, client } = core;
     const restarts = await connection.state.restarts(options);
     const changes = (await this.#journal.rows('changes')).flatMap((row) => row.open() ?? []);
+    changes.push(...entries.filter(isJobChange));
     const patients: Uint8Array[] = [];
+    const teams: Uint8Array[] = [];
     for (const entry of entries.filter((one) => isAbandoned(one, restarts))) {
       if (changes.some((change) => isLater(change, entry) && isOpposite(entry, change))) continue;
       const keptHeight = restarts.find(({ term }) => term > entry.term)?.height ?? 0;
@@ -69,11 +71,19 @@ export class RevocationRepeater {
       if (verdict === 'superseded') continue;
       if (verdict !== 'in-force') {
         patients.push(...(await patientsOf(core, entry, options)));
+        if (isJobChange(entry)) teams.push(entry.body['team'] as Uint8Array);
         // A refusal is only the node's word. Another tab may have been faster, which the state shows.
-        if (!(await send(core, entry, verdict, options)) && (await inspect()) !== 'in-force') continue;
+        // A change of jobs may have been sent for only some of its people.
+        const isDone = (await send(core, entry, verdict, options)) && !isJobChange(entry);
+        if (!isDone && (await inspect()) !== 'in-force') continue;
       }
       await this.#journal.put({ ...entry, isRepeated: true });
     }
+    for (const team of uniqueIds(teams))
+      await client.teams.renewKey(team, options).catch((error: unknown) => {
+        // The pages tell the leads that the team's key is due.
+        if (!(error instanceof ClientError)) throw error;
+      });
     for (const patient of uniqueIds(patients)) {
       try {
         await client.care.renewKeys(patient, options);

@@ -1,21 +1,30 @@
 /** The transactions that take access away or object to something, and how to tell from proven state whether one is in force. */
 import { equalBytes } from '#crypto';
 import {
+  findMember,
+  findReceptionist,
   isKnownTransaction,
+  isPresent,
   isSameId,
   readAssignment,
   readCare,
   readCovers,
   readErasureRequests,
   readGuardianships,
+  readJob,
+  readPerson,
+  readTeam,
   runningPeriods,
   STATE,
   stateKeys,
   type Bodies,
+  type Get,
+  type TeamJob,
   type TransactionKind,
 } from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import { CertifiedBlocks, decodeAnyCertified } from '../ledger/certified-blocks.ts';
+import { followState } from '../ledger/follow-state.ts';
 import { isWrittenSince } from '../search/search-gaps.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { JournalEntry } from './journal-entry.ts';
@@ -104,6 +113,13 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
         equalBytes(person, body.person) ? sinceHeight : [],
       );
       return verdictOn(body, heights, keptHeight);
+    },
+  },
+  'team.assign': {
+    opposites: ['team.assign'],
+    async inspect(body, { connection: { state }, keptHeight, options }) {
+      const change = body as unknown as JobChange;
+      return await followState(state, (get) => inspectJobChange(get, change, keptHeight), options);
     },
   },
   'care.end': {
@@ -203,8 +219,43 @@ const REVOCATIONS: { readonly [K in TransactionKind]?: Revocation<Bodies[K]> } =
   },
 };
 
-export const isRevocation = ({ kind, body }: JournalEntry): boolean =>
-  kind in REVOCATIONS && body['isOn'] !== true;
+/** What the journal keeps of `team.assign`. */
+interface JobChange {
+  readonly team: Uint8Array;
+  readonly members: readonly Uint8Array[];
+  readonly job: TeamJob;
+}
+
+/** Only members lose rights by a job. Anybody else would gain some, which is left to the lead. */
+function inspectJobChange(
+  get: Get,
+  { team, members, job }: JobChange,
+  keptHeight: number,
+): Verdict<Bodies['team.assign']> {
+  const lacking = members.filter((id) =>
+    job === 'receptionist'
+      ? findReceptionist(get, team, id) === undefined
+      : readJob(get, team, id) !== job || findMember(get, team, id) === undefined,
+  );
+  if (lacking.length === 0) return 'in-force';
+  const { staff = [] } = STATE.teamStaff.read(get, team) ?? {};
+  const people = lacking.flatMap((id) => {
+    const [member, person] = [findMember(get, team, id), readPerson(get, id)];
+    if (member === undefined || person?.status !== 'active' || !isPresent(get, member)) return [];
+    const chosen = staff.find((one) => one.job === 'clinician' && equalBytes(one.person, id));
+    if (Math.max(member.sinceHeight, chosen?.sinceHeight ?? 0) > keptHeight) return [];
+    return { person: id, signKey: person.keys.sign, job, rosterBox: null };
+  });
+  return people.length === 0 ? 'superseded' : { team, revision: readTeam(get, team)?.revision ?? 0, people };
+}
+
+/** Whether the entry can give rights to some people while it takes them from others. */
+export const isJobChange = ({ kind }: JournalEntry): boolean => kind === 'team.assign';
+
+export const isRevocation = (entry: JournalEntry): boolean =>
+  isJobChange(entry)
+    ? entry.body['job'] === 'receptionist' || entry.body['job'] === 'program'
+    : entry.kind in REVOCATIONS && entry.body['isOn'] !== true;
 
 export async function inspectRevocation(
   { kind, body }: JournalEntry,
@@ -216,6 +267,7 @@ export async function inspectRevocation(
 /** Whether `change` gives the very thing that `revocation` takes away. */
 export function isOpposite(revocation: JournalEntry, change: JournalEntry): boolean {
   if (REVOCATIONS[revocation.kind]?.opposites.includes(change.kind) !== true) return false;
+  if (isJobChange(revocation) && revocation.body['job'] === change.body['job']) return false;
   const idsIn = (values: unknown[]): Uint8Array[] => values.flat().filter((one) => one instanceof Uint8Array);
   // An emergency has the id of the transaction that created it.
   const named = idsIn([change.id, ...Object.values(change.body)]);

@@ -4,6 +4,7 @@ import { readTeamKey, STATE } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { isReceptionistLogin } from '#client/fhir';
 import { loginOf } from '#node/api/openid.ts';
+import { Records } from '../../../../client/sdk/records/records.ts';
 import { TeamJobs } from '../../../../client/sdk/teams/jobs.ts';
 import { World } from '../../../sim/lifetimes/world.ts';
 import { administratorsAt, createTeam, ERNA, keyHolders, openRegion } from '../support/region.ts';
@@ -160,6 +161,53 @@ describe('jobs', () => {
     });
     expect((await consultant.head()).height).toBe(height);
   });
+});
+
+describe('after a restart from a backup', () => {
+  const jobsIn = async (client: PhrClient) => (await client.teams.mine()).map(({ job }) => job);
+
+  it.each(['receptionist', 'program'] as const)('a member is made a %s again', async (job) => {
+    const { network, consultant, dayNurse, ward, card } = await openRegion();
+    await dayNurse.carePeriods.admit({ card, team: ward });
+    const restore = network.backUp();
+    await consultant.teams.addMembers(ward, [dayNurse.keys.id], { job });
+    restore();
+    expect(await jobsIn(dayNurse)).toEqual([null]);
+    const { repeated, toRedo } = (await consultant.restarts.check())!;
+    expect(await jobsIn(dayNurse)).toEqual([job]);
+    expect([repeated, toRedo].map((list) => list.some(({ kind }) => kind === 'team.assign'))).toEqual([
+      true,
+      false,
+    ]);
+    expect(await consultant.teams.keyStatus(ward)).toMatchObject({ isDue: false });
+    expect(await namesIn(network.client(dayNurse.keys), ward)).toEqual(['Berg']);
+  });
+
+  it('a job that gives rights, or that the lead took back, is not repeated', async () => {
+    const { network, join, consultant, dayNurse, nightNurse, ward } = await openRegion();
+    const clerk = await join('clerk', 'staff', 1);
+    const restore = network.backUp();
+    await consultant.teams.addMembers(ward, [nightNurse.keys.id], { job: 'program' });
+    await consultant.teams.addMembers(ward, [nightNurse.keys.id], { job: 'clinician' });
+    await consultant.teams.addMembers(ward, [clerk.keys.id, dayNurse.keys.id], { job: 'receptionist' });
+    restore();
+    const { repeated } = (await consultant.restarts.check())!;
+    expect(await Promise.all([nightNurse, clerk, dayNurse].map(jobsIn))).toEqual([
+      [null],
+      [],
+      ['receptionist'],
+    ]);
+    expect(repeated).toEqual([]);
+  });
+});
+
+it('an admission finds the name that a desk enrolled without a search', async () => {
+  const { dayNurse, ward, card } = await openRegion();
+  const search = vi.spyOn(Records.prototype, 'search');
+  await dayNurse.carePeriods.admit({ card, team: ward });
+  const searches = search.mock.calls.length;
+  search.mockRestore();
+  expect([searches, await namesIn(dayNurse, ward)]).toEqual([0, ['Berg']]);
 });
 
 it('a FHIR server knows the linked login of a receptionist of its teams', async () => {
