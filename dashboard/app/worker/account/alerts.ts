@@ -9,6 +9,7 @@ import {
   readErasureRequests,
   readerKeys,
   readGuardianships,
+  readItem,
   readPerson,
   readRecoveredHeight,
   readRecovery,
@@ -90,8 +91,9 @@ interface Subject {
   rules: number;
 }
 
-export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
-  const alerts = await findAlerts(context);
+/** @param sweepAgeMsMax how old the last look at all patients of the user's teams may be */
+export async function alertsOf(context: WorkerContext, sweepAgeMsMax = 0): Promise<Alert[]> {
+  const alerts = await findAlerts(context, sweepAgeMsMax);
   const heights = alerts.flatMap((alert) => (alert.kind === 'suspension' ? alert.height : []));
   const timeOf = await blockTimesAt(context.signedIn().client, heights, { signal: context.signal });
   // A suspension can last for years; it is urgent only while it is new.
@@ -103,14 +105,17 @@ export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
 /** The user's own erasure request is not urgent until it can be completed. */
 export async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
   const { id } = context.signedIn().person;
-  const alerts = await alertsOf(context);
+  const alerts = await alertsOf(context, LIST_AGE_MS_MAX);
   return alerts
     .filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete)
     .map(({ kind }) => kind);
 }
 
 /** The user, and everybody for whom the user is or was a doctor or guardian. */
-async function peopleAround({ signedIn, signal }: WorkerContext): Promise<Uint8Array[]> {
+async function peopleAround(
+  { signedIn, signal }: WorkerContext,
+  sweepAgeMsMax: number,
+): Promise<Uint8Array[]> {
   const { client, person } = signedIn();
   const { id } = client.keys;
   if (person.role === 'patient') return [id, ...(await client.guardians.wards(id, { signal }))];
@@ -121,17 +126,48 @@ async function peopleAround({ signedIn, signal }: WorkerContext): Promise<Uint8A
   ]);
   // Former teams count too, because a doctor whom an administrator removed can still object.
   if (readCount(get, 'teams-of', id) === 0) return [id, ...assigned];
-  // A practice has thousands of patients, so look only at people for whom a recovery or a guardianship was begun.
+  // A practice has thousands of patients, so look only at those whom the directory or the last sweep points to.
   const homes = currentInstitutions(client).map((home) => home.id);
   const { entries } = await client.people.listed(homes, ['recovery', 'guardianship'], { signal });
   const teams = await client.teams.mine({ signal });
   const members = teams.flatMap((team) => team.members.map((member) => member.person));
   const closed = await closedByDoctors(client, members, signal);
-  return [id, ...assigned, ...closed, ...entries.map((entry) => entry.person.id)];
+  const swept = await sweepTeamPatients(client, sweepAgeMsMax, signal);
+  return [id, ...assigned, ...closed, ...swept, ...entries.map((entry) => entry.person.id)];
 }
 
-/** An erasure waits at least a week, so this list can be an hour old. */
-const CLOSED_AGE_MS_MAX = 3_600_000;
+/** Objections have at least a week, so the lists behind the count of alerts can be an hour old. */
+const LIST_AGE_MS_MAX = 3_600_000;
+const sweeps = mapPerClient<{ atMs: number; ids: Uint8Array[] }, 'last'>();
+
+/** The patients of the user's present and former teams who are suspended or have an erasure request. No directory lists them. */
+async function sweepTeamPatients(
+  client: PhrClient,
+  ageMsMax: number,
+  signal: AbortSignal,
+): Promise<Uint8Array[]> {
+  const last = sweeps(client).get('last');
+  if (last !== undefined && ageMsMax > 0 && Date.now() < last.atMs + ageMsMax) return last.ids;
+  const itemsOf = (get: Get, list: 'teams-of' | 'team-patients', owner: Uint8Array): Uint8Array[] =>
+    Array.from({ length: readCount(get, list, owner) }, (_, i) => readItem(get, list, owner, i) ?? []).flat();
+  const ids = await followState(
+    client,
+    (get) =>
+      itemsOf(get, 'teams-of', client.keys.id)
+        .flatMap((team) => itemsOf(get, 'team-patients', team))
+        .filter((id) => isSuspendedOrErasing(get, id)),
+    { signal },
+  );
+  sweeps(client).set('last', { atMs: Date.now(), ids });
+  return ids;
+}
+
+function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
+  // Both entries are read, so that `followState` proves them in one step.
+  const [person, requests] = [readPerson(get, id), get(stateKeys.erasureRequests(id))];
+  return person?.status === 'suspended' || requests !== undefined;
+}
+
 const closedRecords = mapPerClient<{ atMs: number; ids: Uint8Array[] }>();
 
 /** The records that the doctors among these people have closed. The patient whose record one was merged into can ask to erase it. */
@@ -142,7 +178,7 @@ async function closedByDoctors(
 ): Promise<Uint8Array[]> {
   const closedBy = async (member: Uint8Array): Promise<Uint8Array[]> => {
     const known = closedRecords(client).get(toHex(member));
-    if (known !== undefined && Date.now() < known.atMs + CLOSED_AGE_MS_MAX) return known.ids;
+    if (known !== undefined && Date.now() < known.atMs + LIST_AGE_MS_MAX) return known.ids;
     const { entries } = await client.people.acts(member, { signal });
     const ids = entries.flatMap(({ kind, about }) => (kind === 'person.close' ? about : []));
     closedRecords(client).set(toHex(member), { atMs: Date.now(), ids });
@@ -154,10 +190,11 @@ async function closedByDoctors(
 }
 
 /** A doctor has hundreds of patients and this runs after every block, so a first, small read sorts out the quiet ones. */
-async function findAlerts(context: WorkerContext): Promise<Alert[]> {
+async function findAlerts(context: WorkerContext, sweepAgeMsMax: number): Promise<Alert[]> {
   const { client } = context.signedIn();
   const [me, options] = [client.keys.id, { signal: context.signal }];
-  const people = [...new Map((await peopleAround(context)).map((id) => [toHex(id), id])).values()];
+  const around = await peopleAround(context, sweepAgeMsMax);
+  const people = [...new Map(around.map((id) => [toHex(id), id])).values()];
   const keysOf = (id: Uint8Array): Uint8Array[] => [
     stateKeys.person(id),
     stateKeys.recovery(id),
@@ -171,9 +208,8 @@ async function findAlerts(context: WorkerContext): Promise<Alert[]> {
     );
   const flagged = people.filter(
     (id) =>
-      readPerson(first.get, id)?.status === 'suspended' ||
+      isSuspendedOrErasing(first.get, id) ||
       readRecovery(first.get, id)?.status === 'open' ||
-      first.get(stateKeys.erasureRequests(id)) !== undefined ||
       guardiansOf(id).length > 0,
   );
   if (flagged.length === 0) return [];

@@ -240,3 +240,26 @@ it('shows a duplicate’s home doctors that the surviving patient has asked to e
   await decide(partner, { act: 'cancel-erasure', person: toHex(twin) });
   expect(await alertsOf(partner)).toEqual([]);
 });
+
+it('tells home doctors of erasure requests and suspensions, without a look at every patient after each block', async () => {
+  const { network, join, gp, partner, practice } = await openRegion();
+  vi.setSystemTime(network.timeMs);
+  const paula = await join('paula', 'patient', 0);
+  const patient = paula.keys.id;
+  await paula.records.upload({ patient, records: wearableReadings(1) });
+  await paula.carePeriods.setHomeTeam({ patient, team: practice });
+  const [counting, looking] = [benchWorkerContext(gp), benchWorkerContext(partner)];
+  expect([await kinds(counting), await alertsOf(looking)]).toEqual([[], []]);
+
+  await paula.submit('erasure.request', { patient, records: null });
+  expect(await alertsOf(looking)).toMatchObject([{ kind: 'erasure', person: toHex(patient) }]);
+  expect(await kinds(counting)).toEqual([]);
+  wait(network, 3_600_000);
+  vi.setSystemTime(network.timeMs);
+  expect(await kinds(counting)).toEqual(['erasure']);
+  await decide(counting, { act: 'cancel-erasure', person: toHex(patient) });
+  expect(await kinds(counting)).toEqual([]);
+
+  await administratorsAt(network, 0)[0].submit('person.suspend', { person: patient, reason: null });
+  expect(await alertsOf(looking)).toMatchObject([{ kind: 'suspension', person: toHex(patient) }]);
+});
