@@ -1,6 +1,6 @@
 /** Consent to a claim or a guardian for an unclaimed patient. The desk scans her card, so that no administrator sees it. */
 import { equalBytes, personIdOf, toHex } from '#crypto';
-import { readPerson, RULES, rulesAt } from '#consensus/ledger';
+import { homePeriods, readPerson, RULES, rulesAt, worksFor } from '#consensus/ledger';
 import { followState, type AwaitedConsent } from '#client/sdk';
 import { recoveryKeyFingerprint } from '../account/recovery-request.ts';
 import { institutionDisplayName, ownPerson, parseHexId } from '../directory.ts';
@@ -23,7 +23,7 @@ const consentRow = (one: AwaitedConsent) =>
     ? { kind: one.kind, key: toHex(one.subject), letters: recoveryKeyFingerprint(personIdOf(one.keys)) }
     : { kind: one.kind, key: toHex(one.subject), untilMs: one.untilMs };
 
-/** What waits for a patient's consent. `isOurs` is false if she belongs to another institution than the user. */
+/** What waits for a patient's consent. `isOurs` says that the user works for her institution or her home team. */
 export async function listAwaitedConsents(
   context: WorkerContext,
   input: { card: string } | { patient: string },
@@ -31,15 +31,24 @@ export async function listAwaitedConsents(
   const { client, options } = callerOf(context);
   const patient =
     'card' in input ? await client.cards.patientOf(input.card, options) : parseHexId(input.patient);
-  const [me, home, awaited] = await Promise.all([
+  const [me, { home, isOfHomeTeam }, awaited] = await Promise.all([
     ownPerson(client, options),
-    followState(client, (get) => readPerson(get, patient)?.home, options),
+    followState(
+      client,
+      (get, { timeMs }) => ({
+        home: readPerson(get, patient)?.home,
+        isOfHomeTeam: homePeriods(get, patient, timeMs).some(({ team }) =>
+          worksFor(get, team, client.keys.id),
+        ),
+      }),
+      options,
+    ),
     client.cards.awaitedConsents(patient, options),
   ]);
   return {
     patient: toHex(patient),
     home: home ? institutionDisplayName(client, home) : '',
-    isOurs: home !== undefined && equalBytes(home, me.home),
+    isOurs: isOfHomeTeam || (home !== undefined && equalBytes(home, me.home)),
     rows: awaited.map(consentRow),
   };
 }

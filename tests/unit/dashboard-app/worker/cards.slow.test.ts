@@ -75,3 +75,20 @@ it('asks a claimant for her card although her stay is over', async () => {
   );
   expect(await patientCalls['desk.claim-step'](fakeWorkerContext(erna))).toBe('show-card');
 });
+
+it('lets a home team at another institution confirm by card', async () => {
+  const { gp, desk, dayNurse, ward, practice } = await openRegion();
+  const { patient, card } = await dayNurse.cards.enrol({
+    profile: ERNA,
+    team: ward,
+    emergency: false,
+    stay: true,
+  });
+  const isOurs = async (client: typeof gp) =>
+    (await deskCalls['desk.awaited'](fakeWorkerContext(client, 'doctor'), { card })).isOurs;
+  expect(await isOurs(gp)).toBe(false);
+  await gp.carePeriods.admit({ card, team: practice });
+  await gp.carePeriods.setHomeTeam({ patient, team: practice, card });
+  // The desk works for the practice's institution, but not for the team.
+  expect([await isOurs(gp), await isOurs(desk)]).toEqual([true, false]);
+});
