@@ -86,7 +86,12 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   /** The acting person is on a new device, and the node cannot get the nth stored block that it is asked for. */
   'block-unavailable': {
     args: [['1', '2', '3', '4', '6', 'all']],
-    apply: (transition) => !transition.before.backup && interrupt(transition),
+    apply(transition) {
+      const { before, after } = transition;
+      // THREAT-MODEL.md: a writer whose box is unavailable skips that generation, and so may those who were given it later.
+      for (const name of after.appointments.keys()) after.behind.add(name);
+      return !before.backup && interrupt(transition);
+    },
     async inject(world, { before, step }, nth) {
       const [actor = ''] = step.args;
       if (before.registered.has(actor) && before.isActive(actor)) await world.changeDevice(actor);

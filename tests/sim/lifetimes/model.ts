@@ -320,6 +320,8 @@ export class Model {
     this.periods = this.periods.filter(({ team, until }) => until > this.day && this.periodOf(team));
     const isGapPassedOn = participants.some((name) => before.isBehind(name));
     for (const name of this.appointments.keys()) this.everAppointed.add(name);
+    // SDK.md, "Running shares": a client that lacks earlier keys may be unable to extend a share.
+    if (isGapPassedOn) this.sharesMayLag = true;
     const isWrittenOn = PEOPLE.some((name) => this.readsAll(name));
     for (const name of PEOPLE) {
       const [was, is] = [before.scopeOf(name), this.scopeOf(name)];
