@@ -16,6 +16,8 @@ export interface Origin {
   readonly fileId?: string;
   /** For a correction made here: the id, version number and time in milliseconds of the imported version that it stands for. */
   readonly corrects?: string;
+  /** For a result that has no time of its own: the FHIR date of the report or specimen that it was imported with. */
+  readonly date?: string;
   /** Whose resource it is, if the import could settle that. */
   readonly about?: 'patient' | 'other';
   /** What its codes and flags mean at the writer's institution, and the limits there. A result that was not imported can have it too. */
@@ -29,7 +31,7 @@ const ORIGIN_TEXT_MAX = 512;
 
 /** The origin in a value from outside, without the members that are malformed. */
 export function parseOrigin(value: Readonly<Partial<Record<keyof Origin, unknown>>>): Origin {
-  const texts = (['server', 'fullUrl', 'file', 'fileId', 'corrects'] as const).flatMap((name) => {
+  const texts = (['server', 'fullUrl', 'file', 'fileId', 'corrects', 'date'] as const).flatMap((name) => {
     const text = textOf(value[name]) ?? '';
     return text === '' || text.length > ORIGIN_TEXT_MAX || /\p{Cc}/u.test(text)
       ? []

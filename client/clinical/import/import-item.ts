@@ -113,6 +113,8 @@ interface RecordItem extends ItemPlace {
   /** What is to be sealed: the original bytes of a FHIR resource, or those of an Observation made here. */
   readonly bytes: Uint8Array;
   readonly resource: Resource;
+  /** The bytes that earlier releases may have made of the same row, so that a repeated import finds them. */
+  readonly earlierForms?: readonly Uint8Array[];
   /** The address that a Bundle gives a Patient: others may name her by it. */
   readonly url?: string;
   /** Where a FHIR resource came from; to be stored beside it. */

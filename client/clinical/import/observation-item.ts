@@ -1,7 +1,20 @@
 import { encodeResource, type Authored } from '../fhir/encode-resource.ts';
 import { RecordsError } from '../records-error.ts';
+import { equalBytes, utf8 } from '#crypto';
 import type { ParsedItem, RejectDetails } from './import-item.ts';
 import { digest64, digestHex } from './digest-set.ts';
+
+type Maker = (id: string) => Authored<'Observation'>;
+
+/** What a table's row adds to a reading. */
+export interface RowExtras {
+  /** Called only if the reading is stored. */
+  readonly notes?: () => readonly string[];
+  /** The keys and resources that earlier releases may have made of the row. */
+  readonly earlier?: readonly { readonly key: string; readonly make: Maker }[];
+}
+
+const idOf = (key: string): string => `r-${digestHex(digest64(key))}`;
 
 /**
  * A reading as an Observation of ours, or the reason why it is none: the import goes on. Its id comes out of `key`,
@@ -10,15 +23,32 @@ import { digest64, digestHex } from './digest-set.ts';
 export function observationItem(
   line: number,
   key: string,
-  make: (id: string) => Authored<'Observation'>,
+  make: Maker,
   about: RejectDetails = {},
+  { notes, earlier = [] }: RowExtras = {},
 ): ParsedItem {
   try {
-    const resource = make(`r-${digestHex(digest64(key))}`);
-    return { kind: 'record', line, bytes: encodeResource(resource), resource, key };
+    const plain = make(idOf(key));
+    const plainBytes = encodeResource(plain);
+    const resource = withNotes(plain, notes?.() ?? []);
+    // The profile of a vital sign has no notes, so they are added after it was checked.
+    const bytes = resource === plain ? plainBytes : utf8(JSON.stringify(resource));
+    const forms = [plainBytes, ...earlier.map((one) => encodeResource(one.make(idOf(one.key))))];
+    const earlierForms = forms.filter(
+      (form, i) => !equalBytes(form, bytes) && forms.findIndex((one) => equalBytes(one, form)) === i,
+    );
+    return { kind: 'record', line, bytes, resource, key, ...(earlierForms.length > 0 && { earlierForms }) };
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error;
     const isTold = error.code === 'unit-unknown' || error.code === 'implausible';
     return { kind: 'reject', line, code: isTold ? error.code : 'bad-value', about };
   }
+}
+
+function withNotes(resource: Authored<'Observation'>, notes: readonly string[]): Authored<'Observation'> {
+  const own = resource.note ?? [];
+  const added = [...new Set(notes)]
+    .filter((text) => !own.some((note) => note.text === text))
+    .map((text) => ({ text: text.replaceAll(/[^\P{Cc}\n]/gu, ' ') }));
+  return added.length === 0 ? resource : { ...resource, note: [...own, ...added] };
 }

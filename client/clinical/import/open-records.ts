@@ -13,6 +13,7 @@ import { at, objectsOf } from '../resource.ts';
 import { parseOrigin, type Origin } from '../identity/origin.ts';
 import { digest64, digestHex } from './digest-set.ts';
 import { subjectIdsOf } from './file-people.ts';
+import { addReportDates } from './report-dates.ts';
 import { deduplicate } from './deduplicate.ts';
 import type { ByteCounter } from './streams/byte-reader.ts';
 
@@ -77,7 +78,11 @@ export async function openRecords(
     { file: options.name, fileId: digestHex(digest64(file.head)) },
     options,
   );
-  return { format, documents, items: deduplicate(format, filterByPeople(placed, options), counter, options) };
+  return {
+    format,
+    documents,
+    items: deduplicate(format, filterByPeople(addReportDates(placed), options), counter, options),
+  };
 }
 
 /** Opens the files of a folder as one import, like an archive of them. */
@@ -85,7 +90,11 @@ export async function openFolder(folder: SortedFolder, options: OpenRecordsOptio
   const [format, counter] = ['folder' as const, { bytesRead: 0 }];
   const { items, documents } = await openSortedFolder(folder, options, counter);
   const placed = addOrigins(attachExportedFiles(items), {}, options);
-  return { format, documents, items: deduplicate(format, filterByPeople(placed, options), counter, options) };
+  return {
+    format,
+    documents,
+    items: deduplicate(format, filterByPeople(addReportDates(placed), options), counter, options),
+  };
 }
 
 /** Completes the origins of FHIR resources with their file, and with whose they are. */

@@ -40,7 +40,7 @@ export const REJECT_TEXTS = {
   'zone-missing': 'has times without a time zone',
   'date-order-missing': 'has dates in which day and month could be either',
   'person-missing': 'may be about several people: {choices}',
-  'column-unknown': 'is a column that is not imported',
+  'column-unknown': 'is a column that is not read as a measurement',
   'column-summary': 'is an average, a minimum or a maximum, not a single reading',
   'not-a-reading': 'is not a reading: it is a setting, a target or an alarm, or it is counted elsewhere',
   'half-pressure': 'has only one of the two values of a blood pressure',

@@ -8,6 +8,7 @@ import { decimalOf } from '../display/datatypes/decimal.ts';
 import { interpretationFlags } from '../display/measurements/flags.ts';
 import { identifyTest, localMeaningOf, parentsOf } from '../display/measurements/test-identity.ts';
 import type { RecordContext } from '../display/record-context.ts';
+import { originOf } from '../identity/origin.ts';
 import { splitComparator } from '../import/table/parse-value.ts';
 import { parseLabUnit } from '../laboratory/lab-units.ts';
 import { at, objectsOf, textOf, type JsonObject } from '../resource.ts';
@@ -75,6 +76,7 @@ export function measuredDateOf(observation: JsonObject, context: RecordContext):
   return [
     ...all.map(effectiveOf),
     ...collections.map((one) => textOf(at(one, 'collectedDateTime') ?? at(one, 'collectedPeriod', 'start'))),
+    originOf(observation).date,
     ...all.map(({ issued }) => textOf(issued)),
   ].find((date) => date !== undefined);
 }

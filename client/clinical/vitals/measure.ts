@@ -118,7 +118,7 @@ export function measure(sign: VitalSign, reading: MeasuredValue, context: Measur
 /** What a laboratory or a meter reported, in its own words. */
 export type LaboratoryResult = Pick<
   Observation,
-  'code' | 'valueQuantity' | 'valueString' | 'interpretation' | 'referenceRange' | 'note'
+  'code' | 'valueQuantity' | 'valueString' | 'dataAbsentReason' | 'interpretation' | 'referenceRange' | 'note'
 > & { readonly status?: Observation['status'] };
 
 /** A laboratory result as it was reported: nothing is converted or checked for plausibility. */

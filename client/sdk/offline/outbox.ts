@@ -13,7 +13,7 @@ import { SealedTable, type OfflineStore } from './offline-store.ts';
 /** The argument of `outbox.save`. */
 export interface OutboxInit {
   readonly patient: Uint8Array;
-  readonly records: readonly Omit<UploadRecord, 'nonce' | 'copyOf'>[];
+  readonly records: readonly Omit<UploadRecord, 'nonce' | 'copyOf' | 'earlierForms'>[];
   /** An idempotency key. Of all calls with one key, writer and patient, only the first stores its records. */
   readonly key?: string | undefined;
 }

@@ -35,10 +35,10 @@ export interface UnanchoredInit {
  * The bytes whose nonce a record may have, the one for a new record first. An imported resource goes by its compact
  * form, which an NDJSON export keeps; earlier releases went by its exact bytes.
  */
-function namesOf({ resource, origin }: UploadRecord, isByServer: boolean): Uint8Array[] {
+function namesOf({ resource, origin, earlierForms = [] }: UploadRecord, isByServer: boolean): Uint8Array[] {
   const compact = origin === undefined ? resource : compactJson(resource);
   if (isByServer) return [concatBytes(utf8(`${origin?.server}\0`), compact)];
-  return compact.length === resource.length ? [resource] : [compact, resource];
+  return compact.length === resource.length ? [resource, ...earlierForms] : [compact, resource];
 }
 
 /** The server of a resource that another server could have with the very same bytes, as a different thing. */
@@ -128,8 +128,11 @@ export async function findUnanchored(
   };
 }
 
-const isSameContent = (stored: RecordContent, { resource, origin }: UploadRecord): boolean =>
-  equalBytes(stored.resource, resource) ||
+const isSameContent = (
+  stored: RecordContent,
+  { resource, origin, earlierForms = [] }: UploadRecord,
+): boolean =>
+  [resource, ...earlierForms].some((form) => equalBytes(stored.resource, form)) ||
   (origin !== undefined && equalBytes(compactJson(stored.resource), compactJson(resource)));
 
 interface NonceSlot {

@@ -1,6 +1,12 @@
 /** Records that an import stores, and those that it need not store because they are copies from the patient's own export. */
 import { equalBytes, fromHex, sha256, toHex } from '#crypto';
-import { compactJson, LIST_CATEGORIES, referencesIn, type ImportItem } from '#client/clinical';
+import {
+  clinicalMonthOf,
+  compactJson,
+  LIST_CATEGORIES,
+  referencesIn,
+  type ImportItem,
+} from '#client/clinical';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { Records } from './records.ts';
 import { resourceRecord, tryParseResource, type ResourceRecordInit } from './resource-record.ts';
@@ -8,12 +14,16 @@ import type { UploadRecord } from './seal-and-upload.ts';
 
 /** Prepares an item of `openRecords` for `records.uploadOnce`, with its original bytes and its origin. */
 export function importedRecord(
-  { resource, bytes, origin, copyOf }: Extract<ImportItem, { kind: 'record' }>,
+  { resource, bytes, origin, copyOf, earlierForms }: Extract<ImportItem, { kind: 'record' }>,
   init: Pick<ResourceRecordInit, 'author' | 'labels'> = {},
 ): UploadRecord {
+  const month = origin?.date === undefined ? undefined : clinicalMonthOf({ date: origin.date });
   return {
-    ...resourceRecord(resource, { ...init, bytes }),
+    ...resourceRecord(resource, { ...init, bytes, month }),
+    // Marked as filed by rule, so that it keeps the name under which earlier releases stored it.
+    ...(month !== undefined && { derivedMonth: month }),
     ...(origin && { origin }),
+    ...(earlierForms && { earlierForms }),
     ...(copyOf !== undefined && { copyOf: fromHex(copyOf) }),
   };
 }

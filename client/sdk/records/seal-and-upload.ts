@@ -60,6 +60,8 @@ export interface UploadRecord {
   readonly origin?: Origin;
   /** The id of the record that this was exported from. `uploadOnce` leaves it out if the patient has that record. */
   readonly copyOf?: Uint8Array;
+  /** What earlier releases made of the same row of a table. `uploadOnce` leaves it out if the patient has one of them. */
+  readonly earlierForms?: readonly Uint8Array[];
   readonly category: string;
   /** `YYYY-MM` or `all`. */
   readonly month: string;

@@ -39,6 +39,10 @@ const TIMING =
 const wordsIn = (name: Phrase, pattern: RegExp): string[] =>
   typeof name === 'string' ? (name.toLowerCase().match(pattern) ?? []) : [];
 
+/** Whether a label such as "Urine electrolytes" names a specimen other than blood, and no blood beside it. */
+export const namesOtherSpecimen = (label: string): boolean =>
+  wordsIn(label, OTHER_SPECIMEN).length > 0 && !namesBlood(label);
+
 /** Which test a value is of. */
 export interface IdentifiedTest {
   /** Undefined if neither a code nor a whole name says so. */

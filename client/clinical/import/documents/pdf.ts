@@ -1,10 +1,10 @@
 /** The title, date and words of a PDF, read on this device with PDF.js. Nothing is rendered, run or fetched. */
 import type { DocumentText } from '../../fhir/document-index.ts';
-import { isObject, textOf } from '../../resource.ts';
+import { at, isObject, textOf } from '../../resource.ts';
 import { wordsOf } from '../../search/tokenizer.ts';
 import type { SeekableFile } from '../streams/seekable-file.ts';
 import { calendarDay } from './file-names.ts';
-import type { getDocument } from './pdf-library.ts';
+import type * as Library from './pdf-library.ts';
 
 /** A PDF is held in memory while it is read. */
 const PDF_BYTES_MAX = 64 * 1024 * 1024;
@@ -17,7 +17,11 @@ const READING_MS_MAX = 20_000;
 const GENERATED_TITLE =
   /^(?:untitled|unknown|about:blank)$|^Microsoft \w+ - |\.(?:docx?|rtf|odt|pdf|xlsx?|html?|tmp|txt)$/i;
 
-type Pdf = Awaited<ReturnType<typeof getDocument>['promise']>;
+/** The share of a page that pictures may cover before they count as content. A logo or a signature stays below it. */
+const PICTURE_SHARE_MAX = 0.1;
+
+type Pdf = Awaited<ReturnType<typeof Library.getDocument>['promise']>;
+type Page = Awaited<ReturnType<Pdf['getPage']>>;
 
 export interface PdfContents {
   readonly title?: string | undefined;
@@ -40,19 +44,21 @@ export async function readPdf(file: SeekableFile): Promise<PdfContents | undefin
     useWorkerFetch: false,
     useSystemFonts: false,
     disableFontFace: true,
+    isOffscreenCanvasSupported: false,
+    isImageDecoderSupported: false,
   });
-  const found: Findings = { words: new Set(), hasBlankPage: false };
+  const found: Findings = { words: new Set(), hasUnreadContent: false };
   let timer: ReturnType<typeof setTimeout> | undefined;
   const endMs = performance.now() + READING_MS_MAX;
   const isWhole = await Promise.race([
-    task.promise.then((pdf) => readDocument(pdf, found, endMs)).catch(() => false),
+    task.promise.then((pdf) => readDocument(pdf, found, endMs, library)).catch(() => false),
     new Promise<boolean>((resolve) => void (timer = setTimeout(resolve, READING_MS_MAX, false))),
   ]);
   clearTimeout(timer);
   void task.destroy().catch(() => undefined);
   const words = [...found.words].slice(0, WORDS_MAX);
   const coverage =
-    words.length === 0 ? (isWhole ? 'none' : 'unread') : isWhole && !found.hasBlankPage ? 'all' : 'part';
+    words.length === 0 ? (isWhole ? 'none' : 'unread') : isWhole && !found.hasUnreadContent ? 'all' : 'part';
   return { title: found.title, day: found.day, text: { coverage, words } };
 }
 
@@ -64,12 +70,17 @@ interface Findings {
   title?: string | undefined;
   day?: string | undefined;
   readonly words: Set<string>;
-  /** A page without text may be a scan, whose words cannot be searched. */
-  hasBlankPage: boolean;
+  /** A page without text, a large picture, text in a font that cannot be decoded, or an embedded form or file. */
+  hasUnreadContent: boolean;
 }
 
 /** @returns whether all pages were read within the limits */
-async function readDocument(pdf: Pdf, found: Findings, endMs: number): Promise<boolean> {
+async function readDocument(
+  pdf: Pdf,
+  found: Findings,
+  endMs: number,
+  library: typeof Library,
+): Promise<boolean> {
   const { info, metadata } = await pdf.getMetadata();
   const entries = isObject(info) ? info : {};
   // The metadata stream is null when the file has none.
@@ -87,14 +98,78 @@ async function readDocument(pdf: Pdf, found: Findings, endMs: number): Promise<b
       for (const { str = '', hasEOL } of next.value.items) text += hasEOL === true ? `${str}\n` : str;
       isCut = text.length > PAGE_LENGTH_MAX || performance.now() > endMs;
     }
+    for (const annotation of await page.getAnnotations()) text += `\n${annotationText(annotation)}`;
     page.cleanup();
     // A word that is hyphenated at the end of a line is also found whole.
     const words = wordsOf(`${text}\n${text.replaceAll(/[-\u00AD]\n/g, '')}`);
-    found.hasBlankPage ||= words.length === 0;
+    found.hasUnreadContent ||= words.length === 0;
     for (const word of words) found.words.add(word);
     if (isCut || found.words.size > WORDS_MAX || performance.now() > endMs) return false;
   }
-  return pdf.numPages <= PAGES_MAX;
+  if (pdf.numPages > PAGES_MAX) return false;
+  found.hasUnreadContent ||= entries['IsXFAPresent'] === true || (await pdf.getAttachments()) !== null;
+  // This is slower than reading the text, so it comes last and stops at the first finding.
+  for (let number = 1; number <= pdf.numPages && !found.hasUnreadContent; number += 1) {
+    if (performance.now() > endMs) return false;
+    found.hasUnreadContent = await hasUnreadContent(await pdf.getPage(number), library);
+  }
+  return true;
+}
+
+/** What was typed or chosen in a form field, or written in a comment. */
+function annotationText(annotation: unknown): string {
+  if (!isObject(annotation)) return '';
+  const { fieldType, fieldValue, fieldName, options, password } = annotation;
+  const values =
+    password === true ? [] : [fieldValue].flat().filter((value) => fieldType !== 'Btn' || value !== 'Off');
+  const chosen = (Array.isArray(options) ? options : []).filter((one) =>
+    values.includes(at(one, 'exportValue')),
+  );
+  return [
+    ...values,
+    ...chosen.map((one) => at(one, 'displayValue')),
+    // A ticked box says only "Yes", and its name says to what.
+    fieldType === 'Btn' && values.some(Boolean) ? fieldName : '',
+    at(annotation, 'contentsObj', 'str'),
+  ]
+    .flatMap((value) => textOf(value) ?? [])
+    .join('\n')
+    .slice(0, PAGE_LENGTH_MAX);
+}
+
+/**
+ * Whether a page draws large pictures, or text that yields no characters. The latter happens with the predefined
+ * character maps of East Asian fonts (ISO 32000, 9.7.5.2), which this build of PDF.js does not include.
+ */
+async function hasUnreadContent(page: Page, { AnnotationMode, OPS }: typeof Library): Promise<boolean> {
+  const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: AnnotationMode.DISABLE });
+  const [left = 0, bottom = 0, right = 0, top = 0] = page.view;
+  page.cleanup();
+  const pictures = [OPS.paintImageXObject, OPS.paintInlineImageXObject, OPS.paintImageMaskXObject];
+  const tiles = [
+    OPS.paintImageXObjectRepeat,
+    OPS.paintImageMaskXObjectGroup,
+    OPS.paintInlineImageXObjectGroup,
+  ];
+  // A picture fills the unit square, so its area is the determinant of the transformation.
+  const saved: number[] = [];
+  let [scale, area] = [1, 0];
+  for (const [i, operator] of fnArray.entries()) {
+    const values = (argsArray[i] ?? []) as ArrayLike<unknown>;
+    if (operator === OPS.save || operator === OPS.paintFormXObjectBegin) saved.push(scale);
+    if (operator === OPS.transform) scale *= determinant(values);
+    else if (operator === OPS.paintFormXObjectBegin) scale *= determinant(values[0] ?? [1, 0, 0, 1]);
+    else if (operator === OPS.restore || operator === OPS.paintFormXObjectEnd) scale = saved.pop() ?? 1;
+    else if (pictures.includes(operator)) area += Math.abs(scale);
+    else if (tiles.includes(operator)) return true;
+    else if (operator === OPS.showText && Array.isArray(values[0]) && values[0].length === 0) return true;
+  }
+  return area > PICTURE_SHARE_MAX * (right - left) * (top - bottom);
+}
+
+function determinant(matrix: unknown): number {
+  const [a = 1, b = 0, c = 0, d = 1] = Array.from(matrix as ArrayLike<number>);
+  return a * d - b * c;
 }
 
 interface TextPiece {

@@ -6,7 +6,13 @@ import type { LaboratoryResult } from '../../vitals/measure.ts';
 import { LOINC } from '../../vitals/vital-sign-codes.ts';
 import { normalizeHeading } from './column-heading.ts';
 import type { LaboratoryRole } from './column-names.ts';
-import { isAmbiguousNumber, parseNumberCell, splitComparator, type DecimalMark } from './parse-value.ts';
+import {
+  isAmbiguousNumber,
+  isBlankCell,
+  parseNumberCell,
+  splitComparator,
+  type DecimalMark,
+} from './parse-value.ts';
 
 /** The texts of one result; empty or left out where the table has none. */
 export type LaboratoryCells = Readonly<Record<'name' | 'value' | 'unit', string>> &
@@ -128,7 +134,21 @@ function referenceRange(cells: LaboratoryCells, unit: string | undefined, mark: 
   ];
 }
 
-export function laboratoryResult(cells: LaboratoryCells, mark: DecimalMark | undefined): LaboratoryResult {
+/** Whether a cell holds a result. "None" and "nil" are results in a laboratory, and placeholders elsewhere. */
+export const isResultCell = (cell: string): boolean => !isBlankCell(cell) || /^(?:none|nil)$/i.test(cell);
+
+/** What earlier releases may have made of the cells. They knew fewer names, and took "Ca++" and "Plasma Hb" for "Ca" and "Hb". */
+export const earlierResults = (cells: LaboratoryCells, mark: DecimalMark | undefined): LaboratoryResult[] =>
+  [cells.name, '', cells.name.replaceAll(/\+|\b(plasma|serum)\b/gi, ' ')].map((name) =>
+    laboratoryResult(cells, mark, name),
+  );
+
+/** @param codedName the name from which a code is inferred; '' to infer none */
+export function laboratoryResult(
+  cells: LaboratoryCells,
+  mark: DecimalMark | undefined,
+  codedName = cells.name,
+): LaboratoryResult {
   const { name, value, unit, specimen = '', loinc = '', status = '', note = '' } = cells;
   const numeric = numericResult(cells, mark);
   const isBlood = isBloodSpecimen(specimen);
@@ -136,7 +156,7 @@ export function laboratoryResult(cells: LaboratoryCells, mark: DecimalMark | und
   const code = isCoded
     ? loinc
     : numeric && isBlood
-      ? loincCode(name, numeric.quantity.unit ?? '')
+      ? loincCode(codedName, numeric.quantity.unit ?? '')
       : undefined;
   const knownStatus = lookupOwn(STATUSES, normalizeHeading(status));
   // Portals call the column of their flags "Status".
@@ -153,7 +173,9 @@ export function laboratoryResult(cells: LaboratoryCells, mark: DecimalMark | und
     },
     ...(numeric
       ? { valueQuantity: numeric.quantity }
-      : { valueString: value.endsWith(unit) ? value : `${value} ${unit}` }),
+      : isResultCell(value)
+        ? { valueString: value.endsWith(unit) ? value : `${value} ${unit}` }
+        : { dataAbsentReason: { text: value || 'not reported' } }),
     ...(flags.length === 0 ? {} : { interpretation: flags }),
     ...(range && { referenceRange: range }),
     ...(notes.length === 0 ? {} : { note: notes.map((text) => ({ text })) }),

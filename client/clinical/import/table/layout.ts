@@ -6,7 +6,7 @@ import { normalizeHeading, parseHeading } from './column-heading.ts';
 import { columnRoleFor, isVitalRole, type ColumnRole } from './column-names.ts';
 import type { DeviceTableFormat } from './device-formats.ts';
 import { deviceFormatOf, tableContext, type ImportColumn, type TableHints } from './header-row.ts';
-import { isConcentration } from './laboratory-result.ts';
+import { isBloodSpecimen, isConcentration } from './laboratory-result.ts';
 import { inferDateOrder, toFhirDateTime, type DateOrder, type TimeCell } from './parse-time.ts';
 import {
   inferDecimalMark,
@@ -131,6 +131,8 @@ const BREATHS_MAX = 60;
 
 /** Headings with two meanings, which their cells tell apart. */
 function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: SampleRows): ImportColumn {
+  if (column.role === undefined && tellsSpecimensApart(column, columns, rows))
+    return { ...column, role: 'specimen' };
   if (column.words !== 'rr' && column.words !== 'name') return column;
   const cells = sampleCells(rows, column.index);
   // "RR" is a blood pressure in German and a respiratory rate in English.
@@ -143,6 +145,20 @@ function byCells(column: ImportColumn, columns: readonly ImportColumn[], rows: S
   const namesValues =
     hasValue && !columns.some(({ role }) => role === 'test') && [...new Set(cells)].some(isMeasure);
   return column.role === 'person' && namesValues ? { ...column, role: 'test' } : column;
+}
+
+/** Whatever its heading, a column holds the specimen if it says "Blood" for a test and something else for the same test. */
+function tellsSpecimensApart(
+  { index }: ImportColumn,
+  columns: readonly ImportColumn[],
+  rows: SampleRows,
+): boolean {
+  const test = columns.find(({ role }) => role === 'test');
+  if (test === undefined || columns.some(({ role }) => role === 'specimen')) return false;
+  return [...Map.groupBy(rows, (row) => row[test.index]).values()].some(
+    (same) =>
+      new Set(sampleCells(same, index).map((cell) => /\p{L}/u.test(cell) && isBloodSpecimen(cell))).size > 1,
+  );
 }
 
 function isLaboratoryTable(name: ImportColumn, columns: readonly ImportColumn[], rows: SampleRows): boolean {

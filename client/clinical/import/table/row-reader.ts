@@ -32,6 +32,8 @@ export interface TableHeader {
   readonly columns: readonly ImportColumn[];
   /** The date of a table that has none in its rows: from its title, or the name of its file. */
   readonly day?: TimeCell | undefined;
+  /** The text that stands alone in the row above the heading. */
+  readonly caption?: string | undefined;
 }
 
 /** Why a column that is not read is left out. */
@@ -72,15 +74,17 @@ export class RowReader {
   readonly #sums = new Map<string, { readonly item: ParsedItem; readonly count: number }>();
   /** What one answer mends, and what is true of a whole column: told once, at the end. */
   readonly #warnings = new WarningCounter();
+  #caption: string;
   #lastKind: { readonly text: string; readonly isOther: boolean } | undefined;
 
   constructor(
-    { line, columns, day }: TableHeader,
+    { line, columns, day, caption = '' }: TableHeader,
     sample: readonly SourceRow[],
     options: TableImportOptions,
   ) {
     const nowMs = options.nowMs ?? Date.now();
     this.#line = line;
+    this.#caption = caption;
     this.#options = options;
     this.#timeIndexes = columns.flatMap(({ role, index }) => (role === 'time' ? index : []));
     const days = this.#timeIndexes.flatMap((index) => sample.map(({ fields }) => fields?.[index] ?? ''));
@@ -110,8 +114,12 @@ export class RowReader {
         while (cells.length <= index) cells.push('');
         cells[index] = plainText(text);
       }
-    const row = new TableRow(source.line, cells);
+    const row = new TableRow(source.line, cells, this.#caption);
     const isMeasured = values.some((column) => hasValue(row, column, this.#layout));
+    const [alone = '', ...others] = cells.filter((cell) => cell !== '');
+    // A caption in the column of the tests may as well be a test that has no result yet.
+    if (!isMeasured && others.length === 0 && /\p{L}/u.test(alone))
+      this.#caption = alone === row.peek(at.name) && alone.includes(' ') ? '' : alone;
     const times = this.#times.map((reader) => reader.read(row, isMeasured));
     const series = `${row.peek(at.person)}|${row.peek(at.name)}|${row.peek(at.event)}`;
     for (const ready of this.#repeatedHour.push({ source, row, times, series })) yield* this.#read(ready);

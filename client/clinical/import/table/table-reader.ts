@@ -84,7 +84,10 @@ export class TableReader {
       return yield* this.#add(row);
     const own = parseHeaderRow((row.fields ?? []).slice(0, COLUMNS_MAX), this.#options);
     const header = this.#headerAt(row, own, previous);
-    if (header) return yield* this.#open(header);
+    if (header) {
+      const [caption, ...beside] = previous ? filledCells(previous) : [];
+      return yield* this.#open(beside.length === 0 ? { ...header, caption } : header);
+    }
     if (this.#titles) {
       if (this.#titles.push(row) >= TITLE_ROWS_MAX) yield* this.#refuse(this.#titles);
       return;

@@ -36,10 +36,13 @@ export function plainText(field: string): string {
 export class TableRow {
   readonly line: number;
   readonly cells: readonly string[];
+  /** The caption above the row, such as the name of a panel. */
+  readonly caption: string;
   readonly #isTaken: boolean[] = [];
 
-  constructor(line: number, cells: readonly string[]) {
+  constructor(line: number, cells: readonly string[], caption = '') {
     this.line = line;
+    this.caption = caption;
     this.cells = cells;
   }
 

@@ -20,21 +20,24 @@ import {
 import type { ParsedItem, RejectCode, RejectDetails, WarningCounter } from '../import-item.ts';
 import { observationItem } from '../observation-item.ts';
 import { normalizeHeading, parseHeading, type ColumnHeading } from './column-heading.ts';
-import { isVitalRole, type ColumnRole, type LaboratoryRole } from './column-names.ts';
+import { columnRoleFor, isVitalRole, type ColumnRole, type LaboratoryRole } from './column-names.ts';
 import type { DeviceCode } from './device-formats.ts';
 import type { ImportColumn } from './header-row.ts';
 import {
+  earlierResults,
   interpretation,
   isBloodSpecimen,
   isConcentration,
+  isResultCell,
   isUsualResult,
   laboratoryResult,
 } from './laboratory-result.ts';
 import { fitsSign, givenUnit, type TableLayout, type ValueColumn } from './layout.ts';
 import { commonUnits, isBlankCell, minorUnit, parseQuantityCell, type CellQuantity } from './parse-value.ts';
 import { contextQualifier, isPlaceWord, isPlannedWord } from './qualifiers.ts';
+import { contextColumns, readRowContext, type RowContext } from './row-context.ts';
 import type { TableImportOptions } from './table-reader.ts';
-import type { TableRow } from './table-row.ts';
+import { TableRow } from './table-row.ts';
 
 const BELOW_RANGE = /^(?:lo|low|niedrig|bas|bajo|baja|basso|baixo|laag|lag|lagt)$/;
 const ABOVE_RANGE = /^(?:hi|high|hoch|haut|eleve|alto|alta|hoog|hog|hogt)$/;
@@ -74,9 +77,17 @@ const reject = ({ row, column }: ValueCell, code: RejectCode, about: RejectDetai
   about: { column: column.text, ...about },
 });
 
-/** Whether a value cell says something. "None" and "nil" are results in a laboratory, and placeholders elsewhere. */
-export const hasValue = (row: TableRow, column: ValueColumn, { isLaboratory }: TableLayout): boolean =>
-  !isBlankCell(row.peek(column)) || (isLaboratory && /^(?:none|nil)$/i.test(row.peek(column)));
+/** Whether a value cell says something, or is the missing result of a test that has a comment: "haemolysed, repeat". */
+export function hasValue(row: TableRow, column: ValueColumn, layout: TableLayout): boolean {
+  const { isLaboratory, at, columns, values } = layout;
+  if (!isLaboratory) return !isBlankCell(row.peek(column));
+  return (
+    isResultCell(row.peek(column)) ||
+    (values.length === 1 &&
+      !isBlankCell(row.peek(at.name)) &&
+      columns.some((other) => other.role === 'note' && !isBlankCell(row.peek(other))))
+  );
+}
 
 export class ValueReader {
   readonly #layout: TableLayout;
@@ -86,6 +97,7 @@ export class ValueReader {
   readonly #names = new Map<string, ColumnHeading>();
   readonly #halves = new Map<string, HalfPressure>();
   readonly #companions = new Map<string, ImportColumn | undefined>();
+  readonly #contextColumns = new Map<number, readonly ImportColumn[]>();
 
   constructor(
     layout: TableLayout,
@@ -121,7 +133,8 @@ export class ValueReader {
         continue;
       const cell = { row, column, effective, person };
       if (column.role === 'value') yield* this.#named(cell);
-      else if (column.role === 'laboratory') yield this.#laboratory(cell, column);
+      else if (column.role === 'laboratory' || this.#isOtherGlucose(cell, column.role))
+        yield this.#laboratory(cell, column);
       else yield* this.#vital(cell);
     }
   }
@@ -150,6 +163,21 @@ export class ValueReader {
     return this.#companions.get(key);
   }
 
+  /** Takes the cells that describe a value. @param placed columns that already have their place in its record */
+  #rowContext({ row, column }: ValueCell, placed: readonly (ImportColumn | undefined)[] = []): RowContext {
+    const columns = this.#contextColumns.get(column.index) ?? contextColumns(column, this.#layout);
+    this.#contextColumns.set(column.index, columns);
+    const unplaced = columns.filter((other) => !placed.includes(other));
+    return readRowContext(row, unplaced, [row.caption, this.#options.part ?? '']);
+  }
+
+  /** Glucose in urine or spinal fluid is no vital sign. */
+  #isOtherGlucose(cell: ValueCell, role: ColumnRole | undefined): boolean {
+    if (role !== GLUCOSE) return false;
+    const copy = new TableRow(cell.row.line, cell.row.cells, cell.row.caption);
+    return this.#rowContext({ ...cell, row: copy }).specimen !== '';
+  }
+
   #nameOf(text: string): ColumnHeading {
     const known = this.#names.get(text);
     if (known) return known;
@@ -166,6 +194,8 @@ export class ValueReader {
     const { role } = name;
     const unitColumn = this.#companion(column, 'unit');
     const unit = name.writtenUnit ?? (row.peek(unitColumn) || column.writtenUnit) ?? '';
+    if (!isResultCell(row.peek(column)) || this.#isOtherGlucose(cell, role))
+      return yield this.#laboratory(cell, name);
     const isVital =
       isVitalRole(role) && contextQualifier(role, name.words, column.index, context) === undefined;
     if (isVital && (role !== GLUCOSE || !isLaboratory || this.#isMeterGlucose(cell))) {
@@ -219,19 +249,37 @@ export class ValueReader {
     // What looks like a unit in the name of a row that has one is part of the name: "Neutrophils (%)".
     const name = rowUnit === '' && analyteByName(heading.text) === undefined ? heading.name : heading.text;
     const unit = rowUnit || (heading.writtenUnit ?? column.writtenUnit ?? '');
-    const result = laboratoryResult({ ...details, name, value: row.take(column), unit }, this.#layout.mark);
-    return this.#result(cell, result);
+    const placed = this.#companion(column, 'specimen');
+    const context = this.#rowContext(cell, [placed]);
+    const specimen = said('specimen') || context.specimen;
+    const cells = { ...details, specimen, name, value: row.take(column), unit };
+    const { mark } = this.#layout;
+    const mayGuess = specimen !== '' || !context.hasUnreadWords;
+    // Earlier releases knew a specimen only by its heading.
+    const headed = columnRoleFor(placed?.words ?? '') === 'specimen' ? said('specimen') : '';
+    const earlier = earlierResults({ ...cells, specimen: headed }, mark);
+    return this.#result(cell, laboratoryResult(cells, mark, mayGuess ? name : ''), context.notes, earlier);
   }
 
-  #result({ row, column, effective }: ValueCell, result: LaboratoryResult): ParsedItem {
-    const key = `laboratory|${effective}|${JSON.stringify(result)}`;
+  #result(
+    { row, column, effective }: ValueCell,
+    result: LaboratoryResult,
+    notes: readonly string[],
+    earlier: readonly LaboratoryResult[] = [],
+  ): ParsedItem {
+    const formOf = (one: LaboratoryResult) => ({
+      key: `laboratory|${effective}|${JSON.stringify(one)}`,
+      make: (id: string) => recordLaboratoryResult(one, this.#context(id, effective)),
+    });
+    const { key, make } = formOf(result);
+    const others = new Map(earlier.map(formOf).map((form) => [form.key, form]));
+    others.delete(key);
     return observationItem(
       row.line,
       key,
-      (id) => recordLaboratoryResult(result, this.#context(id, effective)),
-      {
-        column: column.text,
-      },
+      make,
+      { column: column.text },
+      { notes: () => notes, earlier: [...others.values()] },
     );
   }
 
@@ -254,10 +302,16 @@ export class ValueReader {
     if (sign === STEPS && this.#options.stepDays?.isCountedBy(this.#options.name ?? '', effective) === false)
       return this.#warnings.add('not-a-reading', row.line, { column: column.text });
     const key = `${sign.code}|${effective}|${column.unitText ?? ''}|${quantity.comparator ?? ''}${quantity.value}`;
-    yield observationItem(row.line, key, (id) => measure(sign, quantity, this.#context(id, effective)), {
-      column: column.text,
-      ...(quantity.unit === undefined ? {} : { unit: quantity.unit }),
-    });
+    yield observationItem(
+      row.line,
+      key,
+      (id) => measure(sign, quantity, this.#context(id, effective)),
+      {
+        column: column.text,
+        ...(quantity.unit === undefined ? {} : { unit: quantity.unit }),
+      },
+      { notes: () => this.#rowContext(cell).notes },
+    );
   }
 
   /** "Skin" or "room" in a column that says where a temperature was taken. */
@@ -288,7 +342,7 @@ export class ValueReader {
           ? { value: range[0], unit, comparator: '<' }
           : { value: range[1], unit, comparator: '>' };
       yield sign === GLUCOSE
-        ? this.#result(cell, outOfRange(code, written ? undefined : text))
+        ? this.#result(cell, outOfRange(code, written ? undefined : text), this.#rowContext(cell).notes)
         : reject(cell, 'not-a-number');
     } else if (written === undefined) yield reject(cell, 'bad-value');
     else if (unit !== undefined) return { ...written, unit };
@@ -359,17 +413,14 @@ export class ValueReader {
     yield this.#pressure(cell, inUnit(upper), inUnit(lower), cell.column.text);
   }
 
-  #pressure(
-    { row, effective }: ValueCell,
-    upper: CellQuantity,
-    lower: CellQuantity,
-    column: string,
-  ): ParsedItem {
+  #pressure(cell: ValueCell, upper: CellQuantity, lower: CellQuantity, column: string): ParsedItem {
+    const { row, effective } = cell;
     return observationItem(
       row.line,
       `pressure|${effective}|${upper.comparator ?? ''}${upper.value}|${lower.comparator ?? ''}${lower.value}`,
       (id) => measureBloodPressure(upper, lower, this.#context(id, effective)),
       { column, ...(upper.unit === undefined ? {} : { unit: upper.unit }) },
+      { notes: () => this.#rowContext(cell).notes },
     );
   }
 }

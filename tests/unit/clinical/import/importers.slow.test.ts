@@ -220,8 +220,8 @@ describe('importCsv', () => {
       [6, 'implausible'],
       [7, 'bad-row'],
       [9, 'record'],
-      [1, 'column-unknown'],
       [4, 'zone-missing'],
+      [1, 'column-unknown'],
     ]);
     const values = records(items).map(({ resource }) => resource['valueQuantity']);
     expect(values).toContainEqual(expect.objectContaining({ value: 37, code: 'Cel' }));

@@ -136,7 +136,7 @@ const SHEETS = workbook({ Maria: pressures('2026-03-13', '121'), Jonas: pressure
 const CELLS_AND_PEOPLE: readonly ImportTestCase[] = [
   table('a cell too many', 'Date,Weight (kg),Pulse | 2026-03-12,71.5,64 | 2026-03-13,71,45,66', ['71.5', '64'], ['too-many-cells']),
   table('a cell pushed into the notes', 'Date,Weight (kg),Pulse,Notes | 2026-03-12,71.5,64, | 2026-03-13,71,45,66,', ['71.5', '64'], ['too-many-cells']),
-  table('a comma in a note', 'Date,Pulse,Notes | 2026-03-12,64,tired, slept badly', ['64'], ['4 column-unknown', 'Notes column-unknown']),
+  table('a comma in a note', 'Date,Pulse,Notes | 2026-03-12,64,tired, slept badly', ['64'], ['4 column-unknown']),
   table('readings above the headings', '2026-03-12,64 | Date,Pulse | 2026-03-13,66', ['66'], ['no-heading']),
   table('two people side by side', COUPLE, [], ['Maria SYS person-missing', 'Jonas SYS person-missing', NOTHING]),
   table('one of them by name', COUPLE, ['148/96'], ['Maria SYS other-person'], { answers: ['--about', 'Jonas'] }),

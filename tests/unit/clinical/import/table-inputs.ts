@@ -137,7 +137,6 @@ export const TABLE_INPUTS: readonly ImportTestCase[] = [
       '2026-02-03T08:00:00Z,61,',
     ),
     stored: ['Heart rate 88 beats/minute', 'Heart rate 61 beats/minute'],
-    leftOut: ['notes column-unknown'],
   },
   {
     name: 'line ends of old Macs',
@@ -310,7 +309,6 @@ export const TABLE_INPUTS: readonly ImportTestCase[] = [
       'time;pulse;remark\r\n2026-02-03T07:00:00+01:00;62;vor dem Fr\u00FChst\u00FCck\r\n2026-02-03T12:00:00+01:00;66;\r\n',
     ),
     stored: ['Heart rate 62', 'Heart rate 66'],
-    leftOut: ['remark column-unknown'],
   },
   {
     name: 'Withings, whose times have no zone',

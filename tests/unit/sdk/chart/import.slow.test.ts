@@ -72,6 +72,40 @@ describe('chart.import', () => {
       expect(await failureCode(chart.import(wrong))).toBe('input-invalid');
   });
 
+  it('finds the rows that a release stored without their other cells', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const imported = (name, ...rows) => chart.import(new File([rows.join('\n')], name));
+    const [result, pulse] = ['2026-03-13,Potassium,4.2,mmol/L', '2026-03-13T08:00:00Z,61'];
+    await imported('lab.csv', 'Date,Test,Result,Unit', result);
+    await imported('pulse.csv', 'Time,Pulse', pulse);
+    const again = [
+      await imported('lab.csv', 'Date,Test,Result,Unit,Method', `${result},ISE`),
+      await imported('pulse.csv', 'Time,Pulse,Mood', `${pulse},calm`, '2026-03-14T08:00:00Z,62,calm'),
+    ];
+    expect(again).toMatchObject([
+      { stored: 0, alreadyPresent: 1 },
+      { stored: 1, alreadyPresent: 1 },
+    ]);
+  });
+
+  it('files an undated result under the month of its report, once', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const result = {
+      resourceType: 'Observation',
+      id: 'k',
+      code: { text: 'Potassium' },
+      valueQuantity: { value: 6.9 },
+    };
+    const report = {
+      resourceType: 'DiagnosticReport',
+      effectiveDateTime: '2014-05-06',
+      result: [{ reference: 'Observation/k' }],
+    };
+    await chart.import(bundle(result, report));
+    expect((await chart.search({ type: 'Observation', months: ['2014-05'] })).entries).toHaveLength(1);
+    expect(await chart.import(bundle(result))).toMatchObject({ stored: 0, alreadyPresent: 1 });
+  });
+
   it("stores another person's records only when she is named", async () => {
     const { maria, bob } = await openClinic();
     vi.spyOn(maria.profiles, 'of').mockResolvedValue({

@@ -1,0 +1,72 @@
+/** What a table says about a value beside the value itself: the other cells of its row, and the titles above it. */
+import { namesOtherSpecimen } from '../../display/measurements/test-identity.ts';
+import type { ColumnRole } from './column-names.ts';
+import type { ImportColumn } from './header-row.ts';
+import { isBloodSpecimen } from './laboratory-result.ts';
+import type { TableLayout, ValueColumn } from './layout.ts';
+import { isBlankCell } from './parse-value.ts';
+import type { TableRow } from './table-row.ts';
+
+export interface RowContext {
+  /** `Heading: cell` for each cell that has no place of its own in the record. A comment needs no heading. */
+  readonly notes: readonly string[];
+  /** The cell or title that says that the value is not of blood; '' if none does. */
+  readonly specimen: string;
+  /** Whether the row has words that we do not understand, which may change what the value means. */
+  readonly hasUnreadWords: boolean;
+}
+
+/** Every value of a row repeats its notes, so a table with hundreds of columns must not multiply. */
+const NOTES_MAX = 24;
+const KEPT_ROLES: ReadonlySet<ColumnRole | undefined> = new Set([
+  undefined,
+  'note',
+  'kind',
+  'specimen',
+] as const);
+
+/** The columns that may describe a value. Of several with one heading, as for morning and evening, the next one does. */
+export function contextColumns(
+  value: ValueColumn,
+  { columns, at, groups, format }: TableLayout,
+): ImportColumn[] {
+  const used = new Set(
+    [at.name, at.event, ...groups.map(({ meridiem }) => meridiem)].map((one) => one?.index),
+  );
+  // The other columns of a sensor's or an app's log hold its own ids and counters, in each of many thousand rows.
+  const isLog = format !== undefined && format.value === undefined;
+  const kept = columns.filter(
+    ({ role, index, person }) =>
+      (isLog ? role === 'note' : KEPT_ROLES.has(role)) &&
+      !used.has(index) &&
+      (person ?? value.person) === value.person,
+  );
+  return [...Map.groupBy(kept, ({ text, index }) => text || index).values()].flatMap(
+    (same) => same.find(({ index }) => index > value.index) ?? same.slice(-1),
+  );
+}
+
+/** @param titles the nearest first */
+export function readRowContext(
+  row: TableRow,
+  columns: readonly ImportColumn[],
+  titles: readonly string[],
+): RowContext {
+  const cells = columns
+    .map((column) => ({ column, text: row.peek(column) }))
+    .filter(({ text }) => !isBlankCell(text));
+  const kept = cells.slice(0, NOTES_MAX);
+  for (const { column } of kept) row.take(column);
+  const unread = cells
+    .filter(({ column }) => column.role === undefined || column.role === 'kind')
+    .map(({ text }) => text);
+  const stated = cells.find(({ column }) => column.role === 'specimen')?.text;
+  const specimen = stated ?? [...unread, ...titles].find(namesOtherSpecimen) ?? '';
+  return {
+    notes: kept.map(({ column, text }) =>
+      column.role === 'note' || column.text === '' ? text : `${column.text}: ${text}`,
+    ),
+    specimen: isBloodSpecimen(specimen) ? '' : specimen,
+    hasUnreadWords: stated === undefined && unread.some((text) => /\p{L}/u.test(text)),
+  };
+}
