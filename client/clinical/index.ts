@@ -136,7 +136,7 @@ export {
   subjectPatientId,
   type FilePerson,
 } from './import/file-people.ts';
-export { originOf, parseOrigin, withOrigin, type Origin } from './identity/origin.ts';
+export { originOf, parseOrigin, soleNameOf, withOrigin, type Origin } from './identity/origin.ts';
 export { readEntryOrigin } from './identity/entry-origin.ts';
 export { readByteLines } from './import/streams/byte-lines.ts';
 export { shareBirthDate } from './identity/people.ts';

@@ -57,6 +57,16 @@ export const withOrigin = <T extends JsonObject>(resource: T, origin: Origin | u
 export const originOf = (resource: unknown): Origin =>
   (isObject(resource) ? (resource as { [ORIGIN]?: Origin })[ORIGIN] : undefined) ?? {};
 
+/**
+ * The full URL of a Medication that has no id. Prescriptions find their drug only by that URL, so equal copies under
+ * different URLs must all be kept.
+ */
+export const soleNameOf = (
+  resource: JsonObject | undefined,
+  origin: Origin | undefined,
+): string | undefined =>
+  resource?.['resourceType'] === 'Medication' && resource['id'] === undefined ? origin?.fullUrl : undefined;
+
 /** The folder or archive that a file was imported with. */
 export const folderOf = ({ file }: Origin): string | undefined => /^(.*)\//.exec(file ?? '')?.[1];
 

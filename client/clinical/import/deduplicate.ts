@@ -1,3 +1,4 @@
+import { soleNameOf } from '../identity/origin.ts';
 import { RecordsError } from '../records-error.ts';
 import type { ImportFormat, ImportItem, ImportOptions, ParsedItem } from './import-item.ts';
 import { digest64, digestHex, DigestSet } from './digest-set.ts';
@@ -22,7 +23,8 @@ export async function* deduplicate(
     signal?.throwIfAborted();
     const digest = digest64(one.kind === 'record' ? (one.key ?? one.bytes) : `${one.line}/${one.code}`);
     // Two servers may send the same bytes for two things.
-    const server = one.kind === 'record' ? one.origin?.server : undefined;
+    const server =
+      one.kind === 'record' ? (soleNameOf(one.resource, one.origin) ?? one.origin?.server) : undefined;
     const identity = server === undefined ? digest : digest64(`${server} ${digestHex(digest)}`);
     const isNew = one.kind !== 'record' || seen.add(...identity);
     items += 1;

@@ -1,5 +1,5 @@
 import { concatBytes, equalBytes, recordIdOf, slotFor, toHex, utf8, type Compartment } from '#crypto';
-import { compactJson, isGloballyUnique, monthAt } from '#client/clinical';
+import { compactJson, isGloballyUnique, monthAt, soleNameOf } from '#client/clinical';
 import { readRecord, readWriters, stateKeys, type Get } from '#consensus/ledger';
 import { ClientError } from '#node/api';
 import { mapConcurrently } from '../transport/concurrency.ts';
@@ -13,6 +13,7 @@ import type { Keyrings } from '../keyring/keyring.ts';
 import { fetchVerifiedHeaders, openContent } from './open-record.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { Hit } from '../search/search.ts';
+import { tryParseResource } from './resource-record.ts';
 import type { UploadRecord } from './seal-and-upload.ts';
 
 /** What is to be anchored yet, and what had to be opened to say so. */
@@ -35,18 +36,23 @@ export interface UnanchoredInit {
  * The bytes whose nonce a record may have, the one for a new record first. An imported resource goes by its compact
  * form, which an NDJSON export keeps; earlier releases went by its exact bytes.
  */
-function namesOf({ resource, origin, earlierForms = [] }: UploadRecord, isByServer: boolean): Uint8Array[] {
+function namesOf(record: UploadRecord, isByServer: boolean): Uint8Array[] {
+  const { resource, origin, earlierForms = [] } = record;
   const compact = origin === undefined ? resource : compactJson(resource);
-  if (isByServer) return [concatBytes(utf8(`${origin?.server}\0`), compact)];
+  if (isByServer) return [concatBytes(utf8(`${serverOf(record)}\0`), compact)];
   return compact.length === resource.length ? [resource, ...earlierForms] : [compact, resource];
 }
 
-/** The server of a resource that another server could have with the very same bytes, as a different thing. */
-function serverOf({ origin }: Pick<UploadRecord, 'origin'>): string | undefined {
-  return isGloballyUnique(origin?.fullUrl?.split('/').at(-1) ?? '') ? undefined : origin?.server;
+type Sourced = Pick<UploadRecord, 'resource' | 'origin'>;
+
+/** The server of a resource that another server could have with the very same bytes, as a different thing; or its `soleNameOf`. */
+function serverOf(record: Sourced): string | undefined {
+  const { fullUrl, server } = record.origin ?? {};
+  if (!isGloballyUnique(fullUrl?.split('/').at(-1) ?? '')) return server;
+  return soleNameOf(tryParseResource(record), record.origin);
 }
 
-const isFromAnotherServer = (a: Pick<UploadRecord, 'origin'>, b: Pick<UploadRecord, 'origin'>): boolean =>
+const isFromAnotherServer = (a: Sourced, b: Sourced): boolean =>
   serverOf(a) !== undefined && serverOf(b) !== undefined && serverOf(a) !== serverOf(b);
 
 /**

@@ -40,6 +40,8 @@ const SECTION_BY_STATE: readonly (readonly [MedicationState, MedicationSectionId
 ];
 
 const DAY_MS = 86_400_000;
+/** How long after its start a stopped drug is listed, if nothing says when it was stopped. */
+const UNDATED_STOP_MS = 5 * 366 * DAY_MS;
 /** How long an entry is listed after it was closed without a reason. */
 const RECENT_MS: Readonly<Partial<Record<MedicationState, number>>> = {
   stopped: 366 * DAY_MS,
@@ -105,7 +107,9 @@ export function buildMedicationList(
   const drugs = groupByName(entries, (entry) => conceptOf(entry, context));
   const reader = { context, linksOf, sourcesOf, replaced, entries };
   const remarked = new Set(
-    entries.filter(({ remark }) => !isEmptyPhrase(remark)).map(({ resource }) => resource),
+    entries
+      .filter(({ state, remark }) => state === 'taken' && !isEmptyPhrase(remark))
+      .map(({ resource }) => resource),
   );
   const items = drugs
     .flatMap((drug) => openItem(drug, reader) ?? closedItem(drug, reader) ?? [])
@@ -155,8 +159,10 @@ const hasReason = ({ resource }: Entry): boolean =>
   resource['statusReasonReference'] !== undefined || !isEmptyPhrase(statusReasonPhrase(resource, 'en'));
 
 /** An entry without a date may be recent. */
-const isRecent = ({ state, closed }: MedicationEntry, nowMs: number): boolean =>
-  nowMs - (fhirDateEndMs(closed ?? '') ?? nowMs) < (RECENT_MS[state] ?? -Infinity);
+function isRecent({ state, closed, isEndDated }: MedicationEntry, nowMs: number): boolean {
+  const windowMs = state === 'stopped' && !isEndDated ? UNDATED_STOP_MS : RECENT_MS[state];
+  return nowMs - (fhirDateEndMs(closed ?? '') ?? nowMs) < (windowMs ?? -Infinity);
+}
 
 type DrugItem = MedicationList['items'][number];
 

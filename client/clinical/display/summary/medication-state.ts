@@ -34,6 +34,8 @@ export interface MedicationEntry extends Entry {
   readonly written: string | undefined;
   /** For a closed entry: the stated end, or else the latest FHIR date that it has. */
   readonly closed: string | undefined;
+  /** False if it says only when the use began, which may be years before it ended. */
+  readonly isEndDated: boolean;
 }
 
 const DAY_MS = 86_400_000;
@@ -169,12 +171,18 @@ export function medicationEntry(entry: Entry, nowMs: number): MedicationEntry {
   // History that was written down later dates from when the use ended.
   const date = (isElapsed === true ? end : undefined) ?? latest([written, isFuture ? undefined : start]);
   const changed = latest([date, validUntil(resource), at(resource, 'meta', 'lastUpdated')]);
-  const dates = { date, written, closed: statusChangeDate(resource) ?? end ?? changed };
+  const ended = statusChangeDate(resource) ?? end;
+  const isEndDated = (ended ?? resource['dateAsserted'] ?? at(resource, 'meta', 'lastUpdated')) !== undefined;
+  const dates = { date, written, closed: ended ?? changed, isEndDated };
   const closed = closedState(entry, isElapsed);
-  if (closed !== undefined) return { ...entry, ...dates, state: closed, remark: '' };
+  const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
+  // A prescription's own line has only the day on which it was written.
+  const until =
+    ended === undefined || ended === display.time?.end ? '' : keyedPhrase('until', { end: day(ended) });
+  if (closed !== undefined)
+    return { ...entry, ...dates, state: closed, remark: closed === 'paused' ? '' : until };
   if (isSupplyRequest(resource))
     return { ...entry, ...dates, state: 'supply', remark: keyedPhrase('supply-request') };
-  const day = (of = ''): Phrase => ({ date: of.slice(0, DAY_LENGTH) });
   const isPlanned = isFuture || display.standing === 'planned';
   const remark = joinPhrases([
     isFuture ? keyedPhrase('starts', { start: day(start) }) : '',

@@ -138,7 +138,7 @@ function annotationText(annotation: unknown): string {
 }
 
 /**
- * Whether a page draws large pictures, or text that yields no characters. The latter happens with the predefined
+ * Whether a page draws large pictures, or uses a font that cannot be loaded. The latter happens with the predefined
  * character maps of East Asian fonts (ISO 32000, 9.7.5.2), which this build of PDF.js does not include.
  */
 async function hasUnreadContent(page: Page, { AnnotationMode, OPS }: typeof Library): Promise<boolean> {
@@ -162,10 +162,14 @@ async function hasUnreadContent(page: Page, { AnnotationMode, OPS }: typeof Libr
     else if (operator === OPS.restore || operator === OPS.paintFormXObjectEnd) scale = saved.pop() ?? 1;
     else if (pictures.includes(operator)) area += Math.abs(scale);
     else if (tiles.includes(operator)) return true;
-    else if (operator === OPS.showText && Array.isArray(values[0]) && values[0].length === 0) return true;
+    else if (operator === OPS.setFont && isBrokenFont(page, String(values[0]))) return true;
   }
   return area > PICTURE_SHARE_MAX * (right - left) * (top - bottom);
 }
+
+/** PDF.js keeps the error's text in place of such a font. */
+const isBrokenFont = ({ commonObjs }: Page, name: string): boolean =>
+  commonObjs.has(name) && typeof commonObjs.get(name) === 'string';
 
 function determinant(matrix: unknown): number {
   const [a = 1, b = 0, c = 0, d = 1] = Array.from(matrix as ArrayLike<number>);

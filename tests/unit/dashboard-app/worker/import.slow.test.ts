@@ -114,9 +114,9 @@ it('the table that the page gives as an example is read whole', async () => {
   expect(overview.kinds[0]?.first).toBe('2026-03-14T07:30:00-04:00');
 });
 
-it('a column of notes is named, and not counted as readings that were lost', async () => {
+it('an unread column is named, and not counted as readings that were lost', async () => {
   const context = contextOf((await openClinic()).maria);
-  const file = new File(['Date,Pulse,Notes\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
+  const file = new File(['Date,Pulse,Mood\n2026-03-14 07:30,68,dizzy\n2026-03-15 07:30,x,\n'], 'mine.csv');
   const report = await patientCalls['patient.import'](context, { file, answers: { zone: 'UTC' } });
   expect(report).toMatchObject({ stored: 1, rejected: 1 });
   expect(report.skipped.map(({ code }) => code).toSorted()).toEqual(['bad-value', 'column-unknown']);

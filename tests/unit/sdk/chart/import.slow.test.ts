@@ -106,6 +106,27 @@ describe('chart.import', () => {
     expect(await chart.import(bundle(result))).toMatchObject({ stored: 0, alreadyPresent: 1 });
   });
 
+  it('keeps equal Medications that only their full URLs tell apart, so that each prescription has its name', async () => {
+    const chart = (await openClinic()).maria.chart();
+    const entry = [1, 2].flatMap((i) => {
+      const fullUrl = `urn:uuid:00000000-0000-4000-8000-00000000000${i}`;
+      const use = {
+        status: 'active',
+        medicationReference: { reference: fullUrl },
+        dosage: [{ text: `dose ${i}` }],
+      };
+      return [
+        { fullUrl, resource: { resourceType: 'Medication', code: { text: 'Aspirin' } } },
+        { resource: { resourceType: 'MedicationStatement', ...use } },
+      ];
+    });
+    const input = { resourceType: 'Bundle', type: 'collection', entry };
+    expect(await chart.import(input)).toMatchObject({ stored: 4 });
+    expect(await chart.import(input)).toMatchObject({ stored: 0 });
+    const { lines } = (await chart.keyInformation()).sections.find(({ id }) => id === 'drugs');
+    for (const i of [1, 2]) expect(lines.join()).toContain(`Aspirin: dose ${i}`);
+  });
+
   it("stores another person's records only when she is named", async () => {
     const { maria, bob } = await openClinic();
     vi.spyOn(maria.profiles, 'of').mockResolvedValue({
