@@ -1,6 +1,7 @@
 /** The sections of the key information, which resources belong to each, and the keywords that find those resources. */
 import { CATEGORIES, categoryOf } from '../../category.ts';
 import { codingsOf, isObject, type JsonObject, type Resource } from '../../resource.ts';
+import { LOINC } from '../../vitals/vital-sign-codes.ts';
 import { RED_CELL_ANTIBODIES } from '../datatypes/codeable-concept.ts';
 import { isDoNotPerform } from '../resources/medication.ts';
 import { DIRECTIVE_CODES, isCoded, isDirective, isNamed } from './directive.ts';
@@ -147,6 +148,8 @@ export const isUnclassifiedFinding = (resource: JsonObject): boolean =>
   !Object.keys(resource).some((name) =>
     /^(value(?!Boolean)|component|hasMember|dataAbsentReason)/.test(name),
   ) &&
+  // A LOINC code names a question, which is no finding without its answer.
+  !codingsOf(resource['code']).some(({ system }) => system === LOINC) &&
   categoryOf(resource) === 'other';
 
 /** An answer to a question about allergies, as opposed to a test for them. */

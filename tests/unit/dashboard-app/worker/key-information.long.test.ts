@@ -411,7 +411,11 @@ describe('what is opened for the key information', () => {
   });
 
   it('is not every answer on smoking, of which there is one for each visit', () => {
-    const smoking = { resourceType: 'Observation', code: { text: 'Tobacco smoking status' } };
+    const smoking = {
+      resourceType: 'Observation',
+      code: { text: 'Tobacco smoking status' },
+      valueString: 'Never',
+    };
     const keywords = keywordsOf(smoking, { category: 'vital-signs', month: 'all' });
     expect(keywords).toContain('status');
     expect(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword).filter((one) => keywords.includes(one))).toEqual(
