@@ -4,7 +4,7 @@ import { decodeTransaction, EMERGENCY_READER, readGenerations, readTeam } from '
 import { ClientError } from '#client/sdk';
 import { CARE_KINDS } from '../../../consensus/ledger/schema/care.ts';
 import { GENERATION_KINDS } from '../../../consensus/ledger/schema/generation.ts';
-import { TEAM_KINDS } from '../../../consensus/ledger/schema/team.ts';
+import { TEAM_JOBS, TEAM_KINDS } from '../../../consensus/ledger/schema/team.ts';
 import { fc } from '../../seeded.ts';
 import { byTier, WAIT_MS } from '../../tier.ts';
 import { sealing } from '../../unit/ledger/care-teams.ts';
@@ -124,11 +124,12 @@ const ACTS = {
       (by) => by.care.giveKeys(patient, by.keys.id),
     ),
   /** A second record of Erna in their own team's care, which they name as the survivor of hers. */
-  duplicate: async ({ fromAll, puppets, cards, patient, front }) => {
+  duplicate: async ({ fromAll, puppets, cards, patient, front }, n) => {
     const twin = await puppets[1].cards.enrol({
       profile: { ...ERNA, given: `Erna ${cards.length}` },
       team: front,
       emergency: true,
+      stay: n === 0,
     });
     cards.push(twin.card);
     await fromAll((by) =>
@@ -152,8 +153,15 @@ const ACTS = {
       key: { seal: seal.publicKey, backLink: id },
       members: [{ person: id, signKey: sign.publicKey, isLead: true, box }],
     });
+    const assigning = ({ id, sign }, job) => ({
+      team: practice,
+      revision,
+      people: [{ person: id, signKey: sign.publicKey, job, rosterBox: job === 'receptionist' ? box : null }],
+    });
     await fromAll(
       (by) => by.submit('team.change', joining(by.keys)),
+      ...TEAM_JOBS.map((job) => (by) => by.submit('team.assign', assigning(by.keys, job))),
+      (by) => by.submit('team.link', { team: practice, number: 1, keyNumber, box }),
       (by) => by.submit('keyring.seal', toTeam),
       (by) => by.submit('emergency.allow', toEmergency),
       (by) =>
@@ -195,10 +203,12 @@ async function exposed(office) {
 test(
   'administrators without her card open nothing of a patient who never signs in, whatever they do with teams',
   async () => {
-    const route =
-      'lead remove recoverDoctor join guardian duplicate card care claim card keys forge care close'
+    const route = [
+      ['duplicate', 0],
+      ...'lead remove recoverDoctor join guardian duplicate card care claim card keys forge care close'
         .split(' ')
-        .map((name) => [name, 1]);
+        .map((name) => [name, 1]),
+    ];
     const steps = fc.array(fc.tuple(fc.constantFrom(...Object.keys(ACTS)), fc.nat(1)), {
       minLength: 5,
       maxLength: 12,
@@ -216,9 +226,12 @@ test(
   30 * WAIT_MS,
 );
 
-test('the control: they open her record once her doctor approves their card', async () => {
+test('the control: they open her record once her doctor approves their card and lets its hold end', async () => {
   const office = await play([['card', 0]]);
   await approvePending(office.gp);
+  await ACTS.care(office);
+  expect(await exposed(office)).toEqual([]);
+  await ACTS.wait(office);
   await ACTS.care(office);
   expect(await exposed(office)).toContain('first');
 });
