@@ -38,6 +38,8 @@ export interface Measurement {
   readonly isCoded: boolean;
   /** `other`: urine, spinal fluid or anything else to which the limits for blood do not apply. */
   readonly specimen: 'blood' | 'other';
+  /** The test that it is if the other specimen was a wrong guess. */
+  readonly testIfBlood: Test | undefined;
   /** The number in the unit in which it was reported. */
   readonly reported: { readonly value: number; readonly unit: string } | undefined;
   /** In the unit of the test. Empty if there is a `problem`. */
@@ -131,7 +133,7 @@ function interpretPart(
   context: RecordContext,
   local: LocalMeaning | undefined,
 ): Measurement {
-  const { test, isCoded, specimen, assumedUnit } = identifyTest(part, observation, context);
+  const { test, isCoded, specimen, testIfBlood, assumedUnit } = identifyTest(part, observation, context);
   const convert = (value: number, unit: string): number | undefined =>
     test?.unit === undefined ? undefined : convertValue(value, unit, test.unit, test);
   const quantity = quantityOf(part, (unit) => (convert(1, unit) ?? parseLabUnit(unit)) !== undefined);
@@ -161,6 +163,7 @@ function interpretPart(
     test,
     isCoded,
     specimen,
+    testIfBlood,
     reported: quantity && { value: quantity.value, unit },
   };
   if (specimen === 'other') return { ...found, numbers: [], problem: 'specimen' };

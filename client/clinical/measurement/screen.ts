@@ -36,6 +36,8 @@ export interface ScreenedMeasurement extends Measurement {
   readonly limits: UrgentRange | undefined;
   /** The numbers that are past them. */
   readonly urgent: readonly (MeasuredNumber & { readonly side: UrgentSide })[];
+  /** It was not checked because of a guess about its specimen, and in blood it would be urgent. */
+  readonly isUrgentIfBlood?: boolean;
   /** How it is marked. A flag is never a diagnosis. */
   readonly flags: readonly ResultFlag[];
 }
@@ -80,7 +82,9 @@ export function needsReview(one: ScreenedMeasurement): boolean {
   // "Neutrophils" in per cent is another test, not a count that we failed to read.
   const isOtherTest = !one.isCoded && reason === 'unit' && one.reported?.unit === '%';
   const isUnread = one.limits !== undefined && !isOtherTest && ['value', 'unit', 'bound'].includes(reason);
-  return isUnread || one.flags.length > 0 || unknownFlags(one.standard).length > 0;
+  return (
+    isUnread || one.isUrgentIfBlood === true || one.flags.length > 0 || unknownFlags(one.standard).length > 0
+  );
 }
 
 const notChecked = (reason: UncheckedReason): Screening => ({ kind: 'not-checked', reason });
@@ -116,7 +120,17 @@ function screen(
   const isAbsent = !Object.keys(part).some((name) => name.startsWith('value')) && one.numbers.length === 0;
   if (isAbsent && flags.length === 0) return { ...found, screening: undefined };
   const reason = isContradicted ? 'range' : reasonOf(one, limits);
-  return { ...found, screening: reason === undefined ? { kind: 'not-urgent' } : notChecked(reason) };
+  if (reason === undefined) return { ...found, screening: { kind: 'not-urgent' } };
+  return { ...found, screening: notChecked(reason), isUrgentIfBlood: isUrgentIfBlood(one, patient) };
+}
+
+function isUrgentIfBlood(
+  { testIfBlood: test, reported }: Measurement,
+  patient: PatientDemographics,
+): boolean {
+  if (test?.unit === undefined || reported === undefined) return false;
+  const value = convertValue(reported.value, reported.unit, test.unit, test);
+  return value !== undefined && urgentSide(value, urgentRangeFor(test.code, patient)) !== undefined;
 }
 
 function reasonOf(one: Measurement, limits: UrgentRange | undefined): UncheckedReason | undefined {

@@ -193,9 +193,20 @@ describe('a value that cannot be checked', () => {
       result: [{ reference: 'Observation/k' }],
     });
     const potassium = result('Potassium', [38, 'mmol/L'], { id: 'k' });
-    expect(outcome(potassium, undefined, report('Urine electrolytes'))).toBe('specimen');
+    expect(outcome(potassium, undefined, report('Electrolytes, urine'))).toBe('specimen');
+    expect(outcome(potassium, undefined, report('Fluid balance and electrolytes'))).toBe('specimen, review');
     expect(outcome(potassium, undefined, report('Electrolytes'))).toBe('urgent');
   });
+
+  it.each([
+    ['fluid overload', 7.5, 'specimen, review'],
+    ['low urine output', 7.5, 'specimen, review'],
+    ['fluid overload', 4.2, 'specimen'],
+    ['Urine sample', 38, 'specimen'],
+    ['Cerebrospinal Fluid (CSF)', 2, 'specimen'],
+  ])('beside "%s", a potassium of %d is "%s": a guessed specimen hides nothing', (label, value, expected) =>
+    expect(outcome(result(`Potassium (${label})`, [value, 'mmol/L']))).toBe(expected),
+  );
 
   it('says so in the list and in its trend, unlike one that is fine', () => {
     const context = contextOf([

@@ -51,6 +51,8 @@ export interface IdentifiedTest {
   readonly loinc: string | undefined;
   readonly isCoded: boolean;
   readonly specimen: 'blood' | 'other';
+  /** The test that it is if the other specimen was a wrong guess. */
+  readonly testIfBlood?: Test | undefined;
   /** The specimen that the result, its panel or its report names, unless it is plain blood. */
   readonly specimenNames: readonly Phrase[];
   /** The unit that the writer's institution gives a bare number. */
@@ -75,9 +77,8 @@ export function identifyTest(part: JsonObject, resource: JsonObject, context: Re
     loinc === undefined && isEmptyPhrase(specimen)
       ? [resource, ...parentsOf(resource, context)].filter((one) => one !== part)
       : [];
-  const words = [specimen, ...around.map((one) => conceptName(one['code'], 'en'))].flatMap((text) =>
-    wordsIn(text, OTHER_SPECIMEN),
-  );
+  const labels = [specimen, ...around.map((one) => conceptName(one['code'], 'en'))];
+  const words = labels.flatMap((text) => wordsIn(text, OTHER_SPECIMEN));
   const isOther = [...words, ...wordsIn(name, OTHER_SPECIMEN)].some((word) => word !== 'arterial');
   const label = typeof specimen === 'string' ? specimen : '?';
   const mayBeNamed = coded === undefined && !isOther && (label === '' || namesBlood(label));
@@ -91,8 +92,19 @@ export function identifyTest(part: JsonObject, resource: JsonObject, context: Re
     test: test && { ...test, unit: test.unit ?? limited?.unit },
     // A code that we do not know may well be of urine, and then the institution's limits for it are too.
     specimen: isOther && (test === undefined || test.unit !== undefined) ? 'other' : 'blood',
+    testIfBlood: isOther && coded === undefined ? testDespiteLabels(name, labels) : undefined,
     specimenNames: shown.filter((one) => !isEmptyPhrase(one)),
   };
+}
+
+/** "Pleural fluid" is a specimen. A label that only mentions one, such as "fluid overload", may be about something else. */
+function testDespiteLabels(name: Phrase, labels: readonly Phrase[]): Test | undefined {
+  if (typeof name !== 'string') return undefined;
+  const [, bare = name, aside = ''] = /^([^()]+)\((.+)\)$/.exec(name) ?? [];
+  const isSpecimen = (label: Phrase): boolean =>
+    namesOtherSpecimen(wordsIn(label, /\p{L}+/gu).findLast((word) => !BLOOD.test(word)) ?? '');
+  const code = [aside, ...labels].some(isSpecimen) ? undefined : analyteByName(bare)?.codes[0];
+  return code === undefined ? undefined : testOfCode(code);
 }
 
 function codeByName(
