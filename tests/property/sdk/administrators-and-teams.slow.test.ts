@@ -231,7 +231,7 @@ test('the control: they open her record once her doctor approves their card and 
   await approvePending(office.gp);
   await ACTS.care(office);
   expect(await exposed(office)).toEqual([]);
-  await ACTS.wait(office);
+  ACTS.wait(office);
   await ACTS.care(office);
   expect(await exposed(office)).toContain('first');
 });

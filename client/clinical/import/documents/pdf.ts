@@ -20,6 +20,7 @@ const GENERATED_TITLE =
 /** The share of a page that pictures may cover before they count as content. A logo or a signature stays below it. */
 const PICTURE_SHARE_MAX = 0.1;
 
+type Drawing = { readonly AnnotationMode: typeof Library.AnnotationMode; readonly OPS: typeof Library.OPS };
 type Pdf = Awaited<ReturnType<typeof Library.getDocument>['promise']>;
 type Page = Awaited<ReturnType<Pdf['getPage']>>;
 
@@ -75,12 +76,7 @@ interface Findings {
 }
 
 /** @returns whether all pages were read within the limits */
-async function readDocument(
-  pdf: Pdf,
-  found: Findings,
-  endMs: number,
-  library: typeof Library,
-): Promise<boolean> {
+async function readDocument(pdf: Pdf, found: Findings, endMs: number, library: Drawing): Promise<boolean> {
   const { info, metadata } = await pdf.getMetadata();
   const entries = isObject(info) ? info : {};
   // The metadata stream is null when the file has none.
@@ -141,7 +137,7 @@ function annotationText(annotation: unknown): string {
  * Whether a page draws large pictures, or uses a font that cannot be loaded. The latter happens with the predefined
  * character maps of East Asian fonts (ISO 32000, 9.7.5.2), which this build of PDF.js does not include.
  */
-async function hasUnreadContent(page: Page, { AnnotationMode, OPS }: typeof Library): Promise<boolean> {
+async function hasUnreadContent(page: Page, { AnnotationMode, OPS }: Drawing): Promise<boolean> {
   const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: AnnotationMode.DISABLE });
   const [left = 0, bottom = 0, right = 0, top = 0] = page.view;
   page.cleanup();
