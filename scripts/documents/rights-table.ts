@@ -64,6 +64,5 @@ export function rightsTable(): string {
     ...ACTS.map((act) => `| ${ACT_NAMES[act]} | ${holders(act).join(', ')} |`),
     '',
     `${NOTES.map(([mark, , text]) => `${mark} ${text}`).join('; ')}.`,
-    '',
   ].join('\n');
 }
