@@ -13,24 +13,27 @@ export interface KnownPatient {
   person: PatientIdentityView;
 }
 
+/** For so few patients, checking the doctor's rights costs less than reading her list of patients first. */
+const CHECKED_SINGLY_MAX = 4;
+
 /** Of these patients those whose record this doctor may read: their names, by id. */
 export async function patientsByName(
   context: WorkerContext,
   ids: readonly string[],
 ): Promise<Map<string, PatientIdentityView>> {
-  const assignments = await doctorAssignments(context);
+  const distinct = [...new Set(ids)];
+  const assignments = distinct.length > CHECKED_SINGLY_MAX ? await doctorAssignments(context) : [];
   const ownPatients = new Set(
     assignments
       .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
       .map(({ patient }) => toHex(patient)),
   );
-  const distinct = [...new Set(ids)];
-  const ofTeams = await patientsWith(
+  const others = await patientsWith(
     context,
     'read',
     distinct.filter((id) => !ownPatients.has(id)),
   );
-  const mine = distinct.filter((id) => ownPatients.has(id) || ofTeams.has(id));
+  const mine = distinct.filter((id) => ownPatients.has(id) || others.has(id));
   const named = await Promise.all(
     mine.map(async (id) => [id, await tryLoadPatientIdentity(listChartAccess(context, id))] as const),
   );
