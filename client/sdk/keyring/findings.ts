@@ -90,7 +90,7 @@ export function compareKeys(get: Get, moment: Moment, inspection: Inspection): C
       found(true, 'exposed', holder),
     ),
     ...found(status.serial < status.ledgerSerial || status.hasGap === true, 'generation-missing', self),
-    ...(status.cannotRenew ? [] : lackingBoxes(get, inspection)).flatMap((id) =>
+    ...(status.cannotRenew ? [] : lackingBoxes(get, moment, inspection)).flatMap((id) =>
       found(true, 'box-missing', id),
     ),
     ...found(hasUnsharedSeeds && !status.cannotRenew, 'seeds-unshared'),
@@ -115,8 +115,11 @@ function isUnsound(get: Get, { self, keyring: { patient }, status }: Inspection)
   return !status.isSound || needsCommitment || isInherited;
 }
 
-/** The patient if her own copy is behind, and devices that a starter omitted because their plan was unavailable. */
-function lackingBoxes(get: Get, { self, keyring, status, newest }: Inspection): Uint8Array[] {
+/**
+ * The patient if her own copy is behind, devices that a starter omitted because their plan was unavailable, and readers
+ * who missed a seed list. A seed list has no commitment, so only the number on a reader's box shows that.
+ */
+function lackingBoxes(get: Get, moment: Moment, { self, keyring, status, newest }: Inspection): Uint8Array[] {
   const { patient, devices, seeds } = keyring;
   // Her own copy cannot be written over by anybody else.
   const isBehind =
@@ -130,7 +133,17 @@ function lackingBoxes(get: Get, { self, keyring, status, newest }: Inspection): 
       servedDevice(get, patient, device) !== undefined &&
       readKeyringEntries(get, patient, device).every(({ kitSerial }) => (kitSerial ?? 0) < newest.serial),
   );
-  return [...(isBehind ? [patient] : []), ...omitted.map(({ device }) => device)];
+  const isNewestList =
+    readGenerations(get, patient) === undefined && status.serial > 0 && status.serial === status.ledgerSerial;
+  const readers = (isNewestList ? namedRecipients(get, patient, self, moment) : []).flatMap(
+    ({ person: { id }, hasKeys }) =>
+      hasKeys &&
+      !equalBytes(id, self) &&
+      readKeyringEntries(get, patient, id).every(({ kitSerial }) => (kitSerial ?? 0) < status.serial)
+        ? [id]
+        : [],
+  );
+  return [...(isBehind ? [patient] : []), ...readers, ...omitted.map(({ device }) => device)];
 }
 
 function expectedBoxes(
