@@ -73,8 +73,12 @@ export class ReleasedNetwork {
     // All at one node, so that each voter sees the proposal.
     const names = this.plan.nodes.slice(0, 3).flatMap(({ administrators }) => administrators.slice(0, 2));
     const [proposer, ...voters] = await Promise.all(names.map((name) => this.signIn(name, 0, 'keys')));
-    const fromHeight = (await proposer!.head()).height + 2;
-    const { hash } = await proposer!.consortium.proposeRules({ version, fromHeight });
+    // Nodes that have just started commit blocks of their own, which can overtake the proposed height.
+    let hash!: Uint8Array;
+    await until(async () => {
+      const fromHeight = (await proposer!.head()).height + 6;
+      ({ hash } = await proposer!.consortium.proposeRules({ version, fromHeight }));
+    });
     for (const voter of voters) await voter.consortium.vote(hash);
     // An idle network makes one block a minute, so each attempt adds one.
     const doctor = await this.signIn('alice-berg', 0, 'keys');
