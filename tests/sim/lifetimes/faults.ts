@@ -2,6 +2,7 @@
  * What goes wrong during a step. A fault lasts until a call fails because of it. Then it is over, and the user repeats
  * that call.
  */
+import { setTimeout } from 'node:timers/promises';
 import { ClientError, ledgerRefusalOf, type PhrClient } from '#client/sdk';
 import { refusalResponse } from '../../unit/sdk/support/fake-responses.ts';
 import { PEOPLE } from './cast.ts';
@@ -24,6 +25,7 @@ interface Fault {
 }
 
 /** Which of a step's transactions is hit. */
+const HOLD_MS_MAX = 2_000;
 const NTH = ['1', '1', '2', '2', '3', '4'];
 
 /** Upkeep that fails does not fail its call, and is left to the next writer. */
@@ -131,8 +133,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       if (nth === '0') write().catch(() => undefined);
       let sent = 0;
       world.wire.intercept = async (path, send) => {
+        // If the writer also sent the held transaction, her client queues the write behind it.
         if (!writing && path === '/transactions' && ++sent === Number(nth))
-          await write().catch(() => undefined);
+          await Promise.race([write().catch(() => undefined), setTimeout(HOLD_MS_MAX)]);
         return await send();
       };
       return write;
