@@ -1,6 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { toHex } from '#crypto';
 import { CARD_USES_MAX } from '#consensus/ledger';
+import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { teamCalls } from '../../../../dashboard/app/worker/team/calls.ts';
 import { countPendingActs } from '../../../../dashboard/app/worker/team/pending-acts.ts';
 import { administratorsAt, DAY_MS, ERNA, openRegion, wait } from '../../sdk/support/region.ts';
@@ -8,7 +9,8 @@ import { fakeWorkerContext } from './helpers.ts';
 
 let region, north, colleague, east, gp, consultant;
 
-const call = (context, name, input = {}) => teamCalls[`team.${name}`](context, input);
+const call = (context, name, input = {}) =>
+  ({ ...teamCalls, ...patientCalls })[`team.${name}`](context, input);
 const queue = (context) => call(context, 'queue');
 const counts = () => Promise.all([north, east, gp, consultant].map(countPendingActs));
 

@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { deriveCompartment, DOMAIN, encode, hash, sealBox } from '#crypto';
+import { Reconciler } from '../../../../client/sdk/keyring/reconciler.ts';
 import {
   failureCode,
   NOVEMBER,
@@ -64,7 +65,10 @@ describe.each([3, 4])('under rules version %i, a doctor who leaves', (rules) => 
     await alice.care.fetchKeys(patient);
     const seeds = [...alice.vault.keyrings[0].seeds, { category: 'vital-signs', generation: 1, seed: SEED }];
     await sealTo(clinic, alice, alice, 1, seeds);
+    // An unchanged client would give Maria the keys before it writes.
+    const repair = vi.spyOn(Reconciler.prototype, 'repair').mockResolvedValue(true);
     await alice.records.upload({ patient, records: wearableReadings(2, Date.UTC(2026, 10, 23)) });
+    repair.mockRestore();
     await administrators[0].care.endAssignment(patient, alice.keys.id);
     expect(await searchAnew(clinic)).toEqual({ found: 1, complete: false, gap: 'keys-missing' });
   });
