@@ -302,6 +302,8 @@ export class CommittedKeyring implements KeyStore {
     const submitted = await (renewed || isFirst
       ? this.#start(sealing, categories, options)
       : this.#reseal(sealing, options));
+    // Only the patient's supplement can remove another author's plan. A revoked device gets no kits either way.
+    for (const [name, plan] of this.#newPlans) if (plan.categories.length === 0) this.#newPlans.delete(name);
     await reload(options);
     return submitted;
   }
@@ -358,9 +360,10 @@ export class CommittedKeyring implements KeyStore {
     const contents = { ...this.#mine };
     const generation = this.#loaded?.held.at(-1);
     if (seeds.length === 0) throw new ClientError('no-access', { what: 'no seeds of this patient' });
+    let supplemented: Submitted | undefined;
     if (generation?.serial === init.kitSerial && this.#needsSupplement()) {
       const supplement = await this.#storeSupplement(generation, this.#earlierSeeds(), seeds, options);
-      await this.#connection.submission.submit(
+      supplemented = await this.#connection.submission.submit(
         'keyring.supplement',
         { patient, kitSerial: init.kitSerial, supplement },
         options,
@@ -370,7 +373,7 @@ export class CommittedKeyring implements KeyStore {
     return (
       await sealKeyring(
         this.#connection,
-        { ...init, giftSerial, contents, generation, isCarer: this.#access?.isCarer === true },
+        { ...init, giftSerial, contents, generation, supplemented, isCarer: this.#access?.isCarer === true },
         options,
       )
     ).submitted;

@@ -39,6 +39,8 @@ export interface Sealing {
   readonly generation?: OpenGeneration | undefined;
   /** Present when that generation is new. */
   readonly start?: Pick<Bodies['keyring.start'], 'commitments' | 'backLinks' | 'supplement' | 'locked'>;
+  /** A supplement that was just stored. It is the whole result for a patient who has only a card. */
+  readonly supplemented?: Submitted | undefined;
   /** The sender has the keys through a team, and gets no box of her own. */
   readonly isCarer?: boolean;
   /** The patient has chosen to start a new record. */
@@ -77,7 +79,7 @@ export async function sealKeyring(
   const entries = boxes
     .filter((one) => !isGift(one))
     .map(({ person, box }) => ({ recipient: person.id, box }));
-  let submitted: Submitted | undefined;
+  let submitted = sealing.supplemented;
   if (start) {
     submitted = await submission.submit('keyring.start', { patient, kitSerial, entries, ...start }, options);
   } else {

@@ -17,6 +17,8 @@ const SCRIPTS = {
     'register; assign pat gp; suspend gp; write pat file; reinstate gp',
   'a reinstated doctor gets the seed list that he missed':
     'rules 3; register; assign pat erik; suspend erik; write pat lab; reinstate erik; sign-in pat',
+  'a doctor writes after revoking the wearable that a colleague enrolled':
+    'found practice; enrol; wearable partner; revoke-wearable gp; write gp condition',
   'a share by a doctor who lacks keys does not say "complete"':
     'rules 4; register; assign pat alice; suspend alice; write pat allergy; reinstate alice; share alice bob',
   'a team writes while its patient is suspended':
