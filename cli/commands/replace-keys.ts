@@ -32,7 +32,7 @@ const REFUSALS: Readonly<Partial<Record<ClientErrorReason, string>>> = {
   'too-many-changes': 'this account has replaced its keys as often as the ledger allows',
 };
 
-/** What is left to do. The id of the patient or team follows. */
+/** The remaining tasks. The id of the patient or team follows each. */
 const TASKS: Readonly<Record<KeyChangeTask['kind'], string>> = {
   'own-record': 'Your record is locked with keys that you lost.',
   record: 'You must be given the keys again for patient',

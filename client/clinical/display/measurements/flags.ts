@@ -80,7 +80,7 @@ export function interpretationFlags(concept: unknown): readonly ResultFlag[] | u
   return [...new Set(flags.flat())];
 }
 
-/** What the source's interpretations say; undefined if it gave none that we know. */
+/** The flags in the source's interpretations; undefined if it gave none that we know. */
 export function sourceFlags({ interpretation }: JsonObject): ResultFlag[] | undefined {
   const said = [interpretation ?? []].flat().map(interpretationFlags);
   return said.some((flags) => flags !== undefined) ? said.flatMap((flags) => flags ?? []) : undefined;

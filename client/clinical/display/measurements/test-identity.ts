@@ -124,7 +124,7 @@ function codeByName(
   return part === resource || panels.some(isBloodPressurePanel) ? signCodeByName(name) : undefined;
 }
 
-/** What the writer's institution said about the codes of a result, or of the report that contains it. */
+/** The meaning that the writer's institution gave the codes of a result, or of the report that contains it. */
 export function localMeaningOf(resource: JsonObject, context: RecordContext): LocalMeaning | undefined {
   const isInside = ({ contained }: JsonObject): boolean => contained !== undefined;
   return originOf(resource).local ?? originOf(parentsOf(resource, context).find(isInside)).local;

@@ -303,7 +303,7 @@ function isShownAsItIs(entry: Resource, context: RecordContext): boolean {
   return about === null && isSafe && (standing === 'current' || absenceStatement(entry) !== undefined);
 }
 
-/** What one section says by itself, without the sections inside it. */
+/** The content of one section, without the sections inside it. */
 function sectionContent(
   part: JsonObject,
   section: KeyInformationSectionId,

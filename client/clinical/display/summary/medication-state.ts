@@ -1,4 +1,4 @@
-/** What one prescription or medication statement says about today, as its status states it. A calculation only adds a remark. */
+/** The current state of a prescription or medication statement, taken from its status. A calculation only adds a remark. */
 import { at, objectsOf, textOf, lookupOwn, unitOf, type JsonObject } from '../../resource.ts';
 import { conceptCodes, firstConceptCode } from '../datatypes/codeable-concept.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
@@ -26,7 +26,7 @@ export type MedicationState =
 
 export interface MedicationEntry extends Entry {
   readonly state: MedicationState;
-  /** What the entry's own line does not say, such as that its course should have finished. */
+  /** A remark beyond the entry's own line, such as that its course should have finished. */
   readonly remark: Phrase;
   /** The latest FHIR date at which the entry is known to have held. */
   readonly date: string | undefined;
@@ -110,7 +110,7 @@ function instructionMs(repeat: unknown): number {
   return Math.ceil(count / (decimalOf(at(repeat, 'frequency')) ?? 1)) * (periodMs ?? Infinity);
 }
 
-/** What suggests that an open entry has ended; '' if nothing does. */
+/** The sign that an open entry has ended; '' if there is none. */
 function doubtAbout(resource: JsonObject, start: string | undefined, nowMs: number): Phrase {
   const repeats = repeatsOf(resource);
   const courseMs = repeats.reduce<number>((sum, repeat) => sum + instructionMs(repeat), 0);
