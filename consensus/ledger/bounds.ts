@@ -65,7 +65,8 @@ export const CARE_PERIODS_MAX = 32;
 /** Boxes with two locks in one transaction: enough for every team, the card's two scopes and the emergency service. */
 export const LOCKED_READERS_MAX = CARE_PERIODS_MAX + 3;
 /** Those of one institution, so that a copied card cannot take all the places. */
-export const INSTITUTION_PERIODS_MAX = 8;
+export const INSTITUTION_PERIODS_MAX = 24;
+export const INSTITUTION_PERIODS_BEFORE_V5_MAX = 8;
 export const BARRED_TEAMS_MAX = 64;
 /** The latest uses of a patient's cards that can be found without reading her whole audit list. */
 export const CARD_USES_MAX = 8;
@@ -99,8 +100,10 @@ export const GRANT_LIFETIME_MS_MAX = 5 * 366 * 24 * 3_600_000;
 export const RUNNING_GRANTS_MAX = 64;
 /** Grants of 64 compartments each that a running grant may take for one generation. */
 export const GRANT_PARTS_MAX = 32;
-/** Extensions of one running grant. Its revocation rewrites them all in one block. */
+/** Extensions that every running grant may have. Its revocation rewrites them all in one block. */
 export const GRANT_EXTENSIONS_MAX = 512;
+/** From version 5, a grant gets further extensions while the patient's running grants have fewer than this together. */
+export const PATIENT_EXTENSIONS_MAX = 8192;
 export const ACCESS_ITEMS_MAX = 64;
 export const KEY_REQUEST_ITEMS_MAX = 64;
 /** Nodes answer a key request for this long, in block time. */
@@ -114,9 +117,16 @@ export const MAILED_DOCTORS_MAX = 64;
 export const LIMIT_BOXES_MAX = 256;
 export const SILENCE_HOURS_MAX = 31 * 24;
 export const CUSTODIANS_MAX = 32;
-export const WRITERS_MAX = 4096;
+/** Writers of one patient: as many as fit into one state value, so that a client cannot miss part of the list. */
+export const WRITERS_MAX = 15_000;
+export const WRITERS_BEFORE_V5_MAX = 4096;
 /** Before care teams, which bring dozens of writers with each stay. */
 export const EARLIER_WRITERS_MAX = 1024;
+/** Writers that a chart's head names. A client that is further behind counts every lane. */
+export const RECENT_WRITERS_MAX = 32;
+/** Buckets of a doctor's or a team's change list, and patients in each. A write rewrites one bucket, and a client reads few. */
+export const CHANGE_BUCKETS = 64;
+export const CHANGED_PATIENTS_MAX = 128;
 export const ERASE_RECORDS_MAX = 64;
 /** Tags of one identity: names with birthday, and a number for life, each with two witnesses. */
 export const IDENTIFIERS_MAX = 4;

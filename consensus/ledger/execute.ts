@@ -8,6 +8,7 @@ import { ALERT_RULES } from './rules/alert.ts';
 import { ASSIGNMENT_RULES } from './rules/assignment.ts';
 import { CARD_RULES } from './rules/card.ts';
 import { CARE_RULES } from './rules/care.ts';
+import { listChanges } from './rules/changes.ts';
 import { COVER_RULES } from './rules/cover.ts';
 import { DASHBOARD_RULES } from './rules/dashboard.ts';
 import { DEVICE_RULES } from './rules/device.ts';
@@ -119,6 +120,8 @@ export function execute(
     appendAudit(state, context, decoded, { patient, audit });
   const act = outcome.act ?? (shownKindOf(kind) === kind ? undefined : kind);
   if (act !== undefined && outcome.audit !== null) STATE.auditDetail.write(state, decoded.hash, { act });
+  if (rulesAt(below, context.height) >= RULES.changeLists)
+    listChanges(state, below, decoded.transaction, outcome, context.timeMs);
   return { ok: true, writes: state, event: eventOf(context, decoded, outcome) };
 }
 

@@ -1,11 +1,12 @@
 /** Whether the ledger would let a reader extend a running grant. */
 import { equalBytes } from '#crypto';
 import {
-  GRANT_EXTENSIONS_MAX,
+  hasRoomForExtension,
   isForFormerKeys,
   readGrant,
   readPerson,
   readRunningGrant,
+  rulesAt,
   standing,
   trustedSince,
   type Get,
@@ -25,8 +26,8 @@ export interface ExtensibleGrant {
 export function readExtensibleGrant(get: Get, id: Uint8Array, moment: Moment): ExtensibleGrant | undefined {
   const [grant, running] = [readGrant(get, id), readRunningGrant(get, id)];
   if (grant === undefined || running === undefined || grant.revokedHeight !== null) return undefined;
-  if (running.extensions.length >= GRANT_EXTENSIONS_MAX || grant.expiresAtMs <= moment.timeMs)
-    return undefined;
+  const block = { rules: rulesAt(get, moment.height + 1), timeMs: moment.timeMs };
+  if (grant.expiresAtMs <= moment.timeMs || !hasRoomForExtension(get, grant, block)) return undefined;
   const { patient, issuer } = grant;
   const delegate = readPerson(get, grant.delegate);
   const isServed = !isForFormerKeys(get, grant) && delegate?.status === 'active';

@@ -4,6 +4,7 @@ import {
   BARRED_TEAMS_MAX,
   CARE_LIFETIME_MS_MAX,
   CARE_PERIODS_MAX,
+  INSTITUTION_PERIODS_BEFORE_V5_MAX,
   INSTITUTION_PERIODS_MAX,
   TEAM_MEMBERS_MIN,
 } from '../bounds.ts';
@@ -87,7 +88,9 @@ const openCare: Rule<'care.open'> = (run, transaction) => {
   if (untilMs === null) endDormancy(run, patient);
   // A dormant team's box takes the place of a period's in `keyring.start`.
   const taken = others.length + Number(STATE.dormantTeam.read(state.get, patient) !== undefined);
-  require(taken < CARE_PERIODS_MAX && atHome.length < INSTITUTION_PERIODS_MAX, 'too-many-teams');
+  const homeMax =
+    run.rules >= RULES.lifetimeBounds ? INSTITUTION_PERIODS_MAX : INSTITUTION_PERIODS_BEFORE_V5_MAX;
+  require(taken < CARE_PERIODS_MAX && atHome.length < homeMax, 'too-many-teams');
   const shown = isLonger ? { ...present, card: card ?? present.card } : opened;
   if (present && run.rules >= RULES.oneModelOfCare)
     keepGround(run, patient, isLonger ? opened : present, shown);

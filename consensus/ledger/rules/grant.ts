@@ -3,6 +3,7 @@ import {
   CARE_PERIODS_MAX,
   GRANT_EXTENSIONS_MAX,
   GRANT_LIFETIME_MS_MAX,
+  PATIENT_EXTENSIONS_MAX,
   RUNNING_GRANTS_MAX,
   SHARES_OF_TEAM_MAX,
   TEAM_SHARES_MAX,
@@ -12,6 +13,7 @@ import { epochAt, grantThresholdLeast } from '../membership.ts';
 import { reshareThreshold } from '../resharing.ts';
 import {
   CONSORTIUM,
+  hasRoomForExtension,
   nextExtensionOf,
   readGrant,
   readGrantIds,
@@ -205,7 +207,12 @@ const extendGrant: Rule<'grant.extend'> = (run, { body }) => {
   require(isInOffice(run, delegate), 'person-not-active');
   const { length } = running.extensions;
   require(body.position === length, 'sequence-wrong', { expected: length, given: body.position });
-  require(length < GRANT_EXTENSIONS_MAX, 'too-many-grants', { max: GRANT_EXTENSIONS_MAX });
+  require(hasRoomForExtension(state.get, root, {
+    rules: run.rules,
+    timeMs: context.timeMs,
+  }), 'too-many-grants', {
+    max: run.rules >= RULES.lifetimeBounds ? PATIENT_EXTENSIONS_MAX : GRANT_EXTENSIONS_MAX,
+  });
   const { serial, part } = nextExtensionOf(running);
   requireSerialBegun(run, patient, serial);
   require(body.rekeys.length === root.rekeys.length, 'commitments-wrong', { rekeys: root.rekeys.length });

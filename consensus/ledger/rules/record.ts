@@ -1,6 +1,6 @@
 import { equalBytes, SHORT_TAG_BYTES, toHex } from '#crypto';
 import { faultBound } from '../../block.ts';
-import { EARLIER_WRITERS_MAX, KIT_GRACE_HEIGHTS, WRITERS_MAX } from '../bounds.ts';
+import { EARLIER_WRITERS_MAX, KIT_GRACE_HEIGHTS, WRITERS_BEFORE_V5_MAX, WRITERS_MAX } from '../bounds.ts';
 import { epochAt } from '../membership.ts';
 import { anchoredIn } from '../receipt.ts';
 import {
@@ -38,8 +38,8 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   }
   requireKits(run, body);
   noteShortTags(run, body);
-  addWriter(run, body.patient);
   const first = readNextSequence(run.state.get, body.patient, sender.id);
+  if (first === 0) addWriter(run, body.patient);
   settleProvisional(run, body, first);
   const ids = anchoredIn(transaction).map((record, i) => anchor(run, body.patient, record, first + i));
   const lastRecord = ids.at(-1);
@@ -97,7 +97,8 @@ export function requireNotErased({ id, erasedHeight }: RecordEntry): void {
 function addWriter({ state, sender, rules }: Run, patient: Uint8Array): void {
   const writers = readWriters(state.get, patient);
   if (includesId(writers, sender.id)) return;
-  const max = rules >= RULES.careTeams ? WRITERS_MAX : EARLIER_WRITERS_MAX;
+  const earlierMax = rules >= RULES.careTeams ? WRITERS_BEFORE_V5_MAX : EARLIER_WRITERS_MAX;
+  const max = rules >= RULES.lifetimeBounds ? WRITERS_MAX : earlierMax;
   require(writers.length < max, 'too-many-writers', { max });
   STATE.writers.write(state, patient, { ids: [...writers, sender.id] });
 }

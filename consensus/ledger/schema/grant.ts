@@ -4,6 +4,7 @@ import {
   ACCESS_ITEMS_MAX,
   GRANT_EXTENSIONS_MAX,
   GRANT_PARTS_MAX,
+  PATIENT_EXTENSIONS_MAX,
   REPORT_RECORDS_MAX,
   RUNNING_GRANTS_MAX,
   STATE_VALUE_BYTES_MAX,
@@ -165,9 +166,9 @@ export const GRANT_STATE = {
    * A grant that follows the patient's key generations. It is made in rounds of `parts` grants, one round for each serial
    * from `serial` on; the grant itself is the first part of the first round, and `extensions` has the rest in order.
    */
-  runningGrant: at<[grant: Id]>('running-grant', 1).holds(SMALL + GRANT_EXTENSIONS_MAX * 40, {
+  runningGrant: at<[grant: Id]>('running-grant', 1).holds(SMALL + PATIENT_EXTENSIONS_MAX * 40, {
     ...runningFields,
-    extensions: listShape(idShape, 0, GRANT_EXTENSIONS_MAX),
+    extensions: listShape(idShape, 0, PATIENT_EXTENSIONS_MAX),
   }),
   /** The running grant to which an extension belongs. */
   extended: at<[extension: Id]>('extended', 1).holdsId(),
@@ -212,6 +213,19 @@ export const readRunningGrants = (
   (GRANT_STATE.runningGrants.read(get, patient)?.grants ?? []).filter(
     ({ expiresAtMs }) => timeMs < expiresAtMs,
   );
+
+/** Whether a running grant may take one more extension in a block with these rules and this time. */
+export function hasRoomForExtension(
+  get: Get,
+  { id, patient }: Pick<Grant, 'id' | 'patient'>,
+  { rules, timeMs }: { readonly rules: number; readonly timeMs: number },
+): boolean {
+  const countOf = (grant: Id): number => readRunningGrant(get, grant)?.extensions.length ?? 0;
+  if (countOf(id) < GRANT_EXTENSIONS_MAX) return true;
+  if (rules < RULES.lifetimeBounds) return false;
+  const all = readRunningGrants(get, patient, timeMs);
+  return all.reduce((sum, { grant }) => sum + countOf(grant), 0) < PATIENT_EXTENSIONS_MAX;
+}
 
 /** The grant that people know a grant or an extension by. */
 export const readRootGrantId = (get: Get, id: Id): Id => GRANT_STATE.extended.read(get, id) ?? id;

@@ -8,6 +8,7 @@ export * from './alert.ts';
 export * from './assignment.ts';
 export * from './audit.ts';
 export * from './care.ts';
+export * from './changes.ts';
 export * from './deposit.ts';
 export * from './emergency.ts';
 export * from './erasure.ts';

@@ -6,6 +6,7 @@ import {
   INSTITUTIONS_MAX,
   PROVISIONAL_RECORDS_MAX,
   RECORD_TAGS_MAX,
+  STATE_VALUE_BYTES_MAX,
   WRITERS_MAX,
 } from '../bounds.ts';
 import {
@@ -112,7 +113,7 @@ export const RECORD_STATE = {
     from: orNull(countShape),
     replaced: countShape,
   }),
-  writers: at<[patient: Id]>('writers', 1).holds(WRITERS_MAX * 40, {
+  writers: at<[patient: Id]>('writers', 1).holds(STATE_VALUE_BYTES_MAX, {
     ids: listShape(idShape, 0, WRITERS_MAX),
   }),
   wordsSince: at<OfLane>('words-since', 2).holds(16, { height: heightShape }),

@@ -65,6 +65,10 @@ export const RULES = {
   cardHolds: 5,
   /** A hospital enrols a patient for one stay, and remains a dormant reader. */
   singleStays: 5,
+  /** A head for each chart, and a list of changed patients for each doctor and team. */
+  changeLists: 5,
+  /** More writers of one patient, extensions of a running grant and teams of one institution. */
+  lifetimeBounds: 5,
 } as const;
 
 const versionShape = integerShape(1, RULES_VERSION_MAX);

@@ -3,6 +3,7 @@ import { ALERT_STATE } from './alert.ts';
 import { ASSIGNMENT_STATE } from './assignment.ts';
 import { AUDIT_STATE } from './audit.ts';
 import { CARE_STATE } from './care.ts';
+import { CHANGES_STATE } from './changes.ts';
 import { DEPOSIT_STATE } from './deposit.ts';
 import { EMERGENCY_STATE } from './emergency.ts';
 import { ERASURE_STATE } from './erasure.ts';
@@ -33,6 +34,7 @@ export const STATE = {
   ...TEAM_STATE,
   ...CARE_STATE,
   ...RECORD_STATE,
+  ...CHANGES_STATE,
   ...GRANT_STATE,
   ...ACCOUNT_STATE,
   ...STAND_IN_STATE,

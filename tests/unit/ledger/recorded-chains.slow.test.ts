@@ -86,22 +86,22 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-5.chain': {
-    root: '65389162d72dff0e5977af5f1d81a11d70b1910af5320644bad4225011789a48',
+    root: '7977f4f2328fd9199566347812170ed985d26c14d55eb8d1f42cb74ea06b595f',
     versions: { 4: { from: 1, kinds: 33 }, 5: { from: 148, kinds: 96 } },
     refusals: 93,
   },
   'rules-5-genesis.chain': {
-    root: '286ecf600ebf56a012a4b40333521437ac31ac346f66fb4255b246a53e2d28a1',
+    root: 'cb58a09cc8a87ce168d2a513e3158a82668c8c9e08b580bb919ed763fa2d5f27',
     versions: { 5: { from: 1, kinds: 33 } },
     refusals: 43,
   },
   'rules-5-disclosures.chain': {
-    root: '93de2afa1a11245c5f4a88bfe9423525f91114d9f905709e3c5f383c59657757',
+    root: '619328ff717121895a2e450384dea0b0310443f5947814a06b94f87f4eb38d92',
     versions: { 5: { from: 1, kinds: 10 } },
     refusals: 2,
   },
   'rules-5-care.chain': {
-    root: '95856f2a60b6c93d06a4fa3a8978866be3bc7e668efd93be021536d55f411dbd',
+    root: '8bdccf059f4ee4c997af5bdc037e368901154562610343db69cad1ae44d8b21d',
     versions: { 5: { from: 1, kinds: 52 } },
     refusals: 65,
   },

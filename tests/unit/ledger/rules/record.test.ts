@@ -10,8 +10,11 @@ import {
   stateKeys,
   storedHashOf,
   EARLIER_WRITERS_MAX,
+  WRITERS_BEFORE_V5_MAX,
+  WRITERS_MAX,
 } from '#consensus/ledger';
 import {
+  addStandardActors,
   backend,
   Consortium,
   genesisOf,
@@ -51,16 +54,25 @@ describe('lanes', () => {
     expect(readWriters(chain.get, maria)).toEqual([person('alice').id, person('gateway').id]);
   });
 
-  test('writers are bounded', () => {
-    const chain = standardConsortium();
-    const full = Array.from({ length: EARLIER_WRITERS_MAX }, (_, i) => id32(`writer ${i}`));
-    chain.state = chain.state.with([[stateKeys.writers(maria), encode([full])]]);
-    expect(chain.send('alice', 'record.anchor', chain.anchor('alice', 'maria', { r5: [] }))).toBe(
-      'too-many-writers',
-    );
-    const known = [...full.slice(1), person('alice').id];
-    chain.state = chain.state.with([[stateKeys.writers(maria), encode([known])]]);
-    expect(chain.send('alice', 'record.anchor', chain.anchor('alice', 'maria', { r5: [] }))).toBe('ok');
+  test.each([
+    [1, EARLIER_WRITERS_MAX],
+    [4, WRITERS_BEFORE_V5_MAX],
+    [5, WRITERS_MAX],
+  ])('under rules %i a patient has at most %i writers, who can go on writing', (rules, max) => {
+    const chain = addStandardActors(new Consortium(genesisOf('test', rules)));
+    const [alice, others] = [person('alice').id, Array.from({ length: max }, (_, i) => id32(`writer ${i}`))];
+    const withWriters = (ids: Uint8Array[]): Consortium => {
+      const fork = chain.fork();
+      fork.state = fork.state.with([[stateKeys.writers(maria), encode([ids])]]);
+      return fork;
+    };
+    const write = (on: Consortium, by: string): string =>
+      on.send(by, 'record.anchor', on.anchor(by, 'maria', { r5: [] }));
+    chain.must('maria', 'keyring.update', chain.keyring('maria', 'maria', 'alice'));
+    chain.must('alice', 'record.anchor', chain.anchor('alice', 'maria', { r4: [] }));
+    expect(write(withWriters([alice, ...others.slice(2)]), 'maria')).toBe('ok');
+    expect(write(withWriters([alice, ...others.slice(1)]), 'maria')).toBe('too-many-writers');
+    expect(write(withWriters([alice, ...others.slice(1)]), 'alice')).toBe('ok');
   });
 
   test('another signer cannot occupy or disturb a tag of a lane', () => {

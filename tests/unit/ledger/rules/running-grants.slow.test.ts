@@ -3,13 +3,16 @@ import { grantIdOf } from '#crypto';
 import {
   GRANT_EXTENSIONS_MAX,
   GRANT_PARTS_MAX,
+  PATIENT_EXTENSIONS_MAX,
   readCount,
   readGrant,
   readGrantIds,
   readKitSerial,
+  readRunningGrant,
   readRunningGrants,
   RULES,
   RUNNING_GRANTS_MAX,
+  STATE,
   type Bodies,
 } from '#consensus/ledger';
 import { addStandardActors, Consortium, DAY_MS, genesisOf, id32, person, recordId } from '../consortium.ts';
@@ -204,5 +207,23 @@ describe('an extension', () => {
     chain.must('maria', 'grant.revoke', { grant });
     const revoked = readGrantIds(chain.get, grant).map((id) => readGrant(chain.get, id)?.revokedHeight);
     expect(revoked).toEqual(Array.from({ length: GRANT_EXTENSIONS_MAX + 1 }, () => chain.height));
+  });
+
+  test('from version 5 goes beyond that limit, until the running grants of the patient reach theirs together', () => {
+    const chain = clinicUnder(RULES.lifetimeBounds);
+    const other = idOfGrant('alice', NONCE + 1);
+    for (const nonce of [NONCE, NONCE + 1])
+      chain.must('alice', 'grant.create', chain.runningGrant('maria', 'bob', nonce, GRANT_PARTS_MAX));
+    for (let round = 0; round <= GRANT_EXTENSIONS_MAX / GRANT_PARTS_MAX; round++) startGeneration(chain);
+    const pad = (id: Uint8Array, length: number): void => {
+      const extensions = Array.from({ length }, (_, i) => id32(`extension ${i}`));
+      const value = STATE.runningGrant.encode({ ...readRunningGrant(chain.get, id), extensions });
+      chain.state = chain.state.with([[STATE.runningGrant.key(id), value]]);
+    };
+    pad(other, PATIENT_EXTENSIONS_MAX - GRANT_EXTENSIONS_MAX - 1);
+    pad(grant, GRANT_EXTENSIONS_MAX);
+    expect([extend(chain), extend(chain)]).toEqual(['ok', 'too-many-grants']);
+    chain.must('maria', 'grant.revoke', { grant: other });
+    expect(extend(chain)).toBe('ok');
   });
 });

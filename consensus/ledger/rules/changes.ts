@@ -1,0 +1,85 @@
+/** Keeps the lists of `schema/changes.ts`. They follow from every transaction's outcome, so no rule can forget them. */
+import { equalBytes, toHex } from '#crypto';
+import { CHANGED_PATIENTS_MAX, RECENT_WRITERS_MAX } from '../bounds.ts';
+import type { Overlay } from '../overlay.ts';
+import {
+  changeBucketOf,
+  readCare,
+  readChangeBucket,
+  readChangesStart,
+  readChangeTimes,
+  readChartHead,
+  readCovers,
+  readCustodians,
+  readPerson,
+  STATE,
+  type Get,
+  type RecentChanges,
+  type TransactionKind,
+} from '../schema/index.ts';
+import type { Transaction } from '../transaction.ts';
+import type { Outcome } from './rule.ts';
+
+/** A reading is no change. If it were, each clinician's check of a patient would make her colleagues check again. */
+const READINGS: ReadonlySet<TransactionKind> = new Set<TransactionKind>([
+  'access.report',
+  'access.request',
+  'access.search',
+  'key.request',
+]);
+
+/** @param before the state without this transaction, so that the act that ends somebody's care reaches her list too */
+export function listChanges(
+  state: Overlay,
+  before: Get,
+  { kind, sender }: Transaction,
+  { patient, persons = [], audited = [] }: Outcome,
+  timeMs: number,
+): void {
+  const patients = distinct([...(patient ? [patient] : []), ...audited.map((line) => line.patient)]);
+  if (patients.length === 0 || READINGS.has(kind)) return;
+  if (STATE.changesStart.read(state.get) === undefined)
+    STATE.changesStart.write(state, { timeMs: readChangesStart(state.get) ?? timeMs });
+  const isAnchor = kind === 'record.anchor';
+  if (patient && (isAnchor || kind === 'record.erase')) {
+    const head = readChartHead(state.get, patient);
+    STATE.chartHead.write(state, patient, {
+      ...(isAnchor ? withChange(head, sender, timeMs, RECENT_WRITERS_MAX) : head),
+      count: head.count + 1,
+      erasures: head.erasures + Number(!isAnchor),
+    });
+  }
+  // An assignment that is proposed, a share or a request concerns a doctor who is not in charge.
+  const named = persons.filter((id) => readPerson(state.get, id)?.role === 'doctor');
+  for (const one of patients) {
+    const earlier = isAnchor ? [] : watchersOf(before, one, timeMs);
+    for (const watcher of distinct([...watchersOf(state.get, one, timeMs), ...earlier, ...named]))
+      listPatient(state, watcher, one, timeMs);
+  }
+}
+
+const watchersOf = (get: Get, patient: Uint8Array, timeMs: number): Uint8Array[] => [
+  ...readCustodians(get, patient),
+  ...readCovers(get, patient).flatMap(({ doctor, untilMs }) => (timeMs < untilMs ? [doctor] : [])),
+  ...readCare(get, patient).periods.flatMap(({ team, untilMs }) =>
+    untilMs === null || timeMs < untilMs ? [team] : [],
+  ),
+];
+
+function listPatient(state: Overlay, watcher: Uint8Array, patient: Uint8Array, timeMs: number): void {
+  const bucket = changeBucketOf(patient);
+  const listed = readChangeBucket(state.get, watcher, bucket);
+  STATE.changeBucket.write(state, watcher, bucket, withChange(listed, patient, timeMs, CHANGED_PATIENTS_MAX));
+  STATE.changeTimes.write(state, watcher, {
+    times: readChangeTimes(state.get, watcher).with(bucket, timeMs),
+  });
+}
+
+function withChange(list: RecentChanges, id: Uint8Array, timeMs: number, max: number): RecentChanges {
+  const all = [{ id, timeMs }, ...list.recent.filter((one) => !equalBytes(one.id, id))];
+  return { recent: all.slice(0, max), droppedMs: all[max]?.timeMs ?? list.droppedMs };
+}
+
+const distinct = (ids: readonly Uint8Array[]): Uint8Array[] => [
+  ...new Map(ids.map((id) => [toHex(id), id])).values(),
+];
