@@ -20,6 +20,7 @@ import { screenUpload } from './alerts/screen-upload.ts';
 import { Audit } from './audit/audit.ts';
 import { Care } from './care/care.ts';
 import { Chain } from './ledger/chain.ts';
+import { Changes } from './ledger/changes.ts';
 import { Consortium } from './consortium/consortium.ts';
 import { Emergencies } from './emergency/emergency.ts';
 import { EmergencySummaryUpdater } from './emergency/summary-updater.ts';
@@ -156,6 +157,8 @@ export interface PhrClient {
   readonly teams: Methods<Teams>;
   /** Certified blocks, one by one. */
   readonly chain: Methods<Chain>;
+  /** What changed in a chart, and for which patients of a doctor or a team. */
+  readonly changes: Methods<Changes>;
   /** The institutions of the network, and votes on joining and leaving. */
   readonly consortium: Methods<Consortium>;
   /** Emergency access: opting in, requesting, opening and reviewing. */
@@ -274,6 +277,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     roster: bindMethods(new Roster(connection, rosterEntries, carePeriods, records)),
     teams: bindMethods(new Teams(connection, keyrings.teamKeyKeeper)),
     chain: bindMethods(new Chain(connection)),
+    changes: bindMethods(new Changes(connection)),
     consortium: bindMethods(new Consortium(connection)),
     emergencies: bindMethods(new Emergencies(connection, records, upkeep)),
     erasure: bindMethods(new Erasure(connection, upkeep, () => client)),

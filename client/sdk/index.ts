@@ -146,6 +146,7 @@ export type { Departure, DepartureOptions } from './keyring/departure.ts';
 export type { KeyFinding } from './keyring/report.ts';
 export type { TeamKeyStatus } from './teams/team-key-keeper.ts';
 export type { KeyringCache } from './keyring/open-keyring.ts';
+export type { ChangeCursor, ChangedPatients, ChangeQuery, ChartVersion } from './ledger/changes.ts';
 export { ChainReplay } from './ledger/chain-replay.ts';
 export { TRUST_NODE, type MemberTrust } from './ledger/member-history.ts';
 export type { Submitted } from './ledger/submission.ts';

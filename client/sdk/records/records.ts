@@ -37,7 +37,7 @@ import { searchCompartmentsFor, searchSeedsFor } from '../search/search-compartm
 import type { SearchSeed } from '../search/tag-match.ts';
 import type { UploadedRecord, Uploader, UploadInit, UploadRecord } from './seal-and-upload.ts';
 import { WritePrefetcher } from './write-prefetcher.ts';
-import { laneStateKeys, listWriters, patientLogCacheFor } from '../search/record-log.ts';
+import { patientLogCacheFor } from '../search/record-log.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import { chunks } from '../collections.ts';
 import { Filing, placed } from './filing.ts';
@@ -234,25 +234,37 @@ export class Records {
     );
   }
 
-  /** Prefetches, in a few requests, the state that reading these patients' records needs; see `CallOptions.known`. */
+  /**
+   * Prefetches, in a few requests, the state that reading these patients' records needs; see `CallOptions.known`. With
+   * `sinceMs` it prepares only searches from that time on, which is cheaper for long charts.
+   */
   async lookAhead(
     patients: readonly Uint8Array[],
-    options: CallOptions & Required<Pick<CallOptions, 'known'>>,
+    {
+      sinceMs = 0,
+      ...options
+    }: CallOptions & Required<Pick<CallOptions, 'known'>> & { readonly sinceMs?: number },
   ): Promise<void> {
     const { keys, state } = this.#connection;
-    const about = patients.flatMap((patient) => [
-      ...keyringKeys(patient, keys.id),
-      stateKeys.person(patient),
-      stateKeys.keyHistory(patient),
-      stateKeys.writers(patient),
-      stateKeys.auditCount(patient),
+    const logs = patientLogCacheFor(this.#connection);
+    const prefetchKeys = async (): Promise<void> => {
+      const about = patients.flatMap((patient) => [
+        ...keyringKeys(patient, keys.id),
+        stateKeys.person(patient),
+        stateKeys.keyHistory(patient),
+      ]);
+      const { get } = await state.read([stateKeys.person(keys.id), ...about], options);
+      await state.read(
+        patients.flatMap((patient) => generationKeys(get, patient, keys.id)),
+        options,
+      );
+    };
+    // A list of patients is not a look at their devices.
+    const background = { ...options, isBackground: true };
+    await Promise.all([
+      prefetchKeys(),
+      ...patients.map((patient) => logs.count(patient, sinceMs, background)),
     ]);
-    const { get } = await state.read([stateKeys.person(keys.id), ...about], options);
-    const lanes = patients.flatMap((patient) =>
-      listWriters(get, patient).flatMap((writer) => laneStateKeys(patient, writer)),
-    );
-    const generations = patients.flatMap((patient) => generationKeys(get, patient, keys.id));
-    await state.read([...lanes, ...generations], options);
   }
 
   /** Returns the hex ids of the records that this client knows to be erased, so that a program can drop its copies. */

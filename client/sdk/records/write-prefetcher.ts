@@ -7,7 +7,7 @@ import type { Connection } from '../connection.ts';
 import { summaryStateKeys } from '../emergency/summary-audience.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { withSnapshot } from '../ledger/state-snapshot.ts';
-import { laneStateKeys } from '../search/record-log.ts';
+import { laneStateKeys } from '../search/lane-counter.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 export class WritePrefetcher {

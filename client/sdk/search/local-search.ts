@@ -5,7 +5,8 @@ import { ClientError } from '#node/api';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { LaneLog, LogRecord } from './lane-log.ts';
-import { isLogUnavailable, patientLogCacheFor, type PatientLog } from './record-log.ts';
+import type { PatientLog } from './patient-log.ts';
+import { isLogUnavailable, patientLogCacheFor } from './record-log.ts';
 import type { Hit, SearchResult, SearchTask } from './search.ts';
 import type { SearchGap } from './search-gaps.ts';
 import {
@@ -169,7 +170,7 @@ async function searchPartialLog(search: SearchContext, options: CallOptions): Pr
       search,
       log,
       hits,
-      lanes.every(({ known, length }) => known === length),
+      log.countedFromMs === 0 && lanes.every(({ known, length }) => known === length),
     );
   };
   const sinceMs = task.sinceMs ?? connection.clock.now() - NEWEST_MS;

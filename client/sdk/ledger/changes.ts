@@ -1,0 +1,150 @@
+/** Asks the ledger what changed, instead of whether each thing changed. Every answer is proven. */
+import { toHex } from '#crypto';
+import {
+  changedSince,
+  readAuditCount,
+  readChangeBucket,
+  readChangesStart,
+  readChangeTimes,
+  readChartHead,
+  readNextSequence,
+  readWriters,
+  RULES,
+  rulesAt,
+  stateKeys,
+} from '#consensus/ledger';
+import { uniqueIds } from '../collections.ts';
+import type { Connection } from '../connection.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { ProvenState, ProvenValues } from './proven-state.ts';
+
+/** How far some change lists were read. It is plain JSON, so a program can store it. */
+export interface ChangeCursor {
+  /** The number of the network's restarts. A restart undoes blocks, so it makes a cursor useless. */
+  readonly term: number;
+  /** For each watcher (hex), the first block time that was not read. */
+  readonly nextMs: Readonly<Record<string, number>>;
+}
+
+/** The argument of `changes.patients`. */
+export interface ChangeQuery {
+  /** Doctors and teams. */
+  readonly watchers: readonly Uint8Array[];
+  /** The cursor of an earlier answer, or a block time. Without it, the answer has only a cursor. */
+  readonly since?: ChangeCursor | { readonly timeMs: number } | undefined;
+}
+
+/** The answer of `changes.patients`. */
+export interface ChangedPatients {
+  /**
+   * Undefined if the ledger cannot say, and every patient must be checked: before rules version 5, after a restart, for a
+   * watcher that the cursor lacks, and after changes to many thousands of patients.
+   */
+  readonly patients: readonly Uint8Array[] | undefined;
+  readonly cursor: ChangeCursor;
+}
+
+/** Tokens for one chart. Compare them only for equality. */
+export interface ChartVersion {
+  /** Differs whenever a record was written or erased. */
+  readonly records: string;
+  /** Differs whenever a record was erased. Before rules version 5, both tokens also differ after any other audit line. */
+  readonly erasures: string;
+  /** The block time of the newest anchor; 0 if there is none; undefined if there is none since the vote for version 5. */
+  readonly writtenMs: number | undefined;
+}
+
+/** The state keys that say whether, and since when, the ledger lists changes. */
+export const changeListKeys = (): Uint8Array[] => [stateKeys.rules(), stateKeys.changesStart()];
+
+/** Whether every change after these values will be listed. */
+export const listsChanges = ({ get, height }: Pick<ProvenValues, 'get' | 'height'>): boolean =>
+  rulesAt(get, height + 1) >= RULES.changeLists;
+
+/** What changed in a chart, and for which patients of a doctor or a team. */
+export class Changes {
+  readonly #state: ProvenState;
+
+  constructor({ state }: Connection) {
+    this.#state = state;
+  }
+
+  /**
+   * Lists the patients for whom anything but a reading was committed while they were in the care of one of the watchers,
+   * including the acts that began and ended that care. A doctor also gets the patients of shares and requests that name her.
+   * Expiries and changes within a team are not listed. If nothing changed, this costs one small request.
+   *
+   * @example
+   * const { patients, cursor } = await doctor.changes.patients({ watchers: [doctor.keys.id, team], since });
+   */
+  async patients({ watchers, since }: ChangeQuery, options: CallOptions = {}): Promise<ChangedPatients> {
+    // A bucket from the caller's cache could be older than the time that points to it.
+    const { known: _, ...fresh } = options;
+    const { get } = await this.#state.read(
+      [...changeListKeys(), ...watchers.map(stateKeys.changeTimes)],
+      fresh,
+    );
+    const [{ term }, startMs] = [this.#state, readChangesStart(get)];
+    if (startMs === undefined) return { patients: undefined, cursor: { term, nextMs: {} } };
+    const nextOf = (watcher: Uint8Array): number =>
+      Math.max(startMs, ...readChangeTimes(get, watcher).map((timeMs) => timeMs + 1));
+    const cursor = { term, nextMs: Object.fromEntries(watchers.map((one) => [toHex(one), nextOf(one)])) };
+    const buckets = [];
+    for (const watcher of watchers) {
+      const sinceMs = startOf(since, watcher, term);
+      if (sinceMs === undefined || sinceMs < startMs) return { patients: undefined, cursor };
+      for (const [bucket, timeMs] of readChangeTimes(get, watcher).entries())
+        if (timeMs > 0 && timeMs >= sinceMs) buckets.push({ watcher, bucket, sinceMs });
+    }
+    if (buckets.length === 0) return { patients: [], cursor };
+    const keys = buckets.map(({ watcher, bucket }) => stateKeys.changeBucket(watcher, bucket));
+    const proven = await this.#state.read(keys, fresh);
+    const lists = buckets.map(({ watcher, bucket, sinceMs }) =>
+      changedSince(readChangeBucket(proven.get, watcher, bucket), sinceMs),
+    );
+    return {
+      patients: lists.every((list) => list !== undefined) ? uniqueIds(lists.flat()) : undefined,
+      cursor,
+    };
+  }
+
+  /** Returns the version of each patient's chart, in order. From rules version 5 on, that proves one entry for each. */
+  async charts(patients: readonly Uint8Array[], options: CallOptions = {}): Promise<ChartVersion[]> {
+    if (patients.length === 0) return [];
+    const proven = await this.#state.read(
+      [...changeListKeys(), ...patients.map(stateKeys.chartHead)],
+      options,
+    );
+    if (!listsChanges(proven)) return await this.#chartsByLanes(patients, options);
+    const [{ term }, { get }] = [this.#state, proven];
+    const neverMs = readChangesStart(get) === 0 ? 0 : undefined;
+    return patients.map((patient) => {
+      const { count, erasures, recent } = readChartHead(get, patient);
+      const writtenMs = recent[0]?.timeMs ?? neverMs;
+      return { records: `${term}:${count}`, erasures: `${term}:${erasures}`, writtenMs };
+    });
+  }
+
+  /** Earlier rules keep no head. Every erasure has an audit line, and every record a place in a lane. */
+  async #chartsByLanes(patients: readonly Uint8Array[], options: CallOptions): Promise<ChartVersion[]> {
+    const about = patients.flatMap((patient) => [stateKeys.auditCount(patient), stateKeys.writers(patient)]);
+    const { get } = await this.#state.read(about, options);
+    const lanes = await this.#state.read(
+      patients.flatMap((patient) =>
+        readWriters(get, patient).map((writer) => stateKeys.lane(patient, writer)),
+      ),
+      options,
+    );
+    return patients.map((patient) => {
+      const lengths = readWriters(get, patient).map((writer) => readNextSequence(lanes.get, patient, writer));
+      const total = lengths.reduce((sum, length) => sum + length, 0);
+      const erasures = `${this.#state.term}/${readAuditCount(get, patient)}`;
+      return { records: `${erasures}/${total}`, erasures, writtenMs: total === 0 ? 0 : undefined };
+    });
+  }
+}
+
+function startOf(since: ChangeQuery['since'], watcher: Uint8Array, term: number): number | undefined {
+  if (since === undefined || 'timeMs' in since) return since?.timeMs;
+  return since.term === term ? since.nextMs[toHex(watcher)] : undefined;
+}

@@ -1,0 +1,64 @@
+import { ERASURE_LANE, erasurePosition, assertProof, type LaneRange } from '#node/api';
+import type { LaneLog } from './lane-log.ts';
+
+/** The verified anchors of one patient, as far as this device has fetched them. */
+export class PatientLog {
+  readonly patient: Uint8Array;
+  /** By writer (hex). */
+  readonly lanes = new Map<string, LaneLog>();
+  /** The ids of newer versions, by the id (hex) of the version that each replaces. */
+  readonly amendedBy = new Map<string, Uint8Array>();
+  /** The patient's devices, in the order of their enrolment. */
+  readonly devices: Uint8Array[] = [];
+  /** Devices whose lanes are too long to be fetched. */
+  streams: readonly Uint8Array[] = [];
+  readonly erasures = new ErasureTracker();
+  /** The lanes were counted at this height. */
+  height = 0;
+  /** Every writer who anchored at or after this block time is in `lanes` or `streams`. With 0, all writers are. */
+  countedFromMs = Number.POSITIVE_INFINITY;
+  /** The chart's head names the writer of every anchor after this block time that is not counted. Undefined without heads. */
+  countedThroughMs: number | undefined;
+
+  constructor(patient: Uint8Array) {
+    this.patient = patient;
+  }
+
+  /** The number of records that were fetched. */
+  get size(): number {
+    return [...this.lanes.values()].reduce((sum, { size }) => sum + size, 0);
+  }
+}
+
+/**
+ * Tracks which of a patient's erasures are not fetched yet. No count proves them: if a node withholds one, a search lists
+ * the record, and opening it reports that it is gone.
+ */
+class ErasureTracker {
+  #from = 0;
+  #to = 0;
+  #end = 0;
+  #token = '';
+
+  /** @param token a value that differs after every erasure; empty if there never was one */
+  growTo(height: number, token: string): void {
+    if (token === this.#token) return;
+    this.#token = token;
+    this.#end = erasurePosition(height + 1, 0);
+    this.#to = this.#end;
+  }
+
+  missing(): LaneRange[] {
+    return this.#from < this.#to ? [{ writer: ERASURE_LANE, from: this.#from, to: this.#to }] : [];
+  }
+
+  /** Takes the positions in an answer, which start from the end. An empty answer means that there are no more. */
+  take(positions: readonly number[]): void {
+    if (positions.length === 0) this.#from = this.#end;
+    else {
+      const first = Math.min(...positions);
+      assertProof(first >= this.#from && first < this.#to, 'lane not whole');
+      this.#to = first;
+    }
+  }
+}
