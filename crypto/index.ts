@@ -122,6 +122,7 @@ export { checkRekey, grantIdOf, type Rekey } from './grant/delegation.ts';
 export { openShares, type OpenSharesInit } from './grant/node-shares.ts';
 export type { CommitmentLists, HeldPart, ShareHolder } from './grant/share-box.ts';
 export {
+  GRANT_KEYWORDS_MAX,
   openTerms,
   type GrantedCompartment,
   type GrantTerms,

@@ -1,27 +1,28 @@
 /** Which compartments a grant needs for a condition. */
-import {
-  GRANT_REKEYS_MAX,
-  keywordKey,
-  laneIndexKey,
-  searchTag,
-  type CompartmentName,
-  type GrantCondition,
-} from '#crypto';
-import { readWriters, stateKeys } from '#consensus/ledger';
+import { GRANT_REKEYS_MAX, type CompartmentName, type GrantCondition } from '#crypto';
 import { readFallbackSeeds } from '../keyring/device-fallback.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import { compartmentText, searchCompartmentsFor, searchSeedsFor } from '../search/search-compartments.ts';
 import type { SearchCompartment } from '../search/search.ts';
-import { LISTING_KEYWORD, type SearchSeed } from '../search/tag-match.ts';
+import type { SearchSeed } from '../search/tag-match.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { uniqueBy } from '../collections.ts';
+import { findFilledCompartments } from './filled-compartments.ts';
 
 interface CompartmentQuery {
   readonly patient: Uint8Array;
   readonly condition: GrantCondition;
   /** The serial of the newest generation to include. */
   readonly serial: number;
+}
+
+export interface GrantCompartments {
+  readonly names: readonly CompartmentName[];
+  /** The block in which the omitted compartments were empty. */
+  readonly emptyAtHeight?: number;
+  /** The omitted compartments that a device may still fill. */
+  readonly fallback: readonly CompartmentName[];
 }
 
 /** Keyword of a grant or an extension that omits records because somebody who made it lacked their keys. */
@@ -42,6 +43,7 @@ export interface GrantCoverage {
 export const COVERS_FALLBACK = 'keys:fallback';
 
 const COVERAGE = /^keys:(\d{1,15})(?::(\d{1,15}))?$/;
+const ROUND_SIZE = /^keys:count:(\d{1,15})$/;
 
 /** The compartments of the condition under the seeds that `isWanted`, each once, in an order that all readers agree on. */
 function matchingCompartments(
@@ -70,35 +72,27 @@ export const compartmentsOfGeneration = (keyrings: Keyrings, wanted: Compartment
 
 /**
  * The compartments of all generations up to `wanted.serial`. If one grant cannot hold them, the empty ones of former
- * generations are left out, and `emptyAtHeight` says as of which block they were empty. `fallback` lists those of them that
- * a device may still fill.
+ * generations are left out.
  */
 export async function compartmentsUpTo(
-  { state }: Connection,
+  connection: Connection,
   keyrings: Keyrings,
   wanted: CompartmentQuery,
   options: CallOptions,
-): Promise<{ names: CompartmentName[]; fallback: CompartmentName[]; emptyAtHeight?: number }> {
+): Promise<GrantCompartments> {
   const { patient } = wanted;
   const compartments = matchingCompartments(keyrings, wanted, ({ serial = 0 }) => serial <= wanted.serial);
   const newest = new Set(compartmentsOfGeneration(keyrings, wanted).map(compartmentText));
   const former = compartments.filter(({ name }) => !newest.has(compartmentText(name)));
   if (compartments.length <= GRANT_REKEYS_MAX || former.length === 0)
     return { names: compartments.map(({ name }) => name), fallback: [] };
-  const first = await state.read([stateKeys.writers(patient)], options);
-  const writers = readWriters(first.get, patient);
-  const firstRecordsIn = ({ ix }: SearchCompartment): Uint8Array[] =>
-    writers.map((writer) =>
-      stateKeys.index(patient, writer, searchTag(keywordKey(laneIndexKey(ix, writer), LISTING_KEYWORD), 0)),
-    );
-  const keys = new Map(former.map((compartment) => [compartment, firstRecordsIn(compartment)]));
-  const { get } = await state.read([...keys.values()].flat(), options);
-  const needed = compartments.filter(
-    (compartment) => keys.get(compartment)?.some((key) => get(key) !== undefined) ?? true,
-  );
-  const names = needed.map(({ name }) => name);
+  const query = { patient, compartments: former };
+  const { filled, height } = await findFilledCompartments(connection, keyrings, query, options);
+  const names = compartments
+    .filter((compartment) => filled.has(compartment) || newest.has(compartmentText(compartment.name)))
+    .map(({ name }) => name);
   const included = new Set(names.map(compartmentText));
-  const isFallback = await readFallbackSeeds(state, keyrings.remembered(patient), options);
+  const isFallback = await readFallbackSeeds(connection.state, keyrings.remembered(patient), options);
   const fallback = matchingCompartments(
     keyrings,
     wanted,
@@ -106,7 +100,7 @@ export async function compartmentsUpTo(
   )
     .map(({ name }) => name)
     .filter((name) => !included.has(compartmentText(name)));
-  return { names, fallback, emptyAtHeight: first.height };
+  return { names, fallback, emptyAtHeight: height };
 }
 
 export const encodeGrantCoverage = (serial: number, emptyAtHeight: number | undefined): string =>
@@ -119,3 +113,13 @@ export function parseGrantCoverage(keywords: readonly string[]): GrantCoverage {
     ...(emptyAtHeight === undefined ? {} : { emptyAtHeight: Number(emptyAtHeight) }),
   };
 }
+
+/**
+ * Keyword with the number of compartments in a grant's first round. A reader who finishes an interrupted round lists them
+ * again. If one has become empty meanwhile, her parts skip another, which the delegate notices by this number.
+ */
+export const encodeRoundSize = (count: number): string => `keys:count:${count}`;
+
+/** Zero if the terms name no number. */
+export const parseRoundSize = (keywords: readonly string[]): number =>
+  Number(keywords.map((keyword) => ROUND_SIZE.exec(keyword)).find(Boolean)?.[1] ?? 0);

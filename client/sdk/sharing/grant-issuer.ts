@@ -2,6 +2,7 @@
 import {
   createGrant,
   equalBytes,
+  GRANT_KEYWORDS_MAX,
   GRANT_NONCE_BYTES,
   GRANT_REKEYS_MAX,
   grantIdOf,
@@ -41,7 +42,9 @@ import {
   compartmentsUpTo,
   COVERS_FALLBACK,
   encodeGrantCoverage,
+  encodeRoundSize,
   LACKS_KEYS,
+  type GrantCompartments,
 } from './grant-compartments.ts';
 import { conditionSeed, openPatientCopy, sealPatientCopy } from './patient-copy.ts';
 import { splitScope } from './scope.ts';
@@ -64,6 +67,8 @@ type CheckedInit = GrantInit & { readonly completeLists?: readonly string[] };
 interface Plan {
   readonly condition: GrantCondition;
   readonly isRunning: boolean;
+  /** The condition's compartments up to a generation, if they are listed already. */
+  readonly listed?: GrantCompartments & { readonly serial: number };
 }
 
 interface Draft extends Pick<CreateGrantInit, 'patient' | 'terms' | 'nonce' | 'padTo'> {
@@ -104,10 +109,11 @@ export class GrantIssuer {
     const { patient } = init;
     const plan = await this.#plan(init, options);
     const wanted = { patient, condition: plan.condition, serial: this.#keyrings.kitSerial(patient) };
-    const { names, fallback } = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
+    const found = await compartmentsUpTo(this.#connection, this.#keyrings, wanted, options);
     const sizeMax = plan.isRunning ? RUNNING_PART_SIZE_MAX : GRANT_REKEYS_MAX;
-    const [first, ...rest] = splitScope([...names, ...fallback], sizeMax);
-    if (first === undefined || rest.length === 0) return await this.#issue(init, plan, options);
+    const [first, ...rest] = splitScope([...found.names, ...found.fallback], sizeMax);
+    if (first === undefined || rest.length === 0)
+      return await this.#issue(init, { ...plan, listed: { ...found, serial: wanted.serial } }, options);
     const key = JSON.stringify([init, wanted.serial, first, rest]);
     const done = this.#unfinished.get(key) ?? [];
     this.#unfinished.set(key, done);
@@ -126,7 +132,8 @@ export class GrantIssuer {
     return { ...head, ...done.at(-1), grant: head.grant };
   }
 
-  async #issue(init: CheckedInit, { condition, isRunning }: Plan, options: CallOptions): Promise<Granted> {
+  async #issue(init: CheckedInit, plan: Plan, options: CallOptions): Promise<Granted> {
+    const { condition, isRunning, listed } = plan;
     const { backend, clock, keys, submission, vault } = this.#connection;
     const { patient, expiresAtMs, purpose, letter = {}, completeLists = [] } = init;
     const lacksKeys = await this.#lacksKeys(init, options);
@@ -136,12 +143,12 @@ export class GrantIssuer {
     ];
     const delegate = await this.#keyrings.person(init.delegate, options);
     const serial = this.#keyrings.kitSerial(patient);
-    const { names, fallback, emptyAtHeight } = await compartmentsUpTo(
-      this.#connection,
-      this.#keyrings,
-      { patient, condition, serial },
-      options,
-    );
+    const found =
+      listed?.serial === serial
+        ? listed
+        : await compartmentsUpTo(this.#connection, this.#keyrings, { patient, condition, serial }, options);
+    const { fallback, emptyAtHeight } = found;
+    const names = [...found.names];
     if (names.length === 0) throw new ClientError('no-access', { what: 'no seed' });
     const partsMax = isRunning ? GRANT_PARTS_MAX : 1;
     if (emptyAtHeight !== undefined && names.length + fallback.length <= partsMax * GRANT_REKEYS_MAX) {
@@ -154,7 +161,9 @@ export class GrantIssuer {
         what: `more than ${partsMax * GRANT_REKEYS_MAX} compartments`,
       });
     // Release 0.3.0 ignores `LACKS_KEYS`. With the height 0 it reports a gap for any record of an earlier generation.
-    const coverage = encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight);
+    keywords.push(encodeGrantCoverage(serial, lacksKeys ? 0 : emptyAtHeight));
+    // Only the longest letter, in a later part of a share, leaves no room.
+    if (parts > 1 && keywords.length < GRANT_KEYWORDS_MAX) keywords.push(encodeRoundSize(names.length));
     const nonce = backend.random(GRANT_NONCE_BYTES);
     const grant = grantIdOf(keys.id, patient, nonce);
     const sealed = await this.#seal(
@@ -164,7 +173,7 @@ export class GrantIssuer {
         nonce,
         names: names.slice(0, GRANT_REKEYS_MAX),
         threshold: (least) => init.threshold ?? least,
-        terms: { purpose, expiresAtMs, keywords: [...keywords, coverage] },
+        terms: { purpose, expiresAtMs, keywords },
       },
       options,
     );
@@ -183,7 +192,7 @@ export class GrantIssuer {
       months: [...(condition[0]?.months ?? [])],
     });
     // The grant stands. If its other parts fail, the next writer adds them, and until then the delegate's searches say so.
-    if (parts > 1) await this.#extend(grant, options).catch(ignoreClientError);
+    if (parts > 1) await this.#extend(grant, options, new Map([[serial, names]])).catch(ignoreClientError);
     return { ...submitted, grant };
   }
 
@@ -265,8 +274,12 @@ export class GrantIssuer {
     }
   }
 
-  async #extend(id: Uint8Array, options: CallOptions): Promise<void> {
-    const rounds = new Map<number, readonly CompartmentName[]>();
+  /** `rounds` has the compartments that are listed already, by the serial of their round. */
+  async #extend(
+    id: Uint8Array,
+    options: CallOptions,
+    rounds = new Map<number, readonly CompartmentName[]>(),
+  ): Promise<void> {
     for (;;) {
       const found = await this.#extensible(id, options);
       if (found === undefined) return;

@@ -18,7 +18,7 @@ import { mapConcurrently } from '../transport/concurrency.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { mayHaveFallenBack } from '../keyring/device-fallback.ts';
-import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage } from './grant-compartments.ts';
+import { COVERS_FALLBACK, LACKS_KEYS, parseGrantCoverage, parseRoundSize } from './grant-compartments.ts';
 import { tryEachKey } from '../key-rotation/former-keys.ts';
 import { compartmentText } from '../search/search-compartments.ts';
 
@@ -149,13 +149,17 @@ export class ReceivedGrants {
   }
 }
 
-/** Whether every finished round has each category and month of the first, one generation further than the round before. */
+/**
+ * Whether the first round has as many compartments as its issuer listed, and every finished round has each category and
+ * month of the first, one generation further than the round before.
+ */
 function areRoundsWhole(parts: readonly (GrantPart | undefined)[], partsPerRound: number): boolean {
   const namesIn = (round: number): CompartmentName[] =>
     parts
       .slice(round * partsPerRound, (round + 1) * partsPerRound)
       .flatMap((part) => part?.terms.compartments.map(({ compartment }) => compartment.name) ?? []);
   const first = namesIn(0);
+  if (new Set(first.map(compartmentText)).size < parseRoundSize(parts[0]?.terms.keywords ?? [])) return false;
   const newest = new Map<string, number>();
   for (const { category, generation } of first)
     newest.set(category, Math.max(generation, newest.get(category) ?? 0));

@@ -11,7 +11,7 @@ import { decodeBlock } from '#consensus';
 import { verifyReceipt } from '#client/sdk';
 import { CATEGORIES, monthsBetween } from '#client/clinical';
 import { failureCode, NOVEMBER, openClinic, registerAndApprove } from '../support/clinic.ts';
-import { fetchUrl, refusalResponse } from '../support/fake-responses.ts';
+import { withoutExtensions } from '../support/without-extensions.ts';
 
 const DAY_MS = 86_400_000;
 const JANUARY = '2027-01';
@@ -57,16 +57,6 @@ async function shared(init = {}, rules?: number) {
   const extensions = () => readRunningGrant(get, grant)?.extensions ?? [];
   const write = (...records) => network.client(maria.keys).records.upload({ patient, records });
   return { ...clinic, patient, carl, grant, terms, get, extensions, endAnotherShare, bobReads, write };
-}
-
-/** A client whose node refuses to take extensions, as if it had crashed before sending them. */
-function withoutExtensions(network, keys) {
-  return network.clientOver(keys, async (input, init) => {
-    const isExtension =
-      fetchUrl(input).endsWith('/transactions') &&
-      Buffer.from(JSON.parse(init.body).transaction, 'base64url').includes('grant.extend');
-    return isExtension ? refusalResponse(400, 'bad-request') : await network.fetchOf(0)(input, init);
-  });
 }
 
 describe('a running share', () => {
