@@ -86,6 +86,15 @@ export const NETWORK_START_MS = Date.UTC(2026, 10, 22, 8);
 /** A network that nobody writes to makes a block this often. */
 const IDLE_MS = 60_000;
 
+export const fakeNodeRoot = (node: number): Uint8Array => new Uint8Array(32).fill(node + 1);
+
+/** Settings for a network whose chain real nodes will continue. */
+export interface Founding {
+  readonly name?: string;
+  readonly startMs?: number;
+  readonly peers?: readonly { peerId: string; addresses: string[] }[];
+}
+
 /** A whole network in one process: the real ledger, real certificates, real proxies; only the wire is missing. */
 export class FakeNetwork {
   readonly backend: Backend;
@@ -106,7 +115,7 @@ export class FakeNetwork {
   tampering: Tampering = {};
   state: LedgerState;
   height = 0;
-  timeMs = NETWORK_START_MS;
+  timeMs: number;
   term = 0;
   recordLog = createRecordLog(this);
   tagIndex = new TagIndex({ recordLog: this.recordLog, state: () => this.state });
@@ -119,13 +128,15 @@ export class FakeNetwork {
   readonly #challenges = new Map<string, Uint8Array>();
   /** The heights of the reports of a refused batch: a node answers a committed transaction with its block. */
   #reported = new Map<string, number>();
-  #blockMs = NETWORK_START_MS;
+  #blockMs: number;
   #parent: { hash: Uint8Array; certificate: CommitCertificate | null };
 
-  constructor(backend: Backend, size = 4, rules = RULES_KNOWN) {
+  constructor(backend: Backend, size = 4, rules = RULES_KNOWN, founding: Founding = {}) {
+    const { name = 'test', startMs = NETWORK_START_MS, peers = [] } = founding;
+    this.timeMs = this.#blockMs = startMs;
     this.backend = backend;
     this.nodes = Array.from({ length: size }, (_, i) =>
-      deriveNodeKeys(backend, new Uint8Array(32).fill(i + 1)),
+      deriveNodeKeys(backend, fakeNodeRoot(i)),
     );
     this.administrators = this.nodes.map((_, i) =>
       [0, 1].map((k) => keysFromName(backend, `administrator ${i} ${k}`)),
@@ -137,12 +148,13 @@ export class FakeNetwork {
       sealKey: keys.seal.publicKey,
       peerId: `peer-${i}`,
       addresses: [],
+      ...peers[i],
       administrators: (this.administrators[i] ?? []).map(({ publicKeys }) => publicKeys),
     }));
     this.genesisBytes = encodeGenesis({
       version: rules,
-      name: 'test',
-      timeMs: NETWORK_START_MS - 1,
+      name,
+      timeMs: startMs - 1,
       parameters: defaultParameters(size),
       institutions,
     });
@@ -187,7 +199,7 @@ export class FakeNetwork {
       reportStore: options.reportStore,
       localCodes: options.localCodes,
       onUnmappedCode: options.onUnmappedCode,
-      clock: { now: options.now ?? (() => Math.max(this.timeMs, NETWORK_START_MS)) },
+      clock: { now: options.now ?? (() => Math.max(this.timeMs, this.genesis.timeMs + 1)) },
     });
   }
 

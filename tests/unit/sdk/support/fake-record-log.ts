@@ -7,6 +7,8 @@ import type { LedgerStore, PrivateRow } from '#storage';
 import type { FakeNetwork } from './fake-network.ts';
 import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';
 
+const INSERTIONS_MAX = 256;
+
 /** The log of a real node, over rows in memory. */
 export function createRecordLog(
   network: Pick<FakeNetwork, 'chain' | 'state' | 'height'>,
@@ -74,9 +76,11 @@ export async function tagsAnswer(
 /** The rows of one node in memory, beside the blocks of a chain: as much of a ledger store as a log of records uses. */
 export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' | 'range' | 'writeSoon'> {
   readonly #chain: readonly { block: Uint8Array; certificate: Uint8Array }[];
-  /** By room and key, in hex; sorted when it is read. */
+  /** By room and key, in hex. */
   readonly #rows = new Map<string, [key: Uint8Array, value: Uint8Array]>();
-  #sorted: string[] | undefined;
+  /** The names of rows in order, including deleted ones, and those that the next range must sort in. */
+  #names: string[] = [];
+  readonly #added: string[] = [];
 
   constructor(chain: readonly { block: Uint8Array; certificate: Uint8Array }[]) {
     this.#chain = chain;
@@ -91,12 +95,27 @@ export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' 
   }
 
   range(room: string, prefix: Uint8Array, limit: number, from = prefix): [Uint8Array, Uint8Array][] {
-    this.#sorted ??= [...this.#rows.keys()].toSorted((a, b) => (a < b ? -1 : 1));
+    const names = this.#sortedNames();
     const [start, first] = [`${room}/${toHex(prefix)}`, `${room}/${toHex(from)}`];
-    return this.#sorted
-      .filter((name) => name.startsWith(start) && name >= first)
-      .slice(0, limit)
-      .flatMap((name) => [this.#rows.get(name) ?? []] as [Uint8Array, Uint8Array][]);
+    const found: [Uint8Array, Uint8Array][] = [];
+    let at = positionOf(names, first > start ? first : start);
+    for (; found.length < limit && names[at]?.startsWith(start); at += 1) {
+      const row = this.#rows.get(names[at]!);
+      if (row !== undefined) found.push(row);
+    }
+    return found;
+  }
+
+  #sortedNames(): readonly string[] {
+    const added = this.#added.splice(0);
+    // Each insertion moves the whole list, so sorting is faster for many names.
+    if (added.length > INSERTIONS_MAX) this.#names = [...new Set([...this.#names, ...added])].toSorted();
+    else
+      for (const name of added) {
+        const at = positionOf(this.#names, name);
+        if (this.#names[at] !== name) this.#names.splice(at, 0, name);
+      }
+    return this.#names;
   }
 
   list(room: string): [Uint8Array, Uint8Array][] {
@@ -105,9 +124,21 @@ export class MemoryRows implements Pick<LedgerStore, 'blockAt' | 'get' | 'list' 
 
   writeSoon(rows: Iterable<PrivateRow>): void {
     for (const [room, key, value] of rows) {
-      if (value === null) this.#rows.delete(`${room}/${toHex(key)}`);
-      else this.#rows.set(`${room}/${toHex(key)}`, [key, value]);
+      const name = `${room}/${toHex(key)}`;
+      if (!this.#rows.has(name)) this.#added.push(name);
+      if (value === null) this.#rows.delete(name);
+      else this.#rows.set(name, [key, value]);
     }
-    this.#sorted = undefined;
   }
+}
+
+/** The position of the first name that is not before `name`. */
+function positionOf(names: readonly string[], name: string): number {
+  let [low, high] = [0, names.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (names[middle]! < name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
