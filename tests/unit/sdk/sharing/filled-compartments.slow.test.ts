@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import { monthsBetween } from '#client/clinical';
 import { deviceAnswer, type PhrClient } from '#client/sdk';
-import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/search/record-log.ts';
+import { DEVICE_RECORDS_MAX } from '../../../../client/sdk/search/lane-counter.ts';
 import { compartmentText } from '../../../../client/sdk/search/search-compartments.ts';
 import { NOVEMBER, openClinic } from '../support/clinic.ts';
 import { DAY_MS } from '../support/region.ts';

@@ -135,9 +135,7 @@ export class FakeNetwork {
     const { name = 'test', startMs = NETWORK_START_MS, peers = [] } = founding;
     this.timeMs = this.#blockMs = startMs;
     this.backend = backend;
-    this.nodes = Array.from({ length: size }, (_, i) =>
-      deriveNodeKeys(backend, fakeNodeRoot(i)),
-    );
+    this.nodes = Array.from({ length: size }, (_, i) => deriveNodeKeys(backend, fakeNodeRoot(i)));
     this.administrators = this.nodes.map((_, i) =>
       [0, 1].map((k) => keysFromName(backend, `administrator ${i} ${k}`)),
     );
