@@ -45,7 +45,7 @@ export interface ConnectionInit {
    * more, and is for devices that cannot hold a patient's whole record log. See `SearchResult.matched`.
    */
   readonly matching?: 'device' | 'questions';
-  /** Returns the device's cache for other people's keyrings and for `records.digest`. Called only when needed. */
+  /** Returns the device's sealed cache for other people's keyrings, long record logs and `records.digest`. Called only when needed. */
   readonly keptKeyrings?: () => Promise<KeyringCache>;
   /**
    * Storage for working while the institution is cut off. Audit lines and the outbox wait here, and a passphrase that was

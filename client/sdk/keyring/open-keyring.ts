@@ -8,7 +8,7 @@ import { decodeKeyringContents, type KeyringContents } from './contents.ts';
 
 /**
  * Where a device keeps what was in the keyrings of others between sessions, sealed by itself: a doctor has hundreds, and
- * opening each takes milliseconds. With them lies what `Records.digest` makes of records.
+ * opening each takes milliseconds. It also holds verified record logs and the results of `Records.digest`. An entry has at most 256 KiB.
  */
 export interface KeyringCache {
   get(name: string): Promise<Uint8Array | undefined>;

@@ -39,6 +39,18 @@ export interface LogRecord {
   readonly tag?: Uint8Array;
 }
 
+/** A lane as plain data, for the device's cache. */
+export interface SavedLane {
+  readonly writer: Uint8Array;
+  readonly isDevice: boolean;
+  readonly records: readonly LogRecord[];
+  readonly tags: Uint8Array;
+  readonly missing: SequenceRange[];
+  readonly passedOver: readonly SequenceRange[];
+  readonly length: number;
+  readonly provisional: Provisional;
+}
+
 const NOTHING_PROVISIONAL: Provisional = { from: null, replaced: 0 };
 
 /** What one writer anchored for one patient. The ledger counts a lane, so that nothing of it can be left out. */
@@ -58,6 +70,31 @@ export class LaneLog {
   constructor(writer: Uint8Array, isDevice: boolean) {
     this.writer = writer;
     this.isDevice = isDevice;
+  }
+
+  static restore(saved: SavedLane): LaneLog {
+    const lane = new LaneLog(saved.writer, saved.isDevice);
+    for (const record of saved.records) lane.records[record.sequence] = record;
+    // The copy is aligned, which the decoder's view may not be.
+    lane.#tags = TagTable.from(new Int32Array(Uint8Array.from(saved.tags).buffer));
+    lane.#missing = saved.missing;
+    lane.#passedOver.push(...saved.passedOver);
+    lane.#length = saved.length;
+    lane.#provisional = saved.provisional;
+    return lane;
+  }
+
+  save(): SavedLane {
+    return {
+      writer: this.writer,
+      isDevice: this.isDevice,
+      records: Object.values(this.records),
+      tags: new Uint8Array(this.#tags.entries().buffer),
+      missing: this.#missing,
+      passedOver: this.#passedOver,
+      length: this.#length,
+      provisional: this.#provisional,
+    };
   }
 
   get length(): number {

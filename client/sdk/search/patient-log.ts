@@ -1,5 +1,16 @@
+import { toHex } from '#crypto';
 import { ERASURE_LANE, erasurePosition, assertProof, type LaneRange } from '#node/api';
-import type { LaneLog } from './lane-log.ts';
+import { LaneLog, type SavedLane } from './lane-log.ts';
+
+/** A log as plain data, for the device's cache. Change `FORMAT` in `log-store.ts` with this shape. */
+export interface SavedLog extends Pick<PatientLog, 'devices' | 'streams' | 'erased' | 'height'> {
+  readonly lanes: readonly SavedLane[];
+  readonly erasures: SavedErasures;
+  readonly countedFromMs: number | null;
+  readonly countedThroughMs: number | null;
+}
+
+type SavedErasures = readonly [from: number, to: number, end: number, token: string];
 
 /** The verified anchors of one patient, as far as this device has fetched them. */
 export class PatientLog {
@@ -12,6 +23,8 @@ export class PatientLog {
   readonly devices: Uint8Array[] = [];
   /** Devices whose lanes are too long to be fetched. */
   streams: readonly Uint8Array[] = [];
+  /** The records that the fetched erasures name. */
+  readonly erased: Uint8Array[] = [];
   readonly erasures = new ErasureTracker();
   /** The lanes were counted at this height. */
   height = 0;
@@ -22,6 +35,35 @@ export class PatientLog {
 
   constructor(patient: Uint8Array) {
     this.patient = patient;
+  }
+
+  save(): SavedLog {
+    const { devices, streams, erased, height, countedFromMs, countedThroughMs = null } = this;
+    return {
+      devices,
+      streams,
+      erased,
+      height,
+      lanes: [...this.lanes.values()].map((lane) => lane.save()),
+      erasures: this.erasures.save(),
+      countedFromMs: Number.isFinite(countedFromMs) ? countedFromMs : null,
+      countedThroughMs,
+    };
+  }
+
+  /** Fills an empty log. */
+  restore(saved: SavedLog): void {
+    for (const lane of saved.lanes) {
+      this.lanes.set(toHex(lane.writer), LaneLog.restore(lane));
+      for (const { id, previous } of lane.records) if (previous) this.amendedBy.set(toHex(previous), id);
+    }
+    this.devices.push(...saved.devices);
+    for (const id of saved.erased) this.erased.push(id);
+    this.erasures.restore(saved.erasures);
+    this.streams = saved.streams;
+    this.height = saved.height;
+    this.countedFromMs = saved.countedFromMs ?? Number.POSITIVE_INFINITY;
+    this.countedThroughMs = saved.countedThroughMs ?? undefined;
   }
 
   /** The number of records that were fetched. */
@@ -46,6 +88,14 @@ class ErasureTracker {
     this.#token = token;
     this.#end = erasurePosition(height + 1, 0);
     this.#to = this.#end;
+  }
+
+  save(): SavedErasures {
+    return [this.#from, this.#to, this.#end, this.#token];
+  }
+
+  restore(saved: SavedErasures): void {
+    [this.#from, this.#to, this.#end, this.#token] = saved;
   }
 
   missing(): LaneRange[] {

@@ -14,6 +14,7 @@ import { TAG_PADDING } from '../records/tag-padding.ts';
 import { fetchAnchors, verifyLogTransaction, type VerifiedHeadCache } from './fetch-anchors.ts';
 import { LaneCounter } from './lane-counter.ts';
 import { WHOLE_LOG, type LaneLog, type LogRecord, type LogWindow } from './lane-log.ts';
+import { LogStore } from './log-store.ts';
 import { PatientLog } from './patient-log.ts';
 import { LogBatcher } from './log-batcher.ts';
 import { SerialQueue } from '../transport/concurrency.ts';
@@ -47,11 +48,13 @@ export class PatientLogCache {
   readonly #readings = new Map<string, LogCacheEntry>();
   readonly #batcher: LogBatcher;
   readonly #counter: LaneCounter;
+  readonly #store: LogStore;
 
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#batcher = new LogBatcher(connection.api);
     this.#counter = new LaneCounter(connection.state);
+    this.#store = new LogStore(connection);
   }
 
   /**
@@ -71,6 +74,7 @@ export class PatientLogCache {
     const lanes = (): LaneLog[] => [...log.lanes.values()];
     while (isMissing(lanes(), reach) || log.erasures.missing().length > 0)
       await this.#fetch(reading, lanes(), reach, options);
+    void this.#store.save(log);
     return look(log);
   }
 
@@ -78,9 +82,13 @@ export class PatientLogCache {
   async count(patient: Uint8Array, sinceMs: number, options: CallOptions): Promise<void> {
     const reading = this.#readingOf(patient);
     const { log, counts } = reading;
+    const countFrom = async (fromMs: number): Promise<void> => {
+      await this.#store.restore(log, options);
+      await this.#counter.count(log, fromMs, options);
+    };
     // A count that has begun may predate a write that the caller knows of, and so may one from a caller's cached values.
     const join = (): Promise<void> => {
-      if (options.known !== undefined) return counts.run(() => this.#counter.count(log, sinceMs, options));
+      if (options.known !== undefined) return counts.run(() => countFrom(sinceMs));
       if (reading.next !== undefined) {
         reading.next.sinceMs = Math.min(reading.next.sinceMs, sinceMs);
         return reading.next.done;
@@ -88,7 +96,7 @@ export class PatientLogCache {
       const done = counts.run(async () => {
         const earliestMs = reading.next?.sinceMs ?? sinceMs;
         reading.next = undefined;
-        await this.#counter.count(log, earliestMs, options);
+        await countFrom(earliestMs);
       });
       reading.next = { sinceMs, done };
       return done;
@@ -103,7 +111,10 @@ export class PatientLogCache {
   async own(patient: Uint8Array, options: CallOptions, firstOf: () => Promise<number>): Promise<LaneLog> {
     const { id } = this.#connection.keys;
     const reading = this.#readingOf(patient);
-    const { lane, isLong } = await reading.counts.run(() => this.#counter.countOne(reading.log, id, options));
+    const { lane, isLong } = await reading.counts.run(async () => {
+      await this.#store.restore(reading.log, options);
+      return await this.#counter.countOne(reading.log, id, options);
+    });
     const from = isLong ? Math.min(lane.provisionalFrom ?? lane.length, await firstOf()) : 0;
     const reach = { ...WHOLE_LOG, from };
     while (isMissing([lane], reach)) await this.#fetch(reading, [lane], reach, options);
@@ -187,6 +198,7 @@ export class PatientLogCache {
     if (transaction.kind === 'record.erase') {
       assertProof(equalBytes(transaction.body.patient, log.patient), 'a foreign anchor');
       for (const id of transaction.body.records) this.#connection.erased.add(toHex(id));
+      log.erased.push(...transaction.body.records);
       return [erasurePosition(height, anchor.place.index)];
     }
     assertProof(transaction.kind === 'record.anchor', 'no anchor');

@@ -34,6 +34,25 @@ export class TagTable {
     return left;
   }
 
+  /** Each tag's words followed by its sequence, for `TagTable.from`. */
+  entries(): Int32Array {
+    const entries = new Int32Array(this.#count * (TAG_WORDS + 1));
+    let at = 0;
+    for (const [slot, sequence] of this.#sequences.entries()) {
+      if (sequence === FREE) continue;
+      for (let i = 0; i < TAG_WORDS; i++) entries[at++] = this.#tags[slot * TAG_WORDS + i] as number;
+      entries[at++] = sequence;
+    }
+    return entries;
+  }
+
+  static from(entries: Int32Array): TagTable {
+    const table = new TagTable();
+    for (let at = 0; at < entries.length; at += TAG_WORDS + 1)
+      table.add(entries, at, entries[at + TAG_WORDS] as number);
+    return table;
+  }
+
   /** The sequence of the record with the tag at `at`; -1 when there is none. */
   find(tags: Int32Array, at: number): number {
     return this.#sequences[this.#slotOf(tags, at)] as number;

@@ -10,6 +10,9 @@ export function sealRow(keys: DraftKeys, name: string, plaintext: Uint8Array): S
   return { slot: toHex(slot), owner: toHex(keys.owner), box, savedAtMs: Date.now() };
 }
 
+export const getRow = (store: SealedStore, slot: string): Promise<SealedRow | undefined> =>
+  storeRequest<SealedRow | undefined>(store, 'readonly', (rows) => rows.get(slot));
+
 export const putRow = (store: SealedStore, row: SealedRow): Promise<unknown> =>
   storeRequest(store, 'readwrite', (rows) => rows.put(row));
 
@@ -26,7 +29,7 @@ export async function openRow(
   name: string,
 ): Promise<{ value: unknown; savedAtMs: number } | undefined> {
   const slot = draftSlot(keys, name);
-  const row = await storeRequest<SealedRow | undefined>(store, 'readonly', (rows) => rows.get(toHex(slot)));
+  const row = await getRow(store, toHex(slot));
   if (row === undefined) return undefined;
   const text = new TextDecoder().decode(openDraft(keys, slot, row.box));
   return { value: JSON.parse(text), savedAtMs: row.savedAtMs };

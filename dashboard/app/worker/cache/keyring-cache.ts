@@ -1,10 +1,15 @@
 import { draftKeys, draftSlot, openDraft, toHex, type DraftKeys, type PersonKeys } from '#crypto';
 import type { KeyringCache } from '#client/sdk';
 import type { SealedRow } from '../browser-store/database.ts';
-import { putRow, removeRow, rowsOf, sealRow } from '../browser-store/sealed-rows.ts';
+import { getRow, putRow, removeRow, rowsOf, sealRow } from '../browser-store/sealed-rows.ts';
 
 /** What was opened so long ago is opened anew: patients go, and their keys with them. */
 const KEPT_MS = 30 * 86_400_000;
+
+/** A person's rows are all read at once. A larger one is listed with an empty box, and stored apart until it is needed. */
+const LISTED_BYTES_MAX = 16 * 1024;
+
+const apartSlot = (slot: string): string => `${slot}/apart`;
 
 type Root = Pick<PersonKeys, 'root' | 'id'>;
 
@@ -28,7 +33,9 @@ export function browserKeyringCache(person: Root): KeyringCache {
       const slot = draftSlot(keys, rowName(name));
       const stored = (await all).get(toHex(slot));
       try {
-        return stored && openDraft(keys, slot, stored.box);
+        const box =
+          stored?.box.length === 0 ? (await getRow('keyrings', apartSlot(stored.slot)))?.box : stored?.box;
+        return box && openDraft(keys, slot, box);
       } catch {
         return undefined;
       }
@@ -38,8 +45,11 @@ export function browserKeyringCache(person: Root): KeyringCache {
       if (keys === undefined) return;
       try {
         const row = sealRow(keys, rowName(name), contents);
-        await putRow('keyrings', row);
-        (await found.get(person))?.set(row.slot, row);
+        const isLarge = row.box.length > LISTED_BYTES_MAX;
+        const listed = isLarge ? { ...row, box: new Uint8Array() } : row;
+        await putRow('keyrings', listed);
+        if (isLarge) await putRow('keyrings', { ...row, slot: apartSlot(row.slot), owner: '' });
+        (await found.get(person))?.set(row.slot, listed);
       } catch {
         // A browser that keeps nothing, and one that is too large: it is opened each time.
       }
@@ -53,7 +63,9 @@ export async function clearKeyringCache(person: Root): Promise<void> {
   if (keys !== undefined) for (const slot of (await allOf(toHex(keys.owner))).keys()) await remove(slot);
 }
 
-const remove = (slot: string): Promise<unknown> => removeRow('keyrings', slot).catch(() => undefined);
+async function remove(slot: string): Promise<void> {
+  for (const one of [apartSlot(slot), slot]) await removeRow('keyrings', one).catch(() => undefined);
+}
 
 /** By slot; empty where a browser keeps nothing. */
 async function allOf(owner: string): Promise<Map<string, SealedRow>> {
