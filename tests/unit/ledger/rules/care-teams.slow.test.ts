@@ -1,6 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import {
   EMERGENCY_READER,
+  INSTITUTION_PERIODS_BEFORE_V5_MAX,
+  INSTITUTION_PERIODS_MAX,
   isUnlockable,
   readCare,
   readCount,
@@ -41,6 +43,24 @@ beforeEach(() => {
 const admit = (more) => chain.must('day nurse', 'care.open', admission(chain, 'day nurse', ward, more));
 const refer = () => chain.must('gp', 'care.open', referral(chain, ward));
 const unlock = (sender, reader, scope) => chain.send(sender, 'key.request', keyRequest(chain, reader, scope));
+
+test.each([
+  [4, INSTITUTION_PERIODS_BEFORE_V5_MAX],
+  [5, INSTITUTION_PERIODS_MAX],
+])('under rules %i one institution gets %i of her teams, which leaves places for others', (rules, max) => {
+  const region = addStandardActors(new Consortium(genesisOf('test', rules)));
+  settleNetworkKey(region);
+  addCareScene(region);
+  const referTo = (name, home) =>
+    region.send(
+      'gp',
+      'care.open',
+      referral(region, addTeam(region, name, home, [`${name} lead`, `${name} nurse`])),
+    );
+  const answers = Array.from({ length: max + 1 }, (_, i) => referTo(`unit ${i}`, 'east'));
+  expect(answers).toEqual([...Array.from({ length: max }, () => 'ok'), 'too-many-teams']);
+  expect(referTo('clinic', 'south')).toBe('ok');
+});
 
 describe('a team', () => {
   test('takes no lead or member from its administrators', () => {

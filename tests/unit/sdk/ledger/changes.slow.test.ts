@@ -1,0 +1,105 @@
+import { describe, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { changeBucketOf, CHANGED_PATIENTS_MAX, STATE } from '#consensus/ledger';
+import { DAY_MS, World } from '../../../sim/lifetimes/world.ts';
+
+/** Follows one watcher's list: each call says whether the patient changed since the last one, or undefined for "unknown". */
+async function follow(world: World, watcher: Uint8Array, by = 'gp') {
+  const { changes } = await world.as(by);
+  let { cursor } = await changes.patients({ watchers: [watcher] });
+  return async () => {
+    const answer = await (await world.as(by)).changes.patients({ watchers: [watcher], since: cursor });
+    cursor = structuredClone(answer.cursor);
+    return answer.patients?.map(toHex).includes(toHex(world.patient));
+  };
+}
+
+describe('the change list', () => {
+  it('of a team names a patient from her admission to her discharge, but not for a reading', async () => {
+    using world = await World.open();
+    await world.enrol();
+    const team = await world.team('ward');
+    const hasChanged = await follow(world, team, 'nurse');
+    await world.write('gp', 'allergy', 'zqlatex');
+    expect(await hasChanged()).toBe(false);
+    await world.refer('gp', 'ward');
+    expect([await hasChanged(), await hasChanged()]).toEqual([true, false]);
+    await world.read('nurse');
+    expect(await hasChanged()).toBe(false);
+    await world.write('gp', 'allergy', 'zqnuts');
+    expect(await hasChanged()).toBe(true);
+    await (await world.as('chief')).carePeriods.end(world.patient, team);
+    expect(await hasChanged()).toBe(true);
+    await world.write('gp', 'allergy', 'zqeggs');
+    expect(await hasChanged()).toBe(false);
+  });
+
+  it('of a doctor names the patients whom she is in charge of or covers for', async () => {
+    using world = await World.open();
+    const pat = await world.as('pat');
+    const [alice, bob] = [await world.id('alice'), await world.id('bob')];
+    const lists = [await follow(world, alice), await follow(world, bob)];
+    const changed = () => Promise.all(lists.map((hasChanged) => hasChanged()));
+    await world.assign('alice');
+    expect(await changed()).toEqual([true, false]);
+    await pat.submit('cover.create', { patient: world.patient, doctors: [bob], untilMs: world.now + DAY_MS });
+    await changed();
+    await world.write('pat', 'allergy', 'zqlatex');
+    expect(await changed()).toEqual([true, true]);
+    world.wait(2);
+    await pat.care.endAssignment(world.patient, alice);
+    expect(await changed()).toEqual([true, false]);
+  });
+
+  it('answers for a time, unless that lies before the vote or before a change that it has dropped', async () => {
+    using world = await World.open(4);
+    await world.enrol();
+    const [{ changes }, team, beforeMs] = [await world.as('gp'), await world.team('practice'), world.now];
+    const since = async (timeMs: number) =>
+      (await changes.patients({ watchers: [team], since: { timeMs } })).patients?.length;
+    expect(await since(beforeMs)).toBeUndefined();
+    await world.voteRules();
+    await world.write('gp', 'allergy', 'zqlatex');
+    const afterMs = world.now;
+    expect([await since(beforeMs), await since(afterMs + 1)]).toEqual([undefined, 0]);
+
+    const bucket = changeBucketOf(world.patient);
+    const recent = Array.from({ length: CHANGED_PATIENTS_MAX }, (_, i) => ({
+      id: new Uint8Array(32).fill(i),
+      timeMs: afterMs,
+    }));
+    const full = STATE.changeBucket.encode({ recent, droppedMs: 0 });
+    world.network.state = world.network.state.with([[STATE.changeBucket.key(team, bucket), full]]);
+    world.network.commit([]);
+    await world.write('gp', 'allergy', 'zqnuts');
+    expect([await since(afterMs), await since(afterMs + 1)]).toEqual([undefined, 1]);
+  });
+
+  it('says nothing for a cursor from before a restart', async () => {
+    using world = await World.open();
+    await world.enrol();
+    world.backUp();
+    await world.write('gp', 'allergy', 'zqlatex');
+    const hasChanged = await follow(world, await world.team('practice'));
+    await world.restart();
+    expect([await hasChanged(), await hasChanged()]).toEqual([undefined, false]);
+  });
+});
+
+describe.each([4, 5])('the version of a chart under rules %i', (rules) => {
+  it('tells a write from an erasure', async () => {
+    using world = await World.open(rules);
+    const pat = await world.as('pat');
+    const versionNow = async () => (await pat.changes.charts([world.patient]))[0];
+    expect(await versionNow()).toMatchObject({ writtenMs: 0 });
+    const { recordId } = await world.write('pat', 'allergy', 'zqlatex');
+    const first = await versionNow();
+    expect(await versionNow()).toEqual(first);
+    await world.write('pat', 'allergy', 'zqnuts');
+    const second = await versionNow();
+    expect([second.records === first.records, second.erasures === first.erasures]).toEqual([false, true]);
+    await pat.submit('record.erase', { patient: world.patient, records: [recordId] });
+    const third = await versionNow();
+    expect([third.records === second.records, third.erasures === second.erasures]).toEqual([false, false]);
+  });
+});
