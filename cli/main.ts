@@ -60,6 +60,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     behindProxy: config.api.behindProxy,
     allowedOrigins: config.api.allowedOrigins ?? [],
     trustedNetworks: config.api.trustedNetworks ?? [],
+    limits: dashboards.limitsForStreams(config.api.streamsMax),
     ...(config.api.tls && { tls: config.api.tls }),
     ...(config.api.publicOrigin === undefined ? {} : { publicOrigin: config.api.publicOrigin }),
     accountsFile: dataLayout(config.dataDir).accounts,

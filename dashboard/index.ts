@@ -11,6 +11,7 @@ export {
   DASHBOARD_ERROR_CODES,
   DashboardError,
   DEFAULT_LIMITS,
+  limitsForStreams,
   type Dashboard,
   type DashboardErrorCode,
   type DashboardLimits,

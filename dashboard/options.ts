@@ -1,4 +1,5 @@
 import type { Backend } from '#crypto';
+import { STREAMS_MAX_DEFAULT } from '#node/api';
 import type { RelyingPartyInit } from '#node/api/openid.ts';
 import type { CertificateFiles, NodeServices, Clock, Logger } from '#node/services';
 import type { MailOptions } from './mail/smtp-client.ts';
@@ -9,7 +10,16 @@ export interface TokenBucketRate {
   burst: number;
 }
 
-/** Generous enough for a development network on one machine, where everybody comes from one address. */
+/**
+ * The limits that grow with the number of open pages. Besides its stream, a page holds a few connections while it is busy.
+ * @param streamsMax event streams of signed-in people
+ */
+export const limitsForStreams = (streamsMax: number) => ({
+  streamsMax,
+  sessionsMax: Math.max(10_000, 2 * streamsMax),
+  connectionsMax: 2_000 + 3 * streamsMax,
+});
+
 export const DEFAULT_LIMITS = {
   /** Requests of one signed-in account. */
   accountRate: { perSecond: 200, burst: 1000 },
@@ -19,12 +29,10 @@ export const DEFAULT_LIMITS = {
   signInRate: { perSecond: 20, burst: 200 },
   /** `person.register` transactions from one address. */
   registrationRate: { perSecond: 2, burst: 50 },
-  /** Open live views, altogether and from one address. */
-  streamsMax: 256,
-  streamsPerAddressMax: 64,
+  ...limitsForStreams(STREAMS_MAX_DEFAULT),
   sessionsPerAccountMax: 16,
-  sessionsMax: 10_000,
-  connectionsMax: 2048,
+  /** Two for each session, because a reloaded page opens its stream before the old one is seen to close. */
+  streamsPerAccountMax: 32,
   /** Bytes of request bodies that are being received at one time, all requests together. */
   bodyBytesInFlightMax: 128 * 1024 * 1024,
   /** A client that has not sent all its headers by then is cut off. */
@@ -72,7 +80,7 @@ export interface DashboardOptions {
    * count, so the node must not be reachable past the proxy.
    */
   behindProxy?: boolean;
-  /** IP addresses or CIDR ranges of the institution, which have a reserve of sign-ins by passphrase. */
+  /** IP addresses or CIDR ranges of the institution, which get higher limits per address and a reserve of passphrase checks. */
   trustedNetworks?: readonly string[];
   /** Exact origins of applications that may use the API from a browser, with bearer tokens. */
   allowedOrigins?: readonly string[];

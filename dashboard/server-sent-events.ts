@@ -1,9 +1,15 @@
 import type { ServerResponse } from 'node:http';
 import { toHex } from '#crypto';
-import { blockEventSchema, statusSchema, type BlockEvent } from '#node/api';
+import {
+  blockEventSchema,
+  statusSchema,
+  type BlockEvent,
+  type LatestEvents,
+  type NodeStatus,
+} from '#node/api';
 import type { NodeServices, ServiceEvent, Clock, Logger } from '#node/services';
 import { describeFailure, HttpError } from './api/errors.ts';
-import type { DashboardLimits } from './options.ts';
+import { StreamQuota, type StreamLimits, type StreamOwner } from './security/stream-quota.ts';
 
 /** A viewer that has heard nothing for longer than two of these may say that the connection is lost. */
 export const SSE_HEARTBEAT_MS = 5_000;
@@ -12,50 +18,60 @@ export const STATUS_POLL_MS = 1_000;
 export const RECENT_BLOCKS_MAX = 20;
 /** A viewer that lets this many bytes pile up unread is cut off; its browser comes back by itself. */
 export const STREAM_BACKLOG_BYTES_MAX = 256 * 1024;
+/**
+ * Each write to a stream is a system call on the thread that also votes. From this many streams, events are therefore sent
+ * in batches, with a pause of one millisecond for each stream, up to a second.
+ */
+export const BATCHED_STREAMS_MIN = 50;
+const BATCH_PAUSE_MS_MAX = 1_000;
 
-interface Viewer {
-  response: ServerResponse;
-  address: string;
-  /** The session that it was opened with. */
-  session: string | undefined;
-  /** Whose session that is, hex. */
-  account: string | undefined;
+/** Who asks for events. */
+export interface Subscriber extends StreamOwner {
+  /** The newest block that it knows (`Last-Event-ID`). */
+  readonly afterHeight: number;
+  /** The live session that it came with, or what became of that session. */
+  readonly session: { id: string } | 'ended' | 'closed' | undefined;
 }
 
-const SESSION_ENDED = frame('session', JSON.stringify({ state: 'ended' }));
-/** A suspension, or another key: nothing of this person's is for whoever sits before the window. */
-const SESSION_CLOSED = frame('session', JSON.stringify({ state: 'closed' }));
+interface Viewer {
+  readonly response: ServerResponse;
+  owner: StreamOwner;
+  session: string | undefined;
+  release: () => void;
+}
 
 /**
- * Live views by server-sent events: `block`, `status`, `peer`, `session` and `advice`.
+ * Live updates: `block`, `status`, `peer`, `session` and `advice`, as a stream of server-sent events or by polling.
  *
- * A new viewer gets the status and the recent blocks at once. A status at least every HEARTBEAT_MS is the
- * heartbeat. Number of viewers, per address and altogether, and what may lie unread for each are bounded.
+ * A new stream gets the status and the recent blocks at once. A status at least every SSE_HEARTBEAT_MS is the heartbeat.
+ * The number of streams, and what may lie unread in each, are bounded.
  */
 export class SseHub {
   readonly #services: NodeServices;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
+  readonly #quota: StreamQuota;
   readonly #viewers = new Set<Viewer>();
+  /** The live sessions that have polled, by id. */
+  readonly #pollers = new Map<string, { account: string | undefined; hasAdvice: boolean }>();
   readonly #recent: BlockEvent[] = [];
+  readonly #unsent: { blocks: BlockEvent[]; peers: string; status?: (() => NodeStatus) | undefined } = {
+    blocks: [],
+    peers: '',
+  };
   #lastStatus = '';
   #lastStatusAtMs = 0;
   #cancelPoll: (() => void) | undefined;
+  #cancelPause: (() => void) | undefined;
   #unsubscribe: (() => void) | undefined;
-  /** Called when a session has its first view, and when it has none any more. */
+  /** Called when a session gets a stream, and with false whenever it was last seen without one. */
   onWatch: (session: string, isWatched: boolean) => void = () => undefined;
 
-  constructor(init: {
-    services: NodeServices;
-    clock: Clock;
-    logger: Logger;
-    limits: Pick<DashboardLimits, 'streamsMax' | 'streamsPerAddressMax'>;
-  }) {
+  constructor(init: { services: NodeServices; clock: Clock; logger: Logger; limits: StreamLimits }) {
     this.#services = init.services;
     this.#clock = init.clock;
     this.#logger = init.logger;
-    this.#limits = init.limits;
+    this.#quota = new StreamQuota(init.limits);
   }
 
   start(): void {
@@ -65,44 +81,26 @@ export class SseHub {
   stop(): void {
     this.#unsubscribe?.();
     this.#cancelPoll?.();
+    this.#cancelPause?.();
     this.#cancelPoll = undefined;
     for (const viewer of this.#viewers) viewer.response.end();
     this.#viewers.clear();
   }
 
-  get viewers(): number {
-    return this.#viewers.size;
-  }
-
   /**
-   * Turns a response into a live view.
+   * Turns a response into a stream.
    *
-   * @param init.afterHeight newest block that the viewer knows already (Last-Event-ID)
-   * @param init.session the live session that it came with, or that the one it came with is over: told at once
    * @throws HttpError `streams-full`
    */
-  attach(
-    response: ServerResponse,
-    init: {
-      address: string;
-      afterHeight: number;
-      session?: { id: string } | 'ended' | undefined;
-      account?: string | undefined;
-    },
-  ): void {
-    const fromAddress = [...this.#viewers].filter(({ address }) => address === init.address).length;
-    if (this.#viewers.size >= this.#limits.streamsMax || fromAddress >= this.#limits.streamsPerAddressMax) {
-      throw new HttpError('streams-full', {}, { 'Retry-After': '10' });
-    }
+  attach(response: ServerResponse, subscriber: Subscriber): void {
     // Before the first byte goes out: when the node can not say its status, the viewer gets an error instead.
-    const first = [
-      `retry: 2000\n\n`,
-      frame('status', JSON.stringify(statusSchema.parse(this.#services.status()))),
-    ];
-    for (const block of this.#recent) if (block.height > init.afterHeight) first.push(blockFrame(block));
-    if (init.session === 'ended') first.push(SESSION_ENDED);
-    const session = typeof init.session === 'object' ? init.session.id : undefined;
-    const viewer: Viewer = { response, address: init.address, session, account: init.account };
+    const first = [`retry: 2000\n\n`, frame('status', statusText(this.#services.status()))];
+    const release = this.#quota.take(subscriber);
+    if (release === undefined) throw new HttpError('streams-full', {}, { 'Retry-After': '10' });
+    first.push(...this.#blocksAfter(subscriber.afterHeight).map(blockFrame));
+    if (typeof subscriber.session === 'string') first.push(sessionFrame(subscriber.session));
+    const session = typeof subscriber.session === 'object' ? subscriber.session.id : undefined;
+    const viewer: Viewer = { response, owner: subscriber, session, release };
     this.#viewers.add(viewer);
     if (session !== undefined) this.onWatch(session, true);
     response.once('close', () => this.#drop(viewer));
@@ -111,19 +109,35 @@ export class SseHub {
       'X-Accel-Buffering': 'no',
     });
     this.#send(viewer, first.join(''));
-    this.#cancelPoll ??= this.#clock.setTimeout(() => this.#poll(), STATUS_POLL_MS);
+    this.#cancelPoll ??= this.#clock.setTimeout(() => this.#pollStatus(), STATUS_POLL_MS);
   }
 
-  /** Tells the views that were opened with a session that it is over; they stay open, for what is public. */
+  /** What a stream would have said, for a client that has none. */
+  latest({ afterHeight, session, approvedAccount }: Subscriber): LatestEvents {
+    const news = { status: this.#services.status(), blocks: this.#blocksAfter(afterHeight) };
+    if (typeof session !== 'object') return { ...news, session: session ?? 'none', hasAdvice: false };
+    const hasAdvice = this.#pollers.get(session.id)?.hasAdvice ?? false;
+    this.#pollers.set(session.id, { account: approvedAccount, hasAdvice: false });
+    this.#noteUnwatched(session.id);
+    return { ...news, session: 'live', hasAdvice };
+  }
+
+  /** Tells a session's streams that it is over. They stay open as anonymous ones, if there is room. */
   sessionEnded(id: string, isClosed: boolean): void {
+    this.#pollers.delete(id);
     for (const viewer of this.#viewers) {
       if (viewer.session !== id) continue;
       viewer.session = undefined;
-      this.#send(viewer, isClosed ? SESSION_CLOSED : SESSION_ENDED);
+      viewer.release();
+      viewer.owner = { ...viewer.owner, approvedAccount: undefined };
+      const release = this.#quota.take(viewer.owner);
+      viewer.release = release ?? (() => undefined);
+      this.#send(viewer, sessionFrame(isClosed ? 'closed' : 'ended'));
+      if (release === undefined && this.#viewers.delete(viewer)) viewer.response.end();
     }
   }
 
-  /** The views of a session go on with the one that took its place. */
+  /** The streams of a session go on with the one that took its place. */
   sessionReplaced(id: string, next: string): void {
     for (const viewer of this.#viewers) {
       if (viewer.session !== id) continue;
@@ -132,54 +146,83 @@ export class SseHub {
     }
   }
 
+  #blocksAfter(height: number): BlockEvent[] {
+    return this.#recent.filter((block) => block.height > height);
+  }
+
   #onEvent(event: ServiceEvent): void {
-    try {
-      switch (event.kind) {
-        case 'block':
-          if (this.#recent.push(event.block) > RECENT_BLOCKS_MAX) this.#recent.shift();
-          if (this.#viewers.size > 0) this.#broadcast(blockFrame(event.block));
-          return;
-        case 'status':
-          if (this.#viewers.size > 0) this.#broadcastStatus(JSON.stringify(statusSchema.parse(event.status)));
-          return;
-        case 'peer':
-          this.#broadcast(frame('peer', JSON.stringify({ node: toHex(event.node), state: event.state })));
-          return;
-        case 'advice':
-          for (const viewer of this.#viewers)
-            if (viewer.session !== undefined && viewer.account === toHex(event.reader))
-              this.#send(viewer, frame('advice', '{}'));
-          return;
-      }
-    } catch (error) {
-      this.#logger.error({ kind: event.kind, ...describeFailure(error) }, 'event-not-sent');
+    switch (event.kind) {
+      case 'advice':
+        return this.#announceAdvice(toHex(event.reader));
+      case 'block':
+        this.#unsent.blocks.push(event.block);
+        break;
+      case 'status':
+        this.#unsent.status = () => event.status;
+        break;
+      case 'peer':
+        this.#unsent.peers += frame('peer', JSON.stringify({ node: toHex(event.node), state: event.state }));
+        break;
     }
+    this.#flush();
+  }
+
+  #announceAdvice(reader: string): void {
+    for (const viewer of this.#viewers)
+      if (viewer.owner.approvedAccount === reader) this.#send(viewer, frame('advice', '{}'));
+    for (const poller of this.#pollers.values()) if (poller.account === reader) poller.hasAdvice = true;
   }
 
   /** Runs only while somebody looks. */
-  #poll(): void {
+  #pollStatus(): void {
     if (this.#viewers.size === 0) {
       this.#cancelPoll = undefined;
       return;
     }
-    this.#cancelPoll = this.#clock.setTimeout(() => this.#poll(), STATUS_POLL_MS);
+    this.#cancelPoll = this.#clock.setTimeout(() => this.#pollStatus(), STATUS_POLL_MS);
+    this.#unsent.status ??= () => this.#services.status();
+    this.#flush();
+  }
+
+  /** Sends what has not been sent, unless the pause after the last batch is still running. */
+  #flush(): void {
+    if (this.#cancelPause !== undefined) return;
+    const { blocks, peers, status } = this.#unsent;
+    Object.assign(this.#unsent, { blocks: [], peers: '', status: undefined });
+    this.#recent.push(...blocks);
+    this.#recent.splice(0, this.#recent.length - RECENT_BLOCKS_MAX);
+    if (this.#viewers.size === 0) return;
+    const text = [
+      this.#framed('block', () => blocks.slice(-RECENT_BLOCKS_MAX).map(blockFrame).join('')),
+      status === undefined ? '' : this.#framed('status', () => this.#statusFrame(status())),
+      peers,
+    ].join('');
+    if (text === '') return;
+    for (const viewer of this.#viewers) this.#send(viewer, text);
+    if (this.#viewers.size < BATCHED_STREAMS_MIN) return;
+    const resume = (): void => {
+      this.#cancelPause = undefined;
+      this.#flush();
+    };
+    this.#cancelPause = this.#clock.setTimeout(resume, Math.min(this.#viewers.size, BATCH_PAUSE_MS_MAX));
+  }
+
+  #framed(kind: ServiceEvent['kind'], make: () => string): string {
     try {
-      const status = JSON.stringify(statusSchema.parse(this.#services.status()));
-      const isDue = this.#clock.now() - this.#lastStatusAtMs >= SSE_HEARTBEAT_MS;
-      if (isDue || status !== this.#lastStatus) this.#broadcastStatus(status);
+      return make();
     } catch (error) {
-      this.#logger.error({ kind: 'status', ...describeFailure(error) }, 'event-not-sent');
+      this.#logger.error({ kind, ...describeFailure(error) }, 'event-not-sent');
+      return '';
     }
   }
 
-  #broadcastStatus(status: string): void {
-    this.#lastStatus = status;
-    this.#lastStatusAtMs = this.#clock.now();
-    this.#broadcast(frame('status', status));
-  }
-
-  #broadcast(text: string): void {
-    for (const viewer of this.#viewers) this.#send(viewer, text);
+  /** Empty if the status is unchanged and no heartbeat is due. */
+  #statusFrame(status: NodeStatus): string {
+    const text = statusText(status);
+    const nowMs = this.#clock.now();
+    if (text === this.#lastStatus && nowMs - this.#lastStatusAtMs < SSE_HEARTBEAT_MS) return '';
+    [this.#lastStatus, this.#lastStatusAtMs] = [text, nowMs];
+    return frame('status', text);
   }
 
   #send(viewer: Viewer, text: string): void {
@@ -192,11 +235,21 @@ export class SseHub {
   }
 
   #drop(viewer: Viewer): void {
-    const { session } = viewer;
-    if (!this.#viewers.delete(viewer) || session === undefined) return;
-    if (![...this.#viewers].some((other) => other.session === session)) this.onWatch(session, false);
+    if (!this.#viewers.delete(viewer)) return;
+    viewer.release();
+    if (viewer.session !== undefined) this.#noteUnwatched(viewer.session);
+  }
+
+  #noteUnwatched(session: string): void {
+    for (const viewer of this.#viewers) if (viewer.session === session) return;
+    this.onWatch(session, false);
   }
 }
+
+const statusText = (status: NodeStatus): string => JSON.stringify(statusSchema.parse(status));
+
+/** `closed` follows a suspension or a change of keys: nothing of this person's may stay in the window. */
+const sessionFrame = (state: 'ended' | 'closed'): string => frame('session', JSON.stringify({ state }));
 
 function blockFrame(block: BlockEvent): string {
   return `id: ${block.height}\n${frame('block', JSON.stringify(blockEventSchema.parse(block)))}`;

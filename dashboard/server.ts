@@ -48,9 +48,10 @@ import {
 } from './security/allowed-hosts.ts';
 import { KnownBrowsers } from './security/known-browsers.ts';
 import { PassphraseBudget } from './security/passphrase-budget.ts';
-import { addressKey, RateLimiter } from './security/rate-limits.ts';
+import { addressKey, AddressRateLimiter, RateLimiter } from './security/rate-limits.ts';
 import { SecurityLog } from './security/security-log.ts';
 import { plainCookie, readCookie, readSessionToken, Sessions, type Admission } from './security/sessions.ts';
+import { networkMatcher } from './security/trusted-networks.ts';
 import { openTlsListener } from './tls-listener.ts';
 
 /** Of a refused body: one of 100 MB arrives in that time on a hospital's own lines. */
@@ -143,7 +144,8 @@ class RequestRouter {
   /** Undefined when the app was not built. */
   readonly #assets: Assets | undefined;
   readonly #accounts: RateLimiter;
-  readonly #addresses: RateLimiter;
+  readonly #addresses: AddressRateLimiter;
+  readonly #isTrusted: (ip: string | undefined) => boolean;
   readonly #log: SecurityLog;
   readonly #states = new WeakMap<IncomingMessage, RequestState>();
   readonly #dataHeaders: Map<string, string>;
@@ -173,7 +175,8 @@ class RequestRouter {
     this.#views = new EncryptedViewCache(options.accountsFile);
     this.#provider = options.openid && new OpenIdProvider(options.openid, options, this.#sessions);
     this.#accounts = new RateLimiter(limits.accountRate, clock);
-    this.#addresses = new RateLimiter(limits.addressRate, clock);
+    this.#addresses = new AddressRateLimiter(limits.addressRate, clock);
+    this.#isTrusted = networkMatcher(options.trustedNetworks ?? []);
   }
 
   open(port: number): void {
@@ -230,7 +233,7 @@ class RequestRouter {
       const caller = this.#callerOf(ctx, client);
       this.#stateOf(ctx.req).caller = caller;
       const account = accountKey(caller.actor);
-      if (account === undefined) this.#addresses.enforce(caller.address);
+      if (account === undefined) this.#addresses.enforce(caller);
       else this.#accounts.enforce(account);
       await next();
       const cookie = ctx.res.getHeader('Set-Cookie');
@@ -268,8 +271,8 @@ class RequestRouter {
       limits,
       hub: this.#hub,
       bodies: new BodyReader(limits.bodyBytesInFlightMax),
-      signIns: new RateLimiter(limits.signInRate, clock),
-      registrations: new RateLimiter(limits.registrationRate, clock),
+      signIns: new AddressRateLimiter(limits.signInRate, clock),
+      registrations: new AddressRateLimiter(limits.registrationRate, clock),
       log: this.#log,
       browserTagOf: (ctx: Context) => browsers.tagIn(ctx.headers.cookie, { isPlain: this.#isPlain(ctx) }),
       openIdCookieOf: (ctx: Context) =>
@@ -348,6 +351,7 @@ class RequestRouter {
       client: 'program',
       address: addressKey(ip),
       ip,
+      isTrusted: this.#isTrusted(ip),
       token: undefined,
       session: undefined,
     };
@@ -388,7 +392,8 @@ class RequestRouter {
     // A browser always says where a changing request comes from; a cookie without that is not believed.
     if (presented.from === 'cookie' && isUnsafeMethod(ctx.method) && client !== 'page') return stranger;
     const live = this.#sessions.use(presented.token);
-    if (live === undefined) return stranger;
+    if (live === undefined)
+      return this.#sessions.wasClosed(presented.token) ? { ...stranger, session: 'closed' } : stranger;
     const account = this.#options.services.account(fromHex(live.account));
     if (
       account === undefined ||
@@ -396,7 +401,7 @@ class RequestRouter {
       !isStillAdmitted(account, live.admission)
     ) {
       this.#sessions.endUnless((id, ...rest) => id !== live.account || this.#mayHold(id, ...rest));
-      return stranger;
+      return { ...stranger, session: 'closed' };
     }
     const { token } = presented;
     const state = live.admission.toObject ? 'suspended' : account.state;

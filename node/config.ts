@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
+import { STREAMS_MAX_DEFAULT } from './api/routes.ts';
 import { withEnvironment } from './config-environment.ts';
 
 export { listSettings } from './config-environment.ts';
@@ -73,7 +74,12 @@ const apiSchema = z.strictObject({
     .max(TRUSTED_NETWORKS_MAX)
     .optional()
     .describe(
-      'IP addresses or CIDR ranges of the institution; passphrase sign-ins from them have reserved capacity and no per-address limit',
+      'IP addresses or CIDR ranges of the institution; they get higher limits per address, and reserved capacity for passphrase sign-ins',
+    ),
+  streamsMax: count(1, 100_000)
+    .default(STREAMS_MAX_DEFAULT)
+    .describe(
+      'Event streams of signed-in people, one for each open browser; further pages poll. The limits on connections and sessions grow with it',
     ),
   tls: tlsSchema.optional(),
 });

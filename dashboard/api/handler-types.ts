@@ -31,7 +31,7 @@ export type HandlerResponse =
   | { kind: 'json'; value: unknown; headers?: Readonly<Record<string, string>>; event?: SecurityEvent }
   | { kind: 'bytes'; bytes: Uint8Array }
   | { kind: 'none'; headers?: Readonly<Record<string, string>>; event?: SecurityEvent }
-  | { kind: 'events' };
+  | { kind: 'events' | 'latest-events' };
 
 export type RouteHandlers = {
   [R in ApiRoute as RouteKey<R>]: (

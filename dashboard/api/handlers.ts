@@ -83,6 +83,7 @@ function networkHandlers({ services, certificateExpiresAtMs, openApi, localCodes
       return replyJson({ ...services.status(), ...(expiresAtMs && { certificateExpiresAtMs: expiresAtMs }) });
     },
     'GET /events': () => ({ kind: 'events' }),
+    'GET /events/latest': () => ({ kind: 'latest-events' }),
     'GET /genesis': () => replyJson({ genesis: toBase64Url(services.genesis()) }),
     'GET /local-codes': () => replyJson({ file: localCodes === undefined ? null : toBase64Url(localCodes) }),
     'GET /head': () => {

@@ -2,11 +2,11 @@ import type { Context } from 'koa';
 import { toHex } from '#crypto';
 import { firstFault } from '#node/api';
 import { ServiceError, type NodeServices, type Clock } from '#node/services';
-import type { SseHub } from '../server-sent-events.ts';
+import type { SseHub, Subscriber } from '../server-sent-events.ts';
 import type { DashboardLimits } from '../options.ts';
 import { authorize, type RequestedAction, type Requester } from '../security/authorize.ts';
 import type { ClientKind } from '../security/allowed-hosts.ts';
-import type { RateLimiter } from '../security/rate-limits.ts';
+import type { AddressRateLimiter } from '../security/rate-limits.ts';
 import type { LogSubject, SecurityLog } from '../security/security-log.ts';
 import type { BodyReader } from './body-reader.ts';
 import { decodeBase64Field, type HandlerRequest, type HandlerResponse } from './handler-types.ts';
@@ -22,9 +22,11 @@ export interface Caller {
   address: string;
   /** The whole IP address. */
   ip: string | undefined;
+  /** Whether that address is in `api.trustedNetworks`. */
+  isTrusted: boolean;
   token: string | undefined;
-  /** The live session that it came with; `ended` when it came with one that is no more. */
-  session: { id: string } | 'ended' | undefined;
+  /** The live session that it came with, or what became of that session. */
+  session: Subscriber['session'];
   agent?: string | undefined;
   accept?: string | undefined;
 }
@@ -35,8 +37,8 @@ export interface PipelineDeps {
   limits: DashboardLimits;
   bodies: BodyReader;
   hub: SseHub;
-  signIns: RateLimiter;
-  registrations: RateLimiter;
+  signIns: AddressRateLimiter;
+  registrations: AddressRateLimiter;
   log: SecurityLog;
   browserTagOf(ctx: Context): string | undefined;
   openIdCookieOf(ctx: Context): string | undefined;
@@ -66,8 +68,8 @@ export async function handleApiRequest(
   caller: Caller,
   deps: PipelineDeps,
 ): Promise<void> {
-  if (route.path === '/session' && route.method === 'POST') deps.signIns.enforce(caller.address);
-  if (SIGN_IN_ROUTES.has(route.path)) deps.signIns.enforce(caller.address);
+  if (route.path === '/session' && route.method === 'POST') deps.signIns.enforce(caller);
+  if (SIGN_IN_ROUTES.has(route.path)) deps.signIns.enforce(caller);
   if (route.access !== 'register-or-session') enforce(caller.actor, { access: route.access });
   const received = await deps.bodies.receive(ctx.req, bodyKindOf(route));
   try {
@@ -108,7 +110,7 @@ function enforceTransaction(body: unknown, caller: Caller, deps: PipelineDeps): 
   const { transaction } = body as { transaction: string };
   const described = deps.services.describe(decodeBase64Field(transaction, 'transaction'));
   enforce(caller.actor, { access: 'register-or-session', transaction: described });
-  if (caller.actor.kind === 'stranger') deps.registrations.enforce(caller.address);
+  if (caller.actor.kind === 'stranger') deps.registrations.enforce(caller);
 }
 
 function checked(route: ApiRoute, value: unknown): unknown {
@@ -173,17 +175,25 @@ function send(ctx: Context, route: ApiRoute, answer: HandlerResponse, caller: Ca
       ctx.set(answer.headers ?? {});
       ctx.status = 204;
       return;
+    case 'latest-events':
+      return send(ctx, route, { kind: 'json', value: hub.latest(subscriberOf(ctx, caller)) }, caller, hub);
     case 'events':
-      hub.attach(ctx.res, {
-        address: caller.address,
-        afterHeight: Number(ctx.get('Last-Event-ID')) || 0,
-        session: caller.session,
-        account: accountKey(caller.actor),
-      });
+      hub.attach(ctx.res, subscriberOf(ctx, caller));
       // From here on the hub writes to the response.
       ctx.respond = false;
       return;
   }
+}
+
+function subscriberOf(ctx: Context, { actor, address, isTrusted, session }: Caller): Subscriber {
+  const isApproved = actor.kind === 'account' && actor.account.state !== 'pending';
+  return {
+    approvedAccount: isApproved ? accountKey(actor) : undefined,
+    address,
+    isTrusted,
+    session,
+    afterHeight: Number(ctx.get('Last-Event-ID')) || 0,
+  };
 }
 
 /** The key under which limits count an account. */

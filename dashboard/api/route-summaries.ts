@@ -5,6 +5,7 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'GET /status': 'Get the status of the node and the network, in the format of release 0.1.0.',
   'GET /status/details': 'Get the full status, including replication and rule versions.',
   'GET /events': 'Stream events about blocks, status, peers and the session.',
+  'GET /events/latest': 'Poll for events, without a stream.',
   'GET /genesis': 'Get the genesis. Compare it with a copy from a source that you trust.',
   'GET /head': 'Get the newest block header and its certificate.',
   'GET /local-codes': "Get the institution's file of local test codes, flags and critical limits.",

@@ -1,7 +1,7 @@
-import { BlockList, isIP } from 'node:net';
 import type { Clock } from '#node/services';
 import type { TokenBucketRate } from '../options.ts';
 import { networkKeys, RateLimiter, type RateLimitResult } from './rate-limits.ts';
+import { networkMatcher } from './trusted-networks.ts';
 
 const hourly = (perHour: number, burst: number): TokenBucketRate => ({ perSecond: perHour / 3600, burst });
 
@@ -33,16 +33,12 @@ type Charge = readonly [limit: keyof typeof LIMITS, key?: string];
 export class PassphraseBudget {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #limiters = new Map<keyof typeof LIMITS, RateLimiter>();
-  readonly #trusted = new BlockList();
+  readonly #isTrusted: (ip: string) => boolean;
 
   /** @param trustedNetworks IP addresses or CIDR ranges; loopback addresses are always trusted */
   constructor(trustedNetworks: readonly string[], clock: Pick<Clock, 'now'>) {
     this.#clock = clock;
-    for (const network of [...LOOPBACK, ...trustedNetworks]) {
-      const [address = '', bits] = network.split('/');
-      if (bits === undefined) this.#trusted.addAddress(address, familyOf(address));
-      else this.#trusted.addSubnet(address, Number(bits), familyOf(address));
-    }
+    this.#isTrusted = networkMatcher([...LOOPBACK, ...trustedNetworks]);
   }
 
   /**
@@ -53,7 +49,7 @@ export class PassphraseBudget {
     const { address, site, provider } = networkKeys(ip);
     const choices: Charge[][] = [];
     if (account !== undefined) choices.push([['known'], ['account', account]]);
-    if (isIP(ip) !== 0 && this.#trusted.check(ip, familyOf(ip))) choices.push([['trusted']]);
+    if (this.#isTrusted(ip)) choices.push([['trusted']]);
     choices.push([['strangers'], ['address', address], ['site', site], ['provider', provider]]);
     return this.#takeFirst(choices);
   }
@@ -80,5 +76,3 @@ export class PassphraseBudget {
     return limiter;
   }
 }
-
-const familyOf = (address: string): 'ipv4' | 'ipv6' => (address.includes(':') ? 'ipv6' : 'ipv4');

@@ -95,6 +95,26 @@ export class RateLimiter {
   }
 }
 
+/** An address in `api.trustedNetworks` may stand for a whole hospital, and gets this many times the rates of another. */
+export const TRUSTED_RATE_FACTOR = 20;
+
+/** Token buckets by address. */
+export class AddressRateLimiter {
+  readonly #trusted: RateLimiter;
+  readonly #others: RateLimiter;
+
+  constructor({ perSecond, burst }: TokenBucketRate, clock: Pick<Clock, 'now'>) {
+    const trusted = { perSecond: perSecond * TRUSTED_RATE_FACTOR, burst: burst * TRUSTED_RATE_FACTOR };
+    this.#trusted = new RateLimiter(trusted, clock);
+    this.#others = new RateLimiter({ perSecond, burst }, clock);
+  }
+
+  /** @throws ServiceError `rate-limited` */
+  enforce({ address, isTrusted }: { address: string; isTrusted: boolean }): void {
+    (isTrusted ? this.#trusted : this.#others).enforce(address);
+  }
+}
+
 /** The key under which an address is counted: IPv4 whole, IPv6 by its network of 64 bits. */
 export function addressKey(address: string | undefined): string {
   if (address === undefined) return 'unknown';

@@ -10,6 +10,7 @@ const UNKNOWN_AGENT: UserAgentSummary = { browser: 'other', system: 'other' };
 export const SESSION_IDLE_MS = 15 * 60_000;
 export const SESSION_ABSOLUTE_MS = 12 * 3_600_000;
 const FRESH_MS = 60_000;
+const CLOSED_REMEMBERED_MAX = 1_000;
 
 /** How a session passed the OpenID provider; empty if it did not have to. */
 export interface Admission {
@@ -49,6 +50,8 @@ export class Sessions {
   readonly #sessionsMax: number;
   readonly #byHash = new Map<string, Session>();
   readonly #byAccount = new Map<string, Set<string>>();
+  /** Token hashes of the sessions that were closed last, for pages that had no stream at that moment. */
+  readonly #closed = new Set<string>();
   /** Called with the id of every session that ends, and whether its account, or its key, may hold none any more. */
   onEnd: (id: string, isClosed: boolean) => void = () => undefined;
   /** Called before that, when a session goes on as another one of the same account. */
@@ -112,6 +115,11 @@ export class Sessions {
     this.#byHash.delete(hash);
     this.#byHash.set(hash, session);
     return session;
+  }
+
+  /** Whether this session ended because its account, or its key, may hold none any more. */
+  wasClosed(token: string): boolean {
+    return this.#closed.has(hashOf(token) ?? '');
   }
 
   /** Under which a browser keeps the account of a live session for its next page. */
@@ -213,6 +221,8 @@ export class Sessions {
   #remove(hash: string, session: Session, isClosed = false): void {
     this.#byHash.delete(hash);
     session.wrappingKey.forget();
+    if (isClosed && this.#closed.add(hash).size > CLOSED_REMEMBERED_MAX)
+      this.#closed.delete(this.#closed.values().next().value ?? '');
     this.onEnd(session.id, isClosed);
     const own = this.#byAccount.get(session.account);
     own?.delete(hash);

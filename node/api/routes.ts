@@ -6,6 +6,7 @@
  */
 export const API_PREFIX = '/api/v1';
 export const JSON_BODY_BYTES_MAX = 512 * 1024;
+export const STREAMS_MAX_DEFAULT = 4_000;
 export const SESSION_COOKIE = '__Host-phr-session';
 
 /** Every route: the OpenAPI document, the authorization matrix and the router-table tests are made from this. */
@@ -13,6 +14,7 @@ export const ROUTES = [
   { method: 'GET', path: '/status', access: 'public', response: 'basicStatusSchema' },
   { method: 'GET', path: '/status/details', access: 'public', response: 'statusSchema' },
   { method: 'GET', path: '/events', access: 'public', response: 'event-stream' },
+  { method: 'GET', path: '/events/latest', access: 'public', response: 'latestEventsSchema' },
   { method: 'GET', path: '/genesis', access: 'public', response: 'genesisSchema' },
   { method: 'GET', path: '/local-codes', access: 'public', response: 'localCodesSchema' },
   { method: 'GET', path: '/head', access: 'public', response: 'certifiedHeadSchema' },

@@ -180,9 +180,9 @@ const HTTP_TEXTS: Record<HttpErrorCode, ErrorText> = {
   },
   'streams-full': {
     status: 503,
-    message: 'Too many live views are open on this node.',
-    safe: 'Open views and other requests are not affected.',
-    action: 'Close a live view, or poll /api/v1/status instead.',
+    message: 'Too many event streams are open for this account, address or node.',
+    safe: 'Open streams and other requests are not affected.',
+    action: 'Poll /api/v1/events/latest instead, as the pages do. An operator can raise api.streamsMax.',
   },
   'provider-required': {
     status: 403,

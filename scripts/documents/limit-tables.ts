@@ -6,6 +6,8 @@ import { DISK_RESERVE_BYTES } from '#storage';
 import { PASSPHRASE_LENGTH_MIN } from '../../dashboard/app/pages/public/passphrase-quality.ts';
 import { INLINE_DOCUMENT_BYTES_MAX } from '../../client/sdk/files/documents.ts';
 import { DEFAULT_LIMITS as LIMITS } from '../../dashboard/options.ts';
+import { TRUSTED_RATE_FACTOR } from '../../dashboard/security/rate-limits.ts';
+import { anonymousStreamLimits } from '../../dashboard/security/stream-quota.ts';
 import { CHALLENGE_LIFETIME_MS } from '../../dashboard/security/challenges.ts';
 import { PASSPHRASE_POOLS, PASSPHRASE_SHARES } from '../../dashboard/security/passphrase-budget.ts';
 import { SESSION_ABSOLUTE_MS, SESSION_IDLE_MS } from '../../dashboard/security/sessions.ts';
@@ -19,6 +21,8 @@ const rate = ({ perSecond, burst }: { perSecond: number; burst: number }): strin
   `${perSecond} a second, in bursts of ${burst}`;
 const hourlyRate = ({ perSecond, burst }: { perSecond: number; burst: number }): string =>
   `${Math.round(perSecond * 3600)} an hour, in bursts of ${burst}`;
+
+const ANONYMOUS_STREAMS = anonymousStreamLimits(LIMITS.streamsMax);
 
 const PASSPHRASE_ROWS = (
   [
@@ -72,6 +76,11 @@ export function sessionTable(): string {
       ['registrations per address', rate(LIMITS.registrationRate), 'registering needs no account'],
       ['requests per account', rate(LIMITS.accountRate), 'counted separately from addresses'],
       ['requests per address', rate(LIMITS.addressRate), 'so a stranger cannot lock out a signed-in user'],
+      [
+        'sign-ins, registrations and requests per address in `api.trustedNetworks`',
+        `${TRUSTED_RATE_FACTOR} times the rates above`,
+        'a whole hospital may share one address',
+      ],
     ],
   );
 }
@@ -118,7 +127,21 @@ export function sizeTable(): string {
         mebibytes(LIMITS.bodyBytesInFlightMax),
         'all requests together; 503 beyond this',
       ],
-      ['live views', `${LIMITS.streamsMax}, ${LIMITS.streamsPerAddressMax} per address`, '503 beyond this'],
+      [
+        'event streams of approved accounts',
+        `${LIMITS.streamsMax}, and ${LIMITS.streamsPerAccountMax} per account`,
+        '`api.streamsMax`; one for each open browser; 503 beyond this, and the page polls every 2 seconds',
+      ],
+      [
+        'other event streams, such as sign-in pages',
+        `${ANONYMOUS_STREAMS.total}, and ${ANONYMOUS_STREAMS.perAddress} per address`,
+        'a half and an eighth of `api.streamsMax`, counted separately; no limit per address in `api.trustedNetworks`',
+      ],
+      [
+        'connections',
+        String(LIMITS.connectionsMax),
+        'grows by three for each stream in `api.streamsMax`; the limit on open files (`ulimit -Hn`) must be higher',
+      ],
       [
         'duration of an expensive call',
         seconds(LIMITS.serviceTimeoutMs),

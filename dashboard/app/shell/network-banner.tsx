@@ -1,6 +1,9 @@
 import { Icon } from '../design/index.ts';
+import { currentPath } from '../router/location.ts';
 import { connectionState, lastEventAtMs, networkStatus } from '../state/network.ts';
 import { session } from '../state/session.ts';
+import { WORKLIST_PATH } from '../state/tasks.ts';
+import { worklist } from '../state/worklist.ts';
 import { minuteText, timeText } from '../i18n/format.ts';
 import { t } from '../i18n/translate.ts';
 
@@ -50,5 +53,8 @@ function sentences(): string[] {
   }
   if (networkStatus.value?.condition === 'stopped') return [t('shell.network.stopped'), ...viewAge()];
   if (networkStatus.value?.condition === 'syncing') return [t('shell.network.syncing'), ...viewAge()];
+  // The worklist says this itself.
+  if (worklist.value?.isStale === true && currentPath.value !== WORKLIST_PATH)
+    return [t('shell.network.unchecked'), t('shell.network.unchecked.text')];
   return [];
 }

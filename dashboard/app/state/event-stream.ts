@@ -1,9 +1,6 @@
 import type { BlockEvent, NodeStatus } from '#client/sdk';
+import { openEventSource, type StreamMessage } from './event-source.ts';
 
-/** The node says something at least every 5 s; after this much silence the connection counts as lost. */
-const SILENCE_MAX_MS = 12_000;
-const RETRY_FIRST_MS = 1_000;
-const RETRY_MAX_MS = 10_000;
 /** Longer than a tab with the stream needs to say that it is lost: then another takes its place. */
 const LEADER_SILENCE_MAX_MS = 30_000;
 /** Of the lock and of the channel. */
@@ -19,15 +16,13 @@ export interface NodeEventListener {
   onSessionEnded(isClosed: boolean): void;
 }
 
-type StreamMessage = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
-
 /**
  * Follows the events of the node and comes back by itself. Of all tabs of a browser one has the stream and tells the others:
  * over HTTP/1.1 a browser opens six connections to a node, and the seventh tab would wait for ever.
  */
 export function subscribeToNodeEvents(url: string, listener: NodeEventListener): { reopen: () => void } {
   const channel = new BroadcastChannel(NAME);
-  let stream: ReturnType<typeof openStream> | undefined;
+  let stream: ReturnType<typeof openEventSource> | undefined;
   let silence = 0;
   const hear = ({ kind, data }: StreamMessage): void => {
     if (kind === 'session') listener.onSessionEnded(data.includes('closed'));
@@ -40,7 +35,7 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
   };
   const lead = (): Promise<never> => {
     window.clearTimeout(silence);
-    stream = openStream(url, (message) => {
+    stream = openEventSource(url, (message) => {
       hear(message);
       channel.postMessage(message);
     });
@@ -68,48 +63,4 @@ export function subscribeToNodeEvents(url: string, listener: NodeEventListener):
   // A new tab learns at once what the others know: the node says it to every new stream.
   reopen();
   return { reopen };
-}
-
-/**
- * EventSource retries a broken connection but gives up for good on an answer like 503, and it does not notice a node that is
- * frozen with its connections open: so silence is watched and every loss opens a new source.
- */
-function openStream(
-  url: string,
-  say: (message: StreamMessage) => void,
-): { reopen: () => void; close: () => void } {
-  let retryMs = RETRY_FIRST_MS;
-  let timer = 0;
-  let source: EventSource;
-  const close = (): void => {
-    window.clearTimeout(timer);
-    source.close();
-  };
-  const lose = (): void => {
-    close();
-    say({ kind: 'lost', data: '' });
-    timer = window.setTimeout(open, retryMs);
-    retryMs = Math.min(RETRY_MAX_MS, retryMs * 2);
-  };
-  function open(): void {
-    source = new EventSource(url);
-    timer = window.setTimeout(lose, SILENCE_MAX_MS);
-    source.addEventListener('error', lose);
-    for (const kind of ['status', 'block', 'session', 'advice'] as const)
-      source.addEventListener(kind, ({ data }: MessageEvent<string>) => {
-        window.clearTimeout(timer);
-        timer = window.setTimeout(lose, SILENCE_MAX_MS);
-        retryMs = RETRY_FIRST_MS;
-        say({ kind, data });
-      });
-  }
-  open();
-  return {
-    close,
-    // With the cookie as it is now: the node tells a stream about the session that it was opened with.
-    reopen: () => {
-      close();
-      open();
-    },
-  };
 }

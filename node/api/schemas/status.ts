@@ -144,3 +144,15 @@ export const blockEventSchema = z.object({
   signers: integer,
 });
 export type BlockEvent = z.infer<typeof blockEventSchema>;
+
+/** The answer of `GET /events/latest`, for a client that polls because it has no stream. */
+export const latestEventsSchema = z.object({
+  status: statusSchema,
+  /** The newest blocks above the height in `Last-Event-ID`, oldest first. */
+  blocks: z.array(blockEventSchema),
+  /** `none` if the request carried no session; `ended` and `closed` as in the stream. */
+  session: z.enum(['live', 'ended', 'closed', 'none']),
+  /** Whether a message about a share has arrived since this session last asked. */
+  hasAdvice: z.boolean(),
+});
+export type LatestEvents = z.infer<typeof latestEventsSchema>;

@@ -1,8 +1,13 @@
 import { request, type IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
-import { blockEventSchema } from '#node/api';
+import { blockEventSchema, latestEventsSchema } from '#node/api';
 import { statusSchema } from '#client/sdk';
-import { RECENT_BLOCKS_MAX, SSE_HEARTBEAT_MS } from '../../../dashboard/server-sent-events.ts';
+import {
+  BATCHED_STREAMS_MIN,
+  RECENT_BLOCKS_MAX,
+  SSE_HEARTBEAT_MS,
+} from '../../../dashboard/server-sent-events.ts';
+import { UNWATCHED_MS } from '../../../dashboard/security/wrapping-key.ts';
 import { idOf, personOf } from './fake-services.ts';
 import { eventually, startTestDashboard, type TestDashboard } from './harness.ts';
 
@@ -67,6 +72,68 @@ function view(served: TestDashboard, headers: Record<string, string> = {}): Prom
 
 const heightsOf = (viewer: Viewer): number[] =>
   viewer.events.filter(({ event }) => event === 'block').map(({ id }) => Number(id));
+
+async function signedIn(served: TestDashboard, name: string, state: 'active' | 'pending' = 'active') {
+  served.services.addAccount(personOf(name), state);
+  return { authorization: `Bearer ${await served.signIn(personOf(name))}` };
+}
+
+describe('polling', () => {
+  const poll = async (served: TestDashboard, headers: Record<string, string> = {}) =>
+    latestEventsSchema.parse((await served.ask({ path: '/api/v1/events/latest', headers })).json());
+
+  it('gives the newer blocks, and tells only its reader of a message, once', async () => {
+    const served = await serve();
+    const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
+    for (const height of [1, 2, 3])
+      served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
+    expect(await poll(served, { 'last-event-id': '2' })).toMatchObject({
+      blocks: [{ height: 3 }],
+      session: 'none',
+    });
+    for (const headers of [alice, bob]) await poll(served, headers);
+    served.services.emit({ kind: 'advice', reader: personOf('alice').id });
+    const told = [];
+    for (const headers of [bob, alice, alice]) told.push((await poll(served, headers)).hasAdvice);
+    expect(told).toEqual([false, true, false]);
+  });
+
+  it('tells a session that ended from one that was closed', async () => {
+    const served = await serve();
+    const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
+    expect((await poll(served, alice)).session).toBe('live');
+    await served.ask({ method: 'DELETE', path: '/api/v1/session', headers: alice });
+    served.services.addAccount(personOf('bob'), 'suspended');
+    const states = [];
+    for (const headers of [alice, bob, bob]) states.push((await poll(served, headers)).session);
+    expect(states).toEqual(['ended', 'closed', 'closed']);
+  });
+
+  it('keeps the key with which a page survives a reload, until it stops', async () => {
+    const served = await serve();
+    const headers = await signedIn(served, 'alice');
+    const key = async () => (await served.ask({ path: '/api/v1/session/wrapping-key', headers })).json();
+    const first = await key();
+    for (let i = 0; i < 3; i++) {
+      served.clock.advance(UNWATCHED_MS / 2);
+      await poll(served, headers);
+    }
+    expect(await key()).toEqual(first);
+    served.clock.advance(UNWATCHED_MS);
+    expect(await key()).not.toEqual(first);
+  });
+});
+
+it('gives a trusted address higher rates than another', async () => {
+  const options = { behindProxy: true, trustedNetworks: ['198.51.100.0/24'] };
+  const served = await serve({ limits: { addressRate: { perSecond: 1, burst: 1 } }, options });
+  const statuses = [];
+  for (const address of ['198.51.100.7', '198.51.100.7', '203.0.113.9', '203.0.113.9'])
+    statuses.push(
+      (await served.ask({ path: '/api/v1/status', headers: { 'x-forwarded-for': address } })).status,
+    );
+  expect(statuses).toEqual([200, 200, 200, 429]);
+});
 
 describe('a live view', () => {
   it('gets status and recent blocks at once, then what happens', async () => {
@@ -141,21 +208,59 @@ describe('a live view', () => {
     }).toBe(idle);
   });
 
-  it('is refused when too many are open, from one address or altogether', async () => {
-    const perAddress = await serve({ limits: { streamsPerAddressMax: 2 } });
-    const views = [await view(perAddress), await view(perAddress), await view(perAddress)];
-    expect(views.map(({ status }) => status)).toEqual([200, 200, 503]);
-    for (const viewer of views) viewer.leave();
-    await eventually(async () => {
-      const viewer = await view(perAddress);
-      viewer.leave();
-      return viewer.status;
-    }).toBe(200);
-    const altogether = await serve({ limits: { streamsMax: 1 } });
-    const [first, second] = [await view(altogether), await view(altogether)];
-    expect([first.status, second.status]).toEqual([200, 503]);
-    first.leave();
-    second.leave();
+  it('is counted by account, however many people share an address', async () => {
+    const served = await serve({ limits: { streamsMax: 3, streamsPerAccountMax: 2 } });
+    const [alice, bob] = [await signedIn(served, 'alice'), await signedIn(served, 'bob')];
+    const views = [];
+    for (const headers of [alice, alice, alice, bob, bob]) views.push(await view(served, headers));
+    expect(views.map(({ status }) => status)).toEqual([200, 200, 503, 200, 503]);
+    views[0]?.leave();
+    await eventually(async () => (await view(served, bob)).status).toBe(200);
+  });
+
+  it('has a pool of its own without an approved account, with a share for each untrusted address', async () => {
+    const options = { behindProxy: true, trustedNetworks: ['198.51.100.7'] };
+    const served = await serve({ limits: { streamsMax: 8 }, options });
+    const applicant = await signedIn(served, 'pia', 'pending');
+    const [stranger, hospital] = [
+      { 'x-forwarded-for': '203.0.113.9' },
+      { 'x-forwarded-for': '198.51.100.7' },
+    ];
+    const doctor = { ...stranger, ...(await signedIn(served, 'alice')) };
+    const statuses = [];
+    for (const headers of [
+      stranger,
+      { ...stranger, ...applicant },
+      hospital,
+      hospital,
+      hospital,
+      hospital,
+      doctor,
+    ])
+      statuses.push((await view(served, headers)).status);
+    expect(statuses).toEqual([200, 503, 200, 200, 200, 503, 200]);
+  });
+
+  it('moves to that pool when its session ends, and is closed if the pool is full', async () => {
+    const served = await serve({ limits: { streamsMax: 2 } });
+    const alice = await signedIn(served, 'alice');
+    const views = [await view(served, alice), await view(served, alice)];
+    await served.ask({ method: 'DELETE', path: '/api/v1/session', headers: alice });
+    await eventually(() => views.map(({ events }) => events.at(-1)?.event)).toEqual(['session', 'session']);
+    await eventually(() => views.map(({ hasEnded }) => hasEnded())).toEqual([false, true]);
+    const bob = await signedIn(served, 'bob');
+    expect([(await view(served, bob)).status, (await view(served, bob)).status]).toEqual([200, 200]);
+  });
+
+  it('gets every block once and in order when many streams are served in batches', async () => {
+    const served = await serve();
+    const views = await Promise.all(Array.from({ length: BATCHED_STREAMS_MIN }, () => view(served)));
+    for (const height of [1, 2, 3])
+      served.services.emit({ kind: 'block', block: served.services.blockEvent(height) });
+    views.push(await view(served));
+    await eventually(() => views.map(heightsOf)).toEqual(views.map(() => [1]));
+    served.clock.advance(1_000);
+    await eventually(() => views.map(heightsOf)).toEqual(views.map(() => [1, 2, 3]));
   });
 
   it('is cut off when it does not read', async () => {
@@ -166,7 +271,7 @@ describe('a live view', () => {
     const long = served.services.statusWith(4, { phase: 'x'.repeat(64 * 1024) });
     // More than the buffers of the system and ours together.
     for (let i = 0; i < 1000 && !viewer.hasEnded(); i++) {
-      served.services.emit({ kind: 'status', status: long });
+      served.services.emit({ kind: 'status', status: { ...long, round: i } });
       await eventually(() => reader.events.length).toBeGreaterThan(i);
     }
     viewer.response.resume();

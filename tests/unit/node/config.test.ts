@@ -42,7 +42,7 @@ describe('config', () => {
       dataDir: '/etc/phr/data',
       genesisFile: '/etc/phr/genesis.cbor',
       nodeKeyFile: '/etc/phr/node.key',
-      api: { host: '127.0.0.1', port: 7401, behindProxy: false },
+      api: { host: '127.0.0.1', port: 7401, behindProxy: false, streamsMax: 4000 },
       peers: [],
       limits: config.limits,
       devnet: false,

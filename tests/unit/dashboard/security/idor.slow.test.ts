@@ -67,6 +67,7 @@ const mayEndSessions = (owner: Owner, role: Role): boolean =>
 const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /status': nobodys('GET /status'),
   'GET /status/details': nobodys('GET /status/details'),
+  'GET /events/latest': nobodys('GET /events/latest'),
   'GET /local-codes': nobodys('GET /local-codes'),
   'GET /genesis': nobodys('GET /genesis'),
   'GET /head': nobodys('GET /head'),

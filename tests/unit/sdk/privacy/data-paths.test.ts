@@ -16,6 +16,7 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'GET /status': 'nothing',
   'GET /status/details': 'nothing',
   'GET /events': 'nothing',
+  'GET /events/latest': 'nothing',
   'GET /local-codes': 'nothing',
   'GET /genesis': 'nothing',
   'GET /head': 'nothing',

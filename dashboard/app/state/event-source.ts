@@ -1,0 +1,137 @@
+/** One tab's connection to the node's events: a stream, or polling while the node or a proxy allows none. */
+import type { BlockEvent, NodeStatus } from '#client/sdk';
+
+/** The node says something at least every 5 s; after this much silence the connection counts as lost. */
+const SILENCE_MAX_MS = 12_000;
+/** A proxy that buffers responses never delivers the first event, so polling begins without waiting for the stream to fail. */
+const FIRST_EVENT_MS = 3_000;
+const RETRY_FIRST_MS = 1_000;
+const RETRY_MAX_MS = 10_000;
+const RETRY_WHILE_POLLING_MAX_MS = 60_000;
+const POLL_MS = 2_000;
+/** Requests without a session count against the address, which a whole hospital may share. */
+const ANONYMOUS_POLL_MS = 10_000;
+
+export type StreamMessage = { kind: 'status' | 'block' | 'session' | 'advice' | 'lost'; data: string };
+
+interface LatestEvents {
+  status: NodeStatus;
+  blocks: BlockEvent[];
+  session: 'live' | 'ended' | 'closed' | 'none';
+  hasAdvice: boolean;
+}
+
+/**
+ * EventSource retries a broken connection but gives up for good on an answer like 503, and it does not notice a node that is
+ * frozen with its connections open. So silence is watched, and every failure starts polling and schedules a new stream.
+ */
+export function openEventSource(
+  url: string,
+  say: (message: StreamMessage) => void,
+): { reopen: () => void; close: () => void } {
+  let retryMs = RETRY_FIRST_MS;
+  let [timer, firstEventTimer] = [0, 0];
+  let source: EventSource | undefined;
+  let stopPolling: (() => void) | undefined;
+  const closeStream = (): void => {
+    window.clearTimeout(timer);
+    window.clearTimeout(firstEventTimer);
+    source?.close();
+    source = undefined;
+  };
+  const endPolling = (): void => {
+    stopPolling?.();
+    stopPolling = undefined;
+  };
+  const retryStream = (waitMaxMs: number): void => {
+    closeStream();
+    timer = window.setTimeout(open, Math.min(retryMs, waitMaxMs));
+    retryMs = Math.min(waitMaxMs, retryMs * 2);
+  };
+  const startPolling = (): void => {
+    stopPolling ??= poll(`${url}/latest`, say, () => {
+      stopPolling = undefined;
+      say({ kind: 'lost', data: '' });
+      if (source === undefined) retryStream(RETRY_MAX_MS);
+    });
+  };
+  const onError = (): void => {
+    retryStream(stopPolling === undefined ? RETRY_MAX_MS : RETRY_WHILE_POLLING_MAX_MS);
+    startPolling();
+  };
+  const onSilence = (): void => {
+    if (stopPolling === undefined) say({ kind: 'lost', data: '' });
+    onError();
+  };
+  function open(): void {
+    source = new EventSource(url);
+    timer = window.setTimeout(onSilence, SILENCE_MAX_MS);
+    firstEventTimer = window.setTimeout(startPolling, FIRST_EVENT_MS);
+    source.addEventListener('error', onError);
+    for (const kind of ['status', 'block', 'session', 'advice'] as const)
+      source.addEventListener(kind, ({ data }: MessageEvent<string>) => {
+        endPolling();
+        window.clearTimeout(firstEventTimer);
+        window.clearTimeout(timer);
+        timer = window.setTimeout(onSilence, SILENCE_MAX_MS);
+        retryMs = RETRY_FIRST_MS;
+        say({ kind, data });
+      });
+  }
+  const close = (): void => {
+    closeStream();
+    endPolling();
+  };
+  open();
+  return {
+    close,
+    // With the cookie as it is now: the node tells a stream about the session that it was opened with.
+    reopen: () => {
+      close();
+      open();
+    },
+  };
+}
+
+/** Polls until a request fails or the returned function is called, and says what a stream would have said. */
+function poll(url: string, say: (message: StreamMessage) => void, onFailure: () => void): () => void {
+  let isStopped = false;
+  let timer = 0;
+  let height = 0;
+  /** Answers in a row without the session; undefined while there has been none to lose. */
+  let absences: number | undefined;
+  const ask = async (): Promise<void> => {
+    const latest = await fetchLatest(url, height);
+    if (isStopped) return;
+    if (latest === undefined) return onFailure();
+    const { status, blocks, session, hasAdvice } = latest;
+    say({ kind: 'status', data: JSON.stringify(status) });
+    for (const block of blocks) say({ kind: 'block', data: JSON.stringify(block) });
+    // A restart from backups lowers the height.
+    height = blocks.at(-1)?.height ?? Math.min(height, status.height);
+    if (hasAdvice) say({ kind: 'advice', data: '{}' });
+    if (session === 'live') absences = 0;
+    else if (session !== 'none' || absences !== undefined) absences = (absences ?? 0) + 1;
+    // One such answer may have crossed a sign-in that replaced the cookie.
+    if (absences === 2) say({ kind: 'session', data: session });
+    timer = window.setTimeout(() => void ask(), (absences ?? 2) < 2 ? POLL_MS : ANONYMOUS_POLL_MS);
+  };
+  void ask();
+  return () => {
+    isStopped = true;
+    window.clearTimeout(timer);
+  };
+}
+
+async function fetchLatest(url: string, afterHeight: number): Promise<LatestEvents | undefined> {
+  try {
+    const response = await fetch(url, {
+      headers: { 'Last-Event-ID': String(afterHeight) },
+      redirect: 'error',
+      signal: AbortSignal.timeout(SILENCE_MAX_MS),
+    });
+    return response.ok ? ((await response.json()) as LatestEvents) : undefined;
+  } catch {
+    return undefined;
+  }
+}
