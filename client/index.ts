@@ -72,7 +72,8 @@ export {
 export type { Assignment, Grant, GrantRequest, Person, PersonRole } from '#consensus/ledger';
 export { emptyProfile, type Profile, type ProfileInit } from './sdk/people/profile.ts';
 export type { Identity } from './sdk/people/identity-input.ts';
-export type { IdentityCheck } from './sdk/people/identity-matching.ts';
+export type { IdentityLimit } from '#node/api';
+export type { EmergencySearchDay, IdentityCheck } from './sdk/people/identity-matching.ts';
 export type { RegisterInit } from './sdk/people/people.ts';
 export { updateOwner, writeOwnerOnce } from './sdk/people/owner-resource.ts';
 

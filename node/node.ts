@@ -276,7 +276,7 @@ class RunningNode implements PhrNode {
 
   #committed({ block, certificate }: CommittedBlock): void {
     const { header, transactions } = block;
-    const { application, proxy, retention } = this.#parts;
+    const { application, oracle, proxy, retention } = this.#parts;
     const get = (key: Uint8Array): Uint8Array | undefined => application.state.get(key);
     let isAboutBlocks = false;
     for (const wire of transactions) {
@@ -284,6 +284,7 @@ class RunningNode implements PhrNode {
       const revoked = transaction.kind === 'care.end' ? readEndedWith(get, hash).grants : [];
       if (transaction.kind === 'grant.revoke') revoked.push(transaction.body.grant);
       for (const id of revoked.flatMap((grant) => readGrantIds(get, grant))) proxy.revoked(id);
+      oracle.committed(transaction, header.time);
       isAboutBlocks ||= retentionEffects(transaction, hash, application.state).length > 0;
     }
     // What is to be kept or to go does not wait for other blocks.

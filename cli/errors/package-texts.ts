@@ -84,8 +84,8 @@ export const IDENTITY_ERROR_TEXTS: Readonly<Record<Exclude<IdentityRefusalCode, 
     'Try again in a moment; its node may not have the newest block yet.',
   ],
   'limit-reached': [
-    'The institution has reached its limit of checks for this application or this hour.',
-    'Try again in an hour, or decide without its answer.',
+    'A limit on searches and checks by name has been reached, so nothing was searched.',
+    'The facts name the limit and when it ends. Try again then, or use the patient’s card or account number.',
   ],
 };
 

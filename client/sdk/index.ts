@@ -22,6 +22,7 @@ export {
   verifyTwoCertificates,
   wrappingKeySchema,
   type BlockEvent,
+  type IdentityLimit,
   type ClientErrorCode,
   type ClientErrorReason,
   type ConsultThread,

@@ -413,9 +413,20 @@ function identityHandlers({ services }: HandlerDeps) {
       const { publicKey, signature } = services.identityKey();
       return replyJson({ publicKey: toHex(publicKey), signature: toBase64Url(signature) });
     },
+    'GET /identity/emergency-searches': ({ actor }) => {
+      const searches = services.identityLog.emergencySearches(accountOf(actor));
+      return replyJson({ searches: searches.map((day) => ({ ...day, doctor: toHex(day.doctor) })) });
+    },
+    'GET /identity/untagged': ({ actor }) =>
+      replyJson({ patients: services.identityLog.untagged(accountOf(actor)).map(toHex) }),
     'POST /identity/evaluations': async ({ actor, body, signal }) => {
       const blinded = body.blinded.map((point) => fromHex(point));
-      const args = { applicant: fromHex(body.applicant), blinded, requester: accountOf(actor).id };
+      const args = {
+        applicant: fromHex(body.applicant),
+        blinded,
+        requester: accountOf(actor).id,
+        purpose: body.purpose,
+      };
       const { answers, refusals } = await services.identities(args, { signal });
       return replyJson({
         answers: answers.map(({ node, evaluated, proof }) => ({
@@ -423,7 +434,7 @@ function identityHandlers({ services }: HandlerDeps) {
           evaluated: evaluated.map(toHex),
           proof: toBase64Url(proof),
         })),
-        refusals: refusals.map(({ node, code }) => ({ node: toHex(node), code })),
+        refusals: refusals.map((refusal) => ({ ...refusal, node: toHex(refusal.node) })),
       });
     },
   } satisfies Partial<RouteHandlers>;

@@ -65,5 +65,8 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
     'Fetch encrypted blocks for `phr backup`; the request must be signed with the node key.',
   'GET /backups': 'List this node’s backups; for its administrators.',
   'GET /identity/key': 'Get the node’s public key for detecting duplicate registrations.',
+  'GET /identity/emergency-searches': 'List the emergency searches that this node answered; for auditors.',
+  'GET /identity/untagged':
+    'List the patients who were enrolled without a duplicate check; for administrators.',
   'POST /identity/evaluations': 'Search for a person’s registrations; doctors and staff have a daily limit.',
 };

@@ -24,6 +24,7 @@ export * from './schemas/mail.ts';
 export * from './schemas/older-clients.ts';
 export * from './schemas/openid.ts';
 export * from './schemas/record-log.ts';
+export * from './schemas/identity.ts';
 export * from './schemas/records.ts';
 export * from './schemas/sessions.ts';
 export * from './schemas/status.ts';

@@ -221,6 +221,15 @@ export const ROUTES = [
   /** For administrators. */
   { method: 'GET', path: '/clients', access: 'active', response: 'olderClientsSchema' },
   { method: 'GET', path: '/identity/key', access: 'active', response: 'identityKeySchema' },
+  /** For auditors. */
+  {
+    method: 'GET',
+    path: '/identity/emergency-searches',
+    access: 'active',
+    response: 'emergencySearchesSchema',
+  },
+  /** For administrators of the node's institution. */
+  { method: 'GET', path: '/identity/untagged', access: 'active', response: 'untaggedPatientsSchema' },
   /** The service wants an administrator of the node's institution, or a doctor of it who asks for herself. */
   {
     method: 'POST',

@@ -174,6 +174,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     startPeerBackup: (source) => init.peerBackup.keep(source),
     identityKey: () => init.identityKey,
     identities: (args, { signal }) => collectIdentities({ ...init, ...holders }, args, signal),
+    identityLog: init.oracle.log,
     hardenings: (args, { signal }) => collectHardenings({ ...init, ...holders }, args, signal),
     signHost: init.signHost,
     conversions: (args, { signal }) => collectConversions(holders, args, signal),

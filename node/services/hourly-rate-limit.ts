@@ -22,4 +22,9 @@ export class HourlyRateLimit {
     this.#hours.set(name, hour);
     return true;
   }
+
+  /** When the name's present hour ends. */
+  endsAtMs(name: string): number {
+    return (this.#hours.get(name)?.sinceMs ?? this.#clock.now()) + HOUR_MS;
+  }
 }

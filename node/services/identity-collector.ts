@@ -53,8 +53,9 @@ export async function collectIdentities(
         ? init.oracle.answer(init.nodeId, bytes)
         : await init.request(node, IDENTITY_PROTOCOL, bytes, options);
       const decoded = decodeIdentityReply(reply);
-      if ('refused' in decoded) result.refusals.push({ node, code: decoded.refused });
-      else result.answers.push({ node, ...decoded });
+      if (!('refused' in decoded)) result.answers.push({ node, ...decoded });
+      // A client that names no purpose may be of release 0.1.0, which rejects unknown fields.
+      else result.refusals.push({ node, code: decoded.refused, limit: question.purpose && decoded.limit });
     } catch (error) {
       const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined;
       result.refusals.push({ node, code: typeof code === 'string' ? code : 'unavailable' });

@@ -1,7 +1,9 @@
 import { concatBytes, CryptoError, decode, encode, equalBytes, toHex, uint32, type Backend } from '#crypto';
 import { evaluateIdentities, type IdentityEvaluation, type IdentityKeys } from '#crypto/identity';
-import { readMove, readPerson, type Get, type LedgerState } from '#consensus/ledger';
+import { readMove, readPerson, type Get, type Transaction } from '#consensus/ledger';
+import { IDENTITY_PURPOSES, identityLimitSchema, type IdentityLimit, type IdentityPurpose } from '#node/api';
 import { HourlyRateLimit } from './hourly-rate-limit.ts';
+import { IdentityLog, type IdentityLogInit } from './identity-log.ts';
 
 export const IDENTITY_PROTOCOL = '/phr/identity/1.0.0';
 export const IDENTITY_MESSAGE_BYTES_MAX = 512;
@@ -12,10 +14,10 @@ export const IDENTITY_LIMITS = {
 };
 /** Evaluations for one application, for good: three checks of two inputs. A guess more takes a registration more. */
 export const IDENTITY_EVALUATIONS_MAX = 6;
-/** Evaluations in a day for one doctor or auditor who looks for patients, and for all corrections of one institution. */
+/** Evaluations in a day for one person's searches, for a doctor's emergency searches, and for an institution's corrections. */
 export const IDENTITY_SEARCHES_PER_DAY = 20;
 const DAY_MS = 24 * 3_600_000;
-/** Evaluations for one institution in an hour. */
+/** Evaluations for one institution in an hour, for each purpose. */
 export const IDENTITY_EVALUATIONS_PER_HOUR = 240;
 /** Namespace of the private rows in the ledger database. */
 const ROW_NAMESPACE = 'identity-evaluations';
@@ -27,22 +29,17 @@ export type IdentityRefusalCode = (typeof IDENTITY_REFUSAL_CODES)[number];
 class IdentityRefusal extends Error {
   override readonly name = 'IdentityRefusal';
   readonly code: IdentityRefusalCode;
-  constructor(code: IdentityRefusalCode, options?: ErrorOptions) {
+  readonly limit: IdentityLimit | undefined;
+  constructor(code: IdentityRefusalCode, options?: ErrorOptions & { limit?: IdentityLimit }) {
     super(code, options);
     this.code = code;
+    this.limit = options?.limit;
   }
 }
 
-export interface IdentityOracleInit {
+export interface IdentityOracleInit extends IdentityLogInit {
   backend: Backend;
   identityKeys: IdentityKeys;
-  clock: { now(): number };
-  state(): LedgerState;
-  /** Durable counters: a restart forgives nothing. */
-  rows: {
-    get(namespace: string, key: Uint8Array): Uint8Array | undefined;
-    put(namespace: string, key: Uint8Array, value: Uint8Array): void;
-  };
 }
 
 /** What is asked: for whom, and blinded inputs (32 bytes each). */
@@ -50,27 +47,38 @@ export interface IdentityQuery {
   /** A patient who applies at or belongs to the asking institution, or a doctor or auditor there who looks for a patient. */
   readonly applicant: Uint8Array;
   readonly blinded: readonly Uint8Array[];
+  /** Earlier releases neither send nor read it. */
+  readonly purpose?: IdentityPurpose | undefined;
+}
+
+/** A durable count of evaluations, in the row `key`. A restart forgives nothing. */
+interface Allowance {
+  readonly name: Exclude<IdentityLimit['name'], 'institution'>;
+  readonly key: Uint8Array;
 }
 
 /**
  * An institution's side of the oblivious PRF (SCHEME 9). It sees random points. Every evaluation counts against a small
- * allowance, so nobody gets through a list of names.
+ * allowance, so nobody gets through a list of names. An enrolment, correction or emergency request gives its evaluation back
+ * when it is committed: routine work is then not rationed, and every further guess leaves a trace on the ledger.
  */
 export class IdentityOracle {
+  readonly log: IdentityLog;
   readonly #init: IdentityOracleInit;
   readonly #hours: HourlyRateLimit;
 
   constructor(init: IdentityOracleInit) {
     this.#init = init;
+    this.log = new IdentityLog(init);
     this.#hours = new HourlyRateLimit(IDENTITY_EVALUATIONS_PER_HOUR, init.clock);
   }
 
   /** Canonical bytes of a question. */
-  static request({ applicant, blinded }: IdentityQuery): Uint8Array {
-    return encode({ applicant, blinded: [...blinded] });
+  static request({ applicant, blinded, purpose }: IdentityQuery): Uint8Array {
+    return encode({ applicant, blinded: [...blinded], ...(purpose && { purpose }) });
   }
 
-  /** Answers a member: canonical `{ evaluated, proof }` or `{ refused: code }`. */
+  /** Answers a member: canonical `{ evaluated, proof }` or `{ refused: code, limit? }`. */
   answer(from: Uint8Array, request: Uint8Array): Uint8Array {
     try {
       const question = decodeQuery(request);
@@ -79,24 +87,53 @@ export class IdentityOracle {
       return encode({ evaluated: [...evaluated], proof });
     } catch (error) {
       if (!(error instanceof IdentityRefusal)) throw error;
-      return encode({ refused: error.code });
+      return encode({ refused: error.code, ...(error.limit && { limit: error.limit }) });
     }
   }
 
-  #admit(from: Uint8Array, { applicant, blinded }: IdentityQuery): void {
-    const { clock, rows, state } = this.#init;
-    const get: Get = (key) => state().get(key);
-    const allowance = allowanceFor(get, applicant, from);
-    if (allowance === undefined) throw new IdentityRefusal('applicant-unknown');
-    const { owner, isDaily } = allowance;
-    const most = isDaily ? IDENTITY_SEARCHES_PER_DAY : IDENTITY_EVALUATIONS_MAX;
-    const day = isDaily ? uint32(Math.floor(clock.now() / DAY_MS)) : new Uint8Array(0);
-    const row = rows.get(ROW_NAMESPACE, owner) ?? new Uint8Array(1);
-    const used = equalBytes(row.subarray(1), day) ? (row[0] ?? 0) : 0;
-    const count = blinded.length;
-    if (used + count > most || !this.#hours.take(toHex(from), count))
-      throw new IdentityRefusal('limit-reached');
-    rows.put(ROW_NAMESPACE, owner, concatBytes(Uint8Array.of(used + count), day));
+  /** Called for every committed transaction, with its block's time. */
+  committed(transaction: Transaction, timeMs: number): void {
+    this.log.committed(transaction, timeMs);
+    const refund = refundFor(this.#get, transaction);
+    // A node that catches up must not credit today with the work of earlier days.
+    if (refund === undefined || dayOf(timeMs) !== dayOf(this.#init.clock.now())) return;
+    const used = this.#used(refund.allowance);
+    if (used > 0) this.#init.rows.writeSoon([this.#row(refund.allowance, Math.max(0, used - refund.count))]);
+  }
+
+  readonly #get: Get = (key) => this.#init.state().get(key);
+
+  #admit(from: Uint8Array, query: IdentityQuery): void {
+    const { clock, rows } = this.#init;
+    const { allowances, purpose } = allowancesFor(this.#get, query, from);
+    const count = query.blinded.length;
+    const allowance = allowances.find((one) => this.#used(one) + count <= maxOf(one));
+    if (allowance === undefined) {
+      const [first] = allowances;
+      const untilMs = first.name === 'application' ? null : (dayOf(clock.now()) + 1) * DAY_MS;
+      throw new IdentityRefusal('limit-reached', { limit: { name: first.name, max: maxOf(first), untilMs } });
+    }
+    const pool = `${toHex(from)} ${purpose}`;
+    if (!this.#hours.take(pool, count)) {
+      const untilMs = Math.ceil(this.#hours.endsAtMs(pool));
+      const limit = { name: 'institution', max: IDENTITY_EVALUATIONS_PER_HOUR, untilMs } as const;
+      throw new IdentityRefusal('limit-reached', { limit });
+    }
+    rows.write([this.#row(allowance, this.#used(allowance) + count)]);
+    if (purpose === 'emergency') this.log.noteEmergencySearch(query.applicant);
+  }
+
+  #used(allowance: Allowance): number {
+    const row = this.#init.rows.get(ROW_NAMESPACE, allowance.key) ?? new Uint8Array(1);
+    return equalBytes(row.subarray(1), this.#period(allowance)) ? (row[0] ?? 0) : 0;
+  }
+
+  #row(allowance: Allowance, used: number): [string, Uint8Array, Uint8Array] {
+    return [ROW_NAMESPACE, allowance.key, concatBytes(Uint8Array.of(used), this.#period(allowance))];
+  }
+
+  #period({ name }: Allowance): Uint8Array {
+    return name === 'application' ? new Uint8Array(0) : uint32(dayOf(this.#init.clock.now()));
   }
 
   #evaluate({ blinded }: IdentityQuery): IdentityEvaluation {
@@ -110,21 +147,57 @@ export class IdentityOracle {
   }
 }
 
+const dayOf = (timeMs: number): number => Math.floor(timeMs / DAY_MS);
+
+const maxOf = ({ name }: Allowance): number =>
+  name === 'application' ? IDENTITY_EVALUATIONS_MAX : IDENTITY_SEARCHES_PER_DAY;
+
+const emergencyAllowance = (doctor: Uint8Array): Allowance => ({
+  name: 'emergency-searches',
+  key: concatBytes(doctor, Uint8Array.of(1)),
+});
+
 /**
- * Whose allowance a question draws on. Corrections share one daily allowance of the institution: with one for each patient, a
- * hospital would hold a stock of guesses that grows with its size and leaves no trace on the ledger.
+ * The allowances that a question may draw on, in order, and the purpose under which it counts for the hour. Corrections share
+ * one daily allowance of the institution: with one for each patient, a hospital would hold a stock of guesses that grows with
+ * its size and leaves no trace on the ledger.
  */
-function allowanceFor(
+function allowancesFor(
   get: Get,
-  about: Uint8Array,
+  { applicant, purpose = 'search' }: IdentityQuery,
   institution: Uint8Array,
-): { owner: Uint8Array; isDaily: boolean } | undefined {
-  if (maySearchPatientsAt(get, about, institution)) return { owner: about, isDaily: true };
-  if (!isApplicantAt(get, about, institution)) return undefined;
-  const person = readPerson(get, about);
-  const isCorrection =
-    person !== undefined && person.status !== 'pending' && equalBytes(person.home, institution);
-  return isCorrection ? { owner: institution, isDaily: true } : { owner: about, isDaily: false };
+): { allowances: [Allowance, ...Allowance[]]; purpose: IdentityPurpose } {
+  const person = readPerson(get, applicant);
+  if (maySearchPatientsAt(get, applicant, institution)) {
+    const searches: Allowance = { name: 'searches', key: applicant };
+    if (purpose !== 'emergency') return { allowances: [searches], purpose };
+    // Only a doctor can open an emergency. She may use her ordinary searches for one, but not the other way round.
+    if (person?.role !== 'doctor') return { allowances: [searches], purpose: 'search' };
+    return { allowances: [emergencyAllowance(applicant), searches], purpose };
+  }
+  if (person === undefined || !isApplicantAt(get, applicant, institution))
+    throw new IdentityRefusal('applicant-unknown');
+  const isCorrection = person.status !== 'pending' && equalBytes(person.home, institution);
+  return {
+    allowances: [
+      isCorrection ? { name: 'corrections', key: institution } : { name: 'application', key: applicant },
+    ],
+    purpose: 'check',
+  };
+}
+
+/** What a committed transaction gives back. Each evaluated input becomes two identifiers, one for each witness. */
+function refundFor(
+  get: Get,
+  { kind, body, sender }: Transaction,
+): { allowance: Allowance; count: number } | undefined {
+  if (kind === 'emergency.request') return { allowance: emergencyAllowance(sender), count: 1 };
+  if (kind !== 'person.enrol' && kind !== 'person.enrol-stay' && kind !== 'person.correct') return undefined;
+  if (body.identifiers === null) return undefined;
+  const count = body.identifiers.length > 2 ? 2 : 1;
+  if (kind !== 'person.correct') return { allowance: { name: 'searches', key: sender }, count };
+  const home = readPerson(get, sender)?.home;
+  return home && { allowance: { name: 'corrections', key: home }, count };
 }
 
 /** A patient who applies at this institution, asks it to be her home, or belongs to it and may need a correction. */
@@ -148,11 +221,15 @@ export function maySearchPatientsAt(get: Get, person: Uint8Array, institution: U
 }
 
 /** What an institution sent back; the client checks the proof. */
-export function decodeIdentityReply(reply: Uint8Array): IdentityEvaluation | { refused: string } {
+export function decodeIdentityReply(
+  reply: Uint8Array,
+): IdentityEvaluation | { refused: string; limit?: IdentityLimit } {
   const value = decode(reply, IDENTITY_MESSAGE_BYTES_MAX);
   if (typeof value === 'object' && value !== null) {
-    if ('refused' in value && typeof value.refused === 'string')
-      return { refused: value.refused.slice(0, 40) };
+    if ('refused' in value && typeof value.refused === 'string') {
+      const limit = identityLimitSchema.safeParse('limit' in value ? value.limit : undefined).data;
+      return { refused: value.refused.slice(0, 40), ...(limit && { limit }) };
+    }
     const evaluated = 'evaluated' in value ? pointsOf(value.evaluated) : undefined;
     if (evaluated !== undefined && 'proof' in value && value.proof instanceof Uint8Array)
       return { evaluated, proof: value.proof };
@@ -166,8 +243,9 @@ function decodeQuery(request: Uint8Array): IdentityQuery {
     if (typeof value === 'object' && value !== null && 'applicant' in value && 'blinded' in value) {
       const blinded = pointsOf(value.blinded);
       const { applicant } = value;
+      const purpose = IDENTITY_PURPOSES.find((known) => 'purpose' in value && value.purpose === known);
       if (applicant instanceof Uint8Array && applicant.length === 32 && blinded !== undefined)
-        return { applicant, blinded };
+        return { applicant, blinded, purpose };
     }
   } catch (cause) {
     throw new IdentityRefusal('malformed', { cause });

@@ -1,6 +1,15 @@
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
-import type { BlockEvent, LaneRange, NodeStatus, ReleaseRequest, OlderClients } from '#node/api';
+import type {
+  BlockEvent,
+  LaneRange,
+  NodeStatus,
+  ReleaseRequest,
+  OlderClients,
+  IdentityLimit,
+  IdentityPurpose,
+} from '#node/api';
+import type { IdentityLog } from './identity-log.ts';
 import type { RecordedRefusal } from '../proxy/refusal-log.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
@@ -95,9 +104,15 @@ export interface NodeServices {
   identityKey(): IdentityKeyStatement;
   /** Puts blinded identities of an open application to every institution. */
   identities(
-    args: { applicant: Uint8Array; blinded: readonly Uint8Array[]; requester: Uint8Array },
+    args: {
+      applicant: Uint8Array;
+      blinded: readonly Uint8Array[];
+      requester: Uint8Array;
+      purpose?: IdentityPurpose | undefined;
+    },
     options: { signal: AbortSignal },
   ): Promise<IdentityAnswers>;
+  readonly identityLog: Pick<IdentityLog, 'emergencySearches' | 'untagged'>;
   /** Puts a blinded point of 32 bytes to other institutions, whose part an account's passphrase takes. */
   hardenings(
     args: { blinded: Uint8Array; isNew: boolean },
@@ -200,7 +215,7 @@ export interface HardeningAnswer {
 
 export interface IdentityAnswers {
   answers: { node: Uint8Array; evaluated: readonly Uint8Array[]; proof: Uint8Array }[];
-  refusals: { node: Uint8Array; code: string }[];
+  refusals: { node: Uint8Array; code: string; limit?: IdentityLimit | undefined }[];
 }
 
 export type ServiceEvent =

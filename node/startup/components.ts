@@ -167,7 +167,12 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const replication = openReplication(core, pendingUploads, signed);
   const evidence = openEvidence(core);
   const proxy = openProxy(core, evidence);
-  const oracle = new IdentityOracle({ ...context, state: () => application.state, rows: store });
+  const oracle = new IdentityOracle({
+    ...context,
+    nodeId: context.keys.id,
+    state: () => application.state,
+    rows: store,
+  });
   const hardener = new PassphraseHardener(context);
   const { backfill } = snapshotSync;
   // Two long walks: what people read comes first.

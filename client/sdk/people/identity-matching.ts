@@ -7,7 +7,16 @@ import {
   type IdentityEvaluation,
 } from '#crypto/identity';
 import { readFormerNodeKeys, readIdentified, readIdentityKey, stateKeys } from '#consensus/ledger';
-import { errorFor, identitiesSchema, identityKeySchema } from '#node/api';
+import {
+  ClientError,
+  emergencySearchesSchema,
+  errorFor,
+  identitiesSchema,
+  identityKeySchema,
+  untaggedPatientsSchema,
+  type IdentityLimit,
+  type IdentityPurpose,
+} from '#node/api';
 import type { Connection } from '../connection.ts';
 import { Consortium } from '../consortium/consortium.ts';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -32,6 +41,17 @@ export interface IdentitySearch {
    * `evaluation-invalid`, the network, or `witnesses-away` when so many others are away that a patient may be missed.
    */
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
+  /** The limit that made institutions refuse. If it is present, an empty `matches` does not mean that nobody is registered. */
+  readonly limit?: IdentityLimit;
+}
+
+/** One doctor's emergency searches on one UTC day. */
+export interface EmergencySearchDay {
+  readonly doctor: Uint8Array;
+  readonly lastMs: number;
+  readonly count: number;
+  /** Emergencies that she requested that day, after her first search. */
+  readonly emergencies: number;
 }
 
 /** The result of `identities.check`. */
@@ -69,39 +89,85 @@ export class Identities {
   /**
    * Checks whether a patient who applies or asks to move here is registered at any institution. The query is blinded,
    * so no node learns her details. Responses are verified against the published keys and the ledger.
-   * @throws ClientError `input-invalid` for bad attributes; `no-access` if the caller's institution returns no tags
+   * @throws ClientError `input-invalid` for bad attributes; `no-access` if the caller's institution returns no tags.
+   * If a limit is the reason, the facts have `limit`, `max` and `untilMs`
    */
   async check(applicant: Uint8Array, identity: Identity, options: CallOptions = {}): Promise<IdentityCheck> {
     const { nodeId } = this.#connection;
-    const asked = await this.#ask(applicant, identity, options);
+    const asked = await this.#ask(applicant, identity, 'check', options);
+    const { limit } = asked;
+    const limitFacts = limit && { limit: limit.name, max: limit.max, untilMs: limit.untilMs };
     const own = asked.tagged.find(({ institution }) => toHex(institution) === nodeId);
     if (own === undefined) {
       const code = asked.unchecked.find(({ institution }) => toHex(institution) === nodeId)?.code ?? 'no-key';
-      throw errorFor('own-tags-unavailable', { code });
+      throw errorFor('own-tags-unavailable', { code, ...limitFacts });
     }
     const identifiers = witnessedTags(asked.tagged, own);
-    if (identifiers.length === 0) throw errorFor('other-tags-unavailable', { code: 'no-key' });
+    if (identifiers.length === 0)
+      throw errorFor('other-tags-unavailable', { code: limit ? 'limit-reached' : 'no-key', ...limitFacts });
     return { identifiers, ...(await this.#matches(applicant, asked, options)) };
   }
 
   /**
    * Finds where a patient is registered, by name and date of birth, as a doctor, member of staff or auditor. The query
-   * is blinded as in `check`, and each person has a daily limit.
+   * is blinded as in `check`, and each person has 20 a day; `roster.list` finds a team's own patients without a limit.
+   * With `emergency`, a doctor uses a separate allowance, and every institution logs the search for its auditors.
    * @throws ClientError `input-invalid` for bad details; `refused` unless the caller has such a role at the node's
    * institution
    */
-  async find(identity: Identity, options: CallOptions = {}): Promise<IdentitySearch> {
+  async find(
+    identity: Identity,
+    options: CallOptions & { readonly emergency?: boolean } = {},
+  ): Promise<IdentitySearch> {
     const { id } = this.#connection.keys;
-    const asked = await this.#ask(id, identity, options);
+    const asked = await this.#ask(id, identity, options.emergency === true ? 'emergency' : 'search', options);
     return await this.#matches(id, asked, options);
   }
 
-  async #ask(about: Uint8Array, identity: Identity, options: CallOptions): Promise<TagLookup> {
-    const { api, backend, state } = this.#connection;
+  /** Lists the newest emergency searches that this node answered, as an auditor. The list is the node's word. */
+  async emergencySearches(options: CallOptions = {}): Promise<EmergencySearchDay[]> {
+    const asked = this.#connection.api.get('/identity/emergency-searches', emergencySearchesSchema, options);
+    return (await asked).searches.map((day) => ({ ...day, doctor: fromHex(day.doctor) }));
+  }
+
+  /**
+   * Lists up to 1,000 patients who were enrolled without `identifiers`, as an administrator of the node's institution. A
+   * search by name finds them once `check` and `people.correct` have been called. The list is the node's word.
+   */
+  async untagged(options: CallOptions = {}): Promise<Uint8Array[]> {
+    const { patients } = await this.#connection.api.get(
+      '/identity/untagged',
+      untaggedPatientsSchema,
+      options,
+    );
+    return patients.map((id) => fromHex(id));
+  }
+
+  async #evaluate(json: object, purpose: IdentityPurpose, options: CallOptions) {
+    const post = (body: object) =>
+      this.#connection.api.post('/identity/evaluations', body, identitiesSchema, options);
+    try {
+      return await post({ ...json, purpose });
+    } catch (error) {
+      // Nodes up to release 0.3.0 reject the field.
+      if (error instanceof ClientError && error.api?.code === 'malformed') return await post(json);
+      throw error;
+    }
+  }
+
+  async #ask(
+    about: Uint8Array,
+    identity: Identity,
+    purpose: IdentityPurpose,
+    options: CallOptions,
+  ): Promise<TagLookup> {
+    const { backend, nodeId, state } = this.#connection;
     const inputs = identityInputs(identity);
     const items = inputs.map(({ input }) => blindIdentity(backend, input));
     const json = { applicant: toHex(about), blinded: items.map(({ blinded }) => toHex(blinded)) };
-    const { answers, refusals } = await api.post('/identity/evaluations', json, identitiesSchema, options);
+    const { answers, refusals } = await this.#evaluate(json, purpose, options);
+    const limited = refusals.filter(({ limit }) => limit !== undefined);
+    const limit = (limited.find(({ node }) => node === nodeId) ?? limited[0])?.limit;
     const members = await new Consortium(this.#connection).members(options);
     const institutions = members.map(({ id }) => id);
     const published = await state.read(
@@ -109,7 +175,7 @@ export class Identities {
       options,
     );
     const lostKeys = readFormerNodeKeys(published.get).filter(({ isLost }) => isLost);
-    const asked: TagLookup = { bases: inputs.map(({ basis }) => basis), tagged: [], unchecked: [] };
+    const asked: TagLookup = { bases: inputs.map(({ basis }) => basis), tagged: [], unchecked: [], limit };
     for (const institution of institutions) {
       const name = toHex(institution);
       const answer = answers.find(({ node }) => node === name);
@@ -128,7 +194,7 @@ export class Identities {
   /** Registrations under these tags, but that of `except`. */
   async #matches(
     except: Uint8Array,
-    { bases, tagged, unchecked }: TagLookup,
+    { bases, tagged, unchecked, limit }: TagLookup,
     options: CallOptions,
   ): Promise<IdentitySearch> {
     const pairs = tagged.flatMap((home) =>
@@ -147,6 +213,7 @@ export class Identities {
     return {
       matches: await this.#lookUp(except, all, options),
       unchecked: uniqueBy([...unchecked, ...away], ({ institution }) => toHex(institution)),
+      ...(limit && { limit }),
     };
   }
 
@@ -177,6 +244,7 @@ interface TagLookup {
   /** Of each tag. */
   readonly bases: readonly IdentityBasis[];
   readonly tagged: InstitutionTags[];
+  readonly limit: IdentityLimit | undefined;
   readonly unchecked: { readonly institution: Uint8Array; readonly code: string }[];
 }
 

@@ -34,11 +34,6 @@ export const conversionsSchema = z.object({
   refusals: z.array(z.object({ node: hex32, code: z.string() })),
 });
 
-/** Points of `blinded` are inputs that only the asking client can name. */
-export const identitiesRequestSchema = z.strictObject({
-  applicant: hex32,
-  blinded: z.array(hex32).check(z.minLength(1), z.maxLength(2)),
-});
 /** Whether readings are wanted soon, because somebody looks at them: the node's word. */
 export const watchedSchema = z.object({ watched: z.boolean() });
 
@@ -61,14 +56,6 @@ export const backupsSchema = z.object({
 });
 export type NodeBackup = z.infer<typeof backupsSchema>['backups'][number];
 
-/** Not judged by the node: a client checks each proof against the published key. */
-export const identitiesSchema = z.object({
-  answers: z.array(
-    z.object({ node: hex32, evaluated: z.array(hex32).check(z.maxLength(2)), proof: base64Url }),
-  ),
-  refusals: z.array(z.object({ node: hex32, code: z.string() })),
-});
-export const identityKeySchema = z.object({ publicKey: hex32, signature: base64Url });
 /** On what the ledger lets a node give out its part of a shared key: an open emergency, a finished recovery. */
 export const RELEASE_GROUNDS = ['emergency', 'recovery'] as const;
 export type ReleaseGround = (typeof RELEASE_GROUNDS)[number];

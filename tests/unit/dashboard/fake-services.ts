@@ -244,6 +244,11 @@ export class FakeServices implements NodeServices {
     return Promise.resolve({ answers: [answer], refusals: [] });
   }
 
+  readonly identityLog: NodeServices['identityLog'] = {
+    emergencySearches: (reader) => (this.#note('emergencySearches', reader.id), []),
+    untagged: (reader) => (this.#note('untagged', reader.id), []),
+  };
+
   /** By height, as a test wants them. */
   readonly news = new Map<number, NotificationTarget[]>();
 

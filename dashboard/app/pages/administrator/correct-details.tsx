@@ -16,6 +16,7 @@ import type { OnCommitted } from '../../state/use-confirmation.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { IdentityFields, missingIdentityErrors } from '../common/identity-fields.tsx';
+import { FailedLimitText } from '../common/identity-limit.tsx';
 import { DuplicateMatches, IDENTITY_LABELS, useDuplicateCheck } from './duplicate-check.tsx';
 
 interface Props {
@@ -143,6 +144,7 @@ function PatientForm({ detail, onDone }: Props) {
       {hasFailed ? (
         <>
           <ErrorMessage error={check.action.error} onRetry={() => void check.ask()} />
+          <FailedLimitText error={check.action.error} />
           <p>{t('administrator.correct.unchecked')}</p>
         </>
       ) : null}

@@ -16,6 +16,7 @@ import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
 import { IdentityFields, missingIdentityErrors, type IdentityValues } from '../common/identity-fields.tsx';
+import { FailedLimitText } from '../common/identity-limit.tsx';
 import { ActorName } from './actor-name.tsx';
 
 type Detail = Pick<OutputOf<'administrator.move'>, 'id' | 'profile'>;
@@ -136,6 +137,7 @@ function CheckUnavailable(props: { error: CallError; onChosen: (() => void) | un
   return (
     <>
       <ErrorMessage error={props.error} />
+      <FailedLimitText error={props.error} />
       {props.onChosen === undefined ? (
         <p>{t('administrator.decide.blind')}</p>
       ) : (

@@ -3,6 +3,7 @@ import { PageLayout } from '../../design/index.ts';
 import { currentPath } from '../../router/location.ts';
 import { useCall } from '../../state/use-call.ts';
 import { t } from '../../i18n/translate.ts';
+import { EmergencySearches } from '../auditor/emergency-searches.tsx';
 import { UnusualEmergencies } from '../auditor/unusual-emergencies.tsx';
 import { EmergencyList } from '../common/emergency-list.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
@@ -25,6 +26,7 @@ export function Page() {
           </>
         )}
       </CallResult>
+      {role === 'auditor' ? <EmergencySearches /> : null}
     </PageLayout>
   );
 }

@@ -38,7 +38,15 @@ export function Page() {
           return (
             <>
               <RefusedLoginsNotice count={now.refusedLogins} />
-              {isQuiet && now.refusedLogins === 0 ? (
+              {now.untagged === 0 ? null : (
+                <Notice
+                  tone="wait"
+                  title={t('administrator.untagged.count', { number: numberText(now.untagged) })}
+                >
+                  <Link to="/administrator/people/duplicate-checks">{t('administrator.untagged.open')}</Link>
+                </Notice>
+              )}
+              {isQuiet && now.refusedLogins + now.untagged === 0 ? (
                 <Notice tone="good" {...titleAndText('administrator.home.quiet')} />
               ) : null}
               <StatTiles

@@ -11,6 +11,7 @@ export const administratorRoutes: PageRoute[] = [
   page('/moves/:id', 'administrator.moves.menu', moves),
   page('/guardians', 'administrator.guardians.menu', () => import('./guardians.tsx')),
   page('/people', 'administrator.people.title', () => import('./people.tsx')),
+  page('/people/duplicate-checks', 'administrator.untagged.title', () => import('./untagged.tsx')),
   page('/people/:id', 'administrator.person.title', () => import('./person.tsx')),
   page('/people/:id/slip', 'administrator.slip.title', () => import('./welcome-sheet.tsx')),
   page('/people/:id/assign', 'administrator.assign.title', () => import('./assign-doctor.tsx')),

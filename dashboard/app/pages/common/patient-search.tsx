@@ -1,15 +1,22 @@
 import './common.css';
 import { useRef, useState } from 'preact/hooks';
-import { Button, EmptyState, Literal, Panel, type FieldError } from '../../design/index.ts';
+import { Button, EmptyState, Literal, Notice, Panel, type FieldError } from '../../design/index.ts';
 import { useAction } from '../../state/use-action.ts';
 import type { OutputOf } from '../../worker/calls.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
 import { IdentityFields, missingIdentityErrors, type IdentityValues } from './identity-fields.tsx';
+import { LimitText } from './identity-limit.tsx';
 import { ActionStatus } from './action-status.tsx';
 
 /** Finds a patient whom nobody here knows by what her document says. Stands within forms, so it is none itself. */
-export function PatientSearch({ onFound }: { onFound: (patient: { id: string; name: string }) => void }) {
+export function PatientSearch({
+  onFound,
+  isEmergency = false,
+}: {
+  onFound: (patient: { id: string; name: string }) => void;
+  isEmergency?: boolean | undefined;
+}) {
   const [values, setValues] = useState<IdentityValues>();
   const [problems, setProblems] = useState<readonly FieldError[]>([]);
   const [answer, setAnswer] = useState<OutputOf<'doctor.find-patient'>>();
@@ -33,7 +40,7 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
     setProblems(missing);
     setAnswer(undefined);
     if (missing.length > 0) return;
-    const next = await findPatient.run(values);
+    const next = await findPatient.run({ ...values, isEmergency });
     setAnswer(next);
     // Nobody in a hurry presses the only name once more.
     const [only, ...others] = next?.found ?? [];
@@ -60,6 +67,7 @@ export function PatientSearch({ onFound }: { onFound: (patient: { id: string; na
             labelOf={(field) => t(`doctor.find.${field}`)}
             problems={problems}
           />
+          {isEmergency ? <p class="soft small">{t('doctor.find.emergency')}</p> : null}
           <div class="actions">
             <Button kind="secondary" isBusy={findPatient.isRunning} onClick={() => void find()}>
               {t('doctor.find.action')}
@@ -80,6 +88,15 @@ function Answer(props: {
   onFound: (patient: { id: string; name: string }) => void;
 }) {
   const { answer, name, onFound } = props;
+  if (answer.limit !== null && answer.found.length === 0)
+    return (
+      <div role="status">
+        <Notice tone="halt" title={t('doctor.find.limit')}>
+          <LimitText limit={answer.limit} />
+          <p>{t('doctor.find.limit.text')}</p>
+        </Notice>
+      </div>
+    );
   return (
     <div role="status">
       {answer.found.length === 0 ? (

@@ -20,6 +20,7 @@ import type { DuplicateFindings, Enrolment } from '../../worker/desk/enrolment.t
 import type { TeamRow } from '../../worker/team/teams.ts';
 import { ActionStatus } from '../common/action-status.tsx';
 import { IdentityFields } from '../common/identity-fields.tsx';
+import { LimitText } from '../common/identity-limit.tsx';
 import { identityErrors } from './identity-errors.ts';
 
 type Details = Enrolment['profile'];
@@ -161,14 +162,15 @@ function PurposeField({
 }
 
 function DuplicateWarning({ found, onAccept }: { found: DuplicateFindings; onAccept: () => void }) {
-  const { matches, unchecked, failure, identifiers } = found;
+  const { matches, unchecked, failure, limit, identifiers } = found;
   const isMatch = matches.length > 0;
   return (
     <FocusOnMount>
       <Notice tone={isMatch ? 'halt' : 'wait'} title={t(isMatch ? 'desk.match' : 'desk.unchecked')}>
         {isMatch ? <p>{t('desk.match.text', { names: listText(matches) })}</p> : null}
         {unchecked.length > 0 ? <p>{t('doctor.find.unchecked', { names: listText(unchecked) })}</p> : null}
-        {failure === null ? null : <p>{t(`desk.unchecked.${failure}`)}</p>}
+        {limit === null ? null : <LimitText limit={limit} />}
+        {failure === null || limit !== null ? null : <p>{t(`desk.unchecked.${failure}`)}</p>}
         {identifiers.length === 0 ? (
           <p>{t(isMatch ? 'desk.match.namesake' : 'desk.unchecked.text')}</p>
         ) : null}

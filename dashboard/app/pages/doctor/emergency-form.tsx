@@ -118,6 +118,7 @@ function Questions({ values, onChange, onChecked }: Asked) {
   return (
     <Form onSubmit={submit} problems={problems}>
       <PatientPicker
+        isEmergency
         patient={values.patient}
         onChange={(patient) => set({ patient, name: '' })}
         naming={{ value: values.name, onInput: (name) => set({ name }), hint }}

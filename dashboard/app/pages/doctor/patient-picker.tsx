@@ -21,6 +21,7 @@ export function PatientPicker(props: {
   onChange: (patient: string) => void;
   /** The field below a card of somebody whose name is not known. */
   naming: { value: string; onInput: (name: string) => void; hint: string };
+  isEmergency?: boolean;
 }) {
   const { patient, onChange } = props;
   const state = useCall('doctor.known-patients', undefined);
@@ -80,6 +81,7 @@ export function PatientPicker(props: {
       <p aria-live="polite">{isStranger ? t('doctor.request.stranger') : null}</p>
       {patient !== '' ? null : (
         <PatientSearch
+          isEmergency={props.isEmergency}
           onFound={(found) => {
             setSearched(found);
             choose(found.id);

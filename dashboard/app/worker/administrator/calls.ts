@@ -8,6 +8,7 @@ import * as moves from './moves.ts';
 import * as people from './people.ts';
 import * as proposals from './proposals.ts';
 import * as recovery from './recovery.ts';
+import * as untagged from './untagged.ts';
 import { callerOf, callOptions, type WorkerContext } from '../rpc/context.ts';
 import { countProfessionalTasks } from '../task-counts.ts';
 
@@ -39,6 +40,8 @@ export const administratorCalls = {
   'administrator.moves': moves.listPendingMoves,
   'administrator.move': moves.getMove,
   'administrator.look-for': moves.findIdentityMatches,
+  'administrator.untagged': untagged.listUntagged,
+  'administrator.finish-check': untagged.finishCheck,
   'administrator.receive': moves.acceptMove,
   'administrator.end-sessions': async (context: WorkerContext, { id }: { id: string }) => {
     await context.signedIn().client.account.endSessionsOf(parseHexId(id), callOptions(context));

@@ -25,6 +25,8 @@ export interface AdministratorHome {
   active: Readonly<Record<string, number>>;
   suspended: number;
   refusedLogins: number;
+  /** Patients who were enrolled without a duplicate check. */
+  untagged: number;
 }
 
 export async function getAdministratorHome(context: WorkerContext): Promise<AdministratorHome> {
@@ -32,12 +34,13 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
   // Once for the institution, and for no page to wait for: nobody who registered twice is found without it.
   void client.identities.ensureKey().catch(() => undefined);
   const { id, name } = await ownInstitution(client, options);
-  const [waiting, { people: ours }, emergencies, proposals, actsToApprove] = await Promise.all([
+  const [waiting, { people: ours }, emergencies, proposals, actsToApprove, untagged] = await Promise.all([
     client.people.waiting(id, options),
     peopleAt(client, [id], PERSON_ROLES, options),
     findEmergencies(client, { limit: EMERGENCY_SCAN_LIMIT }, options),
     client.consortium.openProposals(options),
     countPendingActs(context),
+    client.identities.untagged(options),
   ]);
   const isMine = (approvals: readonly Uint8Array[]): boolean =>
     approvals.some((one) => equalBytes(one, client.keys.id));
@@ -56,6 +59,7 @@ export async function getAdministratorHome(context: WorkerContext): Promise<Admi
     olderEmergencies: emergencies.older,
     active: Object.fromEntries(active),
     suspended: ours.filter(({ status }) => status === 'suspended').length,
+    untagged: untagged.length,
     refusedLogins: await countRefusedLogins(context, ours),
   };
 }

@@ -18,6 +18,16 @@ export const auditorCalls = {
   'auditor.emergencies': async (context: WorkerContext, { limit }: { limit: number }) =>
     emergencyRows(context.signedIn().client, { isEverywhere: true, limit }, callOptions(context)),
   'auditor.unusual': listUnusualEmergencies,
+  'auditor.emergency-searches': async (context: WorkerContext) => {
+    const { client, options } = callerOf(context);
+    const days = await client.identities.emergencySearches(options);
+    const who = await lookUpPeople(
+      client,
+      days.map(({ doctor }) => doctor),
+      options,
+    );
+    return days.map((day) => ({ ...day, doctor: who(day.doctor) }));
+  },
   'auditor.review': applyEmergencyAction,
   /** What the proxy of this node refused since it started: its own word. */
   'auditor.refusals': async (context: WorkerContext) => {

@@ -1,9 +1,10 @@
 /** Enrolment at the desk. Each one is kept as a sealed draft in this browser until the patient has her card. */
 import { deriveCardKeys, encodeCard, equalBytes, toHex } from '#crypto';
 import { TEAM_MEMBERS_MIN } from '#consensus/ledger';
-import { ClientError, hasReason, type Profile } from '#client/sdk';
+import { ClientError, hasReason, type IdentityLimit, type Profile } from '#client/sdk';
 import { draftCalls } from '../browser-store/drafts.ts';
 import { institutionNames, ownPerson, parseHexId } from '../directory.ts';
+import { limitOfFailure } from '../identity-limit.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { teamRow } from '../team/teams.ts';
 
@@ -42,6 +43,7 @@ export interface DuplicateFindings {
   unchecked: string[];
   /** Why no institution could be checked. */
   failure: 'limit' | 'unavailable' | null;
+  limit: IdentityLimit | null;
   /** Empty if a search by name will not find the new record. */
   identifiers: string[];
 }
@@ -59,19 +61,25 @@ export async function findDuplicates(
       found.map(({ institution }) => institution),
     );
   try {
-    const { matches, unchecked, identifiers } = await client.identities.check(id, identity, options);
+    const {
+      matches,
+      unchecked,
+      identifiers,
+      limit = null,
+    } = await client.identities.check(id, identity, options);
     // An institution has one patient for each name and birth date, so a namesake gets no identifiers.
     const isTaken = matches.some(({ institution }) => equalBytes(institution, home));
     return {
       matches: names(matches),
       unchecked: names(unchecked),
       failure: null,
+      limit,
       identifiers: isTaken ? [] : identifiers.map(toHex),
     };
   } catch (error) {
     if (!(error instanceof ClientError) || error.code !== 'no-access') throw error;
     const failure = error.facts['code'] === 'limit-reached' ? 'limit' : 'unavailable';
-    return { matches: [], unchecked: [], failure, identifiers: [] };
+    return { matches: [], unchecked: [], failure, limit: limitOfFailure(error), identifiers: [] };
   }
 }
 

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { mapConcurrently, receivedShares, type PhrClient } from '#client/sdk';
+import { mapConcurrently, receivedShares, type IdentityLimit, type PhrClient } from '#client/sdk';
 import { institutionDisplayName, institutionNames, isPresentPatient, listedName } from '../directory.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
@@ -59,6 +59,7 @@ export interface FoundPatients {
   found: { id: string; home: string }[];
   /** Institutions of whose patients some or all could not be looked for. */
   unchecked: string[];
+  limit: IdentityLimit | null;
 }
 
 /** Whom this doctor has looked for by name in this sign-in, and found. */
@@ -86,11 +87,12 @@ export async function rememberRequestedPatient(client: PhrClient, id: string, ty
 /** @throws ClientError `input-invalid` for no name or day */
 export async function findPatient(
   { signedIn, signal }: WorkerContext,
-  input: { family: string; given: string; birthDate: string },
+  input: { family: string; given: string; birthDate: string; isEmergency?: boolean },
 ): Promise<FoundPatients> {
   const { client } = signedIn();
   const identity = { familyName: input.family, givenNames: input.given, birthDate: input.birthDate };
-  const { matches, unchecked } = await client.identities.find(identity, { signal });
+  const emergency = input.isEmergency === true;
+  const { matches, unchecked, limit = null } = await client.identities.find(identity, { signal, emergency });
   const found = await mapConcurrently(matches, async ({ person: id }) => {
     const person = await client.people.find(id, { signal });
     const isThere = isPresentPatient(person);
@@ -99,7 +101,7 @@ export async function findPatient(
   const institutions = unchecked.map(({ institution }) => institution);
   const name = listedName(input);
   for (const { id } of found.flat()) searched(client).set(id, { name, born: input.birthDate });
-  return { found: found.flat(), unchecked: institutionNames(client, institutions) };
+  return { found: found.flat(), unchecked: institutionNames(client, institutions), limit };
 }
 
 /** Names of patients, whether they are her own, something of them is shared with her, or she has looked for them. */

@@ -51,7 +51,12 @@ function fieldsOf({ properties, items, anyOf }: JsonSchema, path: readonly strin
 it.each(Object.entries(FIRST_RELEASE))('%s has only the fields of release 0.1.0', (key, fields) => {
   const route = ROUTES.find(({ method, path }) => `${method} ${path}` === key)!;
   // `isFormer` is sent only for doors, which that release never asks for: hardening.test.ts checks this.
-  const expected = key === 'POST /unlock' ? `${fields} isFormer` : fields;
+  // A limit is sent only in answer to a `purpose`, which that release never names.
+  const onRequest: Record<string, string> = {
+    'POST /unlock': ' isFormer',
+    'POST /identity/evaluations': ' refusals.limit.max refusals.limit.name refusals.limit.untilMs',
+  };
+  const expected = fields + (onRequest[key] ?? '');
   expect(fieldsOf(z.toJSONSchema(responseSchemaOf(route)!)).toSorted()).toEqual(
     expected.split(' ').toSorted(),
   );

@@ -190,6 +190,8 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   'GET /openid/refusals': nobodys('GET /openid/refusals'),
   'GET /backups': { ...nobodys('GET /backups'), isByAsker: true },
   'GET /refusals': { ...nobodys('GET /refusals'), isByAsker: true },
+  'GET /identity/emergency-searches': { ...nobodys('GET /identity/emergency-searches'), isByAsker: true },
+  'GET /identity/untagged': { ...nobodys('GET /identity/untagged'), isByAsker: true },
   'GET /identity/key': nobodys('GET /identity/key'),
   'POST /identity/evaluations': {
     ask: ({ person }) => {

@@ -1,9 +1,12 @@
 import { expect, it } from 'vitest';
 import { utf8 } from '#crypto';
 import { blindIdentity } from '#crypto/identity';
+import type { Transaction } from '#consensus/ledger';
+import type { IdentityPurpose } from '#node/api';
 import {
   decodeIdentityReply,
   IDENTITY_EVALUATIONS_MAX,
+  IDENTITY_EVALUATIONS_PER_HOUR,
   IDENTITY_SEARCHES_PER_DAY,
   IdentityOracle,
 } from '../../../../node/services/identity-oracle.ts';
@@ -21,6 +24,7 @@ it('gives an institution one daily allowance for corrections, however many patie
     const clock = { now: () => network.timeMs };
     const oracle = new IdentityOracle({
       backend,
+      nodeId: nodes[2]!.id,
       identityKeys: identity.keysOf(2),
       clock,
       state: () => network.state,
@@ -37,4 +41,50 @@ it('gives an institution one daily allowance for corrections, however many patie
   expect(guesses(1, maria.keys.id)).toBe(IDENTITY_EVALUATIONS_MAX);
   network.timeMs += 30 * 86_400_000;
   expect(guesses(0, pia.keys.id)).toBe(IDENTITY_SEARCHES_PER_DAY);
+});
+
+it('lets neither searches nor an hour of enrolments use up a doctor’s emergency searches', async () => {
+  const { network } = await openClinic();
+  const { backend, nodes, identity } = network;
+  const doctor = (await registerAndApprove(network, 'rescuer', 'doctor')).keys.id;
+  const nurse = (await registerAndApprove(network, 'nurse', 'staff')).keys.id;
+  const nowMs = network.timeMs;
+  const oracle = new IdentityOracle({
+    backend,
+    nodeId: nodes[2]!.id,
+    identityKeys: identity.keysOf(2),
+    clock: { now: () => nowMs },
+    state: () => network.state,
+    rows: rowsInMemory(),
+  });
+  const commit = (kind: string, sender: Uint8Array) =>
+    oracle.committed(
+      { kind, sender, body: { identifiers: [sender, sender] } } as unknown as Transaction,
+      nowMs,
+    );
+  /** Asks until the node refuses. The point is invalid, so that it counts without the cost of an evaluation. */
+  const exhaust = (applicant: Uint8Array, purpose: IdentityPurpose, after = (): void => undefined) => {
+    const request = IdentityOracle.request({ applicant, blinded: [new Uint8Array(32).fill(0xff)], purpose });
+    for (let count = 0; ; count += 1) {
+      const reply = decodeIdentityReply(oracle.answer(nodes[0]!.id, request));
+      if ('limit' in reply) return { count, ...reply.limit };
+      after();
+    }
+  };
+  expect(exhaust(nurse, 'check', () => commit('person.enrol', nurse))).toMatchObject({
+    count: IDENTITY_EVALUATIONS_PER_HOUR,
+    name: 'institution',
+    untilMs: nowMs + 3_600_000,
+  });
+  expect(exhaust(nurse, 'emergency')).toMatchObject({ count: IDENTITY_SEARCHES_PER_DAY, name: 'searches' });
+  expect(exhaust(doctor, 'search')).toMatchObject({ count: IDENTITY_SEARCHES_PER_DAY, name: 'searches' });
+  expect(exhaust(doctor, 'emergency')).toMatchObject({
+    count: IDENTITY_SEARCHES_PER_DAY,
+    name: 'emergency-searches',
+  });
+  commit('emergency.request', doctor);
+  expect(exhaust(doctor, 'emergency').count).toBe(1);
+  expect(oracle.log.emergencySearches({ id: nurse, role: 'auditor', home: nodes[2]!.id })).toEqual([
+    { doctor, lastMs: nowMs, count: IDENTITY_SEARCHES_PER_DAY + 1, emergencies: 1 },
+  ]);
 });

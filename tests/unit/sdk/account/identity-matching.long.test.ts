@@ -255,6 +255,7 @@ describe('guessing', () => {
     const applicant = await apply('pia', 1);
     const { backend, nodes, identity } = network;
     const oracle = new IdentityOracle({
+      nodeId: network.nodes[0]!.id,
       backend,
       identityKeys: identity.keysOf(0),
       clock: { now: () => network.timeMs },

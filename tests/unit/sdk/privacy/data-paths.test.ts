@@ -72,6 +72,8 @@ const PATHS: Readonly<Record<string, 'nothing' | 'pseudonyms' | 'sealed' | 'audi
   'POST /unlock': 'nothing',
   'POST /unlock/evaluations': 'nothing',
   'POST /unlock/recovered': 'pseudonyms',
+  'GET /identity/emergency-searches': 'pseudonyms',
+  'GET /identity/untagged': 'pseudonyms',
   'GET /identity/key': 'nothing',
   'POST /identity/evaluations': 'nothing',
   '/phr/advice/1.0.0': 'nothing',

@@ -224,11 +224,12 @@ export const FULL_COMMAND_BUDGETS: readonly Command[] = [
 /** Without a ceiling, by the reason. A call or command that is in no list of this file fails the test. */
 export const UNMEASURED: Readonly<Record<string, string>> = {
   'about the own account or device, or the word of one node': `account.* draft.* mail.* outbox.* administrator.backups
-    administrator.settings auditor.refusals record.pending-lines doctor.shared-opened contact.advice patient.last-import
+    administrator.settings auditor.refusals auditor.emergency-searches administrator.untagged
+    record.pending-lines doctor.shared-opened contact.advice patient.last-import
     restart.* lost desk.kept desk.forget desk.mark-seen team.acknowledge-card`,
   'reads one entry or file by its id': `patient.request entry.read entry.appointment record.save-file
     administrator.read-recovery administrator.disputed-recovery administrator.look-for doctor.find-patient doctor.open-emergency patient.look-at-file
-    desk.duplicates desk.compare`,
+    desk.duplicates desk.compare administrator.finish-check`,
   'reads the whole chain, which is what it is for': 'auditor.verify',
   'writes as one of WRITES does, or one entry by its id': `alerts.acknowledge alerts.set-emails alerts.set-limits
     outbox phone.set login.link login.unlink entry.add entry.cancel-appointment contact.mark-read

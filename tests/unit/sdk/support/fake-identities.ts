@@ -1,7 +1,8 @@
 import { fromHex, toBase64Url, toHex, type Backend, type NodeKeys } from '#crypto';
 import { deriveIdentityKeys } from '#crypto/identity';
-import type { LedgerState } from '#consensus/ledger';
+import { decodeTransaction, readPerson, type LedgerState } from '#consensus/ledger';
 import { collectIdentities, identityKeyStatement, IdentityOracle, ServiceError } from '#node/services';
+import type { IdentityLogInit } from '#node/services/identity-log.ts';
 import { jsonResponse, refusalResponse, type AnyRequestBody } from './fake-responses.ts';
 
 interface Surroundings {
@@ -13,14 +14,23 @@ interface Surroundings {
 }
 
 /** Rows as the ledger database keeps them, in memory. */
-export function rowsInMemory(): {
-  get(room: string, key: Uint8Array): Uint8Array | undefined;
-  put(room: string, key: Uint8Array, value: Uint8Array): void;
-} {
+export function rowsInMemory(): IdentityLogInit['rows'] {
   const rows = new Map<string, Uint8Array>();
+  const write: IdentityLogInit['rows']['write'] = (changes) => {
+    for (const [namespace, key, value] of changes)
+      if (value === null) rows.delete(`${namespace}/${toHex(key)}`);
+      else rows.set(`${namespace}/${toHex(key)}`, value);
+  };
   return {
-    get: (room, key) => rows.get(`${room}/${toHex(key)}`),
-    put: (room, key, value) => void rows.set(`${room}/${toHex(key)}`, value),
+    get: (namespace, key) => rows.get(`${namespace}/${toHex(key)}`),
+    range: (namespace, prefix, limit) =>
+      [...rows.keys()]
+        .filter((name) => name.startsWith(`${namespace}/${toHex(prefix)}`))
+        .toSorted()
+        .slice(0, limit)
+        .map((name) => [fromHex(name.slice(namespace.length + 1)), rows.get(name)!]),
+    write,
+    writeSoon: write,
   };
 }
 
@@ -66,6 +76,7 @@ export class FakeIdentities {
       applicant: fromHex(json.applicant ?? ''),
       blinded: (json.blinded ?? []).map((point) => fromHex(point)),
       requester,
+      purpose: json.purpose,
     };
     try {
       const { answers, refusals } = await collectIdentities(init, question, AbortSignal.timeout(10_000));
@@ -75,12 +86,35 @@ export class FakeIdentities {
           evaluated: evaluated.map(toHex),
           proof: toBase64Url(proof),
         })),
-        refusals: refusals.map(({ node: from, code }) => ({ node: toHex(from), code })),
+        refusals: refusals.map((refusal) => ({ ...refusal, node: toHex(refusal.node) })),
       });
     } catch (error) {
       if (error instanceof ServiceError) return refusalResponse(403, error.code);
       throw error;
     }
+  }
+
+  /** `GET /identity/untagged` and `GET /identity/emergency-searches`. */
+  list(node: NodeKeys, path: string, requester: Uint8Array): Response {
+    const reader = readPerson((key) => this.#network.state.get(key), requester)!;
+    const { log } = this.#oracleOf(node.id);
+    try {
+      if (path === '/identity/untagged') return jsonResponse({ patients: log.untagged(reader).map(toHex) });
+      return jsonResponse({
+        searches: log.emergencySearches(reader).map((day) => ({ ...day, doctor: toHex(day.doctor) })),
+      });
+    } catch (error) {
+      if (error instanceof ServiceError) return refusalResponse(403, error.code);
+      throw error;
+    }
+  }
+
+  /** Tells every oracle of a block's enrolments, corrections and emergency requests. */
+  committed(wires: readonly Uint8Array[], events: readonly { kind: string }[]): void {
+    if (!events.some(({ kind }) => /^person\.(enrol|correct)|^emergency\.request/.test(kind))) return;
+    const { nodes, timeMs } = this.#network;
+    for (const wire of wires)
+      for (const { id } of nodes) this.#oracleOf(id).committed(decodeTransaction(wire).transaction, timeMs);
   }
 
   #indexOf(id: Uint8Array): number {
@@ -94,6 +128,7 @@ export class FakeIdentities {
     this.#rows.set(toHex(id), rows);
     return new IdentityOracle({
       backend,
+      nodeId: id,
       identityKeys: this.keysOf(this.lying.includes(index) ? index + 100 : index),
       clock: { now: () => this.#network.timeMs },
       state: () => this.#network.state,

@@ -239,6 +239,7 @@ export class FakeNetwork {
     const transactions = [...this.foreign.splice(0), ...judged];
     this.state = applied.state;
     [this.height, this.timeMs, this.#blockMs] = [height, timeMs, timeMs];
+    this.identity.committed(judged, applied.events);
     const header = this.headerFor(height, timeMs, applied.state.root, transactions);
     const members = this.members(height);
     const certificate = this.certify(header, members.slice(0, quorum(members.length)));
@@ -424,6 +425,7 @@ export class FakeNetwork {
     if (path === '/conversions') return await this.#proxies.conversions(json, person);
     if (path === '/identity/key') return this.identity.key(node);
     if (path === '/identity/evaluations') return await this.identity.evaluate(node, json, person);
+    if (path.startsWith('/identity/')) return this.identity.list(node, path, person);
     if (path === '/key-answers') return await this.#proxies.keyAnswers(json, person);
     if (path === '/releases') return await this.#proxies.releases(json, person);
     return refusalResponse(404, 'not-found');

@@ -168,6 +168,7 @@ export interface AnyRequestBody {
   request?: string;
   id?: string;
   ground?: string;
+  purpose?: 'check' | 'search' | 'emergency';
   items?: { record: string; slot: number }[];
   without?: string[];
   person?: string;

@@ -1,0 +1,50 @@
+import * as z from 'zod/mini';
+import { base64Url, hex32, integer } from './fields.ts';
+
+/** The newest entries that a node lists of emergency searches, and of patients without identity tags. */
+export const IDENTITY_LIST_MAX = 1_000;
+
+/** Why an identity is evaluated. Each purpose has its own hourly limit, so that one kind of work cannot stop another. */
+export const IDENTITY_PURPOSES = ['check', 'search', 'emergency'] as const;
+export type IdentityPurpose = (typeof IDENTITY_PURPOSES)[number];
+
+/** Points of `blinded` are inputs that only the asking client can name. */
+export const identitiesRequestSchema = z.strictObject({
+  applicant: hex32,
+  blinded: z.array(hex32).check(z.minLength(1), z.maxLength(2)),
+  purpose: z.optional(z.enum(IDENTITY_PURPOSES)),
+});
+
+export const identityLimitSchema = z.object({
+  name: z.enum(['searches', 'emergency-searches', 'corrections', 'application', 'institution']),
+  max: integer,
+  untilMs: z.nullable(integer.check(z.maximum(8.64e15))),
+});
+/**
+ * A limit on guessing that refused a search or check. `searches` and `emergency-searches` are a person's for a day,
+ * `corrections` the institution's for a day, and `institution` its limit for an hour. `application` never ends, so its
+ * `untilMs` is null.
+ */
+export type IdentityLimit = z.infer<typeof identityLimitSchema>;
+
+/** Not judged by the node: a client checks each proof against the published key. */
+export const identitiesSchema = z.object({
+  answers: z.array(
+    z.object({ node: hex32, evaluated: z.array(hex32).check(z.maxLength(2)), proof: base64Url }),
+  ),
+  /** `limit` is sent only if the request had a `purpose`, because clients of release 0.1.0 reject unknown fields. */
+  refusals: z.array(z.object({ node: hex32, code: z.string(), limit: z.optional(identityLimitSchema) })),
+});
+export const identityKeySchema = z.object({ publicKey: hex32, signature: base64Url });
+
+/** One entry for each doctor and UTC day, newest first: the node's word. */
+export const emergencySearchesSchema = z.object({
+  searches: z
+    .array(z.object({ doctor: hex32, lastMs: integer, count: integer, emergencies: integer }))
+    .check(z.maxLength(IDENTITY_LIST_MAX)),
+});
+
+/** Patients whom the node's institution enrolled without identity tags, newest first: the node's word. */
+export const untaggedPatientsSchema = z.object({
+  patients: z.array(hex32).check(z.maxLength(IDENTITY_LIST_MAX)),
+});

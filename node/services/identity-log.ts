@@ -1,0 +1,112 @@
+import { concatBytes, decode, encode, equalBytes, uint32 } from '#crypto';
+import { readIdentifiers, readPerson, type Get, type LedgerState, type Transaction } from '#consensus/ledger';
+import { IDENTITY_LIST_MAX } from '#node/api';
+import type { LedgerStore } from '#storage';
+import { ServiceError } from './service-types.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const SEARCHES = 'identity-emergency-searches';
+const UNTAGGED = 'identity-untagged';
+const EVERY_KEY = new Uint8Array(0);
+
+export interface IdentityLogInit {
+  nodeId: Uint8Array;
+  clock: { now(): number };
+  state(): LedgerState;
+  rows: Pick<LedgerStore, 'get' | 'range' | 'write' | 'writeSoon'>;
+}
+
+/** One doctor's emergency searches on one UTC day, and the emergencies that she requested after the first of them. */
+export interface EmergencySearches {
+  readonly doctor: Uint8Array;
+  readonly lastMs: number;
+  readonly count: number;
+  readonly emergencies: number;
+}
+
+type Reader = { readonly id: Uint8Array; readonly role: string; readonly home: Uint8Array };
+
+/**
+ * What people must follow up after identity checks: emergency searches, for auditors, and enrolments whose check failed,
+ * for administrators. Every institution logs the emergency searches that it answers, so a doctor's own cannot hide them.
+ */
+export class IdentityLog {
+  readonly #init: IdentityLogInit;
+
+  constructor(init: IdentityLogInit) {
+    this.#init = init;
+  }
+
+  /** On disk before the search is answered. */
+  noteEmergencySearch(doctor: Uint8Array): void {
+    const lastMs = this.#init.clock.now();
+    const { count = 0, emergencies = 0 } = this.#searchesOn(doctor, lastMs) ?? {};
+    const row = encode({ doctor, lastMs, count: count + 1, emergencies });
+    this.#init.rows.write([[SEARCHES, searchesKey(doctor, lastMs), row]]);
+  }
+
+  committed({ kind, body, sender }: Transaction, timeMs: number): void {
+    const { nodeId, rows } = this.#init;
+    if (kind === 'emergency.request') {
+      const day = this.#searchesOn(sender, timeMs);
+      if (day === undefined) return;
+      const row = encode({ ...day, emergencies: day.emergencies + 1 });
+      rows.writeSoon([[SEARCHES, searchesKey(sender, timeMs), row]]);
+    } else if (kind === 'person.enrol' || kind === 'person.enrol-stay') {
+      if (
+        body.identifiers.length === 0 &&
+        equalBytes(readPerson(this.#get, sender)?.home ?? EVERY_KEY, nodeId)
+      )
+        rows.write([[UNTAGGED, body.patient, encode(timeMs)]]);
+    } else if (kind === 'person.correct' && body.identifiers !== null) {
+      // An empty list settles it too: the administrator has found her to be a namesake.
+      if (rows.get(UNTAGGED, body.person) !== undefined) rows.writeSoon([[UNTAGGED, body.person, null]]);
+    }
+  }
+
+  /** Newest first. @throws ServiceError `forbidden` unless an auditor asks */
+  emergencySearches(reader: Reader): EmergencySearches[] {
+    if (reader.role !== 'auditor') throw new ServiceError('forbidden');
+    return this.#init.rows
+      .range(SEARCHES, EVERY_KEY, IDENTITY_LIST_MAX)
+      .map(([, row]) => decodeSearches(row))
+      .toSorted((a, b) => b.lastMs - a.lastMs);
+  }
+
+  /** Newest first. @throws ServiceError `forbidden` unless an administrator of this institution asks */
+  untagged(reader: Reader): Uint8Array[] {
+    const { nodeId, rows } = this.#init;
+    if (reader.role !== 'administrator' || !equalBytes(reader.home, nodeId))
+      throw new ServiceError('forbidden');
+    const listed = rows.range(UNTAGGED, EVERY_KEY, IDENTITY_LIST_MAX);
+    const { open = [], settled = [] } = Object.groupBy(listed, ([id]) =>
+      this.#isUntagged(id) ? 'open' : 'settled',
+    );
+    if (settled.length > 0) rows.writeSoon(settled.map(([id]) => [UNTAGGED, id, null] as const));
+    return open
+      .map(([id, row]) => ({ id, timeMs: Number(decode(row, row.length)) }))
+      .toSorted((a, b) => b.timeMs - a.timeMs)
+      .map(({ id }) => id);
+  }
+
+  readonly #get: Get = (key) => this.#init.state().get(key);
+
+  /** False once she has moved or been erased. */
+  #isUntagged(patient: Uint8Array): boolean {
+    const person = readPerson(this.#get, patient);
+    if (person?.status !== 'active' && person?.status !== 'suspended') return false;
+    return equalBytes(person.home, this.#init.nodeId) && readIdentifiers(this.#get, patient).length === 0;
+  }
+
+  #searchesOn(doctor: Uint8Array, timeMs: number): EmergencySearches | undefined {
+    const row = this.#init.rows.get(SEARCHES, searchesKey(doctor, timeMs));
+    return row && decodeSearches(row);
+  }
+}
+
+/** Later days sort first. */
+const searchesKey = (doctor: Uint8Array, timeMs: number): Uint8Array =>
+  concatBytes(uint32(0xffff_ffff - Math.floor(timeMs / DAY_MS)), doctor);
+
+const decodeSearches = (row: Uint8Array): EmergencySearches =>
+  decode(row, row.length) as unknown as EmergencySearches;

@@ -1,0 +1,77 @@
+import { beforeAll, expect, it } from 'vitest';
+import { toHex } from '#crypto';
+import { IDENTITY_SEARCHES_PER_DAY } from '#node/services';
+import { finishCheck, listUntagged } from '../../../../dashboard/app/worker/administrator/untagged.ts';
+import { findDuplicates } from '../../../../dashboard/app/worker/desk/enrolment.ts';
+import { findPatient } from '../../../../dashboard/app/worker/doctor/known-patients.ts';
+import { benchWorkerContext as contextOf } from '../../../bench/dashboard/worker-context.ts';
+import { failureCode, registerAndApprove } from '../../sdk/support/clinic.ts';
+import { refusalResponse } from '../../sdk/support/fake-responses.ts';
+import { administratorsAt, DAY_MS, ERNA, openRegion, wait } from '../../sdk/support/region.ts';
+
+const NILS = { family: 'Holm', given: 'Nils', birthDate: '1950-01-02', sex: '', number: '', contact: '' };
+const identityOf = ({ family, given, birthDate }: typeof ERNA) => ({
+  familyName: family,
+  givenNames: given,
+  birthDate,
+});
+let region: Awaited<ReturnType<typeof openRegion>>;
+
+beforeAll(async () => {
+  region = await openRegion();
+  for (const node of [0, 1, 2, 3]) await administratorsAt(region.network, node)[0]!.identities.ensureKey();
+  wait(region.network, DAY_MS - (region.network.timeMs % DAY_MS));
+});
+
+it('finishes a check later, and leaves a possible duplicate to the administrator', async () => {
+  const { desk, dayNurse, network, patient, practice } = region;
+  const office = contextOf(administratorsAt(network, 0)[0]!, 'administrator');
+  const twin = toHex((await desk.cards.enrol({ profile: ERNA, team: practice, emergency: false })).patient);
+  const listed = async () => (await listUntagged(office)).rows.map(({ id }) => id);
+  expect(await listed()).toEqual([twin, toHex(patient)]);
+  expect(await administratorsAt(network, 1)[0]!.identities.untagged()).toEqual([]);
+  expect(await failureCode(desk.identities.untagged())).toBe('forbidden');
+  expect((await findPatient(contextOf(dayNurse), ERNA)).found).toEqual([]);
+
+  expect(await finishCheck(office, { id: toHex(patient) })).toEqual({ kind: 'done', institutions: [] });
+  expect(await finishCheck(office, { id: twin })).toEqual({ kind: 'match', institutions: ['institution 0'] });
+  expect(await listed()).toEqual([twin]);
+  expect((await findPatient(contextOf(dayNurse), ERNA)).found).toMatchObject([{ id: toHex(patient) }]);
+});
+
+it('names the limit, gives an enrolment’s check back, and keeps an audited allowance for emergencies', async () => {
+  const { gp, network, patient, practice } = region;
+  const doctor = contextOf(gp);
+  for (let i = 1; i < IDENTITY_SEARCHES_PER_DAY; i++) await gp.identities.find(identityOf(ERNA));
+  const { identifiers } = await gp.identities.check(gp.keys.id, identityOf(NILS));
+  const untilMs = Math.ceil(network.timeMs / DAY_MS) * DAY_MS;
+  const limit = { name: 'searches', max: IDENTITY_SEARCHES_PER_DAY, untilMs };
+  expect(await findPatient(doctor, ERNA)).toMatchObject({ found: [], limit });
+  expect(await findDuplicates(doctor, NILS)).toMatchObject({ failure: 'limit', limit });
+
+  await gp.cards.enrol({ profile: NILS, team: practice, emergency: false, identifiers });
+  expect(await findPatient(doctor, NILS)).toMatchObject({ found: [{}], limit: null });
+  expect(await findPatient(doctor, NILS)).toMatchObject({ found: [], limit });
+
+  const found = { found: [{ id: toHex(patient) }], unchecked: [], limit: null };
+  expect(await findPatient(doctor, { ...ERNA, isEmergency: true })).toMatchObject(found);
+  const auditor = await registerAndApprove(network, 'auditor', 'auditor', 2);
+  expect(await auditor.identities.emergencySearches()).toMatchObject([
+    { doctor: gp.keys.id, count: 1, emergencies: 0 },
+  ]);
+  expect(await failureCode(gp.identities.emergencySearches())).toBe('forbidden');
+});
+
+it('repeats a search without its purpose for an earlier node, and is then sent no new field', async () => {
+  const { gp, network, partner } = region;
+  const wire = network.fetchOf(0);
+  const earlierNode: typeof fetch = async (input, init) =>
+    typeof init?.body === 'string' && init.body.includes('"purpose"')
+      ? refusalResponse(400, 'malformed')
+      : await wire(input, init);
+  const find = ({ keys }: typeof gp) =>
+    network.clientOver(keys, earlierNode).identities.find(identityOf(ERNA));
+  expect((await find(partner)).unchecked).toEqual([]);
+  const refused = await find(gp);
+  expect([refused.unchecked[0]?.code, refused.limit]).toEqual(['limit-reached', undefined]);
+});
