@@ -44,7 +44,7 @@ const startNode: StartNode = async ({ config, genesis, nodeRoot, lineage }) => {
     config.monitor &&
     dashboards.createMetricsServer({
       ...config.monitor,
-      services: node.services,
+      services: { status: () => dashboard.status() },
       freeBytes: () => disk.freeBytes(),
       certificateExpiresAtMs: () => dashboard.certificateExpiresAtMs(),
       mailFigures: () => dashboard.mailFigures(),

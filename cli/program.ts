@@ -27,6 +27,7 @@ import { initCommand } from './commands/init.ts';
 import { keysCommand } from './commands/keys.ts';
 import { lostCommand } from './commands/lost.ts';
 import { teamCommand } from './commands/team.ts';
+import { clockCommand } from './commands/clock.ts';
 import { recoverCommand } from './commands/recover.ts';
 import { memberCommand } from './commands/member/command.ts';
 import { moveCommand } from './commands/move.ts';
@@ -63,6 +64,7 @@ export function phrCommandLine(startNode: StartNode): CommandLine {
         startCommand(startNode),
         statusCommand,
         doctorCommand,
+        clockCommand,
         configCommand,
         checkCommand,
         backupCommand,

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { NodeStatus } from '#node/api';
-import { findProblems, type NodeServices, type Clock, type Logger } from '#node/services';
+import { findProblems, isReady, type NodeServices, type Clock, type Logger } from '#node/services';
 import { closeGracefully, createHttpServer, startListening } from './http-listener.ts';
 import type { MailMetrics } from './mail/mail-notifier.ts';
 import { DEFAULT_LIMITS, type Dashboard, type ResponseMetric } from './options.ts';
@@ -41,6 +41,12 @@ const METRICS: readonly MetricDefinition[] = [
     '1 while a quorum votes, blocks arrive and this node is up to date',
     (s) => flag(s.condition === 'working'),
   ],
+  ['phr_ready', '1 while records can be saved through this node, as /readyz says', (s) => flag(isReady(s))],
+  [
+    'phr_routes_failing',
+    'API routes that keep ending in an unexpected error',
+    (s) => s.failingRoutes?.length ?? 0,
+  ],
   ['phr_syncing', '1 while this node catches up', (s) => flag(s.condition === 'syncing')],
   ['phr_voting', '0 when this node takes no part in decisions', (s) => flag(s.phase !== 'not-voting')],
   ['phr_forked', '1 after two certified blocks of one height were seen', (s) => flag(s.fork !== undefined)],
@@ -63,6 +69,26 @@ const METRICS: readonly MetricDefinition[] = [
     'phr_clock_offset_seconds',
     'how far the clocks of the others are ahead',
     (s) => s.othersAheadMs && s.othersAheadMs / 1000,
+  ],
+  [
+    'phr_clock_paused',
+    '1 while this node casts no votes after a jump of its clock',
+    (s) => flag(!!s.clockJump),
+  ],
+  [
+    'phr_block_ahead_seconds',
+    'how far the newest block is dated in the future',
+    (s) => (s.futureBlock?.aheadMs ?? 0) / 1000,
+  ],
+  [
+    'phr_urgent_mails_undelivered',
+    'people whose urgent mail has failed and is being retried',
+    (s) => s.urgentMail?.undelivered,
+  ],
+  [
+    'phr_urgent_mails_bounced',
+    'people whose address rejected an urgent mail in the last day',
+    (s) => s.urgentMail?.bounced,
   ],
   ['phr_damaged_files', 'files found damaged in the last week', (s) => s.disk?.damaged],
   ['phr_damaged_files_unrepaired', 'of them not replaced by the node', (s) => s.disk?.unrepaired],
@@ -97,6 +123,17 @@ const METRICS: readonly MetricDefinition[] = [
   ],
 ];
 
+type Member = NodeStatus['validators'][number];
+
+const MEMBER_METRICS: readonly (readonly [name: string, help: string, of: (member: Member) => boolean])[] = [
+  [
+    'phr_member_voting',
+    '0 while this member is away or casts no votes',
+    (m) => m.connected && m.silence === undefined && !m.isClockPaused,
+  ],
+  ['phr_member_refusing', '1 while this member refuses to store records', (m) => m.refusal !== undefined],
+];
+
 const flag = (is: boolean): number => (is ? 1 : 0);
 
 /**
@@ -119,6 +156,12 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
     labelNames: ['code'],
     registers: [registry],
   });
+  // It has no labels, so that it starts at zero and Prometheus sees the first failure as an increase.
+  const failures = new Counter({
+    name: 'phr_http_failures_total',
+    help: 'requests that failed through no fault of the caller',
+    registers: [registry],
+  });
 
   const answer = async ({ method, url }: IncomingMessage): Promise<readonly [number, string, string]> => {
     if (method !== 'GET' && method !== 'HEAD') return [405, 'text/plain', 'GET only\n'];
@@ -127,9 +170,9 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
         return [200, 'text/plain', 'alive\n'];
       case '/readyz': {
         const status = services.status();
-        const { condition, reachable, voting, quorum, disk } = status;
+        const { condition, reachable, voting, quorum } = status;
         const body = `${JSON.stringify({ condition, reachable, voting, quorum, problems: findProblems(status) })}\n`;
-        return [condition === 'working' && disk?.space !== 'full' ? 200 : 503, 'application/json', body];
+        return [isReady(status) ? 200 : 503, 'application/json', body];
       }
       case '/metrics':
         return [200, registry.contentType, await registry.metrics()];
@@ -151,9 +194,10 @@ export function createMetricsServer(options: MetricsServerOptions): MetricsServe
   const limits = { ...DEFAULT_LIMITS, connectionsMax: SERVED_MAX };
   const server = createHttpServer((request, response) => void handle(request, response), limits, {});
   return {
-    answered: ({ route, code, durationMs }) => {
+    answered: ({ route, code, isFailure, durationMs }) => {
       if (route !== '') seconds.observe({ route }, durationMs / 1000);
       if (code !== undefined) refusals.inc({ code });
+      if (isFailure) failures.inc();
     },
     start: async () => ({ port: await startListening(server, host, port) }),
     stop: async () => await closeGracefully(server, clock),
@@ -167,17 +211,18 @@ function createRegistry(options: MetricsServerOptions): Registry {
   // Prometheus reserves this suffix for counters. The same gauges remain, by type, without it.
   for (const kind of ['handles', 'requests', 'resources'])
     registry.removeSingleMetric(`nodejs_active_${kind}_total`);
-  new Gauge({
-    name: 'phr_member_voting',
-    help: '0 while this member is away or casts no votes',
-    labelNames: ['member'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const { name, connected, silence } of services.status().validators)
-        this.set({ member: name }, flag(connected && silence === undefined));
-    },
-  });
+  for (const [name, help, of] of MEMBER_METRICS)
+    new Gauge({
+      name,
+      help,
+      labelNames: ['member'],
+      registers: [registry],
+      collect() {
+        this.reset();
+        for (const member of services.status().validators)
+          this.set({ member: member.name }, flag(of(member)));
+      },
+    });
   const endOfCertificate = (): number | undefined => {
     const atMs = certificateExpiresAtMs();
     return atMs === undefined ? undefined : atMs / 1000;
@@ -206,7 +251,11 @@ function createRegistry(options: MetricsServerOptions): Registry {
     help: 'free on the disk with the data of this node; below 512 MiB it takes no more records',
     registers: [registry],
     async collect() {
-      this.set(await freeBytes());
+      // A disk that is gone must not take the other metrics with it.
+      await freeBytes().then(
+        (bytes) => this.set(bytes),
+        () => this.remove(),
+      );
     },
   });
   return registry;

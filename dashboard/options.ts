@@ -51,6 +51,8 @@ export interface ResponseMetric {
   readonly route: string;
   /** Of a refusal. */
   readonly code?: string;
+  /** Whether the node, not the caller, is the reason for the refusal. */
+  readonly isFailure?: boolean;
   readonly durationMs: number;
 }
 

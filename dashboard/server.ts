@@ -3,8 +3,8 @@ import Router from '@koa/router';
 import Koa from 'koa';
 import type { Context, Middleware, Next } from 'koa';
 import { fromHex } from '#crypto';
-import { API_PREFIX, ROUTES } from '#node/api';
-import { ServiceError, throttle, type NodeServices, type Logger } from '#node/services';
+import { API_PREFIX, ROUTES, type NodeStatus } from '#node/api';
+import { isReady, ServiceError, throttle, type NodeServices, type Logger } from '#node/services';
 import { LegacyWrapMigration } from './accounts/legacy-wrap-migration.ts';
 import { EncryptedViewCache } from './accounts/view-cache.ts';
 import { WrapStore } from './accounts/wrap-store.ts';
@@ -37,6 +37,7 @@ import {
 } from './options.ts';
 import { isCurrentSessionKey } from './security/authorize.ts';
 import { Challenges } from './security/challenges.ts';
+import { FailingRoutes } from './failing-routes.ts';
 import { admitApplication, answerPreflight } from './security/cors.ts';
 import { securityHeaders, type ResponseKind } from './security/headers.ts';
 import {
@@ -60,6 +61,8 @@ const READ_ON_MS = 10_000;
 const END_PAUSE_MS = 250;
 
 interface NodeDashboard extends Dashboard {
+  /** The node's status, with what only its HTTP server knows. */
+  readonly status: () => NodeStatus;
   /** The end of the certificate that is served; undefined when it runs without one. */
   readonly certificateExpiresAtMs: () => number | undefined;
   /** Undefined when it has no mail server. */
@@ -76,6 +79,7 @@ export function createDashboard(options: DashboardOptions): NodeDashboard {
   let running: { router: RequestRouter; stop(): Promise<void> } | undefined;
   let isStarting = false;
   return {
+    status: () => running?.router.status() ?? options.services.status(),
     certificateExpiresAtMs: () => running?.router.certificateExpiresAtMs(),
     mailFigures: () => running?.router.notifier?.figures,
     start: async () => {
@@ -147,6 +151,7 @@ class RequestRouter {
   readonly #addresses: AddressRateLimiter;
   readonly #isTrusted: (ip: string | undefined) => boolean;
   readonly #log: SecurityLog;
+  readonly #failing: FailingRoutes;
   readonly #states = new WeakMap<IncomingMessage, RequestState>();
   readonly #dataHeaders: Map<string, string>;
   /** See `NodeDashboard`. */
@@ -160,6 +165,7 @@ class RequestRouter {
   constructor(options: DashboardOptions, limits: DashboardLimits) {
     const { services, backend, clock, logger } = options;
     this.#options = options;
+    this.#failing = new FailingRoutes(clock);
     this.#limits = limits;
     this.#dataHeaders = new Map(Object.entries(this.headersOf('data')));
     this.#sessions = new Sessions(backend, clock, limits);
@@ -198,12 +204,24 @@ class RequestRouter {
   async close(): Promise<void> {
     this.#unsubscribe?.();
     this.#hub.stop();
+    this.#failing.stop();
     this.#sessions.endAll();
     this.#legacyWraps.stop();
     this.#kept?.end();
     this.#wraps.close();
     this.#views.close();
     await Promise.all([this.notifier?.stop(), this.#provider?.monitor.stop()]);
+  }
+
+  status(): NodeStatus {
+    const [certificateExpiresAtMs, failingRoutes] = [this.certificateExpiresAtMs(), this.#failing.list()];
+    const status = {
+      ...this.#options.services.status(),
+      ...(certificateExpiresAtMs && { certificateExpiresAtMs }),
+      ...(failingRoutes.length > 0 && { failingRoutes }),
+      ...(this.notifier && { urgentMail: this.notifier.urgentMail }),
+    };
+    return failingRoutes.length > 0 ? { ...status, isReady: isReady(status) } : status;
   }
 
   listener(): RequestListener {
@@ -261,7 +279,7 @@ class RequestRouter {
       views: this.#views,
       provider: this.#provider,
       clock,
-      certificateExpiresAtMs: () => this.certificateExpiresAtMs(),
+      status: () => this.status(),
       notifier: () => this.notifier,
       openApi: () => openApiDocument(services.status().version),
     });
@@ -307,7 +325,7 @@ class RequestRouter {
     ctx.res.setHeaders(this.#dataHeaders);
     const { request } = this.#stateOf(ctx.req).caller;
     const startedAtMs = this.#options.clock.now();
-    let refusal: { code?: string } = {};
+    let refusal: { code?: string; isFailure?: boolean } = {};
     try {
       await next();
     } catch (error) {
@@ -315,8 +333,9 @@ class RequestRouter {
       if (answer.status === 500)
         this.#options.logger.error({ request, ...describeFailure(error) }, 'request-failed');
       const { route, caller } = this.#stateOf(ctx.req);
-      refusal = { code: answer.body.error.code };
-      this.#log.refused({ route, status: answer.status, code: answer.body.error.code }, logSubject(caller));
+      const { code } = answer.body.error;
+      refusal = { code, isFailure: answer.status >= 500 && code !== 'quota-reached' };
+      this.#log.refused({ route, status: answer.status, code }, logSubject(caller));
       ctx.set(this.headersOf('data'));
       ctx.set(answer.headers);
       this.#readOn(ctx.req);
@@ -325,7 +344,9 @@ class RequestRouter {
       ctx.type = 'application/json; charset=utf-8';
     }
     const durationMs = this.#options.clock.now() - startedAtMs;
-    this.#options.answered?.({ route: this.#stateOf(ctx.req).route, durationMs, ...refusal });
+    const answered = { route: this.#stateOf(ctx.req).route, durationMs, ...refusal };
+    this.#failing.answered(answered);
+    this.#options.answered?.(answered);
     this.#options.logger.debug(
       { request, method: ctx.method, status: ctx.status, durationMs },
       'request-answered',

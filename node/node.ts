@@ -20,6 +20,7 @@ import { dataLayout } from './config.ts';
 import { LedgerScrub } from './ledger/ledger-scrub.ts';
 import { repairDerivedData } from './startup/repair.ts';
 import { HealthMonitor } from './monitoring/health-monitor.ts';
+import { OlderPrograms } from './monitoring/older-programs.ts';
 import { NodeEventBus } from './monitoring/event-bus.ts';
 import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
 import { createNodeContext, type NodeContext, type NodeInit } from './startup/node-context.ts';
@@ -112,7 +113,7 @@ class RunningNode implements PhrNode {
     this.#parts = parts;
     this.#unlock = disk.unlock;
     this.#lost = disk.lost;
-    this.#monitor = new HealthMonitor(context, () => this.#status());
+    this.#monitor = new HealthMonitor(context, parts, () => this.#status());
     this.#ledgerScrub = new LedgerScrub({ ...context, directory: dataLayout(context.config.dataDir).ledger });
     this.#startedAtMs = context.clock.now();
     this.#emitStatusSoon = throttle(context.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
@@ -132,6 +133,7 @@ class RunningNode implements PhrNode {
       ...parts,
       consults: this.#consults,
       clients: new ClientCensus({
+        programs: new OlderPrograms(context.config.dataDir, context.clock),
         self: context.keys.id,
         members: () => parts.roster.members(),
         network: parts.network,
@@ -377,6 +379,10 @@ class RunningNode implements PhrNode {
       fork: evidence.fork,
       copies: repair.status && { ...repair.status, attachments: attachments.missing() },
       lost: this.#lost,
+      clockJump: this.#parts.clockGuard.jump,
+      isStalled: this.#monitor.isStalled,
+      lastGoodHeight: this.#monitor.lastGoodHeight,
+      refusalOf: (node) => this.#parts.holderProbe.refusalOf(node),
       health: { ...this.#monitor.health, ...this.#parts.offloader.status },
       hasAccounts: peerBackup.hasRestored,
       joining: snapshotSync.progress ?? backfill.progress,

@@ -36,6 +36,8 @@ export interface Block {
 export interface BlockstoreOptions extends PackSetOptions {
   /** Hears how many blocks of an earlier release have been moved into packs so far. */
   readonly onMigration?: (blocks: number) => void;
+  /** Hears of every `put` that the disk has failed. */
+  readonly onWriteFailure?: (error: unknown) => void;
 }
 
 interface ReadOptions {
@@ -126,7 +128,11 @@ export class DurableBlockstore extends BaseBlockstore {
       const isRefused = (): boolean => this.#options.isErased?.(cid.multihash.digest, bytes) === true;
       return { block: { key, codec: codecOf(cid), bytes }, isRefused };
     });
-    if (!(await this.#writing(() => this.#store.put(writes)))) throw new StorageError('block-erased');
+    const isStored = await this.#writing(() => this.#store.put(writes)).catch((error: unknown) => {
+      this.#options.onWriteFailure?.(error);
+      throw error;
+    });
+    if (!isStored) throw new StorageError('block-erased');
   }
 
   override async *putMany(

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fromHex, toHex } from '#crypto';
 import { TERM_MAX } from '#consensus';
-import { membershipMajority, readPerson, RULES, stateKeys } from '#consensus/ledger';
+import { membershipMajority, readPerson, stateKeys } from '#consensus/ledger';
 import { ClientError, type NodeStatus, type PhrClient } from '#client/sdk';
 import {
   EXIT,
@@ -14,10 +14,17 @@ import {
 } from '../command.ts';
 import { readApproval, saveApproval } from '../approved-restart.ts';
 import { openPersonClient, parseNodeOrigin, PERSON_OPTIONS } from '../connect.ts';
-import { fetchNodeStatus } from '../fetch-status.ts';
+import { fetchNodeStatus, localApiUrl } from '../fetch-status.ts';
 import { printRow } from '../terminal/text.ts';
 import { describeNetworkCondition, memberRow } from './status.ts';
-import { needsRestart, networkAdvice } from '#node/monitoring/problems.ts';
+import { loadConfig } from '#node/config';
+import {
+  allowsRestart,
+  blockingBlock,
+  needsRestart,
+  networkAdvice,
+  NO_RESTART,
+} from '#node/monitoring/network-advice.ts';
 
 const STATUS_TIMEOUT_MS = 10_000;
 const POLL_MS = 250;
@@ -31,13 +38,13 @@ type RestartStatus = NodeStatus & { readonly restart: NonNullable<NodeStatus['re
 
 export const recoverCommand: Command = {
   name: 'recover',
-  summary: 'restart a network that has lost too many disks, by agreement',
+  summary: 'restart a network by agreement, after too many members have lost or restored their data',
   description: `
 A node that has lost its data does not vote until the others commit new blocks. If too many lose theirs at once, the network
 stops. A restart lets it continue from the newest block that any member still has. Records, accounts and shares up to that
 block stay; whatever was saved after it is lost, and each person's device tells them what to enter again.
 
-First restore and start every node. Then run this command with only --node: it shows the restart point. Compare that
+First restore and start every node. Then run this command with only --node or --config: it shows the restart point. Compare that
 with the other institutions by telephone. One administrator from each of more than two thirds of the members then runs
 it with --approve at their own node. docs/RECOVERY.md describes the procedure.
 
@@ -47,6 +54,10 @@ Exit codes: 0 the network is working, or your approval was accepted; 3 the netwo
     '--anyway': 'approve even if a member is unreachable or claims a newer block; any newer blocks are lost',
     '--term <number>':
       'the lowest term number to use for the restart; needed only when the same backups are restored twice on one day, from other machines',
+    '--config <file>': {
+      description: "the node's configuration, in place of --node when you only look at the restart point",
+      env: 'PHR_CONFIG',
+    },
     ...JSON_OPTION,
     ...PERSON_OPTIONS,
   },
@@ -66,7 +77,9 @@ Exit codes: 0 the network is working, or your approval was accepted; 3 the netwo
 const restartPointOf = ({ height, hash }: NodeStatus): string => `${height}-${hash.slice(0, 16)}`;
 
 async function fetchRestartStatus({ options, io }: CommandContext): Promise<RestartStatus> {
-  const node = parseNodeOrigin(options.requiredText('node'));
+  const config = options.text('node') === undefined ? options.path('config') : undefined;
+  const node =
+    config === undefined ? parseNodeOrigin(options.requiredText('node')) : localApiUrl(loadConfig(config));
   const answer = await fetchNodeStatus(node, STATUS_TIMEOUT_MS, io.signal);
   io.signal.throwIfAborted();
   if (!answer.ok) throw new ClientError('unreachable', { node, reason: answer.reason });
@@ -80,29 +93,35 @@ async function fetchRestartStatus({ options, io }: CommandContext): Promise<Rest
 
 /** @throws when approving would be pointless, or would give up blocks that may still exist */
 function checkRestartPoint(status: RestartStatus, point: string, isForced: boolean): void {
-  const refuse = (reason: string): never => {
-    throw new Error(`${reason} Nothing was sent.`);
+  const refuse = (reason: string | undefined): void => {
+    if (reason !== undefined) throw new Error(`${reason} Nothing was sent.`);
   };
   if (status.condition === 'working') refuse('The network is working and needs no restart.');
-  if ((status.rules?.inForce ?? 0) < RULES.networkRestart)
-    refuse(
-      `A restart needs version ${RULES.networkRestart} of the ledger rules, which this network has not adopted.`,
-    );
+  refuse(restartObstacle(status));
   if (point.toLowerCase() !== restartPointOf(status))
     throw new UsageError(
       `this node's restart point is ${restartPointOf(status)}. If yours is newer, wait until the node has caught up`,
     );
-  if (isForced) return;
-  for (const { name, connected, height } of status.validators) {
+  if (!isForced) refuse(restartPointDoubt(status));
+}
+
+/** Why no restart from this node's newest block can help. */
+function restartObstacle(status: RestartStatus): string | undefined {
+  if (blockingBlock(status))
+    return `A restart now would keep the newest block, so it cannot help. ${networkAdvice(status)}`;
+  if (allowsRestart(status)) return undefined;
+  return needsRestart(status) ? networkAdvice(status) : `${NO_RESTART} ${networkAdvice(status) ?? ''}`.trim();
+}
+
+/** Why newer blocks than the restart point may exist. */
+function restartPointDoubt({ validators, height: own }: RestartStatus): string | undefined {
+  for (const { name, connected, height } of validators) {
     if (!connected || height === null)
-      refuse(
-        `${name} is away and may have newer blocks. Wait for it, or give --anyway to go on without them.`,
-      );
-    else if (height > status.height)
-      refuse(
-        `${name} reports block ${height}. Wait until this node has caught up, or give --anyway if it never does.`,
-      );
+      return `${name} is away and may have newer blocks. Wait for it, or approve with --anyway to go on without them.`;
+    if (height > own)
+      return `${name} reports block ${height}. Wait until this node has caught up, or approve with --anyway if it never does.`;
   }
+  return undefined;
 }
 
 /**
@@ -169,14 +188,27 @@ function report(status: RestartStatus, { options, io }: CommandContext, ifRunnin
   const needed = membershipMajority(status.validators.length);
   const point = restartPointOf(status);
   const { condition, timeMs } = status;
+  const obstacle = isRunning(status) ? undefined : restartObstacle(status);
   if (options.flag('json'))
     return io.out(
-      jsonLine({ condition, needsRestart: needsRestart(status), point, timeMs, approvedBy, needed }),
+      jsonLine({
+        condition,
+        needsRestart: needsRestart(status),
+        point,
+        timeMs,
+        approvedBy,
+        needed,
+        obstacle,
+      }),
     );
   const row = (label: string, ...rest: [text: string, style?: Parameters<typeof printRow>[3]]): void =>
     printRow(io, `${label.padEnd(14)} `, ...rest);
   row('condition', describeNetworkCondition(status));
   if (isRunning(status)) return row('next', ifRunning, 'green');
+  if (obstacle !== undefined) {
+    for (const member of status.validators) row(...memberRow(member));
+    return row('next', obstacle, 'red');
+  }
   row('restart point', point, 'bold');
   row('last block', `${new Date(timeMs).toISOString()}; a restart loses whatever was saved after it`);
   for (const member of status.validators) row(...memberRow(member));
@@ -192,6 +224,8 @@ function nextStep(status: RestartStatus, approvals: number, needed: number): str
     return 'Enough institutions have approved. If no block arrives within a minute, they must all approve again.';
   if (approvals === 0 && !needsRestart(status))
     return `A restart is probably not needed. ${networkAdvice(status) ?? ''}`.trim();
+  const doubt = restartPointDoubt(status);
+  if (doubt !== undefined) return doubt;
   const missing = needed - approvals;
   return (
     `Compare the restart point with the other institutions. Then an administrator of ` +

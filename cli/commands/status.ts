@@ -1,5 +1,8 @@
 import { loadConfig } from '#node/config';
-import { describeDuration, findProblems, withLostVotes } from '#node/monitoring/problems.ts';
+import { blockingBlock, withLostVotes } from '#node/monitoring/network-advice.ts';
+import { describeRefusal, findProblems, type Problem } from '#node/monitoring/problems.ts';
+import { isReady, savingObstacle } from '#node/monitoring/readiness.ts';
+import { describeDuration, describeOffset } from '#node/monitoring/time-text.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -32,9 +35,8 @@ export const statusCommand: Command = {
   description: `
 Asks the running node for its status.
 
-Exit codes: 0 the network is working; 3 it is degraded (no quorum votes, no blocks arrive, the node is catching up, two certified blocks have the
-same height, records are lost, the clock is wrong, the disk is full, the ledger is damaged, the bucket fails, or an erasure or the continuous backup is
-late); 4 the node does not answer.`,
+Exit codes: 0 records can be saved through this node, and there are at most warnings; 3 they cannot, or a problem needs action now;
+4 the node does not answer.`,
   options: {
     ...CONFIG_OPTION,
     '--timeout <ms>': `how long to wait for the answer (default: ${TIMEOUT_MS_DEFAULT})`,
@@ -80,8 +82,11 @@ export function rulesRows(status: NodeStatus): Row[] {
   const unready = status.validators.filter((validator) => (validator.rules ?? 0) < coming);
   if (unready.length > 0)
     rows.push(['not ready', `for version ${coming}: ${unready.map(unreadyText).join(', ')}`]);
-  else if (rules.next === null)
-    rows.push(['ready', `every member knows version ${coming}: "phr member adopt" proposes it`]);
+  else if (rules.next === null) {
+    const step =
+      status.condition === 'working' ? '"phr member adopt" proposes it' : 'a vote needs a working network';
+    rows.push(['ready', `every member knows version ${coming}: ${step}`]);
+  }
   return rows;
 }
 
@@ -101,8 +106,8 @@ const unreadyText = ({ name, release, rules }: NodeStatus['validators'][number])
     ? `${name} (has not said)`
     : `${name} (release ${release ?? 'unknown'})`;
 
-export const isNetworkWell = ({ condition, fork, copies }: NodeStatus): boolean =>
-  condition === 'working' && fork === undefined && (copies?.lost ?? 0) === 0;
+export const isNetworkWell = (status: NodeStatus): boolean =>
+  isReady(status) && status.fork === undefined && (status.copies?.lost ?? 0) === 0;
 
 export function exitCodeForStatus(status: NodeStatus): ExitCode {
   const hasFailure = findProblems(status).some(({ state }) => state === 'failed');
@@ -115,9 +120,12 @@ export function describeNetworkCondition(status: NodeStatus): string {
   const votes = voting < reachable ? `${voting} voting, ` : '';
   const share = `${reachable} of ${validators.length} in reach, ${votes}${quorum} needed`;
   switch (status.condition) {
-    case 'working':
-      return `working (${share})`;
+    case 'working': {
+      const obstacle = savingObstacle(status);
+      return `${obstacle === undefined ? 'working' : `this node is not ready: ${obstacle}`} (${share})`;
+    }
     case 'stopped':
+      if (blockingBlock(status)) return `stopped by a block from the future (${share})`;
       // Whether anything is lost is unknown while members have lost their data.
       return `stopped${withLostVotes(status).length > 0 ? '' : ', nothing is lost'} (${share})`;
     case 'syncing': {
@@ -147,10 +155,20 @@ export function describeBackup(backup: NodeStatus['backup']): string {
   return `${isContinuous ? 'continuous, ' : ''}${describeDuration(Date.now() - atMs)} old, ${extent}`;
 }
 
-/** A member's row in `phr status` and `phr recover`. */
-export function memberRow({ name, self, connected, height, silence }: NodeStatus['validators'][number]): Row {
+export const problemRow = ({ state, text }: Problem): Row =>
+  state === 'failed' ? ['ACTION', text, 'red'] : ['WARNING', text, 'yellow'];
+
+/** A member's row in `phr status`, `phr clock` and `phr recover`. */
+export function memberRow(member: NodeStatus['validators'][number]): Row {
+  const { name, self, connected, height, silence, isClockPaused, clockAheadMs, refusal } = member;
   const place = self ? 'this node' : `${connected ? 'connected' : 'away'}, height ${height ?? 'not known'}`;
-  if (silence !== undefined) return [`  ${name}`, `${place}, ${SILENCE_TEXTS[silence]}`, 'red'];
+  const faults = [
+    silence && SILENCE_TEXTS[silence],
+    isClockPaused && 'not voting after a clock jump',
+    clockAheadMs && `clock ${describeOffset(clockAheadMs)} this node's`,
+    refusal && `refuses records (${describeRefusal(refusal)})`,
+  ].filter((text) => typeof text === 'string');
+  if (faults.length > 0) return [`  ${name}`, [place, ...faults].join(', '), 'red'];
   return self ? [`  ${name}`, place] : [`  ${name}`, place, connected ? 'green' : 'red'];
 }
 
@@ -163,16 +181,18 @@ function statusRows(status: NodeStatus): Row[] {
       'network',
       `${status.network} ${status.chainId.slice(0, 16)}${status.devnet ? ' (development network)' : ''}`,
     ],
-    ['condition', describeNetworkCondition(status), CONDITION_STYLES[status.condition]],
-    ...findProblems(status).map(({ state, text }): Row =>
-      state === 'failed' ? ['ACTION', text, 'red'] : ['WARNING', text, 'yellow'],
-    ),
+    [
+      'condition',
+      describeNetworkCondition(status),
+      savingObstacle(status) ? 'red' : CONDITION_STYLES[status.condition],
+    ],
+    ...findProblems(status).map(problemRow),
     ...(fork ? alarm('ALARM', `two certified blocks at height ${fork.height}: agreement is broken`) : []),
     ['height', `${status.height} (round ${status.round}, ${status.phase})`],
     ['block', status.hash],
     ['state root', status.stateRoot],
     ['waiting', `${status.mempool} transactions`],
-    ['copies', copies === undefined ? 'not counted yet' : replicationText(copies)],
+    ['copies', copiesText(status)],
     ...(copies?.lost
       ? alarm(
           'LOST',
@@ -202,6 +222,11 @@ function syncText({ part, done, all }: NonNullable<NodeStatus['joining']>): stri
   return part === 'state'
     ? `taking the ledger from the others, ${share}`
     : `decides with the others, and takes older blocks from them, ${share}`;
+}
+
+function copiesText({ copies, storageFault }: NodeStatus): string {
+  if (storageFault?.part === 'blocks') return "not known while this node's storage is failing";
+  return copies === undefined ? 'not counted yet' : replicationText(copies);
 }
 
 function replicationText({ records, short, away, lost, secondsLeft, attachments = 0 }: CopyStatus): string {

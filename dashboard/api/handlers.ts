@@ -22,6 +22,7 @@ import {
   sessionStatement,
   STORE_READ_BYTES_MAX,
   type LogQuery,
+  type NodeStatus,
 } from '#node/api';
 import {
   ServiceError,
@@ -52,8 +53,8 @@ export interface HandlerDeps extends AccountHandlerDeps {
   services: NodeServices;
   openApi: () => object;
   localCodes?: Uint8Array | undefined;
-  /** Undefined where the node serves no certificate for TLS. */
-  certificateExpiresAtMs: () => number | undefined;
+  /** The node's status, with what only its HTTP server knows. */
+  status: () => NodeStatus;
   /** Undefined where the institution has no mail server for it. */
   notifier: () => MailNotifier | undefined;
 }
@@ -74,14 +75,11 @@ export function createHandlers(deps: HandlerDeps): RouteHandlers {
   };
 }
 
-function networkHandlers({ services, certificateExpiresAtMs, openApi, localCodes }: HandlerDeps) {
+function networkHandlers({ services, status, openApi, localCodes }: HandlerDeps) {
   return {
     // The route's schema drops the fields that later releases added.
     'GET /status': () => replyJson(services.status()),
-    'GET /status/details': () => {
-      const expiresAtMs = certificateExpiresAtMs();
-      return replyJson({ ...services.status(), ...(expiresAtMs && { certificateExpiresAtMs: expiresAtMs }) });
-    },
+    'GET /status/details': () => replyJson(status()),
     'GET /events': () => ({ kind: 'events' }),
     'GET /events/latest': () => ({ kind: 'latest-events' }),
     'GET /genesis': () => replyJson({ genesis: toBase64Url(services.genesis()) }),
@@ -120,7 +118,7 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions, pr
       const { challenge, expiresAtMs } = challenges.issue(fromHex(body.person));
       return replyJson({ challenge: toBase64Url(challenge), expiresAtMs });
     },
-    'POST /session': async ({ body, client, agent, accept, token: presented, openIdCookie }) => {
+    'POST /session': async ({ body, client, agent, accept, ip, token: presented, openIdCookie }) => {
       const person = fromHex(body.person);
       const challenge = decodeBase64Field(body.challenge, 'challenge');
       const signature = decodeBase64Field(body.signature, 'signature', SIGNATURE_BYTES);
@@ -156,7 +154,7 @@ function sessionHandlers({ services, backend, browsers, challenges, sessions, pr
       // The session that it came with is over: nobody goes on with a token from before the sign-in.
       if (presented !== undefined) sessions.replace(presented, opened.token);
       if (account.state === 'active')
-        services.clients.signedIn(rulesOfClient(accept), account.role === 'device' ? 'devices' : 'people');
+        services.clients.signedIn({ rules: rulesOfClient(accept), account, address: ip });
       const { id, ...session } = opened;
       const facts = { session: id, by: client === 'page' ? 'browser' : client, state: account.state };
       const event = { name: 'signed-in', account: person, facts } as const;

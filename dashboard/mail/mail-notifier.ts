@@ -1,4 +1,5 @@
 import { equalBytes, toHex } from '#crypto';
+import type { NodeStatus } from '#node/api';
 import {
   ServiceError,
   type LedgerAccount,
@@ -24,6 +25,7 @@ const BLOCKS_AT_ONCE = 20;
 /** Nothing for anybody: how far that goes is noted now and then. */
 const NOTED_EACH = 1_000;
 const SEND_CONCURRENCY = 50;
+const BOUNCE_REPORTED_MS = 86_400_000;
 
 interface MailNotifierInit {
   readonly options: MailOptions;
@@ -67,6 +69,9 @@ export class MailNotifier {
   #isPaused = false;
   #sent = 0;
   #failed = 0;
+  #undelivered = 0;
+  /** When an urgent mail last found no such address, by the person's id in hex. */
+  readonly #bouncedAtMs = new Map<string, number>();
 
   /** Undefined where no mail server is configured: then no address is kept either. */
   static open(
@@ -113,6 +118,13 @@ export class MailNotifier {
     return { sent: this.#sent, failed: this.#failed, waiting: this.#book.waiting };
   }
 
+  /** How many people have not received an urgent mail. */
+  get urgentMail(): NonNullable<NodeStatus['urgentMail']> {
+    const sinceMs = this.#init.clock.now() - BOUNCE_REPORTED_MS;
+    for (const [person, atMs] of this.#bouncedAtMs) if (atMs < sinceMs) this.#bouncedAtMs.delete(person);
+    return { undelivered: this.#undelivered, bounced: this.#bouncedAtMs.size };
+  }
+
   find(person: Uint8Array): Subscriber | undefined {
     return this.#book.find(person);
   }
@@ -145,6 +157,7 @@ export class MailNotifier {
     if (this.#book.isEmpty) this.#height = this.#newest;
     this.#book.put(account.id, wish, account.role === 'administrator');
     this.#retries.delete(toHex(account.id));
+    this.#bouncedAtMs.delete(toHex(account.id));
     this.#note([]);
   }
 
@@ -223,6 +236,22 @@ export class MailNotifier {
       this.#isPaused = true;
       if (!(error instanceof MailError)) this.#init.logger.error(describeFailure(error), 'mailing-failed');
     }
+    try {
+      this.#undelivered = this.#isPaused || this.#retries.size > 0 ? this.#countUndelivered() : 0;
+    } catch (error) {
+      this.#init.logger.error(describeFailure(error), 'mailing-failed');
+    }
+  }
+
+  /** People who are due an urgent mail that has failed, or that waits behind a failure of the mail server. */
+  #countUndelivered(): number {
+    const { services, clock } = this.#init;
+    const alerts = this.#alerts
+      .due(clock.now(), this.#book.office())
+      .filter(({ person }) => services.account(person)?.state === 'active' && this.#book.find(person));
+    const notices = this.#book.untold(0).filter(({ urgent }) => urgent > 0);
+    const people = new Set([...alerts, ...notices].map(({ person }) => toHex(person)));
+    return [...people].filter((person) => this.#isPaused || this.#retries.has(person)).length;
   }
 
   /** Alerts go to every address, whatever topics were chosen, and before all other mail. */
@@ -258,8 +287,10 @@ export class MailNotifier {
       this.#retries.delete(toHex(person));
       this.#alerts.sent(mail, clock.now(), true);
     } catch (error) {
-      if (error instanceof MailError && error.isBadAddress)
+      if (error instanceof MailError && error.isBadAddress) {
+        this.#bouncedAtMs.set(toHex(person), clock.now());
         return this.#alerts.sent(mail, clock.now(), false);
+      }
       this.#retryLater(person);
       if (!(error instanceof MailError && error.isRefusal)) throw error;
     }
@@ -295,6 +326,7 @@ export class MailNotifier {
         if (error instanceof MailError && error.isRefusal) return;
         throw error;
       }
+      if (urgent > 0) this.#bouncedAtMs.set(toHex(person), this.#init.clock.now());
     }
     this.#retries.delete(toHex(person));
     this.#book.told(untold, this.#init.clock.now());

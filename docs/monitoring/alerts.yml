@@ -27,7 +27,60 @@ groups:
         labels: { severity: page }
         annotations:
           summary: Too few members vote, or no blocks arrive. Nothing new is confirmed, and shared records do not open.
-          action: Run phr status. It names the silent members and says whether to call them or to run phr recover.
+          action: Run phr status. It names the silent members and says what to do.
+      - alert: PhrCannotSave
+        expr: phr_ready == 0 and phr_working == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Blocks arrive, but records cannot be saved through this node.
+          action: Run phr status. It says whether this node's disk or clock is the cause, or names the members that refuse.
+      - alert: PhrMemberRefuses
+        expr: phr_member_refusing == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: Member {{ $labels.member }} refuses to store records.
+          action: Call its operator. phr status gives the reason.
+      - alert: PhrRouteFails
+        expr: max_over_time(phr_routes_failing[5m]) > 0
+        labels: { severity: page }
+        annotations:
+          summary: Three requests in a row to one API route ended in an unexpected error.
+          action: Look for request-failed in the log, and run phr doctor.
+      - alert: PhrRequestsFail
+        expr: increase(phr_http_failures_total[10m]) > 10
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: More than ten requests have failed in ten minutes, through no fault of their callers.
+          action: Run phr status. The dashboard shows the error codes.
+      - alert: PhrUrgentMailUndelivered
+        expr: phr_urgent_mails_undelivered > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: Urgent e-mail, such as the notice of an urgent value, is not being delivered.
+          action: Tell clinicians to watch their alerts on the pages. Check the mail server; the log has its answer under mail-not-sent.
+      - alert: PhrUrgentMailBounced
+        expr: phr_urgent_mails_bounced > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: The mail server rejected the address of an urgent e-mail, which is not sent again.
+          action: Find the address in the mail server's log, and ask that person to correct it.
+      - alert: PhrClockJumped
+        expr: phr_clock_paused == 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: This node's clock has jumped, and the node has paused its votes.
+          action: Run phr clock. Correct the clock if it is wrong, or confirm it if it is right.
+      - alert: PhrBlockFromFuture
+        expr: phr_block_ahead_seconds > 60
+        labels: { severity: page }
+        annotations:
+          summary: The newest block is dated in the future. If this node's clock is right, nothing can be saved before that date.
+          action: Run phr status, and follow "Wrong clocks" in RECOVERY.md.
       - alert: PhrNoSpareMember
         expr: phr_members_voting == phr_quorum
         for: 10m
@@ -43,11 +96,11 @@ groups:
           summary: Member {{ $labels.member }} is away or casts no votes.
           action: Call its operator.
       - alert: PhrClockWrong
-        expr: abs(phr_clock_offset_seconds) > 2
+        expr: abs(phr_clock_offset_seconds) > 0.5
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: This node's clock differs from the others by more than two seconds.
+          summary: This node's clock differs from the others by more than half a second, so proposals are refused.
           action: Turn on NTP with timedatectl set-ntp true.
       - alert: PhrLedgerDamaged
         expr: phr_damaged_files_unrepaired > 0

@@ -77,6 +77,8 @@ class Driver implements ConsensusDriver {
   #ticksSinceCommit = 0;
   /** Blocks of the old term, which this node takes once it has left the restart that they overtook. */
   #overtaking: { readonly from: number; readonly blocks: readonly CertifiedBytes[] } | undefined;
+  /** The newest proposal that arrived while the clock could not be trusted to judge it. */
+  #deferred: (Effect<BlockBody> & { kind: 'validate' }) | undefined;
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(ports: ConsensusPorts) {
@@ -331,7 +333,7 @@ class Driver implements ConsensusDriver {
 
   async #build({ height, round }: Effect<BlockBody> & { kind: 'build' }): Promise<void> {
     const block = this.#peers?.hasWork(round) ? await buildProposal(this.#ports) : null;
-    this.#event({ kind: 'built', height, round, block });
+    this.#event({ kind: 'built', height, round, block: this.#isPaused() ? null : block });
   }
 
   async #validate(effect: Effect<BlockBody> & { kind: 'validate' }): Promise<void> {
@@ -344,6 +346,11 @@ class Driver implements ConsensusDriver {
     const roundMs = this.#rules.roundTimeoutMs(effect.round);
     const fresh = effect.fresh ? { proposer, roundMs, term: termOf(effect.round) } : undefined;
     const verdict = await validateProposal(this.#ports, body.block, fresh);
+    // The core remembers verdicts, and would act on this one as soon as the clock is right again.
+    if (this.#isPaused()) {
+      this.#deferred = effect;
+      return;
+    }
     if (!verdict.ok) this.#ports.logger.warn({ height, code: verdict.code }, 'proposal-refused');
     this.#event({ kind: 'validated', height, hash, ok: verdict.ok });
   }
@@ -410,8 +417,8 @@ class Driver implements ConsensusDriver {
     this.#doubleSignGuard.tick();
     this.#ticksSinceCommit += 1;
     this.#isRestartCheckDue = true;
+    this.#checkClock();
     this.#look();
-    this.#heads.compareClocks();
     if (this.#peers?.hasWork()) this.#step({ kind: 'work' });
     this.#timers.set(
       'tick',
@@ -419,11 +426,25 @@ class Driver implements ConsensusDriver {
     );
   }
 
+  #checkClock(): void {
+    const { application, clockGuard } = this.#ports;
+    this.#heads.compareClocks();
+    clockGuard?.compare(this.#heads.peerClocks(), quorum(this.#validatorIndex.present().length));
+    if (this.#deferred === undefined || this.#isPaused()) return;
+    if (this.#deferred.block.height === application.head().height + 1) this.#outbox.push(this.#deferred);
+    this.#deferred = undefined;
+  }
+
+  #isPaused(): boolean {
+    return this.#ports.clockGuard?.isPaused() === true;
+  }
+
   /** Is this node where the network is? If not, it asks for blocks and stays silent. */
   #look(): void {
     const { application, clock } = this.#ports;
     if (!application.knowsRules()) return this.#waitForRelease();
-    this.#step({ kind: 'abstain', on: this.#doubleSignGuard.isSilent() || this.#catchUp.isBehind() });
+    const on = this.#doubleSignGuard.isSilent() || this.#catchUp.isBehind() || this.#isPaused();
+    this.#step({ kind: 'abstain', on });
     // While what was given is still being taken, asking for the rest would bring it again after every block of it.
     const request = this.#inbox.isInRange ? undefined : this.#catchUp.next(clock.now());
     if (request !== undefined) this.#peers?.send(request.validator, { kind: 'sync', from: request.from });

@@ -1,6 +1,9 @@
 import { DOMAIN, encode, equalBytes, signTagged, verifyTagged } from '#crypto';
 import type { Validator } from '#consensus';
 import { isWithin } from '#consensus/pbft';
+import { monotonicTime } from '../runtime/clock.ts';
+import type { PeerClock } from './clock-guard.ts';
+import { PROPOSAL_AHEAD_MS_MAX } from './proposals.ts';
 import type { ConsensusPorts, HeadFreshness, PeerHead } from './ports.ts';
 import type { ValidatorIndex } from './validator-index.ts';
 import type { HeadStatement } from './messages.ts';
@@ -13,14 +16,20 @@ export const HEAD_FRESH_MS = 5_000;
  */
 const HEAD_STATED_MS = 10_000;
 
-/** Beyond this, clocks are not just a slow link apart, and proposals are refused for their time. */
-export const CLOCK_OFFSET_MS_MAX = 2_000;
+/** A delay only ever makes a peer's clock look slow, so the least delayed of this many statements measures it. */
+const CLOCK_SAMPLES = 5;
+/** How long a statement shows a peer's clock to the clock guard, for which a missed dissent is worse than a stale one. */
+const WITNESS_MS = 15_000;
 
 interface ReceivedStatement {
   readonly height: number;
   readonly statedAtMs: number;
   readonly seenAtMs: number;
   readonly isSilent: boolean;
+  readonly isPaused: boolean;
+  readonly seenAtMonotonicMs: number;
+  /** Stated time minus this node's monotonic time, for the last few statements. */
+  readonly clockSamples: readonly number[];
 }
 
 /** The newest signed head statement of each validator: how a node knows, and can show, that its view is fresh. */
@@ -55,7 +64,11 @@ export class HeadStatements {
    * statement is not its own or not newer than the last: a repeated one proves nothing. Whoever has been silent may come
    * back with an earlier time: its clock was set right.
    */
-  receive(peer: number, statement: HeadStatement, isSilent = false): number | undefined {
+  receive(
+    peer: number,
+    statement: HeadStatement,
+    { isSilent = false, isPaused = false } = {},
+  ): number | undefined {
     const { backend, clock } = this.#ports;
     const signer = this.#validator(peer);
     const before = this.#heard.get(peer);
@@ -66,7 +79,11 @@ export class HeadStatements {
       return undefined;
     const message = this.#bytes(height, hash, timeMs);
     if (!verifyTagged(backend, DOMAIN.headStatement, message, signature, signer.publicKey)) return undefined;
-    this.#heard.set(peer, { height, statedAtMs: timeMs, seenAtMs: nowMs, isSilent });
+    const seenAtMonotonicMs = monotonicTime(clock);
+    const earlier = before !== undefined && isFresh(before, nowMs) ? before.clockSamples : [];
+    const clockSamples = [timeMs - seenAtMonotonicMs, ...earlier].slice(0, CLOCK_SAMPLES);
+    const times = { statedAtMs: timeMs, seenAtMs: nowMs, seenAtMonotonicMs, clockSamples };
+    this.#heard.set(peer, { height, isSilent, isPaused, ...times });
     return before === undefined ? Number.POSITIVE_INFINITY : nowMs - before.seenAtMs;
   }
 
@@ -89,28 +106,50 @@ export class HeadStatements {
     return { statements, newest };
   }
 
-  /** How far the clocks of the others are ahead of ours (ms), in the middle of those heard just now; 0 when fewer than two are. */
+  /** How far the clocks of the others are ahead of ours (ms): the median of the unpaused ones heard just now, or 0 if fewer than two are. */
   clockOffsetMs(): number {
-    const nowMs = this.#ports.clock.now();
-    const fresh = [...this.#heard.values()].filter((heard) => isFresh(heard, nowMs));
-    const offsets = fresh.map(({ statedAtMs, seenAtMs }) => statedAtMs - seenAtMs).toSorted((a, b) => a - b);
-    return offsets.length < 2 ? 0 : (offsets[Math.floor((offsets.length - 1) / 2)] ?? 0);
+    const offsets = [...this.#heard.values()]
+      .filter(({ isPaused }) => !isPaused)
+      .flatMap((heard) => this.#aheadMs(heard, HEAD_FRESH_MS) ?? [])
+      .toSorted((a, b) => a - b);
+    if (offsets.length < 2) return 0;
+    const middle = (offsets.length - 1) / 2;
+    const [lower = 0, upper = 0] = [offsets[Math.floor(middle)], offsets[Math.ceil(middle)]];
+    // This node's own clock breaks a tie, so that one wrong peer of two does not put the blame here.
+    return Math.abs(lower) < Math.abs(upper) ? lower : upper;
+  }
+
+  peerClocks(): PeerClock[] {
+    return [...this.#heard].flatMap(([peer, heard]) => {
+      const aheadMs = this.#validator(peer) && this.#aheadMs(heard, WITNESS_MS);
+      return aheadMs === undefined ? [] : [{ aheadMs, isPaused: heard.isPaused }];
+    });
   }
 
   /** A clock that is off makes this node refuse what the others propose: said once, and again when it is right. */
   compareClocks(): void {
     const offsetMs = this.clockOffsetMs();
-    const differs = Math.abs(offsetMs) > CLOCK_OFFSET_MS_MAX;
+    const differs = Math.abs(offsetMs) > PROPOSAL_AHEAD_MS_MAX;
     if (differs === this.#clockDiffers) return;
     this.#clockDiffers = differs;
     this.#ports.logger.warn({ othersAheadMs: offsetMs }, differs ? 'clock-differs' : 'clock-agrees');
   }
 
   lastSeen(): PeerHead[] {
-    return [...this.#heard].flatMap(([peer, { height, seenAtMs, isSilent }]) => {
+    return [...this.#heard].flatMap(([peer, heard]) => {
+      const { height, seenAtMs, isSilent, isPaused } = heard;
       const id = this.#validatorIndex.idOf(peer);
-      return id === undefined ? [] : [{ id, height, seenAtMs, isSilent }];
+      const aheadMs = this.#aheadMs(heard, HEAD_FRESH_MS);
+      return id === undefined ? [] : [{ id, height, seenAtMs, isSilent, isPaused, aheadMs }];
     });
+  }
+
+  /** Measured in monotonic time, so that it stays true across a jump of this node's clock. */
+  #aheadMs({ seenAtMonotonicMs, clockSamples }: ReceivedStatement, withinMs: number): number | undefined {
+    const { clock } = this.#ports;
+    const monotonicMs = monotonicTime(clock);
+    if (!isWithin(withinMs, seenAtMonotonicMs, monotonicMs)) return undefined;
+    return Math.max(...clockSamples) + monotonicMs - clock.now();
   }
 
   /** Only those who decide now say anything about now: one that was removed counts no more. */

@@ -44,8 +44,16 @@ export interface HeadStatement {
 export type PeerMessage =
   /** `standby` comes with a proposal and names the validators to leave out of the votes. Earlier releases ignore it. */
   | { readonly kind: 'vote'; readonly message: Uint8Array; readonly standby?: readonly number[] }
-  /** `isSilent`: the sender may have lost votes, and signs none. Earlier releases refuse the message then. */
-  | { readonly kind: 'head'; readonly statement: HeadStatement; readonly isSilent?: boolean }
+  /**
+   * The sender signs no votes if it may have lost some (`isSilent`), or if its clock has jumped (`isPaused`). Release 0.3.0
+   * takes both for the first, and earlier ones refuse the message.
+   */
+  | {
+      readonly kind: 'head';
+      readonly statement: HeadStatement;
+      readonly isSilent?: boolean;
+      readonly isPaused?: boolean;
+    }
   | { readonly kind: 'sync'; readonly from: number }
   | { readonly kind: 'range'; readonly blocks: readonly CertifiedBytes[] }
   | { readonly kind: 'need'; readonly height: number; readonly hash: Uint8Array }
@@ -54,6 +62,10 @@ export type PeerMessage =
   | { readonly kind: 'await'; readonly height: number };
 
 const KINDS = ['vote', 'head', 'sync', 'range', 'need', 'body', 'await'] as const;
+
+/** The last field of a head statement from a paused validator. For one that is only silent, the field is `true`. */
+const PAUSED = 1;
+const PAUSED_AND_SILENT = 2;
 
 /** Canonical bytes: [kind, fields...]. */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -66,6 +78,8 @@ function fieldsOf(message: PeerMessage): unknown[] {
       return message.standby?.length ? [message.message, message.standby] : [message.message];
     case 'head': {
       const { height, hash, timeMs, signature } = message.statement;
+      if (message.isPaused)
+        return [height, hash, timeMs, signature, message.isSilent ? PAUSED_AND_SILENT : PAUSED];
       return [height, hash, timeMs, signature, ...(message.isSilent ? [true] : [])];
     }
     case 'sync':
@@ -105,7 +119,8 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
       return {
         kind,
         statement: { height, hash, timeMs, signature },
-        ...(fields.length === 6 && { isSilent: true }),
+        ...(fields.length === 6 && fields[5] !== PAUSED && { isSilent: true }),
+        ...((fields[5] === PAUSED || fields[5] === PAUSED_AND_SILENT) && { isPaused: true }),
       };
     }
     case 'sync':

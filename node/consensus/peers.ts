@@ -99,7 +99,10 @@ export class ConsensusPeers {
     const { heads, doubleSignGuard, ports, validatorIndex } = this.#init;
     if (validatorIndex.seatAt(ports.application.head().height + 1).self < 0) return;
     const height = doubleSignGuard.silentThrough();
-    this.send('all', { kind: 'head', statement: heads.own(), isSilent: doubleSignGuard.hasLostVotes() });
+    const statement = heads.own();
+    // Asked after the statement is dated, so that a time from after a jump never goes out as a voter's.
+    const isPaused = ports.clockGuard?.isPaused() === true;
+    this.send('all', { kind: 'head', statement, isSilent: doubleSignGuard.hasLostVotes(), isPaused });
     if (typeof height === 'number') this.send('all', { kind: 'await', height });
   }
 
@@ -221,7 +224,7 @@ export class ConsensusPeers {
       case 'vote':
         return this.#takeVote(from, message.message, message.standby);
       case 'head': {
-        const silentMs = heads.receive(from, message.statement, message.isSilent);
+        const silentMs = heads.receive(from, message.statement, message);
         const validator = this.#init.validatorIndex.indexAt(this.#init.core.status().height, from);
         // Whoever joined since is no validator to a node that is far behind, but has the blocks it wants.
         if (silentMs === undefined && validator >= 0) {

@@ -4,6 +4,7 @@ import type { Backend } from '#crypto';
 import type { Block, CommitCertificate, ValidatorSet } from '#consensus';
 import type { Journal } from '#storage';
 import type { Clock } from '../runtime/clock.ts';
+import type { ClockGuard } from './clock-guard.ts';
 import type { Fork } from '../evidence/fork-detector.ts';
 import type { GossipVerdict } from '../network/network.ts';
 import type { Logger } from '../runtime/logger.ts';
@@ -62,6 +63,8 @@ export interface ConsensusPorts {
   };
   readonly chainId: Uint8Array;
   readonly clock: Clock;
+  /** Without it, the node votes whatever its clock does. */
+  readonly clockGuard?: Pick<ClockGuard, 'isPaused' | 'compare'>;
   readonly journal: Pick<Journal, 'append' | 'sync' | 'replay' | 'rewrite' | 'bytes'>;
   /** The validator key was made for this start: an empty journal has forgotten nothing. Default false. */
   readonly isNewKey?: boolean;
@@ -81,6 +84,10 @@ export interface PeerHead {
   readonly seenAtMs: number;
   /** The peer says that it signs nothing, because it may have lost votes. */
   readonly isSilent: boolean;
+  /** The peer says that it signs nothing, because its clock has jumped. */
+  readonly isPaused: boolean;
+  /** How far its clock is ahead of this node's; undefined unless it was heard just now. */
+  readonly aheadMs: number | undefined;
 }
 
 export interface DriverStatus {

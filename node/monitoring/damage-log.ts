@@ -68,7 +68,9 @@ export class DamageLog {
     const logger = this.#logger;
     if (logger) logger.error({ ...damage }, 'damage-found');
     const isHandled = part === 'records' || part === 'accounts';
-    const all = [{ ...damage, foundAtMs: this.#now(), isHandled }, ...this.entries()];
+    // Every read of a damaged pack reports it again.
+    const others = this.entries().filter(({ file }) => part !== 'records' || file !== damage.file);
+    const all = [{ ...damage, foundAtMs: this.#now(), isHandled }, ...others];
     const oldest = all.filter((entry) => entry.part === part)[ENTRIES_PER_PART_MAX];
     this.#save(all.filter((entry) => entry !== oldest));
     if (isDerived(damage)) this.#onRebuildNeeded?.(damage);

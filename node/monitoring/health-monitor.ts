@@ -1,59 +1,99 @@
 import type { NodeStatus } from '#node/api';
 import { DISK_RESERVE_BYTES, DiskSpace } from '#storage';
 import { readBackupStatus } from '../backup/backup-log.ts';
+import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import { errorCode } from '../runtime/logger.ts';
 import type { NodeContext } from '../startup/node-context.ts';
+import type { NodeComponents } from '../startup/components.ts';
+import { lastHeightBefore } from './future-block.ts';
 import { findProblems } from './problems.ts';
 
 const INTERVAL_MS = 1_000;
 const LOW_SPACE_BYTES = 2e9;
 /** Members need a moment to connect after a start. */
 const QUIET_MS = 15_000;
+/** Rounds in which transactions wait and no block arrives, before the network counts as stopped. */
+const STALLED_ROUNDS = 30;
 
-/** Watches the disk and the backups for the node's status, and logs problems as they begin and end. */
+type Parts = Pick<NodeComponents, 'application' | 'writeProbe' | 'holderProbe'>;
+
+/** Runs the probes, watches the chain, the disk and the backups for the node's status, and logs problems as they begin and end. */
 export class HealthMonitor {
   readonly #context: NodeContext;
+  readonly #parts: Parts;
   readonly #status: () => NodeStatus;
   readonly #task: BackgroundTask;
   readonly #startedMs = performance.now();
   #health: Pick<NodeStatus, 'disk' | 'backup'> = {};
+  #waiting = { height: 0, rounds: 0 };
+  #lastGoodHeight: number | undefined;
   /** The state of each part that has a problem. */
   #logged = new Map<string, string>();
 
-  constructor(context: NodeContext, status: () => NodeStatus) {
+  constructor(context: NodeContext, parts: Parts, status: () => NodeStatus) {
     this.#context = context;
+    this.#parts = parts;
     this.#status = status;
     this.#task = new BackgroundTask(context.clock);
   }
 
-  get health(): Pick<NodeStatus, 'disk' | 'backup'> {
-    return this.#health;
+  get health(): Pick<NodeStatus, 'disk' | 'backup' | 'storageFault'> {
+    const storageFault = this.#parts.writeProbe.fault;
+    return { ...this.#health, ...(storageFault && { storageFault }) };
+  }
+
+  /** Whether transactions have been waiting for a block for too long. */
+  get isStalled(): boolean {
+    return this.#waiting.height === this.#parts.application.height && this.#waiting.rounds >= STALLED_ROUNDS;
+  }
+
+  /** While the newest block is dated in the future, the last one that is not. */
+  get lastGoodHeight(): number | undefined {
+    return this.#lastGoodHeight;
   }
 
   async start(): Promise<void> {
+    this.#parts.writeProbe.start();
+    this.#parts.holderProbe.start();
+    await this.#round();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.#task.stop(), this.#parts.writeProbe.stop(), this.#parts.holderProbe.stop()]);
+  }
+
+  async #round(): Promise<void> {
     try {
+      this.#watchChain();
       await this.#measure();
       if (performance.now() - this.#startedMs > QUIET_MS) this.#logChanges();
     } catch (error) {
       this.#context.logger.error({ what: errorCode(error) }, 'monitor-failed');
     }
-    this.#task.schedule(INTERVAL_MS, () => this.start());
+    this.#task.schedule(INTERVAL_MS, () => this.#round());
   }
 
-  async stop(): Promise<void> {
-    await this.#task.stop();
+  #watchChain(): void {
+    const { application } = this.#parts;
+    const { height, mempool } = application;
+    const nowMs = this.#context.clock.now();
+    const isWaiting = mempool.hasReady && height === this.#waiting.height;
+    this.#waiting = { height, rounds: isWaiting ? this.#waiting.rounds + 1 : 0 };
+    const isAhead = application.head().time > nowMs + CLOCK_OFFSET_MS_MAX;
+    this.#lastGoodHeight = isAhead ? lastHeightBefore(application, nowMs) : undefined;
   }
 
   async #measure(): Promise<void> {
     const { config, damage, clock } = this.#context;
-    const freeBytes = await new DiskSpace(config.dataDir).freeBytes();
+    // The write probe reports a data directory that is gone.
+    const freeBytes = await new DiskSpace(config.dataDir).freeBytes().catch(() => Number.POSITIVE_INFINITY);
     const entries = damage.entries();
     const backup = readBackupStatus(config.dataDir, clock.now());
     this.#health = {
       disk: {
         space: freeBytes < DISK_RESERVE_BYTES ? 'full' : freeBytes < LOW_SPACE_BYTES ? 'low' : 'ok',
-        damaged: entries.length,
+        damaged: new Set(entries.map(({ file }) => file)).size,
         unrepaired: entries.filter(({ isHandled }) => !isHandled).length,
       },
       ...(backup && { backup }),

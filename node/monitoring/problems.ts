@@ -1,10 +1,25 @@
 /** The problems in a node's status that need an operator. `phr status`, `phr doctor`, `/readyz` and the log all say the same. */
 import type { NodeStatus } from '#node/api';
 import { bucketAdvice } from '../bucket/bucket-advice.ts';
-import { CLOCK_OFFSET_MS_MAX } from '../consensus/head-statements.ts';
+import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
+import { PROPOSAL_AHEAD_MS_MAX } from '../consensus/proposals.ts';
+import { networkAdvice } from './network-advice.ts';
+import { holdersNeeded, lacksHolders } from './readiness.ts';
+import { describeDuration, describeOffset, describeTime } from './time-text.ts';
 
 export interface Problem {
-  readonly part: 'network' | 'clock' | 'disk' | 'damage' | 'backup' | 'bucket' | 'erasure';
+  readonly part:
+    | 'network'
+    | 'clock'
+    | 'storage'
+    | 'holders'
+    | 'requests'
+    | 'mail'
+    | 'disk'
+    | 'damage'
+    | 'backup'
+    | 'bucket'
+    | 'erasure';
   /** A failure needs action now, and makes `phr status` and `phr doctor` exit with 3. */
   readonly state: 'warning' | 'failed';
   /** What is wrong and what to do. */
@@ -12,18 +27,16 @@ export interface Problem {
 }
 
 export function findProblems(status: NodeStatus): Problem[] {
-  const { condition, othersAheadMs = 0, disk, backup, bucket } = status;
+  const { condition, disk, backup, bucket } = status;
   const problems: Problem[] = [];
   const add = (part: Problem['part'], isFailure: boolean, text: string): void =>
     void problems.push({ part, state: isFailure ? 'failed' : 'warning', text });
   const advice = networkAdvice(status);
   if (advice !== undefined) add('network', condition === 'stopped', advice);
-  if (Math.abs(othersAheadMs) > CLOCK_OFFSET_MS_MAX)
-    add(
-      'clock',
-      true,
-      `This node's clock is ${describeDuration(Math.abs(othersAheadMs))} ${othersAheadMs > 0 ? 'behind' : 'ahead of'} the others. Turn on NTP: "timedatectl set-ntp true".`,
-    );
+  for (const find of [clockProblem, storageProblem, holdersProblem, requestsProblem, mailProblem]) {
+    const problem = find(status);
+    if (problem !== undefined) problems.push(problem);
+  }
   if (disk?.space === 'full')
     add(
       'disk',
@@ -38,7 +51,7 @@ export function findProblems(status: NodeStatus): Problem[] {
     add(
       'damage',
       false,
-      `The node has replaced damaged files in the last week (${disk.damaged}). "phr doctor" names them. Check the disk.`,
+      `The node has found damaged files in the last week (${disk.damaged}). "phr doctor" names them. Check the disk.`,
     );
   if (backup?.isLate && backup.isContinuous)
     add(
@@ -47,7 +60,11 @@ export function findProblems(status: NodeStatus): Problem[] {
       'The continuous backup is not keeping up. See that "phr backup follow" runs; "phr doctor" shows its last error.',
     );
   else if (backup?.isLate)
-    add('backup', false, 'The last backup is more than two days old. Run "phr backup follow".');
+    add(
+      'backup',
+      false,
+      'The last backup is more than two days old. Run "phr backup follow --backup <directory>".',
+    );
   else if (backup?.missing)
     add(
       'backup',
@@ -65,37 +82,79 @@ export function findProblems(status: NodeStatus): Problem[] {
   return problems;
 }
 
-export function describeDuration(ms: number): string {
-  const seconds = Math.max(0, Math.round(ms / 1000));
-  for (const [unit, size] of [
-    ['days', 86_400],
-    ['hours', 3600],
-    ['minutes', 60],
-  ] as const)
-    if (seconds >= 2 * size) return `${Math.round(seconds / size)} ${unit}`;
-  return seconds === 1 ? '1 second' : `${seconds} seconds`;
+const REFUSAL_TEXTS: Readonly<Record<string, string>> = {
+  'disk-full': 'disk full',
+  'write-failed': 'cannot write to its disk',
+  'read-failed': 'cannot read its disk',
+  'receipt-refused': 'gives no valid receipt',
+  timeout: 'too slow',
+};
+
+export const describeRefusal = (code: string): string => REFUSAL_TEXTS[code] ?? 'unexpected error';
+
+function clockProblem({
+  clockJump,
+  othersAheadMs = 0,
+  futureBlock,
+  timeMs,
+}: NodeStatus): Problem | undefined {
+  const ntp = 'Turn on NTP: "timedatectl set-ntp true".';
+  if (clockJump !== undefined) {
+    const { byMs, nowMs } = clockJump;
+    const jump = `${describeDuration(Math.abs(byMs))} ${byMs > 0 ? 'ahead' : 'back'}`;
+    const text = `This node has paused its votes because its clock jumped ${jump}. It reads ${describeTime(nowMs)}. If that is wrong, correct the clock. If it is right, run "phr clock --confirm <time>" with the time from your watch.`;
+    return { part: 'clock', state: 'failed', text };
+  }
+  if (Math.abs(othersAheadMs) <= PROPOSAL_AHEAD_MS_MAX) return undefined;
+  const offset = `This node's clock is ${describeOffset(-othersAheadMs)} the others`;
+  if (Math.abs(othersAheadMs) <= CLOCK_OFFSET_MS_MAX)
+    return {
+      part: 'clock',
+      state: 'warning',
+      text: `${offset}, so some proposals are refused and saving is slower. ${ntp}`,
+    };
+  // From here, a wrong majority looks the same as a wrong clock of our own.
+  const block = futureBlock
+    ? ` By this clock, the newest block lies in the future: ${describeTime(timeMs)}.`
+    : '';
+  const text = `${offset}.${block} ${ntp} If this clock is right, call the other operators at once.`;
+  return { part: 'clock', state: 'failed', text };
 }
 
-export const withLostVotes = ({ validators }: NodeStatus): NodeStatus['validators'] =>
-  validators.filter(({ silence }) => silence === 'lost-votes');
+function storageProblem({ storageFault }: NodeStatus): Problem | undefined {
+  if (storageFault === undefined) return undefined;
+  const { part, code } = storageFault;
+  const what =
+    part === 'blocks'
+      ? `The node cannot write to "blocks" in its data directory (${code}), so no records can be saved through it.`
+      : `A file of "${part}" has vanished from the data directory, so the node will lose what it writes there.`;
+  const text = `${what} Check that the disk is mounted and writable, then restart the node. It fetches what it lacks from the other members.`;
+  return { part: 'storage', state: 'failed', text };
+}
 
-/** Whether the network would stay stopped even if every member that is away came back. */
-export const needsRestart = (status: NodeStatus): boolean =>
-  status.condition !== 'working' && status.validators.length - withLostVotes(status).length < status.quorum;
+function holdersProblem(status: NodeStatus): Problem | undefined {
+  const refusing = status.validators.flatMap(({ name, self, refusal }) =>
+    self || refusal === undefined ? [] : [`${name} (${describeRefusal(refusal)})`],
+  );
+  if (refusing.length === 0) return undefined;
+  const text = `Refusing to store records: ${refusing.join(', ')}. Call their operators.`;
+  if (!lacksHolders(status)) return { part: 'holders', state: 'warning', text };
+  const rule = `No records can be saved, because ${holdersNeeded(status)} members must store each one.`;
+  return { part: 'holders', state: 'failed', text: `${rule} ${text}` };
+}
 
-/** Advice for the operator of a network that has stopped or is about to; undefined when all is well. */
-export function networkAdvice(status: NodeStatus): string | undefined {
-  const { condition, validators, quorum, reachable, voting = reachable, sinceBlockMs = 0, rules } = status;
-  const names = (members: NodeStatus['validators']): string => members.map(({ name }) => name).join(', ');
-  const absent = validators.filter(({ connected, silence }) => !connected || silence === 'unresponsive');
-  const notVoting = names([...absent, ...withLostVotes(status)]);
-  if (needsRestart(status))
-    return `Too many members have lost their votes (${names(withLostVotes(status))}), so the network cannot go on by itself. Run "phr recover".`;
-  if (voting < quorum)
-    return `Not voting: ${notVoting}. Call the operators of ${names(absent)}: the network goes on by itself when they are back.`;
-  if (condition === 'stopped' && (rules === undefined || rules.inForce <= rules.known))
-    return `No block has arrived for ${Math.floor(sinceBlockMs / 60_000)} minutes, although enough members vote. Run "phr doctor" at every member, and compare the clocks.`;
-  if (voting === quorum && voting < validators.length)
-    return `One more failure would stop the network. Not voting: ${notVoting}.`;
-  return undefined;
+function requestsProblem({ failingRoutes = [] }: NodeStatus): Problem | undefined {
+  if (failingRoutes.length === 0) return undefined;
+  const text = `Requests keep failing: ${failingRoutes.join(', ')}. The log gives the cause under "request-failed".`;
+  return { part: 'requests', state: 'failed', text };
+}
+
+function mailProblem({ urgentMail }: NodeStatus): Problem | undefined {
+  if (urgentMail?.undelivered) {
+    const text = `Urgent e-mail is not being delivered (people waiting: ${urgentMail.undelivered}). Tell clinicians to watch their alerts on the pages, and check the mail server; the log gives its answer under "mail-not-sent". The node keeps trying.`;
+    return { part: 'mail', state: 'failed', text };
+  }
+  if (!urgentMail?.bounced) return undefined;
+  const text = `The mail server rejected the address of an urgent e-mail in the last day (people: ${urgentMail.bounced}). Its log names them. Ask them to correct their address.`;
+  return { part: 'mail', state: 'warning', text };
 }

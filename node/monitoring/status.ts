@@ -2,10 +2,14 @@ import { equalBytes, toBase64Url, toHex } from '#crypto';
 import { quorum } from '#consensus';
 import type { InstitutionEntry } from '#consensus/ledger';
 import type { CopyStatus, LostPart, NodeStatus } from '#node/api';
+import { CLOCK_OFFSET_MS_MAX, type ClockJump } from '../consensus/clock-guard.ts';
+import { PROPOSAL_AHEAD_MS_MAX } from '../consensus/proposals.ts';
 import type { DriverStatus, RestartApproval } from '../consensus/ports.ts';
 import type { RulesVersionGate } from '../ledger/rules-version-gate.ts';
 import type { PeerVersion } from '../network/version-exchange.ts';
 import { nodeVersion } from '../version.ts';
+import { blockingBlock } from './network-advice.ts';
+import { isReady } from './readiness.ts';
 
 /** An idle network makes a block every minute, so three minutes without one mean that it has stopped. */
 const BLOCK_OVERDUE_MS = 180_000;
@@ -36,7 +40,14 @@ export interface NodeStatusInit {
   lost: readonly LostPart[];
   /** Whether others gave the accounts back. */
   hasAccounts: boolean;
-  health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate'>;
+  health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate' | 'storageFault'>;
+  clockJump?: ClockJump | undefined;
+  /** Transactions have been waiting for a block for too long. */
+  isStalled?: boolean;
+  /** The newest block that is not dated in the future, if the head is. */
+  lastGoodHeight?: number | undefined;
+  /** The error code with which another member refuses to store records. */
+  refusalOf?(node: Uint8Array): string | undefined;
   joining?: NodeStatus['joining'];
   networkKey?: NodeStatus['networkKey'];
   rules: ReturnType<RulesVersionGate['status']> & { heard(node: Uint8Array): PeerVersion | undefined };
@@ -47,14 +58,17 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
   const { consensus } = init;
   const validators = init.nodes.map((node) => validatorStatus(node, init));
   const reachable = validators.filter(({ connected }) => connected).length;
-  const voting = validators.filter(({ connected, silence }) => connected && silence === undefined).length;
+  const voting = validators.filter(
+    ({ connected, silence, isClockPaused }) => connected && silence === undefined && !isClockPaused,
+  ).length;
   const needed = quorum(init.nodes.length);
   const { inForce, known, next } = init.rules;
   const isOutdated = inForce > known;
   const newest = next?.version ?? Math.max(known, ...validators.map(({ rules }) => rules ?? 0));
   const coming = newest > inForce ? newest : null;
   const lost = init.lost.filter((part) => !isBack(part, init));
-  return {
+  const futureBlock = futureBlockOf(init);
+  const status: NodeStatus = {
     node: toHex(init.self),
     name: init.name,
     version: nodeVersion,
@@ -68,7 +82,11 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     round: consensus.round,
     // A node that may have forgotten what it signed is at work in all but its votes; an operator has to see that.
     phase: isOutdated || (consensus.abstains && !consensus.syncing) ? 'not-voting' : consensus.phase,
-    condition: conditionOf(init, isOutdated, voting >= needed),
+    condition: conditionOf(
+      init,
+      isOutdated,
+      voting >= needed && !blockingBlock({ futureBlock, othersAheadMs: consensus.othersAheadMs }),
+    ),
     quorum: needed,
     reachable,
     voting,
@@ -86,6 +104,8 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     mempool: init.mempool,
     startedAtMs: init.startedAtMs,
     othersAheadMs: consensus.othersAheadMs,
+    ...(init.clockJump && { clockJump: { byMs: init.clockJump.byMs, nowMs: init.nowMs } }),
+    ...(futureBlock && { futureBlock }),
     ...init.health,
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),
@@ -94,6 +114,8 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     rules: { inForce, known, next, coming },
     ...(init.fork && { fork: { height: init.fork.height, evidence: toBase64Url(init.fork.file) } }),
   };
+  status.isReady = isReady(status);
+  return status;
 }
 
 function validatorStatus(
@@ -106,6 +128,9 @@ function validatorStatus(
   const hasLostVotes = self ? init.consensus.recalls : heard?.isSilent === true;
   const isUnresponsive = !self && heard !== undefined && init.nowMs - heard.seenAtMs > UNRESPONSIVE_MS;
   const silence = isUnresponsive ? 'unresponsive' : hasLostVotes ? 'lost-votes' : undefined;
+  const isClockPaused = self ? init.clockJump !== undefined : heard?.isPaused === true;
+  const clockAheadMs = heard?.aheadMs ?? 0;
+  const refusal = self ? ownRefusal(init) : init.refusalOf?.(id);
   return {
     id: toHex(id),
     name,
@@ -114,20 +139,36 @@ function validatorStatus(
     height: self ? init.head.height : (heard?.height ?? null),
     rules: init.rules.heard(id)?.rules ?? null,
     release: init.rules.heard(id)?.release ?? null,
-    ...(connected && silence && { silence }),
+    ...(connected && {
+      ...(silence && { silence }),
+      ...(isClockPaused && { isClockPaused }),
+      ...(Math.abs(clockAheadMs) > PROPOSAL_AHEAD_MS_MAX && { clockAheadMs }),
+      ...(refusal && { refusal }),
+    }),
   };
 }
 
+function ownRefusal({ health }: NodeStatusInit): string | undefined {
+  if (health?.disk?.space === 'full') return 'disk-full';
+  return health?.storageFault?.part === 'blocks' ? 'write-failed' : undefined;
+}
+
+function futureBlockOf({ head, nowMs, lastGoodHeight }: NodeStatusInit): NodeStatus['futureBlock'] {
+  const aheadMs = head.time - nowMs;
+  if (head.height === 0 || aheadMs <= CLOCK_OFFSET_MS_MAX) return undefined;
+  return { aheadMs, ...(lastGoodHeight !== undefined && { lastGoodHeight }) };
+}
+
 function conditionOf(
-  { consensus: { syncing, recalls, sinceCommitMs }, joining }: NodeStatusInit,
+  { consensus: { syncing, recalls, sinceCommitMs }, joining, isStalled }: NodeStatusInit,
   isOutdated: boolean,
-  hasQuorum: boolean,
+  canDecide: boolean,
 ): NodeStatus['condition'] {
   // The network went on, this node can not: for whoever uses it that is a stop, and nothing it could catch up with.
   if (isOutdated) return 'stopped';
   // Without the older blocks it decides, and lacks records and lists.
   if (syncing || joining !== undefined) return 'syncing';
-  if (!hasQuorum || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
+  if (!canDecide || isStalled === true || sinceCommitMs > BLOCK_OVERDUE_MS) return 'stopped';
   // Until it votes again nobody else can be spared: an operator waits for it before the next disk may fail.
   return recalls ? 'syncing' : 'working';
 }

@@ -3,6 +3,7 @@ import { decode, encode, equalBytes, toHex, utf8 } from '#crypto';
 import { RULES_KNOWN } from '#consensus/ledger';
 import { clientReportSchema, type ClientReport, type OlderClients } from '#node/api';
 import { StorageError, type LedgerStore } from '#storage';
+import type { OlderPrograms, SignIn } from '../monitoring/older-programs.ts';
 import { ServiceError } from '../services/service-types.ts';
 import type { Network } from './network.ts';
 
@@ -23,10 +24,11 @@ interface ClientCensusInit {
   readonly members: () => readonly { readonly id: Uint8Array; readonly name: string }[];
   readonly network: Pick<Network, 'handle' | 'request'>;
   readonly rows: Pick<LedgerStore, 'get' | 'put'>;
+  readonly programs: Pick<OlderPrograms, 'signedIn'>;
   readonly clock: { now(): number };
 }
 
-/** It keeps one number for each day, version and kind of account, and nothing about who signed in. */
+/** Other members get one number for each version and kind of account, and nothing about who signed in. */
 export class ClientCensus {
   readonly #init: ClientCensusInit;
   #daily: ClientReport;
@@ -41,8 +43,11 @@ export class ClientCensus {
     init.network.handle(PROTOCOL, () => Promise.resolve(encode(this.#report())), LIMITS);
   }
 
-  signedIn(rules: number, by: Count['by']): void {
+  signedIn(signIn: SignIn): void {
+    const { rules, account } = signIn;
+    this.#init.programs.signedIn(signIn);
     if (rules >= RULES_KNOWN) return;
+    const by: Count['by'] = account.role === 'device' ? 'devices' : 'people';
     const lastDayMs = this.#todayMs();
     const { sinceMs, clients } = this.#recent();
     const today = clients.find((one) => one.rules === rules && one.by === by && one.lastDayMs === lastDayMs);

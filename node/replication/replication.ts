@@ -61,6 +61,8 @@ export interface ReplicationInit extends ReplicaHolderInit {
   readonly verifyReceipt: (node: NodeId, storedHash: Uint8Array, signature: Uint8Array) => boolean;
   /** How long holders are waited for once `receiptsNeeded` have signed; default 2 s. */
   readonly stragglerMs?: number;
+  /** Hears how each attempt to store records at another member ends. */
+  readonly onOutcome?: (node: NodeId, error?: unknown) => void;
   readonly logger: Logger;
 }
 
@@ -109,7 +111,8 @@ export class Replication {
       ask: async (node) => {
         // Not tied to the caller: a copy under way is finished even when the caller has enough receipts or gave up.
         const own = AbortSignal.timeout(HOLDER_MS_MAX);
-        return (await this.#receiptOf(node, { patient, headers, cids, storedHash, blocks }, own)).receipt;
+        const job = { patient, headers, cids, storedHash, blocks };
+        return (await this.#observed(node, this.#receiptOf(node, job, own))).receipt;
       },
     });
   }
@@ -129,6 +132,11 @@ export class Replication {
     const { cids, records } = await this.#gatherBlocks(patient, headers, signal);
     const storedHash = this.#init.storedHashOf(this.#init.chainId, patient, records);
     return (await this.#receiptOf(node, { patient, headers, cids, storedHash }, signal)).sent;
+  }
+
+  /** Asks a member to store no blocks, which it refuses if it could not store any. @throws NetworkError as a request */
+  async probe(node: NodeId, signal: AbortSignal): Promise<void> {
+    await this.#ask(node, { kind: 'store', blocks: [] }, signal);
   }
 
   /** Which of these blocks a member lacks. @throws NetworkError as a request */
@@ -161,7 +169,8 @@ export class Replication {
       const own = AbortSignal.timeout(HOLDER_MS_MAX);
       try {
         const answer = await this.#ask(node, { kind: 'have', cids }, own);
-        if (answer.kind === 'missing') await this.#push(node, answer.cids, ours, own);
+        if (answer.kind === 'missing' && answer.cids.length > 0)
+          await this.#observed(node, this.#push(node, answer.cids, ours, own));
       } catch (error) {
         logger.warn(
           { peer: toHex(node), error: error instanceof NetworkError ? error.code : 'unknown' },
@@ -170,6 +179,17 @@ export class Replication {
         throw error;
       }
     });
+  }
+
+  async #observed<T>(node: NodeId, work: Promise<T>): Promise<T> {
+    try {
+      const result = await work;
+      this.#init.onOutcome?.(node);
+      return result;
+    } catch (error) {
+      this.#init.onOutcome?.(node, error);
+      throw error;
+    }
   }
 
   /** Placement order, with nodes that are out of reach at the end: they are tried last, not waited for. */

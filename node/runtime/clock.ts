@@ -2,18 +2,24 @@
 export interface Clock {
   /** Unix milliseconds. */
   now(): number;
+  /** Milliseconds since any fixed moment, unaffected when the clock is set. Without it, `now` is taken never to jump. */
+  monotonicMs?(): number;
   /** Calls `fn` once after `ms`; the returned function cancels. */
   setTimeout(fn: () => void, ms: number): () => void;
 }
 
 export const systemClock: Clock = {
   now: () => Date.now(),
+  monotonicMs: () => Math.round(performance.now()),
   setTimeout: (fn, ms) => {
     const timer = setTimeout(fn, ms);
     // Node drops its list for this duration with the last timer that keeps the process alive, and makes it anew with the next.
     return () => clearTimeout(timer.unref());
   },
 };
+
+export const monotonicTime = (clock: Pick<Clock, 'now' | 'monotonicMs'>): number =>
+  clock.monotonicMs?.() ?? clock.now();
 
 export function sleep(clock: Clock, ms: number): Promise<void> {
   return new Promise((resolve) => void clock.setTimeout(resolve, ms));

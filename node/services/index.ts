@@ -40,6 +40,7 @@ export {
 } from './service-types.ts';
 export { API_ERROR_CODES, ERROR_TEXTS, type ApiErrorCode, type HttpErrorCode } from './error-texts.ts';
 export { findProblems } from '../monitoring/problems.ts';
+export { isReady } from '../monitoring/readiness.ts';
 export type { Clock } from '../runtime/clock.ts';
 export type { Logger } from '../runtime/logger.ts';
 export { throttle } from '../runtime/throttle.ts';

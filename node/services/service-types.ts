@@ -139,7 +139,7 @@ export interface NodeServices {
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */
   readonly selfSealer: SelfSealer;
   readonly clients: {
-    signedIn(rules: number, by: 'people' | 'devices'): void;
+    signedIn(signIn: { rules: number; account: LedgerAccount; address: string | undefined }): void;
     /** Sign-ins by older clients at every member; for administrators. */
     collect(reader: { role: string }, signal: AbortSignal): Promise<OlderClients[]>;
   };

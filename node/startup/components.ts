@@ -15,6 +15,10 @@ import { AttachmentFetcher } from '../replication/attachment-fetcher.ts';
 import { ChartFetcher } from '../replication/chart-fetcher.ts';
 import { BlockReferences } from '../retention/block-references.ts';
 import { BLOCKS_TOPIC } from '../consensus/block-gossip.ts';
+import { ClockGuard } from '../consensus/clock-guard.ts';
+import { openClockJumpStore } from '../consensus/clock-jump-files.ts';
+import { HolderProbe } from '../monitoring/holder-probe.ts';
+import { WriteProbe } from '../monitoring/write-probe.ts';
 import { CERTIFIED_BYTES_MAX } from '../consensus/messages.ts';
 import { createConsensusDriver } from '../consensus/driver.ts';
 import { createTimeSlicer, type Clock } from '../runtime/clock.ts';
@@ -100,6 +104,9 @@ export interface NodeComponents extends SyncComponents {
   readonly resharer: Resharer;
   readonly roster: PeerRoster;
   readonly versions: VersionExchange;
+  readonly clockGuard: ClockGuard;
+  readonly writeProbe: WriteProbe;
+  readonly holderProbe: HolderProbe;
   /** Closes what is open on disk, after writes under way. */
   readonly files: AsyncDisposableStack;
 }
@@ -107,6 +114,7 @@ export interface NodeComponents extends SyncComponents {
 /** The stores, the ledger, the network and consensus, on which all other components are built. */
 type Core = NodeContext &
   Pick<NodeComponents, 'store' | 'application' | 'network' | 'driver' | 'roster' | 'disk' | 'files'> & {
+    readonly writeProbe: WriteProbe;
     readonly references: BlockReferences;
     readonly gate: ServingGate;
     readonly isOffloaded: (cid: CID) => Promise<boolean>;
@@ -128,9 +136,11 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     isErased,
     onDamage,
     onMigration,
+    onWriteFailure: (error) => writeProbe.failed(error),
     remote,
   });
   files.defer(() => blockstore.close());
+  const writeProbe: WriteProbe = new WriteProbe({ dataDir, blockstore, clock });
   const journal = files.adopt(openJournal(join(dataDir, 'journal')), (it) => it.close());
   const rulesKnownBy = (node: Uint8Array): number | undefined => versions.heard(node)?.rules;
   const application = new LedgerApplication({ ...context, store, now: () => clock.now(), rulesKnownBy });
@@ -151,8 +161,8 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   application.onCommit(({ events }) => linger.committed(events));
   const hasWork = (): boolean => application.hasWork() && !linger.isOn();
   const judging = { ...withTimeSlicedValidation(application, snapshotSync.stateDiffSync), hasWork };
-  const driver = openDriver(context, { application: judging, network, journal });
-  const parts = { store, application, network, driver, roster, disk };
+  const { driver, clockGuard } = openDriver(context, { application: judging, network, journal });
+  const parts = { store, application, network, driver, roster, disk, clockGuard, writeProbe };
   const isOffloaded = async (cid: CID) => remote !== undefined && (await blockstore.isOffloaded(cid));
   const core: Core = { ...context, ...parts, isOffloaded, files, references, gate };
   const relay = openTransactionRelay(core, linger);
@@ -164,7 +174,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
   const pendingUploads = new PendingUploads({ store, references, clock, logger, isSettled, delete: remove });
   const signed = (records: RecordDag['records']) =>
     recordSignedReceipt({ repair, retention }, records, clock);
-  const replication = openReplication(core, pendingUploads, signed);
+  const { replication, holderProbe } = openReplication(core, pendingUploads, signed);
   const evidence = openEvidence(core);
   const proxy = openProxy(core, evidence);
   const oracle = new IdentityOracle({
@@ -189,6 +199,7 @@ export async function openComponents(context: NodeContext): Promise<NodeComponen
     ...parts,
     relay,
     replication,
+    holderProbe,
     attachments,
     retention,
     ...lists,
@@ -272,9 +283,11 @@ function openNetwork(
 function openDriver(
   context: NodeContext,
   parts: Pick<ConsensusPorts, 'application' | 'journal'> & Pick<NodeComponents, 'network'>,
-): RestartableDriver {
-  const { backend, keys, chainId, clock, logger } = context;
+): { driver: RestartableDriver; clockGuard: ClockGuard } {
+  const { backend, keys, chainId, clock, logger, config } = context;
   const { application, journal, network } = parts;
+  const store = openClockJumpStore(config.dataDir);
+  const clockGuard = new ClockGuard({ clock, store, logger, isDevnet: config.devnet });
   const ports: ConsensusPorts = {
     application,
     journal,
@@ -282,6 +295,7 @@ function openDriver(
     identity: { id: keys.id, publicKey: keys.validator.publicKey, secretKey: keys.validator.secretKey },
     chainId,
     clock,
+    clockGuard,
     isNewKey: context.takeUnused(),
     transport: network.direct,
     publishBlock: (bytes) => network.gossip.publish(BLOCKS_TOPIC, bytes),
@@ -293,17 +307,23 @@ function openDriver(
     (from, bytes) => driver.receiveGossip(from, bytes),
     CERTIFIED_BYTES_MAX,
   );
-  return driver;
+  return { driver, clockGuard };
 }
 
 function openReplication(
   core: Core,
   pendingUploads: PendingUploads,
   signed: (records: RecordDag['records']) => Promise<void>,
-): Replication {
-  const { backend, keys, chainId, logger, roster, network, disk } = core;
-  return new Replication({
+): Pick<NodeComponents, 'replication' | 'holderProbe'> {
+  const { backend, keys, chainId, clock, logger, roster, network, disk, writeProbe } = core;
+  const holderProbe = new HolderProbe({
+    clock,
+    connected: () => network.connected(),
+    ask: (node, signal) => replication.probe(node, signal),
+  });
+  const replication: Replication = new Replication({
     network,
+    onOutcome: holderProbe.observe,
     self: keys.id,
     nodes: () => roster.members().map(({ id }) => id),
     chainId,
@@ -312,7 +332,9 @@ function openReplication(
     pendingBlocks: {
       take: async (blocks) => {
         await disk.require(blocks.reduce((sum, { bytes }) => sum + bytes.length, 0));
-        pendingUploads.stage(blocks);
+        // No blocks: this is another member's probe.
+        if (blocks.length === 0) writeProbe.requireWritable();
+        else pendingUploads.stage(blocks);
       },
       promise: (cids) => pendingUploads.promise(cids),
       // The receipt is out; what fails here is found again when the disk is looked at next.
@@ -330,6 +352,7 @@ function openReplication(
     },
     logger,
   });
+  return { replication, holderProbe };
 }
 
 function openProxy(core: Core, evidence: EvidenceRelay): ReencryptionProxy {

@@ -4,6 +4,7 @@ import { diagnoseBucket } from './bucket.ts';
 import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnoseMembership } from './membership.ts';
+import { diagnoseOlderPrograms } from './older-programs.ts';
 import { diagnoseOpenId } from './openid.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
@@ -22,7 +23,7 @@ export const doctorCommand: Command = {
   description: `
 Checks files, permissions, disk space, damage found, backups, the bucket,
 ports, dashboard addresses, the OpenID provider, the other members, the clock, the release and the ledger
-rules, whether or not the node is running. It changes nothing, and contacts only the addresses in the configuration and
+rules, whether or not the node is running. It also lists the older programs that newer rules lock out. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
 
 Exit codes: 0 all is well or there are only warnings, 1 the node cannot start, 3 something else is wrong, 4 the node does not answer.`,
@@ -56,6 +57,7 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
     ...diagnoseCertificate(config),
     ...around.flat(),
     ...(status === undefined ? [] : diagnoseRunningNode(status)),
+    ...diagnoseOlderPrograms(config.dataDir, status?.rules?.inForce),
   ];
 }
 

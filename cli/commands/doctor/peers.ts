@@ -4,6 +4,7 @@ import { toHex } from '#crypto';
 import type { Genesis } from '#consensus/ledger';
 import type { NodeStatus } from '#client/sdk';
 import type { Config } from '#node/config';
+import { describeRefusal } from '#node/monitoring/problems.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { withTimeout } from '../../wait.ts';
 
@@ -58,6 +59,12 @@ export function diagnosePeers(
           `${name} is not voting after a data loss`,
           '"phr status" says whether that ends by itself.',
         );
+      if (member?.isClockPaused)
+        return failed(`${name} is not voting after a clock jump`, 'Call its operator.');
+      if (member?.refusal !== undefined) {
+        const text = `${name} is connected, but refuses records (${describeRefusal(member.refusal)})`;
+        return { part: 'member', state: 'warning', text };
+      }
       if (member?.connected) return okDiagnostic('member', `${name} is connected`);
       if (addresses.length === 0) return failed(`${name} is not connected`, 'Call its operator.');
       const found = await Promise.all(addresses.map(probePeer));

@@ -1,18 +1,25 @@
 import type { NodeStatus } from '#client/sdk';
-import { CLOCK_OFFSET_MS_MAX } from '#node/consensus/head-statements.ts';
-import { networkAdvice } from '#node/monitoring/problems.ts';
+import { RULES } from '#consensus/ledger';
+import { allowsRestart, canCompareClocks, namesOf, networkAdvice } from '#node/monitoring/network-advice.ts';
+import { findProblems, type Problem } from '#node/monitoring/problems.ts';
+import { describeDuration, describeOffset } from '#node/monitoring/time-text.ts';
 import { nodeVersion } from '#node/version.ts';
 import { describeNetworkCondition, isNetworkWell } from '../status.ts';
 import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 import { diagnoseNetworkKey } from './network-key.ts';
 
+/** The problems that no other check of `phr doctor` finds. */
+const RELAYED_PARTS: ReadonlySet<Problem['part']> = new Set(['storage', 'holders', 'requests', 'mail']);
+
 /** What only a running node knows: the network, the clocks of the others, releases and rules. */
 export function diagnoseRunningNode(status: NodeStatus): Diagnostic[] {
   return [
     networkDiagnostic(status),
+    ...findProblems(status).filter(({ part }) => RELAYED_PARTS.has(part)),
     clockDiagnostic(status),
     releaseDiagnostic(status),
     rulesDiagnostic(status),
+    ...recoveryDiagnostics(status),
     ...diagnoseNetworkKey(status),
   ];
 }
@@ -37,19 +44,43 @@ function networkDiagnostic(status: NodeStatus): Diagnostic {
   };
 }
 
-function clockDiagnostic({ othersAheadMs, validators }: NodeStatus): Diagnostic {
-  const heard = validators.filter(({ connected, self }) => connected && !self).length;
-  if (othersAheadMs === undefined || heard < 2)
+function clockDiagnostic(status: NodeStatus): Diagnostic {
+  const { othersAheadMs, futureBlock } = status;
+  const problem = findProblems(status).find(({ part }) => part === 'clock');
+  if (problem !== undefined) {
+    const [text = '', ...advice] = problem.text.split('. ');
+    const safe = 'Only a quorum of clocks can set the time of a block.';
+    return { part: 'clock', state: problem.state, text, safe, mend: advice.join('. ') };
+  }
+  if (futureBlock !== undefined) {
+    const text = `${describeDuration(futureBlock.aheadMs)} behind the newest block`;
+    return { part: 'clock', state: 'failed', text, mend: 'Follow the advice under "network".' };
+  }
+  if (othersAheadMs === undefined || !canCompareClocks(status))
     return { part: 'clock', state: 'skipped', text: 'two others must be connected to compare clocks' };
-  const text = `${Math.abs(othersAheadMs) / 1000} s ${othersAheadMs > 0 ? 'behind' : 'ahead of'} the others`;
-  if (Math.abs(othersAheadMs) <= CLOCK_OFFSET_MS_MAX) return okDiagnostic('clock', text);
-  return {
-    part: 'clock',
-    state: 'failed',
-    text,
-    safe: 'No wrong data is committed: this node and the others reject each other’s blocks because of their timestamps.',
-    mend: 'Turn on NTP: "timedatectl set-ntp true".',
-  };
+  return okDiagnostic('clock', `${describeOffset(-othersAheadMs)} the others`);
+}
+
+/** A stopped network cannot vote, so this must be put right before a disaster. */
+function recoveryDiagnostics(status: NodeStatus): Diagnostic[] {
+  if (allowsRestart(status)) return [];
+  const needed = RULES.networkRestart;
+  const unready = status.validators.filter(({ rules }) => (rules ?? 0) < needed);
+  const { next } = status.rules ?? {};
+  let mend = `Update the programs under "clients" at every member, then have an administrator run "phr member adopt".`;
+  if (unready.length > 0) mend = `First these members must run an updated node: ${namesOf(unready)}.`;
+  if (next && next.version >= needed) mend = `Version ${next.version} applies from block ${next.fromHeight}.`;
+  if (status.condition === 'stopped')
+    mend = 'The members can vote for newer rules only once the network works again.';
+  return [
+    {
+      part: 'recovery',
+      state: 'warning',
+      text: `disaster recovery needs version ${needed} of the ledger rules, which this network has not adopted`,
+      safe: 'The network survives one lost disk at a time. If too many are lost at once, it stops for good, even with backups.',
+      mend,
+    },
+  ];
 }
 
 function releaseDiagnostic({ version }: NodeStatus): Diagnostic {

@@ -90,4 +90,5 @@ Before the vote, each institution must update the programs that read whole
 blocks together with its node: its FHIR server, its backup, and any program that
 replays the ledger or lists its events. The counts above may not include them.
 Other installed SDKs, phr and gateways of release 0.3.0 or later go on working.
+At each member, "phr doctor" lists the accounts and addresses behind its count.
 `;

@@ -66,8 +66,16 @@ export const statusSchema = z.object({
       release: z.optional(z.nullable(z.string())),
       /** Why a connected member casts no votes: it may have lost earlier ones, or it has stopped reporting its height. */
       silence: z.optional(z.enum(['lost-votes', 'unresponsive'])),
+      /** It casts no votes because its clock has jumped. Clients of release 0.3.0 would reject another `silence`. */
+      isClockPaused: z.optional(z.boolean()),
+      /** How far its clock is ahead of this node's, if that is enough for proposals to be refused. */
+      clockAheadMs: z.optional(integer),
+      /** The error code with which it refuses to store records, such as `disk-full`. */
+      refusal: z.optional(z.string()),
     }),
   ),
+  /** Whether records can be saved through this node, as `/readyz` says. A `working` condition is only a part of that. */
+  isReady: z.optional(z.boolean()),
   /** How many members are connected and vote, this one included. */
   voting: z.optional(integer),
   /** Time since this node's last block, or since its start. */
@@ -82,6 +90,16 @@ export const statusSchema = z.object({
   ),
   /** How far the others' clocks are ahead of this node's. */
   othersAheadMs: z.optional(integer),
+  /** While this node's votes are paused: how far its clock jumped, and what it reads now. */
+  clockJump: z.optional(z.object({ byMs: integer, nowMs: integer })),
+  /** While the newest block is dated in the future by this node's clock: how far, and the last block that is not. */
+  futureBlock: z.optional(z.object({ aheadMs: integer, lastGoodHeight: z.optional(integer) })),
+  /** The part of the data directory that is gone or cannot be written, and the system's error code. */
+  storageFault: z.optional(z.object({ part: z.string(), code: z.string() })),
+  /** API routes whose last requests have all ended in an unexpected error. */
+  failingRoutes: z.optional(z.array(z.string())),
+  /** People whose urgent mail has failed and is being retried, and those whose address refused one in the last day. */
+  urgentMail: z.optional(z.object({ undelivered: integer, bounced: integer })),
   /** Versions of the ledger's rules: of the next block, the newest that this node knows, and a change to come. */
   rules: z.optional(
     z.object({

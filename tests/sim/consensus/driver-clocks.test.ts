@@ -6,9 +6,11 @@ import { DriverCluster } from './driver-cluster.ts';
 
 const backend = await createNativeBackend();
 const HOUR_MS = 3_600_000;
+const YEAR_MS = 365 * 24 * HOUR_MS;
 
-async function running(seed: number): Promise<DriverCluster> {
+async function running(seed: number, prepare?: (cluster: DriverCluster) => void): Promise<DriverCluster> {
   const cluster = new DriverCluster(backend, 4, seed);
+  prepare?.(cluster);
   await cluster.startAll();
   return cluster;
 }
@@ -73,5 +75,178 @@ describe('clocks that are wrong', () => {
     cluster.cut = () => false;
     expect(await decides(cluster, 0, 'last')).toBe(true);
     expect(cluster.faults()).toEqual([]);
+  });
+});
+
+describe('the offset from the other clocks', () => {
+  const offsets = (cluster: DriverCluster) =>
+    cluster.nodes.map(({ driver }) => driver && Math.round(driver.status().othersAheadMs / 100) * 100 + 0);
+
+  test('is blamed on the slow node alone, also while another member is down', async () => {
+    const cluster = await running(35, (it) => it.clockAheadMs.set(2, -1_500));
+    cluster.kill(3);
+    await cluster.run(8_000);
+    expect(offsets(cluster)).toEqual([0, 0, 1_500, undefined]);
+    expect(cluster.codes.filter((code) => code.includes('clock-differs'))).toEqual([
+      '2 clock-differs undefined',
+    ]);
+  });
+
+  test('is not raised by a few late messages', async () => {
+    const cluster = await running(36);
+    await cluster.run(6_000);
+    cluster.heldBackMs = () => 900;
+    await cluster.run(3_000);
+    expect(offsets(cluster)).toEqual([0, 0, 0, 0]);
+  });
+});
+
+describe('clocks that jump', () => {
+  const ALL = [0, 1, 2, 3];
+  const THREE = [0, 1, 2];
+
+  async function settled(seed: number, prepare?: (cluster: DriverCluster) => void): Promise<DriverCluster> {
+    const cluster = await running(seed, prepare);
+    await cluster.run(4_000);
+    return cluster;
+  }
+  function set(cluster: DriverCluster, nodes: readonly number[], aheadMs: number): void {
+    for (const index of nodes) cluster.clockAheadMs.set(index, aheadMs);
+  }
+  /** Gives every running node a transaction, and says whether any block follows. */
+  async function makesBlock(cluster: DriverCluster, withinMs = 30_000): Promise<boolean> {
+    const height = Math.max(...cluster.heights());
+    for (const index of ALL) cluster.submit(index, `at ${cluster.now}`);
+    return await cluster.until(() => Math.max(...cluster.heights()) > height, withinMs);
+  }
+  const paused = (cluster: DriverCluster): number[] => ALL.filter((index) => cluster.node(index).jump);
+  const newestTime = (cluster: DriverCluster): number =>
+    Math.max(...cluster.nodes.map(({ ledger }) => ledger.head().time));
+  async function expectRecovery(cluster: DriverCluster): Promise<void> {
+    set(cluster, ALL, 0);
+    expect(await makesBlock(cluster, 120_000)).toBe(true);
+    expect(newestTime(cluster)).toBeLessThanOrEqual(cluster.now);
+    expect([...paused(cluster), ...cluster.faults()]).toEqual([]);
+  }
+
+  test('three of four that jump together certify nothing, and go on when they are corrected', async () => {
+    const cluster = await settled(41);
+    set(cluster, THREE, YEAR_MS);
+    expect(await makesBlock(cluster)).toBe(false);
+    expect(paused(cluster)).toEqual(THREE);
+    expect(cluster.node(3).driver?.status().lastSeen).toMatchObject(
+      THREE.map(() => ({ isPaused: true, isSilent: false })),
+    );
+    await expectRecovery(cluster);
+  });
+
+  test('without the guard, the same jump certifies a block from the future', async () => {
+    const cluster = await settled(41, (it) => ALL.forEach((index) => it.unguarded.add(index)));
+    set(cluster, THREE, YEAR_MS);
+    expect(await makesBlock(cluster)).toBe(true);
+    expect(newestTime(cluster)).toBeGreaterThan(cluster.now + HOUR_MS);
+  });
+
+  test.each<[string, number[], (cluster: DriverCluster) => void]>([
+    ['all four', ALL, () => undefined],
+    ['three of a development network', THREE, (it) => (it.isDevnet = true)],
+    ['three, of which one runs an earlier release', THREE, (it) => it.unguarded.add(1)],
+    ['three, of which two run an earlier release', THREE, (it) => it.unguarded.add(0).add(1)],
+  ])('%s are no agreement', async (_, nodes, prepare) => {
+    const cluster = await settled(42, prepare);
+    set(cluster, nodes, YEAR_MS);
+    expect(await makesBlock(cluster)).toBe(false);
+    await expectRecovery(cluster);
+  });
+
+  test('three that jump one after the other, in the middle of work, certify nothing from the future', async () => {
+    const cluster = await settled(43);
+    for (const index of THREE) {
+      await makesBlock(cluster, 15);
+      set(cluster, [index], YEAR_MS);
+      await cluster.run(2_500);
+    }
+    await expectRecovery(cluster);
+  });
+
+  test('a quick series of small steps counts as one jump', async () => {
+    const cluster = await settled(44);
+    for (let step = 1; step <= 4; step++) {
+      set(cluster, THREE, step * 20_000);
+      await cluster.run(2_000);
+    }
+    expect(paused(cluster)).toEqual(THREE);
+  });
+
+  test('restarting the paused nodes changes nothing', async () => {
+    const cluster = await settled(45);
+    set(cluster, THREE, YEAR_MS);
+    await cluster.run(2_000);
+    for (const index of THREE) cluster.kill(index);
+    await cluster.run(120_000);
+    for (const index of THREE) await cluster.start(index);
+    expect(await makesBlock(cluster)).toBe(false);
+    await expectRecovery(cluster);
+  });
+
+  test('operators confirm a true jump, and the last nodes follow the voters', async () => {
+    const cluster = await settled(46);
+    set(cluster, ALL, HOUR_MS);
+    await cluster.run(2_000);
+    cluster.node(0).confirmedMs = cluster.now + HOUR_MS;
+    // A confirmation of another time counts for nothing.
+    cluster.node(1).confirmedMs = cluster.now;
+    expect(await makesBlock(cluster)).toBe(false);
+    expect(paused(cluster)).toEqual([1, 2, 3]);
+    cluster.node(1).confirmedMs = cluster.now + HOUR_MS;
+    expect(await makesBlock(cluster, 120_000)).toBe(true);
+    await cluster.run(3_000);
+    expect(paused(cluster)).toEqual([]);
+  });
+
+  test('a node that was suspended for an hour votes again, also while another member is down', async () => {
+    let lostMs = 0;
+    const cluster = await settled(47, (it) => (it.monotonicLostMs = (index) => (index === 2 ? lostMs : 0)));
+    cluster.kill(3);
+    await cluster.run(20_000);
+    lostMs = HOUR_MS;
+    expect(await makesBlock(cluster)).toBe(true);
+    expect(cluster.codes.filter((code) => /clock-(jumped|accepted)/.test(code))).toEqual([
+      '2 clock-jumped-not-voting undefined',
+      '2 clock-accepted undefined',
+    ]);
+  });
+
+  test('a network that was switched off for a year starts, also if its clocks are set after the boot', async () => {
+    const cluster = await settled(48);
+    expect(await makesBlock(cluster)).toBe(true);
+    for (const index of ALL) cluster.kill(index);
+    for (const index of ALL) set(cluster, [index], YEAR_MS - (index + 1) * 60_000);
+    await cluster.startAll();
+    await cluster.run(5_000);
+    set(cluster, ALL, YEAR_MS);
+    expect(await makesBlock(cluster)).toBe(true);
+    expect(cluster.codes.filter((code) => code.includes('clock-jumped'))).toEqual([]);
+  });
+
+  test.each([[[]], [[3]]])(
+    'a development network survives a sleep, with the nodes %j stopped',
+    async (stopped) => {
+      const cluster = await settled(49, (it) => (it.isDevnet = true));
+      for (const index of stopped) cluster.kill(index);
+      set(cluster, ALL, 8 * HOUR_MS);
+      expect(await makesBlock(cluster)).toBe(true);
+      expect(cluster.codes.filter((code) => code.includes('clock-jumped'))).not.toEqual([]);
+    },
+  );
+
+  test('block time does not decrease when every clock goes back', async () => {
+    const cluster = await settled(50, (it) => (it.isDevnet = true));
+    expect(await makesBlock(cluster)).toBe(true);
+    const before = newestTime(cluster);
+    set(cluster, ALL, -45_000);
+    expect(await makesBlock(cluster, 20_000)).toBe(false);
+    expect(await makesBlock(cluster, 180_000)).toBe(true);
+    expect(newestTime(cluster)).toBeGreaterThan(before);
   });
 });

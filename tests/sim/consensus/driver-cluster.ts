@@ -17,6 +17,7 @@ import {
   type ValidatorSet,
 } from '#consensus';
 import { decodeMessage } from '#consensus/pbft';
+import { ClockGuard, type ClockJump } from '../../../node/consensus/clock-guard.ts';
 import { createConsensusDriver } from '../../../node/consensus/driver.ts';
 import type {
   ConsensusApplication,
@@ -168,6 +169,9 @@ interface Node {
   driver: ConsensusDriver | undefined;
   deliver: ((from: Uint8Array, message: Uint8Array) => void) | undefined;
   incarnation: number;
+  /** The clock guard's files. */
+  jump?: ClockJump | undefined;
+  confirmedMs?: number | undefined;
 }
 
 /** Real drivers, codecs, signatures and journal format over virtual time and a network in memory. */
@@ -182,6 +186,8 @@ export class DriverCluster {
   readonly codes: string[] = [];
   /** How far a node's clock is ahead, in ms; timers run by the true time. */
   readonly clockAheadMs = new Map<number, number>();
+  /** Time that a node's monotonic clock has missed while its machine was suspended. */
+  monotonicLostMs: (index: number) => number = () => 0;
   /** Bytes put on the links, by kind of message. */
   readonly carriedBytes = new Map<string, number>();
   /** Sees every message that is put on a link. */
@@ -194,6 +200,9 @@ export class DriverCluster {
   delayMsMax = 10;
   /** Whether certified blocks are gossiped. Off by default, so that tests of catch-up exercise it. */
   gossips = false;
+  isDevnet = false;
+  /** Nodes of an earlier release, which vote whatever their clocks do. */
+  readonly unguarded = new Set<number>();
   now = START_MS;
   readonly #backend: Backend;
   readonly #keys: { id: Uint8Array; publicKey: Uint8Array; secretKey: Uint8Array }[];
@@ -314,12 +323,28 @@ export class DriverCluster {
     const log = (facts: Record<string, unknown>, event: string): void => {
       this.codes.push(`${index} ${event} ${JSON.stringify(facts['code'])}`);
     };
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const time = {
+      now: () => this.now + (this.clockAheadMs.get(index) ?? 0),
+      monotonicMs: () => this.now - this.monotonicLostMs(index),
+    };
+    const store = {
+      load: () => node.jump,
+      save: (jump: ClockJump | undefined) => void (node.jump = jump),
+      takeConfirmedMs: () => {
+        const { confirmedMs } = node;
+        node.confirmedMs = undefined;
+        return confirmedMs;
+      },
+    };
+    const clockGuard = new ClockGuard({ clock: time, store, logger, isDevnet: this.isDevnet });
     return {
       backend: this.#backend,
       identity: this.keys(index),
       chainId: CHAIN,
+      ...(!this.unguarded.has(index) && { clockGuard }),
       clock: {
-        now: () => this.now + (this.clockAheadMs.get(index) ?? 0),
+        ...time,
         setTimeout: (fn, ms) => {
           let active = true;
           this.#at(ms, () => {
@@ -350,7 +375,7 @@ export class DriverCluster {
       publishBlock: async (message) => {
         if (this.gossips && alive()) this.#gossip(index, message, new Set([index]));
       },
-      logger: { debug: log, info: log, warn: log, error: log },
+      logger,
     };
   }
 

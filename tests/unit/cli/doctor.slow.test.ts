@@ -10,6 +10,7 @@ import type { NodeStatus } from '#client/sdk';
 import { lockDirectory } from '#storage';
 import { publicKeysToText } from '../../../cli/membership/institution-entry.ts';
 import { recordContinuousBackup } from '../../../node/backup/backup-log.ts';
+import { OlderPrograms } from '../../../node/monitoring/older-programs.ts';
 import { nodeVersion } from '../../../node/version.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { phr } from './run-phr.ts';
@@ -101,7 +102,7 @@ function soundStatus(): NodeStatus {
     mempool: 0,
     startedAtMs: 0,
     othersAheadMs: -12,
-    rules: { inForce: 1, known: 2, next: null, coming: null },
+    rules: { inForce: 4, known: 4, next: null, coming: null },
   };
 }
 /** Answers as a node does: under its own names only. */
@@ -126,16 +127,25 @@ it('phr status names each problem, and exits with 3 for those that need action',
   const disk = { space: 'ok', damaged: 0, unrepaired: 0 } as const;
   const backup = { atMs: Date.now() - 300_000, missing: 0, isContinuous: true, isLate: false };
   const validators = status.validators.map((one) => ({ ...one, connected: one.name !== 'west' }));
+  const refusing = (names: string[]) =>
+    status.validators.map((one) => (names.includes(one.name) ? { ...one, refusal: 'disk-full' } : one));
   for (const [fields, code, text] of [
     [{}, 0, /backup +continuous, 5 minutes old, complete/],
     [{ validators, reachable: 3 }, 0, /WARNING +One more failure.*west/],
     [{ othersAheadMs: 86_400_000 }, 3, /ACTION .*clock is 24 hours behind/],
+    [{ othersAheadMs: 1_500 }, 0, /WARNING .*clock is 1.5 s behind/],
+    [{ storageFault: { part: 'blocks', code: 'ENOENT' } }, 3, /not ready: its storage[^]*copies +not known/],
+    [{ validators: refusing(['east']) }, 0, /WARNING +Refusing to store records: east \(disk full\)/],
+    [{ validators: refusing(NAMES.slice(1)) }, 3, /ACTION +No records can be saved/],
+    [{ failingRoutes: ['POST /session'] }, 3, /ACTION +Requests keep failing: POST \/session/],
+    [{ urgentMail: { undelivered: 2, bounced: 0 } }, 3, /ACTION +Urgent e-mail is not being delivered/],
     [{ disk: { ...disk, space: 'full' } }, 3, /ACTION +The disk is full/],
     [{ disk: { ...disk, damaged: 1 } }, 0, /WARNING .*damaged files/],
     [{ disk: { ...disk, damaged: 1, unrepaired: 1 } }, 3, /ACTION .*is damaged/],
     [{ backup: { ...backup, isLate: true } }, 3, /ACTION +The continuous backup/],
     [{ backup: { ...backup, missing: 2 } }, 0, /WARNING +The last backup lacks/],
   ] as const) {
+    for (const key of Object.keys(status)) Reflect.deleteProperty(status, key);
     Object.assign(status, soundStatus(), { disk, backup }, fields);
     expect(await phr(['status', '--config', config])).toMatchObject({
       code,
@@ -144,7 +154,112 @@ it('phr status names each problem, and exits with 3 for those that need action',
   }
 });
 
+describe('a stopped network', () => {
+  const restart = { term: 0, journal: '0'.repeat(64), approvals: [] };
+  const rules3 = { inForce: 3, known: 5, next: null, coming: 5 };
+  const APPROVAL = `phr recover --approve 7-${'0'.repeat(16)}`;
+
+  /** What status, doctor and recover print. */
+  async function advice(fields: Partial<NodeStatus>, lost: string[], away = ''): Promise<string> {
+    const status = soundStatus();
+    const validators = status.validators.map((one) => ({
+      ...one,
+      rules: 5,
+      connected: one.name !== away,
+      ...(lost.includes(one.name) && { silence: 'lost-votes' as const }),
+    }));
+    await answering({
+      ...status,
+      condition: 'stopped',
+      voting: 4 - lost.length,
+      validators,
+      restart,
+      ...fields,
+    });
+    let text = '';
+    for (const command of ['status', 'doctor', 'recover']) {
+      const { code, out } = await phr([command, '--config', config]);
+      expect(code).toBe(3);
+      text += out;
+    }
+    return text.replaceAll(/\s+/g, ' ');
+  }
+
+  it('is told to restart where that works', async () => {
+    const text = await advice({}, ['south', 'west']);
+    expect(text).toContain('Run "phr recover"');
+    expect(text).toContain(APPROVAL);
+  });
+
+  it('is not told to restart, or to vote, under rules that allow neither', async () => {
+    const text = await advice({ rules: rules3 }, ['south', 'west']);
+    expect(text).toContain('needs version 4 of the ledger rules');
+    expect(text).not.toMatch(/phr recover|phr member adopt/);
+  });
+
+  it('is not told to approve while a member is away', async () => {
+    const text = await advice({}, ['south', 'west'], 'east');
+    expect(text).toContain('east is away and may have newer blocks');
+    expect(text).not.toContain(APPROVAL);
+  });
+
+  it('is told to restore first when its newest block is from the future', async () => {
+    const text = await advice({ futureBlock: { aheadMs: 365 * 86_400_000, lastGoodHeight: 5 } }, []);
+    expect(text).toMatch(/365 days in the future.*block 5/);
+    expect(text).toContain('failed clock 365 days behind the newest block');
+    expect(text).not.toContain(APPROVAL);
+    const node = `http://127.0.0.1:${ports['api']}`;
+    expect(
+      await phr(['recover', '--node', node, '--genesis', 'x', '--approve', `7-${'0'.repeat(16)}`]),
+    ).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/cannot help[^]*Nothing\s+was\s+sent/),
+    });
+  });
+});
+
 describe('phr doctor', () => {
+  it('warns while the rules allow no recovery, and lists the programs that the vote would lock out', async () => {
+    const status = soundStatus();
+    status.rules = { inForce: 3, known: 5, next: null, coming: 5 };
+    for (const member of status.validators) member.rules = member.name === 'west' ? 3 : 5;
+    await answering(status);
+    noteBackup(Date.now());
+    expect((await doctor()).of('clients')).toMatchObject([{ state: 'ok' }]);
+    const programs = new OlderPrograms(join(directory, 'north', 'data'), Date);
+    for (const [rules, role] of [
+      [3, 'doctor'],
+      [4, 'nurse'],
+    ] as const)
+      programs.signedIn({
+        rules,
+        account: { id: new Uint8Array(32).fill(rules), role },
+        address: '192.0.2.7',
+      });
+    const { code, of } = await doctor();
+    expect(code).toBe(0);
+    expect(of('recovery')).toMatchObject([
+      { state: 'warning', mend: expect.stringMatching(/updated node: west\.$/) },
+    ]);
+    expect(of('clients').slice(1)).toMatchObject([
+      { text: expect.stringContaining('account 03030303 (doctor) from 192.0.2.7') },
+    ]);
+  });
+
+  it('warns of a clock from where proposals are refused', async () => {
+    const status = soundStatus();
+    await answering(status);
+    for (const [othersAheadMs, state] of [
+      [400, 'ok'],
+      [-600, 'warning'],
+      [1_500, 'warning'],
+      [2_500, 'failed'],
+    ] as const) {
+      status.othersAheadMs = othersAheadMs;
+      expect((await doctor()).of('clock')).toMatchObject([{ state }]);
+    }
+  });
+
   it('names a late backup, a silent member and an absent one that joined later', async () => {
     const status = soundStatus();
     status.validators.find(({ name }) => name === 'east')!.silence = 'unresponsive';
@@ -231,7 +346,7 @@ describe('phr doctor', () => {
 
   it('hears from the running node that clock, release and rules are off, and who is away', async () => {
     const status = soundStatus();
-    const rules = { inForce: 3, known: 2, next: null, coming: null };
+    const rules = { inForce: 5, known: 4, next: null, coming: null };
     const validators = status.validators.map((one) =>
       one.name === 'west' ? { ...one, connected: false } : one,
     );

@@ -1,6 +1,6 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { expect } from 'vitest';
-import { createDashboard, type Dashboard, type DashboardLimits, type DashboardOptions } from '#dashboard';
+import { createDashboard, type DashboardLimits, type DashboardOptions } from '#dashboard';
 import { concatBytes, DOMAIN, fromBase64Url, signTagged, toBase64Url, utf8 } from '#crypto';
 import type { Clock, Logger } from '#node/services';
 import { backend, FakeServices, type Person } from './fake-services.ts';
@@ -78,7 +78,7 @@ export interface TestDashboard {
   services: FakeServices;
   clock: ManualClock;
   logger: ReturnType<typeof recordingLogger>;
-  dashboard: Dashboard;
+  dashboard: ReturnType<typeof createDashboard>;
   port: number;
   host: string;
   origin: string;

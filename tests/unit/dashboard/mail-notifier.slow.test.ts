@@ -105,6 +105,7 @@ const after = <T>(ms: number, read: () => T) =>
   });
 const soon = <T>(read: () => T) => after(0, read);
 const later = <T>(read: () => T) => after(60_000, read);
+const urgentMail = () => served.dashboard.status().urgentMail;
 const recipients = (): string[] => smtp.inbox.map(({ to }) => to);
 const news = { kind: 'news', people: [maria.id] } as const;
 const emergency = { kind: 'emergency', people: [maria.id], isForOffice: true } as const;
@@ -225,9 +226,11 @@ describe('people are told', () => {
       const failed = () => served.logger.lines.filter(({ event }) => event === 'mail-not-sent');
       commit(emergency);
       await soon(() => failed().length).toBe(1);
+      await soon(urgentMail).toEqual({ undelivered: 1, bounced: 0 });
       expect((await choose(maria, 'new@mail.example')).status).toBe(503);
       smtp.mood = 'takes';
       await later(() => smtp.inbox.length).toBe(1);
+      await soon(urgentMail).toEqual({ undelivered: 0, bounced: 0 });
       expect(failed()[0]?.facts['code']).toMatch(/^E[A-Z]+$/);
       expect(JSON.stringify(served.logger.lines)).not.toMatch(/keller|mail\.example/);
     },
@@ -294,6 +297,7 @@ describe('a refused mail', () => {
     smtp.refusals.set('alice@mail.example', '550 5.1.1 User unknown');
     commit({ kind: 'emergency', people: [alice.id] });
     await soon(failures).toBe(1);
+    await soon(urgentMail).toEqual({ undelivered: 0, bounced: 1 });
     smtp.refusals.clear();
     served.clock.advance(MAIL_DIGEST_DELAY_MS);
     // An urgent mail that still waited would go out before this one.
@@ -405,6 +409,7 @@ describe('an urgent value', () => {
     raise();
     await soon(() => served.logger.lines.some(({ event }) => event === 'mail-not-sent')).toBe(true);
     expect(services.mailReports).toEqual([]);
+    await soon(urgentMail).toEqual({ undelivered: 1, bounced: 0 });
     smtp.mood = 'takes';
     await later(() => services.mailReports.length === 1).toBe(true);
     expect(recipients()).toEqual([DOCTOR]);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createMetricsServer } from '#dashboard';
+import type { NodeStatus } from '#node/api';
 import type { MetricsServer } from '../../../dashboard/metrics-server.ts';
 import { FakeServices } from './fake-services.ts';
 import { ManualClock, recordingLogger } from './harness.ts';
@@ -15,6 +16,7 @@ beforeEach(async () => {
     voting: 4,
     othersAheadMs: 0,
     disk: { space: 'ok', damaged: 0, unrepaired: 0 },
+    urgentMail: { undelivered: 0, bounced: 0 },
     bucket: { packs: 1, bytes: 9, waiting: 0, orphans: 0 },
     backup: { atMs: 5000, missing: 0, isContinuous: true, isLate: false },
   });
@@ -59,6 +61,28 @@ describe('health', () => {
     expect([ready.status, await ready.json()]).toMatchObject([503, { problems: [{ part: 'disk' }] }]);
   });
 
+  const refusing = (count: number) => ({
+    validators: services
+      .statusWith(4)
+      .validators.map((one, index) => (index >= 4 - count ? { ...one, refusal: 'disk-full' } : one)),
+  });
+
+  it.each<[string, Partial<NodeStatus>, number, string]>([
+    ['its block store takes no writes', { storageFault: { part: 'blocks', code: 'EROFS' } }, 503, 'storage'],
+    ['its ledger has vanished', { storageFault: { part: 'ledger', code: 'ENOENT' } }, 503, 'storage'],
+    ['three members refuse records', refusing(3), 503, 'holders'],
+    ['two members refuse records', refusing(2), 200, 'holders'],
+    ['saves keep failing', { failingRoutes: ['POST /transactions'] }, 503, 'requests'],
+    ['another route keeps failing', { failingRoutes: ['POST /mail'] }, 200, 'requests'],
+    ['its clock has jumped', { clockJump: { byMs: 60_000, nowMs: 0 } }, 503, 'clock'],
+    ['urgent mail is undelivered', { urgentMail: { undelivered: 1, bounced: 0 } }, 200, 'mail'],
+  ])('answers by the evidence when %s', async (_, fields, code, part) => {
+    services.current = services.statusWith(4, fields);
+    const ready = await fetch(`${base}/readyz`);
+    expect([ready.status, await ready.json()]).toMatchObject([code, { problems: [{ part }] }]);
+    expect(await linesAt('/metrics')).toContain(`phr_ready ${code === 200 ? 1 : 0}`);
+  });
+
   it('says what is here to whoever asks for something else', async () => {
     const other = await fetch(`${base}/api/v1/status`);
     expect([other.status, await other.text()]).toEqual([404, expect.stringContaining('/metrics')]);
@@ -90,8 +114,10 @@ describe('figures', () => {
   it('count answers by route and refusals by code', async () => {
     monitor.answered({ route: 'GET /head', durationMs: 7 });
     monitor.answered({ route: '', code: 'not-found', durationMs: 1 });
+    monitor.answered({ route: 'POST /store', code: 'internal', isFailure: true, durationMs: 1 });
     expect(await linesAt('/metrics')).toEqual(
       expect.arrayContaining([
+        'phr_http_failures_total 1',
         'phr_http_request_seconds_bucket{le="0.01",route="GET /head"} 1',
         'phr_http_refusals_total{code="not-found"} 1',
         'phr_disk_free_bytes 7000000000',

@@ -5,6 +5,12 @@ import { ClientCensus, DAILY_SIGN_INS_MAX } from '../../../node/network/client-c
 
 const DAY_MS = 86_400_000;
 
+const signIn = (accept: string, role: string) => ({
+  rules: rulesOfClient(accept),
+  account: { id: new Uint8Array(32), role },
+  address: undefined,
+});
+
 function setUp(answer: unknown = {}) {
   const world = { nowMs: 100 * DAY_MS, row: undefined as Uint8Array | undefined };
   const members = ['own', 'other'].map((name, i) => ({ name, id: new Uint8Array(32).fill(i) }));
@@ -14,6 +20,7 @@ function setUp(answer: unknown = {}) {
       members: () => members,
       network: { handle: () => undefined, request: () => Promise.resolve(encode(answer)) },
       rows: { get: () => world.row, put: (_namespace, _key, value) => void (world.row = value) },
+      programs: { signedIn: () => undefined },
       clock: { now: () => world.nowMs },
     });
   const reports = async () =>
@@ -26,10 +33,10 @@ function setUp(answer: unknown = {}) {
 it('counts older clients for thirty days, up to a daily limit, across restarts', async () => {
   const { world, start, reports } = setUp();
   const census = start();
-  census.signedIn(rulesOfClient(RULES_MEDIA_TYPE), 'people');
-  for (let i = 0; i <= DAILY_SIGN_INS_MAX; i++) census.signedIn(rulesOfClient('application/json'), 'devices');
+  census.signedIn(signIn(RULES_MEDIA_TYPE, 'doctor'));
+  for (let i = 0; i <= DAILY_SIGN_INS_MAX; i++) census.signedIn(signIn('application/json', 'device'));
   world.nowMs += DAY_MS;
-  start().signedIn(rulesOfClient('application/vnd.phr.rules-1'), 'devices');
+  start().signedIn(signIn('application/vnd.phr.rules-1', 'device'));
   const devices = { rules: 3, by: 'devices', lastDayMs: 101 * DAY_MS };
   expect((await reports())[0]).toEqual({
     sinceMs: 100 * DAY_MS,

@@ -32,6 +32,8 @@ export function networkHealth(status: NodeStatus): NetworkHealth {
       headline: t('network.outdated'),
       detail: t('network.outdated.detail', { inForce: rules.inForce, known: rules.known }),
     };
+  if (status.condition === 'working' && status.isReady === false)
+    return { tone: 'stopped', headline: t('network.not-ready'), detail: t('network.not-ready.detail') };
   switch (status.condition) {
     case 'working':
       return {
@@ -103,8 +105,13 @@ function numberWord(count: number): string {
 }
 
 /** Whether a member is connected and votes, as far as this node can tell. */
-export function isVoting({ self, connected, silence }: NodeStatus['validators'][number]): boolean {
-  return (self || connected) && silence === undefined;
+export function isVoting({
+  self,
+  connected,
+  silence,
+  isClockPaused,
+}: NodeStatus['validators'][number]): boolean {
+  return (self || connected) && silence === undefined && !isClockPaused;
 }
 
 /** Where an institution stands, as this node sees it. */

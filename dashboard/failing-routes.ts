@@ -1,0 +1,34 @@
+/** The API routes that keep ending in an unexpected error, whatever its cause. */
+import type { Clock } from '#node/services';
+import type { ResponseMetric } from './options.ts';
+
+const FAILURES_IN_A_ROW = 3;
+/** A load balancer sends no requests to a node that is not ready, so no success might ever clear a failure. */
+export const FAILURE_KEPT_MS = 60_000;
+
+export class FailingRoutes {
+  readonly #clock: Pick<Clock, 'setTimeout'>;
+  readonly #failures = new Map<string, { readonly count: number; readonly cancel: () => void }>();
+
+  constructor(clock: Pick<Clock, 'setTimeout'>) {
+    this.#clock = clock;
+  }
+
+  /** A refusal, such as `forbidden`, says nothing about whether the route works. */
+  answered({ route, code }: Pick<ResponseMetric, 'route' | 'code'>): void {
+    if (route === '' || (code !== undefined && code !== 'internal')) return;
+    const before = this.#failures.get(route);
+    before?.cancel();
+    if (code === undefined) return void this.#failures.delete(route);
+    const cancel = this.#clock.setTimeout(() => this.#failures.delete(route), FAILURE_KEPT_MS);
+    this.#failures.set(route, { count: (before?.count ?? 0) + 1, cancel });
+  }
+
+  list(): string[] {
+    return [...this.#failures].flatMap(([route, { count }]) => (count >= FAILURES_IN_A_ROW ? [route] : []));
+  }
+
+  stop(): void {
+    for (const { cancel } of this.#failures.values()) cancel();
+  }
+}

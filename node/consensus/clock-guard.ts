@@ -1,0 +1,132 @@
+/**
+ * Pauses a node's votes after its clock has jumped. Block time never decreases, so one block from the future stops the
+ * network until that date, and a faulty time server can move a quorum's clocks at once.
+ *
+ * A jump is measured against the monotonic clock. This is a local reason to abstain: it changes no rule of the protocol.
+ */
+import { monotonicTime, type Clock } from '../runtime/clock.ts';
+import type { Logger } from '../runtime/logger.ts';
+
+/** A smaller jump stops the network for less time than its operators would need to confirm it. */
+export const CLOCK_JUMP_MS_MAX = 30_000;
+/** Clocks that are further apart than this disagree. */
+export const CLOCK_OFFSET_MS_MAX = 2_000;
+/** Small steps are forgotten at this rate, so that a quick series of them counts as one jump. */
+const DRIFT_RATE_MAX = 0.01;
+
+export interface ClockJump {
+  /** The time at which it happened, by the clock as it was before. */
+  readonly atMs: number;
+  /** Negative if the clock went back. */
+  readonly byMs: number;
+}
+
+/** What outlasts the process: restarting a paused node must not make it vote. */
+export interface ClockJumpStore {
+  load(): ClockJump | undefined;
+  /** Undefined clears it. Never throws. */
+  save(jump: ClockJump | undefined): void;
+  /** The clock reading that the operator has confirmed, if any. It is given only once. */
+  takeConfirmedMs(): number | undefined;
+}
+
+/** The clock of another validator that was heard recently. */
+export interface PeerClock {
+  readonly aheadMs: number;
+  readonly isPaused: boolean;
+}
+
+export interface ClockGuardInit {
+  readonly clock: Pick<Clock, 'now' | 'monotonicMs'>;
+  readonly store: ClockJumpStore;
+  readonly logger: Logger;
+  /** The nodes of a development network share one machine, so their clocks jump together whenever it sleeps. */
+  readonly isDevnet: boolean;
+}
+
+export class ClockGuard {
+  readonly #init: ClockGuardInit;
+  /** The trusted time minus the monotonic time. */
+  #baseMs: number;
+  #checkedMs: number;
+  #jump: ClockJump | undefined;
+  /** How near to the trusted time the clock must return. */
+  #toleranceMs = CLOCK_JUMP_MS_MAX;
+  /** False until the clock has agreed with a quorum. Before that, a jump is a machine setting its clock after a boot. */
+  #isTrusted = false;
+
+  constructor(init: ClockGuardInit) {
+    this.#init = init;
+    const { nowMs, monotonicMs } = this.#read();
+    this.#jump = init.store.load();
+    this.#checkedMs = monotonicMs;
+    this.#baseMs = (this.#jump?.atMs ?? nowMs) - monotonicMs;
+    // Nothing has measured how long the process was down.
+    if (this.#jump) this.#toleranceMs = Math.max(CLOCK_JUMP_MS_MAX, this.#jump.byMs / 2);
+  }
+
+  /** The jump for which the votes are paused, as of the last `isPaused`. */
+  get jump(): ClockJump | undefined {
+    return this.#jump;
+  }
+
+  /** Reads the clock. Ask after reading the time that a vote or a statement rests on, and before signing. */
+  isPaused(): boolean {
+    const { nowMs, monotonicMs } = this.#read();
+    const byMs = nowMs - monotonicMs - this.#baseMs;
+    const driftMs = (monotonicMs - this.#checkedMs) * DRIFT_RATE_MAX;
+    this.#checkedMs = monotonicMs;
+    if (this.#jump !== undefined) {
+      if (Math.abs(byMs) <= this.#toleranceMs) this.#resume('returned');
+    } else if (!this.#isTrusted) this.#baseMs += byMs;
+    else if (Math.abs(byMs) <= CLOCK_JUMP_MS_MAX) this.#baseMs += Math.max(-driftMs, Math.min(driftMs, byMs));
+    else this.#pause({ atMs: nowMs - byMs, byMs });
+    return this.#jump !== undefined;
+  }
+
+  /** Resumes the votes if the operator or the other validators vouch for the clock. Call it once a second. */
+  compare(peers: readonly PeerClock[], quorum: number): void {
+    const { clock, store, isDevnet } = this.#init;
+    if (!this.isPaused()) {
+      this.#isTrusted ||= peers.filter(agrees).length + 1 >= quorum;
+      return;
+    }
+    const confirmedMs = store.takeConfirmedMs();
+    if (confirmedMs !== undefined && Math.abs(clock.now() - confirmedMs) <= CLOCK_JUMP_MS_MAX)
+      return this.#resume('confirmed');
+    // A paused validator is no witness: its clock may have jumped for the same reason.
+    const voting = peers.filter(({ isPaused }) => !isPaused);
+    // This node completes a quorum only if no voter disagrees, because nodes of earlier releases never pause.
+    const isUndisputed = (witnesses: readonly PeerClock[]): boolean =>
+      witnesses.every(agrees) && witnesses.length + 1 >= quorum;
+    if (voting.filter(agrees).length >= quorum || isUndisputed(voting) || (isDevnet && isUndisputed(peers)))
+      this.#resume('agreed');
+  }
+
+  #pause(jump: ClockJump): void {
+    const { store, logger } = this.#init;
+    this.#jump = jump;
+    this.#toleranceMs = CLOCK_JUMP_MS_MAX;
+    store.takeConfirmedMs();
+    // A clock that went back cannot date a block in the future, so a restart may end that pause.
+    if (jump.byMs > 0) store.save(jump);
+    logger.error({ byMs: jump.byMs }, 'clock-jumped-not-voting');
+  }
+
+  #resume(reason: 'returned' | 'confirmed' | 'agreed'): void {
+    const { store, logger } = this.#init;
+    const { nowMs, monotonicMs } = this.#read();
+    this.#jump = undefined;
+    this.#baseMs = nowMs - monotonicMs;
+    this.#isTrusted = true;
+    store.save(undefined);
+    logger.warn({ reason }, 'clock-accepted');
+  }
+
+  #read(): { nowMs: number; monotonicMs: number } {
+    const { clock } = this.#init;
+    return { nowMs: clock.now(), monotonicMs: monotonicTime(clock) };
+  }
+}
+
+const agrees = ({ aheadMs }: PeerClock): boolean => Math.abs(aheadMs) <= CLOCK_OFFSET_MS_MAX;

@@ -1,0 +1,102 @@
+/** Finds out which members refuse to store records, from their answers to real requests and to a probe. */
+import { toHex } from '#crypto';
+import { NetworkError } from '../network/network-error.ts';
+import type { NodeId } from '../network/network.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
+import type { Clock } from '../runtime/clock.ts';
+
+const INTERVAL_MS = 5_000;
+/** An earlier release passes the probe unless its disk is full, so a real refusal outweighs this many probes. */
+const REAL_REFUSAL_PROBES = 6;
+/** Answers that blame the member. Others, such as `malformed` or `block-erased`, blame the request, which a user chooses. */
+const MEMBER_FAULTS: ReadonlySet<string> = new Set([
+  'disk-full',
+  'write-failed',
+  'read-failed',
+  'internal',
+  'receipt-refused',
+  'timeout',
+]);
+
+interface Refusal {
+  readonly code: string;
+  /** The probe finds this fault, so it also shows when the fault ends. */
+  readonly isProbed: boolean;
+  passedProbes: number;
+}
+
+export interface HolderProbeInit {
+  readonly connected: () => readonly NodeId[];
+  /** Asks a member to store no blocks. Every release takes that request, and refuses it when its disk is full. */
+  readonly ask: (node: NodeId, signal: AbortSignal) => Promise<unknown>;
+  readonly clock: Pick<Clock, 'setTimeout'>;
+}
+
+export class HolderProbe {
+  readonly #init: HolderProbeInit;
+  readonly #task: BackgroundTask;
+  /** By node id in hex. */
+  readonly #refusals = new Map<string, Refusal>();
+  /** Members that have stored a record since the last probes, and need none. */
+  readonly #working = new Set<string>();
+
+  constructor(init: HolderProbeInit) {
+    this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
+  }
+
+  /** The error code with which a member refuses; undefined if it stores records, or nothing is known. */
+  refusalOf(node: NodeId): string | undefined {
+    return this.#refusals.get(toHex(node))?.code;
+  }
+
+  /** Hears how each real request to a holder ends. */
+  readonly observe = (node: NodeId, error?: unknown): void => {
+    const [id, code] = [toHex(node), faultOf(error)];
+    if (error === undefined) {
+      this.#refusals.delete(id);
+      this.#working.add(id);
+    } else if (code !== undefined) {
+      const isProbed = code === 'disk-full' || this.#refusals.get(id)?.isProbed === true;
+      this.#refusals.set(id, { code, isProbed, passedProbes: 0 });
+      this.#working.delete(id);
+    }
+  };
+
+  start(): void {
+    this.#task.schedule(INTERVAL_MS, async () => {
+      await this.probe();
+      this.start();
+    });
+  }
+
+  async stop(): Promise<void> {
+    await this.#task.stop();
+  }
+
+  async probe(): Promise<void> {
+    const due = this.#init.connected().filter((node) => !this.#working.has(toHex(node)));
+    this.#working.clear();
+    await Promise.all(due.map((node) => this.#probe(node)));
+  }
+
+  async #probe(node: NodeId): Promise<void> {
+    const id = toHex(node);
+    const before = this.#refusals.get(id);
+    try {
+      await this.#init.ask(node, this.#task.deadline(INTERVAL_MS));
+      if (before === undefined || this.#refusals.get(id) !== before) return;
+      if (before.isProbed || ++before.passedProbes > REAL_REFUSAL_PROBES) this.#refusals.delete(id);
+    } catch (error) {
+      const code = faultOf(error);
+      // A slow answer is no refusal, and consensus notices a member that has stopped answering.
+      if (code !== undefined && code !== 'timeout')
+        this.#refusals.set(id, { code, isProbed: true, passedProbes: 0 });
+    }
+  }
+}
+
+function faultOf(error: unknown): string | undefined {
+  const code = error instanceof NetworkError ? (error.remoteCode ?? error.code) : undefined;
+  return code !== undefined && MEMBER_FAULTS.has(code) ? code : undefined;
+}

@@ -1,0 +1,82 @@
+/** What the operator of a stopped network can do. It recommends `phr recover` only where that command can help. */
+import { RULES } from '#consensus/ledger';
+import type { NodeStatus } from '#node/api';
+import { CLOCK_OFFSET_MS_MAX } from '../consensus/clock-guard.ts';
+import { describeDuration, describeTime } from './time-text.ts';
+
+type Members = NodeStatus['validators'];
+
+export const namesOf = (members: Members): string => members.map(({ name }) => name).join(', ');
+
+export const withLostVotes = ({ validators }: NodeStatus): Members =>
+  validators.filter(({ silence }) => silence === 'lost-votes');
+
+/** Whether the network would stay stopped even if every member that is away came back. */
+export const needsRestart = (status: NodeStatus): boolean =>
+  status.condition !== 'working' && status.validators.length - withLostVotes(status).length < status.quorum;
+
+/** Whether the ledger rules in force allow a restart by agreement. */
+export const allowsRestart = ({ rules }: NodeStatus): boolean =>
+  (rules?.inForce ?? 0) >= RULES.networkRestart;
+
+/** The newest block, if it lies in the future for the other members too, so that no block can follow it. */
+export function blockingBlock({
+  futureBlock,
+  othersAheadMs = 0,
+}: Pick<NodeStatus, 'futureBlock' | 'othersAheadMs'>): NodeStatus['futureBlock'] {
+  return futureBlock && futureBlock.aheadMs - Math.max(0, othersAheadMs) > CLOCK_OFFSET_MS_MAX
+    ? futureBlock
+    : undefined;
+}
+
+/** It takes two other clocks to tell which one is wrong. */
+export const canCompareClocks = ({ validators }: NodeStatus): boolean =>
+  validators.filter(({ self, connected, isClockPaused }) => connected && !self && !isClockPaused).length >= 2;
+
+/** Advice for the operator of a network that has stopped or is about to; undefined when all is well. */
+export function networkAdvice(status: NodeStatus): string | undefined {
+  const { condition, validators, quorum, reachable, voting = reachable, sinceBlockMs = 0, rules } = status;
+  const absent = validators.filter(({ connected, silence }) => !connected || silence === 'unresponsive');
+  const paused = validators.filter((member) => member.isClockPaused === true && !absent.includes(member));
+  const notVoting = namesOf([...new Set([...absent, ...withLostVotes(status), ...paused])]);
+  const block = blockingBlock(status);
+  if (block !== undefined) return futureBlockAdvice(status, block);
+  if (needsRestart(status)) return lostVotesAdvice(status);
+  if (voting < quorum)
+    return [
+      `Not voting: ${notVoting}.`,
+      ...(absent.length > 0
+        ? [`Call the operators of ${namesOf(absent)}: the network goes on by itself when they are back.`]
+        : []),
+      ...(paused.length > 0
+        ? [
+            `The clock has jumped at ${namesOf(paused)}. Their operators must correct or confirm it: see "phr clock".`,
+          ]
+        : []),
+    ].join(' ');
+  if (condition === 'stopped' && (rules === undefined || rules.inForce <= rules.known))
+    return `No block has arrived for ${describeDuration(sinceBlockMs)}, although enough members vote. Run "phr doctor" at every member, and compare the clocks.`;
+  if (voting === quorum && voting < validators.length)
+    return `One more failure would stop the network. Not voting: ${notVoting}.`;
+  return undefined;
+}
+
+function lostVotesAdvice(status: NodeStatus): string {
+  const problem = `Too many members have lost their votes (${namesOf(withLostVotes(status))}), so the network cannot go on by itself.`;
+  if (allowsRestart(status)) return `${problem} Run "phr recover".`;
+  return `${problem} ${NO_RESTART} The network goes on only if they get their original data directories back, with their journals. Keep all disks and backups.`;
+}
+
+function futureBlockAdvice(status: NodeStatus, block: NonNullable<NodeStatus['futureBlock']>): string {
+  const { aheadMs, lastGoodHeight } = block;
+  const problem = `The newest block is dated ${describeTime(status.timeMs)}, ${describeDuration(aheadMs)} in the future, and nothing can be saved before then.`;
+  const caveat = "If this node's clock is the wrong one, correct it instead.";
+  if (!allowsRestart(status) || aheadMs <= WORTH_WAITING_MS)
+    return `${problem} ${allowsRestart(status) ? '' : `${NO_RESTART} `}The network goes on by itself at that time. ${caveat}`;
+  const point = lastGoodHeight === undefined ? 'from before the jump' : `up to block ${lastGoodHeight}`;
+  return `${problem} Either wait, or have every member restore a backup ${point} and restart by agreement: see "Wrong clocks" in RECOVERY.md. ${caveat}`;
+}
+
+export const NO_RESTART = `A restart by agreement needs version ${RULES.networkRestart} of the ledger rules, which this network has not adopted.`;
+/** A restore at every member takes longer than this, and gives up blocks. */
+const WORTH_WAITING_MS = 15 * 60_000;

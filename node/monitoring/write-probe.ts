@@ -1,0 +1,116 @@
+/** Finds out whether a node can store a block, from the outcome of real writes and from a probe that leaves nothing behind. */
+import { randomBytes } from 'node:crypto';
+import { closeSync, existsSync, fdatasync, openSync, unlinkSync, write } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { linkOf } from '#crypto';
+import type { NodeStatus } from '#node/api';
+import { DATABASE_FILE, StorageError, type DurableBlockstore } from '#storage';
+import { dataLayout } from '../config.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { errorCode } from '../runtime/logger.ts';
+
+const INTERVAL_MS = 5_000;
+/** A probe that takes longer counts as failed while it lasts. */
+const PROBE_MS_MAX = 30_000;
+const PROBE_BYTES = 64;
+
+type StorageFault = NonNullable<NodeStatus['storageFault']>;
+
+export interface WriteProbeInit {
+  readonly dataDir: string;
+  readonly blockstore: Pick<DurableBlockstore, 'put' | 'delete'>;
+  readonly clock: Pick<Clock, 'setTimeout'>;
+}
+
+export class WriteProbe {
+  readonly #init: WriteProbeInit;
+  readonly #task: BackgroundTask;
+  /** Files that the node holds open, by part. Writes to a deleted one succeed, but are lost at the next start. */
+  readonly #files: ReadonlyMap<string, string>;
+  readonly #seen = new Set<string>();
+  #missing: string | undefined;
+  #blocksError: string | undefined;
+  /** A real write has failed, so only another real write shows that the store works again. */
+  #isStoreSuspect = false;
+
+  constructor(init: WriteProbeInit) {
+    const { ledger, journal, accounts } = dataLayout(init.dataDir);
+    this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
+    this.#files = new Map([
+      ['ledger', join(ledger, DATABASE_FILE)],
+      ['journal', join(journal, 'journal.log')],
+      ['accounts', accounts],
+    ]);
+  }
+
+  get fault(): StorageFault | undefined {
+    if (this.#blocksError !== undefined) return { part: 'blocks', code: this.#blocksError };
+    return this.#missing === undefined ? undefined : { part: this.#missing, code: 'ENOENT' };
+  }
+
+  /** Hears of every write to the block store that fails. */
+  readonly failed = (error: unknown): void => {
+    if (!(error instanceof StorageError) || error.code !== 'write-failed') return;
+    this.#isStoreSuspect = true;
+    this.#blocksError = errorCode(error.cause ?? error);
+  };
+
+  /** Answers another member's probe. @throws StorageError `write-failed` */
+  requireWritable(): void {
+    if (this.#blocksError !== undefined) throw new StorageError('write-failed');
+  }
+
+  start(delayMs = 0): void {
+    this.#task.schedule(delayMs, async () => {
+      await this.probe();
+      this.start(INTERVAL_MS);
+    });
+  }
+
+  async stop(): Promise<void> {
+    await this.#task.stop();
+  }
+
+  async probe(): Promise<void> {
+    this.#missing = undefined;
+    for (const [part, file] of this.#files) {
+      if (existsSync(file)) this.#seen.add(part);
+      else if (this.#seen.has(part)) this.#missing ??= part;
+    }
+    const cancel = this.#init.clock.setTimeout(() => (this.#blocksError = 'ETIMEDOUT'), PROBE_MS_MAX);
+    try {
+      await writeScratchFile(join(dataLayout(this.#init.dataDir).blocks, 'packs'));
+      if (this.#isStoreSuspect) await this.#writeBlock();
+      this.#blocksError = undefined;
+    } catch (error) {
+      this.#blocksError = errorCode(error instanceof StorageError ? (error.cause ?? error) : error);
+    } finally {
+      cancel();
+    }
+  }
+
+  /** Deleting the block makes its pack due for a rewrite, which is why a healthy store is not probed in this way. */
+  async #writeBlock(): Promise<void> {
+    const bytes = new Uint8Array(randomBytes(PROBE_BYTES));
+    const cid = linkOf('raw', bytes);
+    await this.#init.blockstore.put(cid, bytes);
+    await this.#init.blockstore.delete(cid);
+    this.#isStoreSuspect = false;
+  }
+}
+
+/** The file is unlinked at once, so that neither a crash nor a copy of the directory keeps it. */
+async function writeScratchFile(directory: string): Promise<void> {
+  const file = join(directory, 'write-probe');
+  const fd = openSync(file, 'w', 0o600);
+  try {
+    unlinkSync(file);
+    await promisify(write)(fd, Buffer.alloc(PROBE_BYTES));
+    await promisify(fdatasync)(fd);
+  } finally {
+    closeSync(fd);
+  }
+}
