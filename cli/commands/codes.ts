@@ -45,16 +45,28 @@ Exit codes: 0 every file was read, 1 something could not be read, 2 wrong usage.
 };
 
 function check(args: CommandArgs): ExitCode {
-  const { codes, flags, limits } = readLocalCodesFile(resolve(args.io.cwd, args.positionals[0] ?? '')).local;
+  const {
+    codes,
+    flags,
+    limits,
+    senders = [],
+  } = readLocalCodesFile(resolve(args.io.cwd, args.positionals[0] ?? '')).local;
   return printResult(
     args,
-    { codes: codes.size, flags: flags.length, limits },
+    { codes: codes.size, flags: flags.length, limits, senders },
     [
       `The file is valid. Codes: ${codes.size}. Flags: ${flags.length}. Limits: ${limits.length}.`,
       ...limits.map(formatLimit),
+      ...senders.map(formatSender),
       '',
     ].join('\n'),
   );
+}
+
+function formatSender(sender: NonNullable<LocalCodes['senders']>[number]): string {
+  const { facility, application = 'any application', category, obx14, zone, flags } = sender;
+  const habits = [category, obx14 && `OBX-14 is when a result was ${obx14}`, zone, `flags: ${flags.length}`];
+  return `  Sender ${application} at "${facility}": ${habits.filter(Boolean).join(', ')}`;
 }
 
 /** A limit as it will be applied, so that a wrong unit or a forgotten age shows. */
@@ -72,7 +84,11 @@ async function listUnmapped(args: CommandArgs): Promise<ExitCode> {
   const found = new Map<string, UnmappedCode & { count: number }>();
   let isWhole = true;
   for (const name of positionals) {
-    const { resources, faults } = await readRecords(name, answers, io);
+    const { resources, faults } = await readRecords(
+      name,
+      { ...answers, loadLocalCodes: async () => local },
+      io,
+    );
     for (const fault of faults) io.err(`${name}: ${fault}\n`);
     isWhole &&= faults.length === 0;
     const mapped = resources.map((resource) => withLocalCodes(resource, local));

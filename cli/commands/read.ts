@@ -2,6 +2,7 @@ import {
   bannerLines,
   buildPatientBanner,
   createRecordContext,
+  EarlierRecords,
   emergencyViewLines,
   ENGLISH_DISPLAY_MESSAGES,
   latestValueLines,
@@ -77,7 +78,8 @@ async function readFiles({ options, positionals, io }: CommandArgs): Promise<Exi
   let isWhole = true;
   for (const [i, names] of records.entries()) {
     const files: (ReadRecords & { name: string })[] = [];
-    for (const name of names) files.push({ name, ...(await readRecords(name, answers, io)) });
+    const reading = { ...answers, loadLocalCodes: async () => local, earlier: new EarlierRecords() };
+    for (const name of names) files.push({ name, ...(await readRecords(name, reading, io)) });
     const name = names.join(', ');
     const resources = joinRecords(files).map((resource) => withLocalCodes(resource, local));
     if (files.some((file) => !isEmpty(file))) {
@@ -161,6 +163,7 @@ const HARMLESS: ReadonlySet<RejectCode> = new Set([
   'sheet-hidden',
 ] as const);
 const LINES_NAMED_MAX = 10;
+const PROBLEMS_NAMED_MAX = 20;
 
 /** Several values may be left out of one line, as in a JSON file without line breaks. */
 function linesText(all: readonly number[]): string {
@@ -182,6 +185,11 @@ function warnAboutHiddenContent(name: string, file: ReadRecords, io: CliIo): boo
   const faults = file.faults.length === 0 && isEmpty(file) ? [NOTHING_FOUND] : file.faults;
   const isRefused = file.faults.length > 0 && isEmpty(file);
   const leftOut = [...(isRefused ? [] : file.leftOut)].map(([code, lines]) => leftOutText(code, lines));
-  for (const text of [...leftOut, ...faults]) io.err(`${name}: ${text}\n`);
-  return faults.length === 0 && [...file.leftOut.keys()].every((code) => HARMLESS.has(code));
+  for (const text of [...file.problems.slice(0, PROBLEMS_NAMED_MAX), ...leftOut, ...faults])
+    io.err(`${name}: ${text}\n`);
+  const more = file.problems.length - PROBLEMS_NAMED_MAX;
+  if (more > 0) io.err(`${name}: and ${more} more problems with HL7 messages\n`);
+  return (
+    faults.length + file.problems.length === 0 && [...file.leftOut.keys()].every((code) => HARMLESS.has(code))
+  );
 }

@@ -135,7 +135,7 @@ export function categoryAsWritten(resource: unknown): Category {
   if (type === 'DocumentReference' && isObject(resource)) {
     // An original HL7 message is filed with its results, so that sharing documents does not reveal them.
     const code = codingsOf(resource['category']).find(({ system }) => system === HL7_ORIGINAL_SYSTEM)?.code;
-    if (code !== undefined) return lookupOwn(BY_CODE, code) ?? 'encounter';
+    if (code !== undefined) return lookupOwn(BY_CODE, code) ?? (code === 'document' ? code : 'encounter');
   }
   return lookupOwn(BY_TYPE, type) ?? 'other';
 }

@@ -16,7 +16,8 @@ export {
 } from './category.ts';
 export { filingMonthOf, isCurrentListEntry, isListEntry, LIST_CATEGORIES, monthAt } from './filing.ts';
 export { correctionOrigin, findVersions, versionKeyOf } from './identity/versions.ts';
-export { HL7_ID_PREFIX } from './hl7/names.ts';
+export { EarlierRecords } from './hl7/earlier-records.ts';
+export { HL7_ID_PREFIX, isOriginal as isHl7Original } from './hl7/names.ts';
 export { findHl7Sources, HL7_SOURCE_KEYWORDS } from './hl7/sources.ts';
 export { Readability } from './import/readability.ts';
 export { toR4 } from './fhir-versions/to-r4.ts';

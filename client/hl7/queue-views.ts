@@ -34,6 +34,8 @@ export interface HeldDetail extends HeldMessage {
 
 const OVERRULE_LABELS: Partial<Record<HoldReason, string>> = {
   'order-unclear': 'The sender has confirmed that this is the current result',
+  'text-unclear': 'The sender has confirmed that this text replaces the whole earlier report',
+  'isolate-unclear': 'File these susceptibilities without an organism',
   'death-contradicted': 'I have confirmed that the patient is alive',
 };
 

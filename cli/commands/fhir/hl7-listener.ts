@@ -95,7 +95,12 @@ export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
     webhook: parseWebhook(options.text('hl7-alert-url')),
     directory: options.requiredPath('hl7-inbox'),
     localCodes: localCodesOption(args),
-    settings: { zone, authorities, processingId: options.text('hl7-processing') },
+    settings: {
+      zone,
+      authorities,
+      processingId: options.text('hl7-processing'),
+      localCodes: localCodesOption(args),
+    },
   };
 }
 

@@ -46,7 +46,7 @@ import { readImportCheckpoint, writeImportCheckpoint } from './checkpoint.ts';
 import { formatImportProgress, formatImportReport, formatUndoneImport, reportJson } from './report.ts';
 import { localFile } from '../../files/local-file.ts';
 import { connectPerson, PERSON_OPTIONS, RETRY_OPTION, retryTimeoutOption } from '../../connect.ts';
-import { LOCAL_CODES_OPTION } from '../../local-codes.ts';
+import { LOCAL_CODES_OPTION, localCodesOption } from '../../local-codes.ts';
 import { ProgressDisplay } from '../../terminal/progress.ts';
 import { wrapLine } from '../../terminal/text.ts';
 import { LABEL_OPTION, labelsOption, PATIENT_OPTION } from '../../filter-options.ts';
@@ -99,6 +99,7 @@ async function importFiles(args: CommandArgs): Promise<ExitCode> {
   if (options.flag('dry-run'))
     return await dryRun(args, files, {
       ...answers,
+      loadLocalCodes: async () => localCodesOption(args),
       subject: `Patient/${patient ? toHex(patient) : 'you'}`,
       signal: io.signal,
       stepDays: await surveySteps(files, answers, io.signal),
@@ -119,6 +120,7 @@ export async function importFilesAs(
   if (options.flag('undo')) return await undoFiles(args, chart, patientId, files);
   const init = {
     ...answers,
+    loadLocalCodes: () => client.alerts.localCodes({ signal: io.signal }),
     subject: `Patient/${patientId}`,
     signal: io.signal,
     stepDays: await surveySteps(files, answers, io.signal),

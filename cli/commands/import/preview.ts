@@ -15,6 +15,7 @@ import {
   type ImportItem,
   type ImportOverview,
   type OpenedFile,
+  type OpenRecordsOptions,
   type SkippedImportItem,
 } from '#client/clinical';
 import { explainRecordsError } from '../../errors/clinical-texts.ts';
@@ -25,7 +26,8 @@ import { wrapLine } from '../../terminal/text.ts';
 
 const LISTED_MAX = 20;
 
-export interface ImportFileOptions extends ImportAnswers {
+export interface ImportFileOptions
+  extends ImportAnswers, Pick<OpenRecordsOptions, 'loadLocalCodes' | 'earlier'> {
   readonly format?: Exclude<ImportFormat, 'folder'>;
   /** FHIR reference of whose records the import writes itself. */
   readonly subject: string;

@@ -6,10 +6,10 @@ import {
   isObject,
   parseJsonKeepingDecimals,
   RecordsError,
+  rejectText,
   retractedAmong,
   retractionIn,
   withOrigin,
-  type ImportAnswers,
   type ImportDocument,
   type ImportItem,
   type RejectCode,
@@ -32,10 +32,16 @@ export interface ReadRecords {
   readonly leftOut: Map<RejectCode, number[]>;
   /** Why a file, or the rest of it, could not be read. */
   readonly faults: string[];
+  /** What was wrong with an HL7 message, by its line. */
+  readonly problems: string[];
 }
 
-export async function readRecords(name: string, answers: ImportAnswers, io: CliIo): Promise<ReadRecords> {
-  const read: ReadRecords = { resources: [], deleted: [], leftOut: new Map(), faults: [] };
+export async function readRecords(
+  name: string,
+  answers: Omit<ImportFileOptions, 'subject' | 'signal'>,
+  io: CliIo,
+): Promise<ReadRecords> {
+  const read: ReadRecords = { resources: [], deleted: [], leftOut: new Map(), faults: [], problems: [] };
   const stat = statSync(resolve(io.cwd, name), { throwIfNoEntry: false });
   if (stat === undefined) return { ...read, faults: ['there is no such file'] };
   if (stat.isFile() && stat.size === 0) return { ...read, faults: ['it is empty'] };
@@ -85,12 +91,14 @@ async function listingOf(document: ImportDocument): Promise<Resource> {
   return documentReference({ ...place, subject: NO_ACCOUNT, title, contentType, date, period });
 }
 
-function take(item: ImportItem, { resources, deleted, leftOut }: ReadRecords): void {
+function take(item: ImportItem, { resources, deleted, leftOut, problems }: ReadRecords): void {
   if (resources.length === RECORDS_MAX)
     throw new UsageError(`it has more than ${RECORDS_MAX} records, and only these are shown`);
   if (item.kind === 'record') {
     const json = parseJsonKeepingDecimals(new TextDecoder().decode(item.bytes));
     if (isObject(json)) resources.push(withOrigin(json as Resource, item.origin));
+  } else if (item.kind === 'reject' && ['hl7-refused', 'hl7-problem'].includes(item.code)) {
+    problems.push(`line ${item.line}: ${rejectText(item.code, item.about)}`);
   } else if (item.kind === 'reject') {
     const code = item.code === 'not-json' ? 'not-a-resource' : item.code;
     const lines = leftOut.get(code) ?? [];

@@ -1,4 +1,5 @@
 import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from '../resource.ts';
+import { HL7_REPLACED_URL } from '../hl7/names.ts';
 import { isStaffEntry } from '../staff-entry.ts';
 import { toR4 } from '../fhir-versions/to-r4.ts';
 import {
@@ -98,6 +99,7 @@ export function displayResource(
 ): ResourceDisplay {
   const json: JsonObject = isObject(resource) ? toR4(resource) : {};
   const isVoid = isEnteredInError(json) || context.isSuperseded(json);
+  const isMistake = isEnteredInError(json) && at(json, 'extension', 'url') !== HL7_REPLACED_URL;
   const draft = displayRuleFor(json)(json, context);
   const about = otherSubject(json, context);
   const warnings = isVoid || about !== null ? [] : identityWarnings(json, context);
@@ -132,7 +134,7 @@ export function displayResource(
     kind: draft.kind,
     standing: isVoid ? 'void' : (draft.standing ?? 'current'),
     about,
-    labels: isVoid ? [keyedPhrase(isEnteredInError(json) ? 'entered-in-error' : 'older-version')] : labels,
+    labels: isVoid ? [keyedPhrase(isMistake ? 'entered-in-error' : 'older-version')] : labels,
     statement: isAlone ? [word, ' (', statement, ')'] : statement,
     qualifiers: [
       isVoid ? '' : statusRuleOf(json).aside,

@@ -152,6 +152,7 @@ export const ENGLISH_DISPLAY_MESSAGES = {
   indeterminate: 'indeterminate',
   resistant: 'resistant',
   susceptible: 'susceptible',
+  addendum: 'addendum',
   intermediate: 'intermediate',
   no: 'no',
   critical: 'critical',

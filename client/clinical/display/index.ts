@@ -18,7 +18,14 @@ export {
   type KeyInformationSectionId,
 } from './summary/sections.ts';
 export { summaryQuotes, xmlOriginalsOf } from './summary/document-sections.ts';
-export { headPhrase, renderDisplayLine, timePhrase, uncheckedPhrase, valuePhrase } from './line.ts';
+export {
+  headPhrase,
+  markedPhrase,
+  renderDisplayLine,
+  timePhrase,
+  uncheckedPhrase,
+  valuePhrase,
+} from './line.ts';
 export { parseJsonKeepingDecimals } from './datatypes/decimal.ts';
 export { renderPhrase, renderPhraseInline, type Phrase } from './phrase.ts';
 export { displayResource, otherSubjects } from './display-resource.ts';
@@ -41,6 +48,8 @@ export {
   signScale,
   trendLines,
 } from './measurements/measurement-lines.ts';
+export { holdersOf, isReportHolder } from './report-parts.ts';
+export { attachedText } from './resources/document.ts';
 export { performerOf } from './performer.ts';
 export { READING_TAG } from './measurements/plausibility.ts';
 export { patientSummarySections, type SummarySection } from './summary/patient-summary.ts';

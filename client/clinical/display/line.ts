@@ -45,15 +45,16 @@ export function timePhrase(time: DisplayTime | null, length?: number): Phrase {
     : keyedPhrase('from-to', { start, end: { ...end, after: start.date } });
 }
 
-const marked = (value: Phrase, flags: readonly ResultFlag[]): Phrase =>
+/** A value with its flags behind it. */
+export const markedPhrase = (value: Phrase, flags: readonly ResultFlag[]): Phrase =>
   flags.length === 0 ? value : joinPhrases([value, ['(', flagsPhrase(flags), ')']], ' ');
 
 /** What was found: value and parts with their marks, then notes. What was struck has none. */
 export function valuePhrase({ standing, value, valueFlags, flags, parts, note }: ResourceDisplay): Phrase {
   if (standing === 'void') return '';
-  const named = parts.map((part) => joinPhrases([part.name, marked(part.value, part.flags)], ': '));
+  const named = parts.map((part) => joinPhrases([part.name, markedPhrase(part.value, part.flags)], ': '));
   const own = valueFlags.filter((flag) => flags.includes(flag));
-  return joinPhrases([marked(value, own), ...named, note], '; ');
+  return joinPhrases([markedPhrase(value, own), ...named, note], '; ');
 }
 
 /** What it is, with all that may turn it around: about whom, standing, statement, qualifiers. */

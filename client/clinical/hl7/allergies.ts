@@ -1,16 +1,18 @@
 /**
- * Converts the AL1 segments of an ADT message (v2.5.1, chapter 3). A message only adds or updates allergies: many senders
- * leave AL1 out of some events, so a missing segment does not say that an allergy has ended.
+ * Converts AL1 and IAM segments (v2.5.1, chapter 3). Many senders leave them out of some events, so a missing segment does
+ * not say that an allergy has ended. Only IAM can say so, and only about an allergy that the same facility sent.
  */
-import { lookupOwn, objectsOf, type JsonObject } from '../resource.ts';
-import type { ChartDraft } from './chart-draft.ts';
-import { compact, concept, conceptText, derivedId, TERMINOLOGY } from './datatypes.ts';
+import { at, lookupOwn, objectsOf, type JsonObject, type Resource } from '../resource.ts';
+import { isEqual, type ChartDraft } from './chart-draft.ts';
+import { compact, concept, conceptText, derivedId, localSystem, TERMINOLOGY } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { HL7_SYSTEM } from './names.ts';
 import type { Field, Segment } from './segments.ts';
 
 /** The extension with a digest of what the sender last said about an allergy. */
 const SENT_URL = `${HL7_SYSTEM}:sent`;
+/** The digest of a removal. */
+const ENDED = 'ended';
 const ALLERGY_SEGMENTS_MAX = 200;
 /** HL7 table 0127. */
 const CATEGORIES = {
@@ -20,6 +22,8 @@ const CATEGORIES = {
   AA: 'environment',
   PA: 'environment',
   LA: 'environment',
+  DRUG: 'medication',
+  FOOD: 'food',
 };
 /** HL7 table 0128. */
 const SEVERITIES = { SV: 'severe', MO: 'moderate', MI: 'mild' };
@@ -28,32 +32,61 @@ const UNKNOWN_REACTION = {
 };
 
 export const namesAllergen = (segment: Segment): boolean =>
-  segment.name === 'AL1' && conceptText(segment.field(3)) !== '';
+  ['AL1', 'IAM'].includes(segment.name) && conceptText(segment.field(3)) !== '';
+
+/** IAM-6 deletes it, or IAM-17 calls it inactive or erroneous (HL7 tables 0323 and 0438). */
+const isEnded = (segment: Segment): boolean =>
+  segment.name === 'IAM' &&
+  (/^D(?:ELETED?)?$/i.test(segment.at(6)) ||
+    /^(?:[IE]$|inactive|resolved|deleted|erroneous)/i.test(segment.at(17)));
+
+const statusConcept = (kind: 'clinical' | 'verification', code: string): JsonObject => ({
+  coding: [{ system: `${TERMINOLOGY}/allergyintolerance-${kind}`, code }],
+});
 
 /** The elements of each AllergyIntolerance, under a key that is the same in all of a sender's messages. @throws Hl7Error */
 export function readAllergies(segments: readonly Segment[], facility: string): Record<string, JsonObject> {
   const named = segments.filter(namesAllergen);
   if (named.length > ALLERGY_SEGMENTS_MAX)
-    throw new Hl7Error('too-large', `a patient has more than ${ALLERGY_SEGMENTS_MAX} AL1 segments`);
+    throw new Hl7Error('too-large', `a patient has more than ${ALLERGY_SEGMENTS_MAX} AL1 and IAM segments`);
   // Senders repeat the segment for each reaction, and use one code for all allergens that were typed as text.
   const groups = Map.groupBy(named, (al1) =>
     derivedId(facility, al1.at(3).toUpperCase(), conceptText(al1.field(3)).toUpperCase()),
   );
   return Object.fromEntries(
-    [...groups].map(([key, group]) => {
+    [...groups].map(([key, all]) => {
+      // One message may delete an allergy and add it again with other details.
+      const standing = all.filter((one) => !isEnded(one));
+      const group = standing.length > 0 ? standing : all;
       const [first] = group;
-      const reaction = group.map(reactionOf);
+      const iam = group.find(({ name }) => name === 'IAM');
+      const reaction = group.flatMap((one) => [one, ...reactionSegments(one, segments)]).map(reactionOf);
+      const isDoubted = /^[UPSD]$/i.test(iam?.at(17) ?? '');
       return [
         key,
         compact({
           code: first && allergenOf(first.field(3), facility),
           category: [...new Set(group.map((al1) => lookupOwn(CATEGORIES, al1.at(2).toUpperCase())))],
-          criticality: reaction.some(({ severity }) => severity === 'severe') ? 'high' : undefined,
+          criticality:
+            reaction.some(({ severity }) => severity === 'severe') || /^high$/i.test(iam?.at(4) ?? '')
+              ? 'high'
+              : undefined,
           reaction,
+          identifier: iam?.at(7) && [{ system: localSystem('allergy', facility), value: iam.at(7) }],
+          type: iam?.at(9) === 'IN' ? 'intolerance' : undefined,
+          clinicalStatus: standing.length === 0 ? statusConcept('clinical', 'inactive') : undefined,
+          verificationStatus: isDoubted ? statusConcept('verification', 'unconfirmed') : undefined,
         }),
       ];
     }),
   );
+}
+
+/** The IAR segments that follow an IAM, from v2.7 on. */
+function reactionSegments(iam: Segment, segments: readonly Segment[]): Segment[] {
+  const rest = segments.slice(segments.indexOf(iam) + 1);
+  const end = rest.findIndex(({ name }) => name !== 'IAR' && name !== 'NTE');
+  return (end < 0 ? rest : rest.slice(0, end)).filter(({ name }) => name === 'IAR');
 }
 
 /** Senders put plain text, such as `LATEX` or `NKA`, where the code belongs. */
@@ -63,14 +96,15 @@ function allergenOf(field: Field, facility: string): JsonObject {
 }
 
 function reactionOf(al1: Segment): JsonObject {
-  const grade = conceptText(al1.field(4));
+  const [gradeAt, signsAt] = al1.name === 'IAR' ? [2, 1] : [4, 5];
+  const grade = conceptText(al1.field(gradeAt));
   const severity =
-    lookupOwn(SEVERITIES, al1.at(4).toUpperCase()) ??
+    lookupOwn(SEVERITIES, al1.at(gradeAt).toUpperCase()) ??
     Object.values(SEVERITIES).find((word) => word === grade.toLowerCase());
   // A sender's own grade, such as "life-threatening", is kept as text.
-  const description = severity !== undefined || /^U(?:NK(?:NOWN)?)?$/i.test(al1.at(4)) ? '' : grade;
+  const description = severity !== undefined || /^U(?:NK(?:NOWN)?)?$/i.test(al1.at(gradeAt)) ? '' : grade;
   const signs = al1
-    .repetitions(5)
+    .repetitions(signsAt)
     .map(conceptText)
     .filter(Boolean)
     .map((text) => ({ text }));
@@ -81,20 +115,35 @@ function reactionOf(al1: Segment): JsonObject {
 /** Every ADT message repeats the list, so only a new reaction overrides what a clinician has edited or ruled out. */
 export function applyAllergy(draft: ChartDraft, key: string, elements: JsonObject, recorded: string): void {
   const id = derivedId(draft.subject, key);
-  const stored = draft.get(`AllergyIntolerance/${id}`);
-  const sent = { url: SENT_URL, valueString: derivedId(elements) };
+  const isRemoval = elements['clinicalStatus'] !== undefined;
+  const stored =
+    draft.get(`AllergyIntolerance/${id}`) ?? (isRemoval ? findByNumber(draft, elements) : undefined);
+  const sent = { url: SENT_URL, valueString: isRemoval ? ENDED : derivedId(elements) };
   const extensions = objectsOf(stored?.['extension']);
-  const isRepeat = extensions.some(({ valueString }) => valueString === sent.valueString);
-  if (stored !== undefined && (isRepeat || elements['reaction'] === undefined)) return;
+  const before = extensions.find(({ url }) => url === SENT_URL)?.['valueString'];
+  const isNews = isRemoval || before === ENDED || elements['reaction'] !== undefined;
+  if (stored !== undefined && (before === sent.valueString || !isNews)) return;
   draft.put({
     resourceType: 'AllergyIntolerance',
     id,
     patient: { reference: draft.subject },
     recordedDate: recorded,
     ...stored,
+    clinicalStatus: statusConcept('clinical', 'active'),
+    verificationStatus: undefined,
     ...elements,
     extension: [...extensions.filter(({ url }) => url !== SENT_URL), sent],
-    clinicalStatus: { coding: [{ system: `${TERMINOLOGY}/allergyintolerance-clinical`, code: 'active' }] },
-    verificationStatus: undefined,
   });
 }
+
+/** By IAM-7, provided that the allergen's code agrees: some senders number a patient's allergies anew in each message. */
+const findByNumber = (draft: ChartDraft, { identifier, code }: JsonObject): Resource | undefined =>
+  draft
+    .stored('AllergyIntolerance')
+    .find(
+      (one) =>
+        identifier !== undefined &&
+        isEqual(one['identifier'], identifier) &&
+        at(code, 'coding', 'code') !== undefined &&
+        at(one, 'code', 'coding', 'code') === at(code, 'coding', 'code'),
+    );

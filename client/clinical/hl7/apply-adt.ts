@@ -1,5 +1,5 @@
 /**
- * Merges an ADT message into the Patient, her allergies and an Encounter. Each stored original lists the elements that its
+ * Merges a message into the Patient, her allergies and an Encounter. Each stored original lists the elements that its
  * message stated, so a late message changes only those that no newer message has stated.
  */
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
@@ -18,14 +18,14 @@ const STATED_URL = `${HL7_SYSTEM}:stated`;
  */
 export function applyAdt(
   draft: ChartDraft,
-  { demographics, visit, allergies, recorded }: PatientMessage,
+  { demographics, visit, visitKey, allergies, recorded }: PatientMessage,
   isConfirmed: boolean,
 ): { extension: JsonObject[]; encounter: string | undefined } {
   const newer = draft
     .stored('DocumentReference')
     .filter(({ date }) => Date.parse(textOf(date) ?? '') > Date.parse(recorded));
-  const id = derivedId(draft.subject, visit?.key);
-  const encounter = visit && `Encounter/${id}`;
+  const id = derivedId(draft.subject, visit?.key ?? visitKey);
+  const encounter = (visit ?? draft.get(`Encounter/${id}`)) && `Encounter/${id}`;
   updatePatient(draft, withoutStated(demographics, newer), isConfirmed);
   if (visit !== undefined) {
     const ofVisit = newer.filter(
@@ -37,7 +37,9 @@ export function applyAdt(
   for (const [key, elements] of Object.entries(allergies))
     if (key in current) applyAllergy(draft, key, elements, recorded);
   // A bare mention of an allergy must not keep out the reaction in a late message.
-  const detailed = Object.fromEntries(Object.entries(allergies).filter(([, { reaction }]) => reaction));
+  const detailed = Object.fromEntries(
+    Object.entries(allergies).filter(([, { reaction, clinicalStatus }]) => reaction ?? clinicalStatus),
+  );
   const valueString = Object.keys(
     withoutStated({ ...demographics, ...visit?.elements, ...detailed }, []),
   ).join(' ');
@@ -95,7 +97,7 @@ function updateEncounter(draft: ChartDraft, id: string, { elements, impliedStart
     resourceType: 'Encounter',
     id,
     status: 'unknown',
-    class: { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK' },
+    class: { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK', display: 'visit' },
     subject: { reference: draft.subject },
     ...stored,
     ...rest,

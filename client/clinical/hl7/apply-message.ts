@@ -5,32 +5,52 @@ import { applyAdt } from './apply-adt.ts';
 import { OrderMerge } from './apply-order.ts';
 import type { ChartDraft } from './chart-draft.ts';
 import { derivedId, instant } from './datatypes.ts';
+import { applyDocument } from './documents.ts';
+import { followIsolates } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
-import { HL7_ORIGINAL_SYSTEM } from './names.ts';
+import { HL7_ORIGINAL_SYSTEM, HL7_SYSTEM } from './names.ts';
+
+/** Marks an original with the version of the rules that converted it. */
+const CONVERSION = { url: `${HL7_SYSTEM}:conversion`, valueInteger: 2 };
+
+export const originalKey = ({ subject }: ChartDraft, { digest }: PatientMessage): string =>
+  `DocumentReference/${derivedId(subject, digest)}`;
 
 /**
- * @param isConfirmed a person has decided that the message wins over a result that may be newer, or a recorded death
+ * @param isConfirmed a person has decided that the message wins where it conflicts with the record
  * @throws Hl7Conflict, after which the draft must be dropped
  */
 export function applyMessage(draft: ChartDraft, message: PatientMessage, isConfirmed = false): void {
-  const { type, event, sender, orders, recorded, original, unconverted } = message;
-  const adt = type === 'ADT' ? applyAdt(draft, message, isConfirmed) : undefined;
-  const reports = orders.map((order) => new OrderMerge(draft, order, message, isConfirmed).apply());
+  const { type, event, sender, orders, recorded, original, unconverted, problems } = message;
   const id = derivedId(draft.subject, message.digest);
+  const isAdt = type === 'ADT' || Object.keys(message.allergies).length > 0;
+  const adt = isAdt ? applyAdt(draft, message, isConfirmed) : undefined;
+  const known = draft.get(originalKey(draft, message));
+  // Release 0.3.0 split a message into other results, so converting it again would look like a correction.
+  const isLegacy = !objectsOf(known?.['extension']).some(({ url }) => url === CONVERSION.url);
+  if (isLegacy && at(known, 'context', 'related') !== undefined) return;
+  const reports: string[] = [];
+  // A susceptibility panel may stand before its culture.
+  for (const order of orders.toSorted((a, b) => Number(Boolean(a.parent)) - Number(Boolean(b.parent))))
+    reports.push(new OrderMerge(draft, order, message, isConfirmed).apply(reports));
+  followIsolates(draft, orders);
+  if (message.document) reports.push(applyDocument(draft, message.document, message, isConfirmed));
   const omitted = unconverted.length === 0 ? '' : `. Not added to the record: ${unconverted.join(', ')}`;
-  const document = draft.get(`DocumentReference/${id}`) ?? {
+  const faults = problems.length === 0 ? '' : `. Problems: ${problems.join('; ')}`;
+  const category = type === 'ADT' ? 'encounter' : type === 'MDM' ? 'document' : orders[0]?.category;
+  const document = known ?? {
     resourceType: 'DocumentReference',
     id,
-    extension: adt?.extension,
+    extension: [...(adt?.extension ?? []), CONVERSION],
     status: 'current',
     type: {
       coding: [{ system: HL7_ORIGINAL_SYSTEM, code: omitted === '' ? 'converted' : 'partly-converted' }],
       text: 'Original HL7 message',
     },
-    category: [{ coding: [{ system: HL7_ORIGINAL_SYSTEM, code: orders[0]?.category ?? 'encounter' }] }],
+    category: [{ coding: [{ system: HL7_ORIGINAL_SYSTEM, code: category }] }],
     subject: { reference: draft.subject },
     date: instant(recorded),
-    description: `${type} ${event}${sender && ` from ${sender}`}${omitted}`,
+    description: `${type} ${event}${sender && ` from ${sender}`}${omitted}${faults}`,
     content: [
       {
         attachment: {
@@ -42,13 +62,18 @@ export function applyMessage(draft: ChartDraft, message: PatientMessage, isConfi
     ],
     context: {
       encounter: [{ reference: adt?.encounter }],
-      period: { start: orders[0]?.collected },
+      period: {
+        start:
+          type === 'ADT'
+            ? undefined
+            : (at(message.document?.elements, 'context', 'period', 'start') ?? orders[0]?.collected),
+      },
       related: [...new Set(reports)].map((reference) => ({ reference })),
     },
   };
   draft.put(document);
   const isVoid = (key: unknown): boolean => draft.get(String(key))?.['status'] === 'entered-in-error';
-  if (!reports.some(isVoid)) return;
+  if (![...reports, ...draft.changes.keys()].some(isVoid)) return;
   for (const one of [...draft.stored('DocumentReference'), document]) {
     const related = reportsOf(one);
     if (related.length > 0 && related.every(isVoid)) draft.put({ ...one, status: 'entered-in-error' });

@@ -2,12 +2,14 @@
  * Merges an order into a record, as a DiagnosticReport and its Observations. The report holds the revision of each result,
  * so a result that is only repeated gets no new version and raises no second alert.
  */
-import { objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { Hl7Conflict, isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
-import { derivedId } from './datatypes.ts';
+import { compact, derivedId } from './datatypes.ts';
+import { IsolateFinder } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
-import { HL7_SYSTEM } from './names.ts';
-import type { Order, Result } from './orders.ts';
+import { HL7_REPLACED_URL } from './names.ts';
+import { resultId, type Order, type Result } from './orders.ts';
+import { findReplaced, isProse, withWholeText } from './replaced-results.ts';
 import {
   compareRevisions,
   isWithdrawn,
@@ -16,12 +18,20 @@ import {
   stageOf,
   type Revision,
 } from './revision.ts';
+import {
+  COLLECTION_SHIFT_MS_MAX,
+  hasNumber,
+  hasOrderKey,
+  ORDER_SYSTEM,
+  resultEntry,
+  storedResults,
+  storedTest,
+  timeOf,
+  type StoredResult,
+} from './stored-report.ts';
 
-const ORDER_SYSTEM = `${HL7_SYSTEM}:order`;
-/** How far a correction may move the collection time. Beyond this, the laboratory has reused the order number. */
-const COLLECTION_SHIFT_MS_MAX = 31 * 24 * 3_600_000;
+type Update = Pick<Result, 'kind' | 'span' | 'status' | 'isStatusOnly' | 'elements' | 'attachments'>;
 
-const timeOf = (resource: JsonObject): number => Date.parse(textOf(resource['effectiveDateTime']) ?? '');
 const hasSameValue = (a: JsonObject, b: JsonObject): boolean =>
   ['valueQuantity', 'valueString', 'valueCodeableConcept'].every((name) => isEqual(a[name], b[name]));
 const isRevised = (status: unknown): boolean => status === 'corrected' || status === 'entered-in-error';
@@ -33,6 +43,7 @@ export class OrderMerge {
   readonly #isConfirmed: boolean;
   readonly #id: string;
   readonly #stored: Resource | undefined;
+  readonly #results: readonly StoredResult[];
   /** The entries of `DiagnosticReport.result`, by reference. */
   readonly #entries: Map<string, JsonObject>;
   #attachments: JsonObject[];
@@ -46,6 +57,7 @@ export class OrderMerge {
     const occasion = order.collected === undefined ? order.isNumbered || digest : Date.parse(order.collected);
     this.#id = textOf(this.#findReport()?.['id']) ?? derivedId(draft.subject, order.key, occasion);
     this.#stored = draft.get(`DiagnosticReport/${this.#id}`);
+    this.#results = storedResults(draft, this.#stored);
     this.#entries = new Map(
       objectsOf(this.#stored?.['result']).map((entry) => [String(entry['reference']), entry]),
     );
@@ -53,40 +65,72 @@ export class OrderMerge {
   }
 
   /**
+   * @param earlierReports the keys of the reports that the same message has brought
    * @returns the key of the report
    * @throws Hl7Conflict
    */
-  apply(): string {
-    const { results, status } = this.#order;
-    const unlisted = new Set(this.#entries.keys());
-    for (const result of results) {
-      const id = this.#resultId(result);
-      unlisted.delete(`Observation/${id}`);
-      this.#mergeResult(id, result);
-    }
-    if (status === 'entered-in-error' || (status === 'cancelled' && results.length === 0))
-      for (const stored of [...unlisted].flatMap((key) => this.#draft.get(key) ?? []))
-        this.#mergeResult(String(stored['id']), {
-          status,
-          elements: stored,
-          attachments: [],
-          isStatusOnly: false,
-        });
-    const report = this.#report();
+  apply(earlierReports: readonly string[]): string {
+    const order = this.#order;
+    const standing = this.#results.filter(({ resource }) => !isWithdrawn(resource['status']));
+    const results = order.results.map((result) => withWholeText(result, standing));
+    const ids = new Map(results.map((result) => [result, this.#resultId(result, results)]));
+    const { replaced, overtaken } = findReplaced({
+      order,
+      revision: this.#revision,
+      ids,
+      standing,
+      storedStatus: this.#stored?.['status'],
+      isConfirmed: this.#isConfirmed,
+    });
+    const listed = new Set(ids.values());
+    const isKept = (one: StoredResult): boolean => !listed.has(one.id) && !replaced.has(one);
+    this.#requireAllSiblings(ids, standing.filter(isKept));
+    const isolates = new IsolateFinder(this.#draft, order, ids, earlierReports);
+    for (const [result, id] of ids)
+      if (!overtaken.has(result)) this.#mergeResult(id, this.#withIsolate(id, result, isolates));
+    for (const one of replaced) this.#replace(one);
+    if (isWithdrawn(order.status))
+      for (const { id, resource, kind, span } of this.#results.filter(isKept))
+        if (resource['status'] !== 'entered-in-error')
+          this.#mergeResult(id, {
+            kind,
+            span,
+            status: order.status,
+            elements: resource,
+            attachments: [],
+            isStatusOnly: false,
+          });
+    const isWhole = !this.#results.some(
+      (one) => isKept(one) && one.resource['status'] !== 'entered-in-error',
+    );
+    const report = this.#report(isWhole ? [...listed] : []);
     this.#draft.put(report);
     return keyOf(report);
   }
 
   /** The report on the same specimen. Only a correction or a final report may give it another collection time. */
   #findReport(): Resource | undefined {
-    const { key, collected, isNumbered, results, status } = this.#order;
+    const { key, nextKey, collected, isNumbered, results, status, elements } = this.#order;
     const collectedMs = Date.parse(collected ?? '');
-    const reports = this.#draft
-      .stored('DiagnosticReport')
-      .filter(({ identifier }) => objectsOf(identifier).some(({ value }) => value === key));
+    const all = this.#draft.stored('DiagnosticReport');
+    const mayBeSame = (report: Resource): boolean => !(Math.abs(timeOf(report) - collectedMs) > 0);
+    if (all.some((one) => hasOrderKey(one, nextKey) && mayBeSame(one)))
+      throw new Hl7Conflict('result-ambiguous');
+    const reports = all.filter((one) => hasOrderKey(one, key));
+    if (reports.length === 0 && !isNumbered && isWithdrawn(status)) {
+      // A cancellation may have only the placer's number, while the results had the filler's too.
+      const [placed, ...more] = all.filter(
+        (one) =>
+          hasNumber(one, objectsOf(elements['identifier'])) &&
+          storedTest(one) === storedTest(elements) &&
+          mayBeSame(one),
+      );
+      if (more.length > 0) throw new Hl7Conflict('result-ambiguous');
+      return placed;
+    }
     const exact = reports.find((report) => timeOf(report) === collectedMs);
     const revises = isRevised(status) || results.some((result) => isRevised(result.status));
-    if (!isNumbered && collected === undefined && revises && reports.length > 0)
+    if (!isNumbered && collected === undefined && (revises || status === 'cancelled') && reports.length > 0)
       throw new Hl7Conflict('result-ambiguous');
     if (exact !== undefined || !isNumbered) return exact;
     const [report, ...others] = reports.filter((one) => {
@@ -103,27 +147,91 @@ export class OrderMerge {
     return report;
   }
 
-  #resultId(result: Result): string {
+  #resultId(result: Result, results: readonly Result[]): string {
+    const { test, subId, kind, status, elements } = result;
+    if (kind === 'addendum') return derivedId(this.#id, test, kind, elements['valueString']);
     const find = (id: string): Resource | undefined => this.#draft.get(`Observation/${id}`);
-    const siblings = this.#order.results.filter(({ key }) => key === result.key);
-    // Results that share a test and sub-id differ only by position, so an update must repeat all of them.
-    if (find(derivedId(this.#id, result.key, siblings.length))) throw new Hl7Conflict('result-ambiguous');
-    const id = derivedId(this.#id, result.key, siblings.indexOf(result));
-    const [stored, timeMs] = [find(id), timeOf(result.elements)];
-    // Another final value at another time continues a series, as in a glucose tolerance test.
+    const siblings = results.filter(
+      (one) => one.test === test && one.subId === subId && one.kind !== 'addendum',
+    );
+    const id = resultId(this.#id, test, subId, siblings.indexOf(result));
+    const [stored, timeMs] = [find(id), timeOf(elements)];
+    const series = this.#storedSiblings(result);
+    const isSeries = series.length > 1 && new Set(series.map(timeOf)).size === series.length;
+    const isAlone = siblings.filter((one) => timeOf(one.elements) === timeMs).length === 1;
+    const same = isSeries && isAlone ? series.find((one) => timeOf(one) === timeMs) : undefined;
+    if (same !== undefined) return String(same['id']);
+    // Another final value at another time continues a series, as in a glucose tolerance test. Monitors verify nothing.
+    const settled =
+      at(elements, 'category', 'coding', 'code') === 'vital-signs'
+        ? ['preliminary', 'unknown', 'final']
+        : ['final'];
     const continues =
       stored !== undefined &&
-      ['final', 'corrected'].includes(String(stored['status'])) &&
-      result.status === 'final' &&
+      [...settled, 'corrected'].includes(String(stored['status'])) &&
+      settled.includes(status) &&
       !result.isStatusOnly &&
       !isRevised(this.#order.status) &&
-      (stored['status'] === 'final' ? Math.abs(timeMs - timeOf(stored)) : timeMs - timeOf(stored)) > 0 &&
-      !hasSameValue(result.elements, stored);
+      (stored['status'] === 'corrected' ? timeMs - timeOf(stored) : Math.abs(timeMs - timeOf(stored))) > 0 &&
+      (isSeries || (!hasSameValue(elements, stored) && !isProse(result, elements)));
     const timedId = derivedId(id, timeMs);
     return continues || find(timedId) ? timedId : id;
   }
 
-  #mergeResult(id: string, result: Omit<Result, 'key'>): void {
+  #storedSiblings({ test, subId }: Result): Resource[] {
+    const siblings: Resource[] = [];
+    for (;;) {
+      const next = this.#draft.get(`Observation/${resultId(this.#id, test, subId, siblings.length)}`);
+      if (next === undefined) return siblings;
+      siblings.push(next);
+    }
+  }
+
+  /** Results that share a test, sub-id and time differ only by position, so an update must repeat all of them. */
+  #requireAllSiblings(ids: ReadonlyMap<Result, string>, kept: readonly StoredResult[]): void {
+    for (const [result, id] of kept.length === 0 ? [] : ids) {
+      const siblings = this.#storedSiblings(result);
+      const own = siblings.find((one) => one['id'] === id);
+      const isLeftOut = (one: Resource): boolean => kept.some((other) => other.id === one['id']);
+      const isTimed = (one: Resource): boolean =>
+        own !== undefined && timeOf(own) === timeOf(result.elements) && timeOf(one) !== timeOf(own);
+      const before = this.#results.find((one) => one.id === id)?.revision;
+      const isOlder = compareRevisions({ ...this.#revision, status: result.status }, before) === 'older';
+      if (own !== undefined && !isOlder && siblings.some((one) => isLeftOut(one) && !isTimed(one)))
+        throw new Hl7Conflict('result-ambiguous');
+    }
+  }
+
+  #withIsolate(id: string, result: Result, isolates: IsolateFinder): Result {
+    const link = isolates.linkOf(result);
+    const known = this.#draft.get(`Observation/${id}`)?.['derivedFrom'];
+    if (link === 'unclear' && known === undefined && !isWithdrawn(result.status) && !this.#isConfirmed)
+      throw new Hl7Conflict('isolate-unclear');
+    const derivedFrom = typeof link === 'object' ? [compact(link)] : known;
+    return { ...result, elements: { ...result.elements, ...(derivedFrom !== undefined && { derivedFrom }) } };
+  }
+
+  /** FHIR has no status for a result that a later version of its report leaves out, so an extension says why it is void. */
+  #replace(result: StoredResult): void {
+    const { id, resource } = result;
+    const { meta, subject, effectiveDateTime, category, code } = resource;
+    this.#entries.set(keyOf(resource), resultEntry(id, this.#revision, result));
+    this.#attachments = this.#attachments.filter((one) => !textOf(one['id'])?.startsWith(id));
+    this.#draft.put({
+      resourceType: 'Observation',
+      id,
+      meta,
+      extension: [{ url: HL7_REPLACED_URL, valueBoolean: true }],
+      status: 'entered-in-error',
+      subject,
+      effectiveDateTime,
+      issued: this.#revision.issued,
+      category,
+      code,
+    });
+  }
+
+  #mergeResult(id: string, result: Update): void {
     const reference = `Observation/${id}`;
     const stored = this.#draft.get(reference);
     const revision = { ...this.#revision, status: result.status };
@@ -133,13 +241,17 @@ export class OrderMerge {
       revisionOf(this.#entries.get(reference)) ?? (isWithdrawn(ofReport?.status) ? ofReport : undefined);
     const verdict = compareRevisions(revision, before);
     if (verdict === 'older') return;
+    const isolate = this.#draft.get(String(at(stored, 'derivedFrom', 'reference')));
+    const isOfSameIsolate = at(result.elements, 'derivedFrom', 'reference') === (isolate && keyOf(isolate));
+    // A susceptibility that was withdrawn with its isolate comes back only with that isolate.
+    if (isOfSameIsolate && isWithdrawn(isolate?.['status']) && isWithdrawn(stored?.['status'])) return;
     if (result.isStatusOnly && hasSameValue(stored ?? {}, {})) throw new Hl7Conflict('result-missing');
     const next = this.#observation(id, result, stored);
     const isRepeat = stored !== undefined && hasSameValue(next, stored);
     if (verdict === 'unclear' && isRepeat && isWithdrawn(result.status) === isWithdrawn(stored['status']))
       return;
     if (verdict === 'unclear' && !this.#isConfirmed) throw new Hl7Conflict('order-unclear');
-    this.#entries.set(reference, { reference, extension: revisionExtension(revision) });
+    this.#entries.set(reference, resultEntry(id, revision, result));
     if (!result.isStatusOnly)
       this.#attachments = [
         ...this.#attachments.filter((one) => !textOf(one['id'])?.startsWith(id)),
@@ -150,17 +262,24 @@ export class OrderMerge {
       ];
     // A repeat must not bring back a result that a clinician has marked as entered in error.
     if (isRepeat && stored['status'] === 'entered-in-error') return;
-    const wasChanged = stored?.['status'] === 'corrected' || (stored?.['status'] === 'final' && !isRepeat);
+    // Release 0.3.0 read some values differently, which is no correction by the sender.
+    const isReread =
+      revision.issued !== undefined &&
+      before?.issued === revision.issued &&
+      this.#results.some((one) => one.id === id && one.isLegacy);
+    const wasChanged =
+      stored?.['status'] === 'corrected' || (stored?.['status'] === 'final' && !isRepeat && !isReread);
+    const isAdded = result.kind === 'addendum' && ['final', 'corrected'].includes(result.status);
     const observation = {
       ...next,
-      status: result.status === 'final' && wasChanged ? 'corrected' : result.status,
+      status: isAdded ? 'amended' : result.status === 'final' && wasChanged ? 'corrected' : result.status,
     };
     if (!isEqual(observation, stored)) this.#draft.put({ ...observation, issued: revision.issued });
   }
 
   #observation(
     id: string,
-    { elements, status, isStatusOnly }: Omit<Result, 'key'>,
+    { elements, status, isStatusOnly }: Update,
     stored: Resource | undefined,
   ): Resource {
     const { category, code, note, effectiveDateTime = this.#order.collected } = elements;
@@ -172,17 +291,25 @@ export class OrderMerge {
       effectiveDateTime: effectiveDateTime ?? stored?.['effectiveDateTime'],
       issued: stored?.['issued'],
       // A withdrawn value may be another patient's.
-      ...(status === 'entered-in-error' ? { category, code, note } : isStatusOnly ? stored : elements),
+      ...(status === 'entered-in-error' ? { code, note } : isStatusOnly ? stored : elements),
+      // All versions stay in one sharing category.
+      category: stored?.['category'] ?? category,
     };
   }
 
-  #report(): Resource {
+  /** @param sequence the ids of the results in the order of the message, if it repeats all of them */
+  #report(sequence: readonly string[]): Resource {
     const { key, elements, collected, issued, status } = this.#order;
     const stored = this.#stored;
     const verdict = compareRevisions(this.#revision, revisionOf(stored));
     const statuses = [...this.#entries.keys()].map((reference) => this.#draft.get(reference)?.['status']);
     const isRestored = isWithdrawn(stored?.['status']) && !statuses.every(isWithdrawn);
     const isVoid = statuses.length > 0 && statuses.every((one) => one === 'entered-in-error');
+    const rank = ({ reference }: JsonObject): number => {
+      const result = this.#draft.get(String(reference));
+      const position = verdict === 'newer' ? sequence.indexOf(String(result?.['id'])) : -1;
+      return position >= 0 ? position : sequence.length + Number(result?.['status'] === 'amended');
+    };
     const report: Resource = {
       resourceType: 'DiagnosticReport',
       id: this.#id,
@@ -191,16 +318,22 @@ export class OrderMerge {
         extension: revisionExtension(this.#revision),
         conclusion: undefined,
         ...elements,
-        identifier: [...objectsOf(elements['identifier']), { system: ORDER_SYSTEM, value: key }],
+        category: stored?.['category'] ?? elements['category'],
+        identifier:
+          stored === undefined || hasOrderKey(stored, key)
+            ? [...objectsOf(elements['identifier']), { system: ORDER_SYSTEM, value: key }]
+            : stored['identifier'],
         status,
         subject: { reference: this.#draft.subject },
         effectiveDateTime: collected ?? stored?.['effectiveDateTime'],
         issued,
       }),
-      result: [...this.#entries.values()],
+      result: [...this.#entries.values()].toSorted((a, b) => rank(a) - rank(b)),
       presentedForm: this.#attachments,
     };
     if (isVoid) return { ...report, status: 'entered-in-error' };
+    if (stored?.['status'] === 'cancelled' && statuses.length > 0 && statuses.every(isWithdrawn))
+      return { ...report, status: 'cancelled' };
     return report['status'] === 'final' && statuses.includes('corrected')
       ? { ...report, status: 'corrected' }
       : report;

@@ -3,8 +3,10 @@ import { compact } from './datatypes.ts';
 
 export const keyOf = ({ resourceType, id }: Resource): string => `${resourceType}/${String(id)}`;
 
-/** Compares JSON values, whatever the order of their members. */
+/** Compares JSON values, whatever the order of their members and the trailing zeros of their numbers. */
 export function isEqual(a: unknown, b: unknown): boolean {
+  if (isObject(a) && 'rawJSON' in a) return isEqual(b, Number(a['rawJSON']));
+  if (isObject(b) && 'rawJSON' in b) return a === Number(b['rawJSON']);
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
   if (isObject(a) && isObject(b))
@@ -16,6 +18,8 @@ export const CONFLICT_TEXTS = {
   'order-unclear': 'it is unclear whether this result is newer than the one already received',
   'result-ambiguous': 'it could update any of several results, so the sender must repeat the whole order',
   'result-missing': 'it makes a result final that has not been received',
+  'text-unclear': 'it changes part of a report’s text, and does not say whether the rest still holds',
+  'isolate-unclear': 'it has susceptibilities, and it is unclear which organism they belong to',
   'death-contradicted': 'it says that the patient is alive, but a death is recorded',
 } as const;
 
@@ -51,9 +55,16 @@ export class ChartDraft {
     return [...this.#stored.values()].filter(({ resourceType }) => resourceType === type);
   }
 
+  /** The resources of one type, with the changes so far. */
+  all(type: string): Resource[] {
+    const changed = [...this.changes.values()].filter(({ resourceType }) => resourceType === type);
+    return [...this.stored(type).filter((one) => !this.changes.has(keyOf(one))), ...changed];
+  }
+
   /** Does nothing if the record has the same content. */
   put(resource: Resource): void {
     const next = compact(resource);
-    if (!isEqual(next, this.get(keyOf(next)))) this.changes.set(keyOf(next), next);
+    if (isEqual(next, this.#stored.get(keyOf(next)))) this.changes.delete(keyOf(next));
+    else this.changes.set(keyOf(next), next);
   }
 }

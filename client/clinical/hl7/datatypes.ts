@@ -11,6 +11,7 @@ import { isObject, lookupOwn, type JsonObject } from '../resource.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { HL7_ID_PREFIX, HL7_SYSTEM } from './names.ts';
 import type { Field, Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
 
 export const TERMINOLOGY = 'http://terminology.hl7.org/CodeSystem';
 export const UCUM = 'http://unitsofmeasure.org';
@@ -55,17 +56,25 @@ export function decimal(text: string): unknown {
   return String(Number(json)) === json ? Number(json) : rawJSON(json);
 }
 
-export const offsetOf = (time: string): ImportTimeZone | undefined =>
-  parseTimeZone(TIME.exec(time)?.[8] ?? '');
+/** Some senders write times as ISO 8601 does. */
+const withoutPunctuation = (time: string): string =>
+  time
+    .replace(/^(\d{4})-(\d\d)-(\d\d)[T ]?/, '$1$2$3')
+    .replaceAll(':', '')
+    .replace(/Z$/, '+0000');
 
-/** DTM or TS, as precise as it was sent. @throws Hl7Error */
+export const offsetOf = (time: string): ImportTimeZone | undefined =>
+  parseTimeZone(TIME.exec(withoutPunctuation(time))?.[8] ?? '');
+
+/** DTM or TS, as precise as it was sent. An invalid time is reported and read as absent. @throws Hl7Error without a zone */
 export function dateTime(
   segment: Segment | undefined,
   position: number,
-  zone: ImportTimeZone | undefined,
+  { zone, problems }: Pick<SenderContext, 'zone' | 'problems'>,
 ): string | undefined {
-  const text = segment?.field(position).at(1, 1) ?? '';
-  if (text === '') return undefined;
+  const text = withoutPunctuation(segment?.field(position).at(1, 1) ?? '');
+  // Zeros are a common way to say "no date".
+  if (/^0*$/.test(text)) return undefined;
   const place = `${segment?.name}-${position}`;
   const [, year, month, day, hour, minute = '00', second = '00', fraction = '', offset] =
     TIME.exec(text) ?? [];
@@ -73,8 +82,10 @@ export function dateTime(
   const localMs = Date.parse(`${local}Z`);
   const isReal =
     Number(year) >= 1800 && !Number.isNaN(localMs) && new Date(localMs).toISOString().startsWith(local);
-  if (!isReal || (offset !== undefined && offsetOf(text) === undefined))
-    throw new Hl7Error('data-type', `${place} is not a valid time of the form YYYYMMDDHHMMSS+ZZZZ`);
+  if (!isReal || (offset !== undefined && offsetOf(text) === undefined)) {
+    problems.add(`${place} is not a valid time`);
+    return undefined;
+  }
   if (hour === undefined) return [year, month, day].filter(Boolean).join('-');
   const applied = offsetOf(text) ?? zone;
   if (applied === undefined) throw new Hl7Error('zone-missing', `${place} has no time zone`);

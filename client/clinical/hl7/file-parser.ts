@@ -1,16 +1,18 @@
 /** Imports a file of HL7 v2 messages: bare, in batches (FHS, BHS), or with the MLLP framing of a captured feed. */
 import { utf8 } from '#crypto';
-import type { ByteSource, ImportAnswers, ParsedItem } from '../import/import-item.ts';
+import type { ByteSource, ParsedItem } from '../import/import-item.ts';
+import type { OpenRecordsOptions } from '../import/parse-file.ts';
 import { readAllBytes, type ByteCounter } from '../import/streams/byte-reader.ts';
 import { detectUtf16 } from '../import/streams/text-decoding.ts';
 import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
 import { withoutBom } from '../json-bytes.ts';
-import { at, objectsOf, textOf, type Resource } from '../resource.ts';
-import { applyMessage } from './apply-message.ts';
-import { ChartDraft, Hl7Conflict, keyOf } from './chart-draft.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { applyMessage, originalKey } from './apply-message.ts';
+import { ChartDraft, Hl7Conflict } from './chart-draft.ts';
 import { compact, derivedId, instant } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import { parseMessage, type PatientMessage } from './message.ts';
+import { isOriginal } from './names.ts';
 import { stageOf } from './revision.ts';
 
 /** The file is held in memory, because its last message may correct its first. */
@@ -22,7 +24,7 @@ type Rejection = Extract<ParsedItem, { kind: 'reject' }>;
 
 export async function* parseHl7File(
   source: ByteSource,
-  answers: ImportAnswers,
+  answers: OpenRecordsOptions,
   counter: ByteCounter,
 ): AsyncGenerator<ParsedItem> {
   const read = await readAllBytes(source, counter, FILE_BYTES_MAX);
@@ -30,8 +32,9 @@ export async function* parseHl7File(
   const file = utf16 === undefined ? withoutBom(read) : utf8(new TextDecoder(utf16).decode(read));
   // An editor that saves the file as Unicode does not update MSH-18.
   const charset = utf16 !== undefined || file.length < read.length ? 'utf-8' : undefined;
-  const settings = { zone: resolveTimeZoneInput(answers.zone ?? ''), charset };
-  const charts = new FileCharts();
+  const localCodes = await answers.loadLocalCodes?.();
+  const settings = { zone: resolveTimeZoneInput(answers.zone ?? ''), charset, localCodes };
+  const charts = new FileCharts((await answers.earlier?.charts()) ?? new Map());
   for (const item of splitMessages(file)) {
     if ('kind' in item) {
       yield item;
@@ -94,12 +97,18 @@ function* splitMessages(file: Uint8Array): Generator<{ line: number; bytes: Uint
 
 /** The newest version of everything in the file, for each person in it. */
 class FileCharts {
-  readonly #charts = new Map<string, Map<string, Resource>>();
-  readonly #sources = new Map<string, { line: number; recorded: string }>();
+  readonly #charts: Map<string, Map<string, Resource>>;
+  /** What this file has changed, by `Type/id`. */
+  readonly #sources = new Map<string, { line: number; recorded: string; subject: string; before: unknown }>();
   readonly #digests = new Set<string>();
 
+  /** @param charts what earlier files hold, by subject; this file's changes are made in place */
+  constructor(charts: Map<string, Map<string, Resource>>) {
+    this.#charts = charts;
+  }
+
   *add(message: PatientMessage, line: number): Generator<Rejection> {
-    const { patient, digest, recorded, unconverted } = message;
+    const { patient, digest, recorded, unconverted, problems } = message;
     if (this.#digests.has(digest)) return;
     if (message.priorIdentifiers.length > 0)
       return yield refusal(line, 'a merge of patient numbers must go through the server');
@@ -112,7 +121,8 @@ class FileCharts {
       patient['birthDate'],
       given,
     );
-    const chart = this.#charts.get(id) ?? new Map<string, Resource>();
+    const subject = `Patient/${id}`;
+    const chart = this.#charts.get(subject) ?? new Map<string, Resource>();
     if (chart.size > PATIENT_RESOURCES_MAX)
       return yield {
         kind: 'reject',
@@ -120,8 +130,8 @@ class FileCharts {
         code: 'too-large',
         about: { limit: { kind: 'entries', max: PATIENT_RESOURCES_MAX } },
       };
-    const draft = new ChartDraft(`Patient/${id}`, chart);
-    if (chart.size === 0) draft.put({ ...patient, id });
+    const draft = new ChartDraft(subject, chart);
+    if (!chart.has(subject)) draft.put({ ...patient, id });
     try {
       applyMessage(draft, message);
     } catch (error) {
@@ -129,33 +139,51 @@ class FileCharts {
       return yield refusal(line, error.message);
     }
     this.#digests.add(digest);
-    this.#charts.set(id, chart);
-    for (const [key, resource] of draft.changes) {
-      chart.set(key, resource);
-      const before = this.#sources.get(key);
-      if (before === undefined || Date.parse(before.recorded) <= Date.parse(recorded))
-        this.#sources.set(key, { line, recorded });
+    this.#charts.set(subject, chart);
+    // A message that an earlier file had still names its patient, and its original is counted as already stored.
+    const repeated = [subject, originalKey(draft, message)].filter((key) => !this.#sources.has(key));
+    for (const key of new Set([...repeated.slice(0, -1), ...draft.changes.keys(), ...repeated])) {
+      const source = this.#sources.get(key);
+      const before = source === undefined ? chart.get(key)?.['meta'] : source.before;
+      if (source === undefined || Date.parse(source.recorded) <= Date.parse(recorded))
+        this.#sources.set(key, { line, recorded, subject, before });
     }
+    for (const [key, resource] of draft.changes) chart.set(key, resource);
     if (unconverted.length > 0)
       yield { kind: 'reject', line, code: 'hl7-unconverted', about: { qualifier: unconverted.join(', ') } };
+    for (const qualifier of problems)
+      yield { kind: 'reject', line, code: 'hl7-problem', about: { qualifier } };
   }
 
   *items(): Generator<ParsedItem> {
-    for (const chart of this.#charts.values())
-      for (const resource of chart.values()) {
-        const { line = 1, recorded } = this.#sources.get(keyOf(resource)) ?? {};
-        const json = JSON.stringify(compact({ ...resource, meta: versionMeta(resource, recorded) }));
-        yield { kind: 'record', line, bytes: utf8(json), resource: JSON.parse(json) as Resource, origin: {} };
-      }
+    for (const [key, { line, recorded, subject, before }] of this.#sources) {
+      const chart = this.#charts.get(subject);
+      const resource = chart?.get(key);
+      if (resource === undefined) continue;
+      const versioned = compact({ ...resource, meta: laterMeta(versionMeta(resource, recorded), before) });
+      chart?.set(key, versioned);
+      const json = JSON.stringify(versioned);
+      yield { kind: 'record', line, bytes: utf8(json), resource: JSON.parse(json) as Resource, origin: {} };
+    }
   }
 }
 
+/** A change to an earlier file's resource is its next version, even if the message that makes it is older. */
+function laterMeta(meta: JsonObject | undefined, before: unknown): JsonObject | undefined {
+  if (before === undefined) return meta;
+  const both = objectsOf([meta, before]);
+  const times = both.flatMap(({ lastUpdated }) => textOf(lastUpdated) ?? []);
+  return {
+    versionId: String(Math.max(Number(meta?.['versionId'] ?? 0), Number(at(before, 'versionId') ?? 0) + 1)),
+    lastUpdated: times.toSorted((a, b) => Date.parse(a) - Date.parse(b)).at(-1),
+  };
+}
+
 /** Readers order the versions from different files by time, then by version number. */
-function versionMeta(
-  { resourceType, status, issued, reaction }: Resource,
-  recorded = '',
-): object | undefined {
-  if (resourceType === 'Encounter') return { lastUpdated: instant(recorded) };
+function versionMeta(resource: Resource, recorded = ''): JsonObject | undefined {
+  const { resourceType, status, issued, reaction } = resource;
+  if (resourceType === 'Encounter' || (resourceType === 'DocumentReference' && !isOriginal(resource)))
+    return { lastUpdated: instant(recorded) };
   // A bare mention of an allergy must not replace the reaction from an earlier file.
   if (resourceType === 'AllergyIntolerance' && reaction !== undefined)
     return { lastUpdated: instant(recorded) };

@@ -1,29 +1,43 @@
-/** Parses an ADT or ORU message into one part for each patient. Every check that needs no record happens here. */
+/** Parses an ADT, ORU, OUL or MDM message into one part for each patient. Every check that needs no record happens here. */
 import { joinBytes } from '../import/streams/byte-reader.ts';
+import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
+import type { LocalCodes } from '../measurement/local-codes.ts';
 import type { JsonObject, Resource } from '../resource.ts';
 import { namesAllergen, readAllergies } from './allergies.ts';
 import { compact, dateTime, derivedId, instant, offsetOf } from './datatypes.ts';
+import { readDocument, type SentDocument } from './documents.ts';
 import { Hl7Error } from './hl7-error.ts';
+import { isVitalSign } from './order-category.ts';
+import { groupOrders, type OrderGroup } from './order-groups.ts';
 import { readOrders, type Order } from './orders.ts';
-import { readDemographics, readIdentifiers, type SenderContext } from './patient.ts';
+import { readDemographics, readIdentifiers } from './patient.ts';
 import { decodeSegments, type Segment } from './segments.ts';
-import { readVisit, VISIT_EVENTS, type Visit } from './visit.ts';
+import { habitsOf, type SenderContext } from './sender.ts';
+import { readVisit, VISIT_EVENTS, visitKey, type Visit } from './visit.ts';
 
 const PATIENTS_MAX = 100;
 const HEADER_BYTES_MAX = 2_048;
-const MERGE_EVENTS = ['A18', 'A34', 'A40', 'A47'];
+const MERGE_EVENTS = ['A18', 'A30', 'A34', 'A36', 'A39', 'A40', 'A47'];
+/** The ADT events that update the patient's details. Any other event only mentions her. */
+const PATIENT_EVENTS = new Set([...Object.keys(VISIT_EVENTS), 'A28', 'A31', ...MERGE_EVENTS]);
+/** Events that delete, move or renumber a person or a visit. Staff must repeat them in the record. */
+const MANUAL_EVENTS = new Set(['A23', 'A29', 'A42', 'A43', 'A44', 'A45', 'A46', 'A48', 'A50']);
 const EVENTS = new Map([
-  ['ADT', [...Object.keys(VISIT_EVENTS), 'A28', 'A31', ...MERGE_EVENTS].toSorted()],
-  ['ORU', ['R01']],
+  ['ADT', /^[A-Z]\d\d$/],
+  ['ORU', /^R(?:0[13]|3[012]|4[02])$/],
+  ['OUL', /^R2[1-4]$/],
+  ['MDM', /^T(?:0[1-9]|1[01])$/],
 ]);
-/** Segments with clinical content that stays in the original, except for the allergens of an ADT message. */
-const UNCONVERTED = ['AL1', 'IAM', 'DG1', 'PR1'];
+/** Segments with clinical content that stays in the original unless it is converted. */
+const CLINICAL_SEGMENTS = ['AL1', 'IAM', 'DG1', 'PR1', 'OBX'];
 
 export interface Hl7Settings extends Pick<SenderContext, 'zone' | 'authorities'> {
   /** The accepted value of MSH-11: production (the default), training or debugging. */
   readonly processingId?: string | undefined;
   /** Overrides MSH-18. */
   readonly charset?: string | undefined;
+  /** The institution's codes and flags, and the habits of its senders. */
+  readonly localCodes?: LocalCodes | undefined;
 }
 
 /** The part of a message that is about one patient. */
@@ -45,75 +59,135 @@ export interface PatientMessage {
   /** The numbers that a merge retires. */
   readonly priorIdentifiers: readonly JsonObject[];
   readonly visit: Visit | undefined;
+  /** The visit that the message mentions, even if it does not change it. */
+  readonly visitKey: unknown;
   readonly allergies: Readonly<Record<string, JsonObject>>;
   readonly orders: readonly Order[];
+  readonly document: SentDocument | undefined;
+  /** The names of the clinical segments that stay in the original only. */
   readonly unconverted: readonly string[];
+  /** Faults that did not cost the message. Each names a field and never quotes it, so it may be logged. */
+  readonly problems: readonly string[];
 }
 
-/** @throws Hl7Error */
+type Header = Pick<PatientMessage, 'type' | 'event' | 'sender' | 'controlId'>;
+
+/** @returns nothing for a message that is about no patient, such as the status of a bed @throws Hl7Error */
 export function parseMessage(bytes: Uint8Array, settings: Hl7Settings): PatientMessage[] {
-  const [msh, ...body] = decodeSegments(bytes, settings.charset);
+  const problems = new Set<string>();
+  const [msh, ...body] = decodeSegments(bytes, settings.charset, problems);
   const evn = body.find(({ name }) => name === 'EVN');
   const shared = evn === undefined ? [msh] : [msh, evn];
   if (shared.some((segment) => segment.bytes.length > HEADER_BYTES_MAX))
     throw new Hl7Error('too-large', `MSH or EVN is longer than ${HEADER_BYTES_MAX} bytes`);
-  const [type, event] = [msh.at(9), msh.at(9, 2) || (evn?.at(1) ?? 'R01')];
-  checkHeader(msh, event, settings);
-  // The offset in MSH-7 is the default for the whole message.
-  const zone = offsetOf(msh.at(7)) ?? settings.zone;
+  const [type = '', joined] = msh.at(9).split('_');
+  const event = msh.at(9, 2) || joined || (evn?.at(1) ?? 'R01');
   const [application, facility] = [msh.at(3) || msh.at(3, 2), msh.at(4) || msh.at(4, 2)];
-  const context = { application, facility, zone, authorities: settings.authorities };
-  const sent = dateTime(msh, 7, zone);
-  if (sent === undefined) throw new Hl7Error('field-missing', 'MSH-7 has no time');
-  const recorded = instant(dateTime(evn, 2, zone)) ?? sent;
-  const occurred = dateTime(evn, 6, zone) ?? recorded;
   const header = { type, event, sender: `${application} ${facility}`.trim(), controlId: msh.at(10) };
+  checkHeader(msh, header, settings);
+  if (event === 'A20') return [];
+  const { authorities, localCodes } = settings;
+  const habits = habitsOf(localCodes, application, facility);
+  // The offset in MSH-7 is the default for the whole message, unless the sender is known to use another zone.
+  const zone = resolveTimeZoneInput(habits?.zone ?? '') ?? offsetOf(msh.at(7)) ?? settings.zone;
+  const sender = { application, facility, zone, authorities, localCodes, habits, problems };
+  const obr = body.find(({ name }) => name === 'OBR');
+  const sent =
+    dateTime(msh, 7, sender) ??
+    dateTime(evn, 2, sender) ??
+    dateTime(obr, 22, sender) ??
+    dateTime(obr, 7, sender);
+  if (sent === undefined) throw new Hl7Error('field-missing', 'MSH-7 has no valid time');
+  const recorded = instant(dateTime(evn, 2, sender)) ?? sent;
+  const occurred = dateTime(evn, 6, sender) ?? recorded;
   const groups = groupByPatient(body.filter((segment) => segment !== evn));
-  return groups.map((group) => {
-    const [pid] = group;
-    const find = (name: string): Segment | undefined => group.find((segment) => segment.name === name);
-    const demographics = readDemographics(pid, context);
-    const { name, birthDate, gender } = demographics;
-    const identifier = readIdentifiers(pid, [3, 2], context);
-    if (identifier.length === 0 && name === undefined)
-      throw new Hl7Error('field-missing', 'PID has neither a patient number nor a name');
-    return {
-      ...header,
-      digest: derivedId(
-        header,
-        [evn, ...group].map((segment) => segment?.toString().trimEnd()),
-      ),
-      sent,
-      recorded,
-      original:
-        groups.length === 1
-          ? bytes
-          : joinBytes([...shared, ...group].flatMap((segment) => [segment.bytes, Uint8Array.of(0x0d)])),
-      patient: compact({ resourceType: 'Patient', identifier, name, birthDate, gender }),
-      demographics,
-      priorIdentifiers: MERGE_EVENTS.includes(event) ? readPrior(find('MRG'), context) : [],
-      visit: readVisit(pid, find('PV1'), { event, occurred }, context),
-      allergies: type === 'ADT' ? readAllergies(group, facility) : {},
-      orders: type === 'ORU' ? readOrders(group, context) : [],
-      unconverted: [...UNCONVERTED, ...(type === 'ADT' ? ['OBX'] : [])].filter((kind) =>
-        group.some((segment) => segment.name === kind && !(type === 'ADT' && namesAllergen(segment))),
-      ),
-    };
+  return groups.map((group) => ({
+    ...header,
+    digest: derivedId(
+      header,
+      [evn, ...group].map((segment) => segment?.identity),
+    ),
+    sent,
+    recorded,
+    original:
+      groups.length === 1
+        ? bytes
+        : joinBytes([...shared, ...group].flatMap((segment) => [segment.bytes, Uint8Array.of(0x0d)])),
+    ...readContent(group, { ...header, occurred }, { ...sender, problems: new Set(problems) }),
+  }));
+}
+
+function readContent(
+  group: readonly [Segment, ...Segment[]],
+  { type, event, occurred }: Header & { readonly occurred: string },
+  context: SenderContext,
+): Omit<PatientMessage, keyof Header | 'digest' | 'sent' | 'recorded' | 'original'> {
+  const [pid] = group;
+  const find = (name: string): Segment | undefined => group.find((segment) => segment.name === name);
+  const demographics = readDemographics(pid, context);
+  const { name, birthDate, gender } = demographics;
+  const identifier = readIdentifiers(pid, [3, 2], context);
+  if (identifier.length === 0 && name === undefined)
+    throw new Hl7Error('field-missing', 'PID has neither a patient number nor a name');
+  const hasResults = type === 'ORU' || type === 'OUL';
+  const groups = groupOrders(group, event);
+  if (hasResults && groups.length === 0)
+    throw new Hl7Error('segment-sequence', 'a patient has no OBR segment');
+  const converted = hasResults ? groups : incidentalResults(groups, context);
+  const results = new Set(
+    (type === 'ADT' ? converted : groups).flatMap((one) => one.results.map(({ obx }) => obx)),
+  );
+  const left = group.filter((segment) => !namesAllergen(segment) && !results.has(segment));
+  if (left.some((segment) => ['AL1', 'IAM'].includes(segment.name) && segment.raw(5) + segment.raw(6) !== ''))
+    context.problems.add('an AL1 or IAM segment does not name its allergen');
+  if (MANUAL_EVENTS.has(event))
+    context.problems.add(
+      `the event ${event} is kept but not applied: check whether the record needs the same change`,
+    );
+  return {
+    patient: compact({ resourceType: 'Patient', identifier, name, birthDate, gender }),
+    demographics: PATIENT_EVENTS.has(event) ? demographics : {},
+    priorIdentifiers: MERGE_EVENTS.includes(event) ? readPrior(find('MRG'), context) : [],
+    visit: readVisit(pid, find('PV1'), { event, occurred }, context),
+    visitKey: type === 'ADT' ? visitKey(pid, find('PV1'), context.facility) : undefined,
+    allergies: readAllergies(group, context.facility),
+    orders: readOrders(converted, context),
+    document: type === 'MDM' ? readDocument(find('TXA'), groups, event, context) : undefined,
+    unconverted: CLINICAL_SEGMENTS.filter((kind) => left.some((segment) => segment.name === kind)),
+    problems: [...context.problems],
+  };
+}
+
+/**
+ * The OBX segments of an admission or a document that are results too: dated vital signs, and whatever is flagged as
+ * critical. Later messages repeat them, so those of one time form one order.
+ */
+function incidentalResults(groups: readonly OrderGroup[], context: SenderContext): OrderGroup[] {
+  return groups.flatMap((group) => {
+    const results = group.results.filter(
+      ({ obx }) =>
+        /\b(?:HH|LL|AA)\b/.test(obx.raw(8)) ||
+        (obx.raw(5) !== '' && isVitalSign(obx, context) && dateTime(obx, 14, context) !== undefined),
+    );
+    return [...Map.groupBy(results, ({ obx }) => obx.raw(14)).values()].map((some) => ({
+      ...group,
+      notes: [],
+      results: some,
+    }));
   });
 }
 
-function checkHeader(msh: Segment, event: string, { processingId = 'P' }: Hl7Settings): void {
-  const events = EVENTS.get(msh.at(9));
-  if (events === undefined) throw new Hl7Error('message-type', 'MSH-9 must be ADT or ORU');
-  if (!events.includes(event))
-    throw new Hl7Error('event-code', `the event in MSH-9 must be one of ${events.join(' ')}`);
-  if (msh.at(10) === '') throw new Hl7Error('field-missing', 'MSH-10 has no control id');
+function checkHeader(msh: Segment, { type, event }: Header, { processingId = 'P' }: Hl7Settings): void {
+  const events = EVENTS.get(type);
+  if (events === undefined) throw new Hl7Error('message-type', 'MSH-9 must be ADT, ORU, OUL or MDM');
+  if (!events.test(event) || (type === 'ADT' && /^[RT]/.test(event)))
+    throw new Hl7Error('event-code', 'the event in MSH-9 is not supported');
   if (msh.at(11) !== processingId)
     throw new Hl7Error(
       'processing-id',
       `MSH-11 must be ${processingId}, so that test and production data stay apart`,
     );
-  if (!/^2\.\d/.test(msh.at(12))) throw new Hl7Error('version', 'MSH-12 must name a version 2.x');
+  if (!/^v?2\.\d|^$/i.test(msh.at(12))) throw new Hl7Error('version', 'MSH-12 must name a version 2.x');
 }
 
 function groupByPatient(body: readonly Segment[]): [Segment, ...Segment[]][] {
@@ -123,9 +197,9 @@ function groupByPatient(body: readonly Segment[]): [Segment, ...Segment[]][] {
     if (name === 'ADD' || (name === 'DSC' && segment.at(1) !== ''))
       throw new Hl7Error(
         'segment-sequence',
-        'continuations (ADD, DSC) are not supported: send the message whole',
+        'it continues in another message (ADD, DSC): send the message whole',
       );
-    if (groups.length === 0 && ['OBR', 'OBX', 'PV1', 'MRG'].includes(name))
+    if (groups.length === 0 && ['OBR', 'OBX', 'PV1', 'MRG', 'AL1', 'IAM'].includes(name))
       throw new Hl7Error('segment-sequence', `${name} has no PID segment before it`);
     if (name === 'PID') groups.push([segment]);
     else groups.at(-1)?.push(segment);

@@ -1,10 +1,31 @@
 /** Names by which other code recognises converted resources without loading the parser. */
-import { codingsOf, isObject } from '../resource.ts';
+import { at, codingsOf, isObject, textOf, type JsonObject } from '../resource.ts';
 
 export const HL7_ID_PREFIX = 'hl7-';
 export const HL7_SYSTEM = 'urn:phr-mesh:hl7';
 /** The code system of an original message's type, and of its sharing category. */
 export const HL7_ORIGINAL_SYSTEM = 'urn:phr-mesh:hl7:original';
+
+/** The extension of a void result that a later version of its report has replaced. */
+export const HL7_REPLACED_URL = `${HL7_SYSTEM}:replaced`;
+
+/** Some senders put the number of a line, as in "Report Line 7", where the test belongs. */
+export const LINE_NAME = /^(?:report |text )?line ?\d+$/i;
+
+export const isFromMessage = (resource: JsonObject | undefined): boolean =>
+  textOf(resource?.['id'])?.startsWith(HL7_ID_PREFIX) === true;
+
+export const isOriginal = ({ type }: JsonObject): boolean =>
+  codingsOf(type).some(({ system }) => system === HL7_ORIGINAL_SYSTEM);
+
+/** An original's message with one character for each byte, since its character set is not stored. */
+export function originalText(original: JsonObject): string {
+  try {
+    return atob(textOf(at(original, 'content', 'attachment', 'data')) ?? '');
+  } catch {
+    return '';
+  }
+}
 
 /** An original whose clinical content is all in other resources. Summaries need neither open it nor warn of it. */
 export const isConvertedOriginal = (resource: unknown): boolean =>

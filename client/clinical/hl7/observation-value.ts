@@ -1,29 +1,29 @@
 /** Reads the value, unit, range and flags of an OBX segment. A value that does not fit its type is kept as text. */
-import { fromHex, utf8 } from '#crypto';
-import { toBase64 } from '../fhir/attachment.ts';
+import { unknownFlags } from '../display/measurements/flags.ts';
+import { isAmbiguousNumber } from '../import/table/parse-value.ts';
+import { withoutMdcUnit } from '../measurement/standard-codes.ts';
 import { lookupOwn, type JsonObject } from '../resource.ts';
 import { concept, conceptText, decimal, TERMINOLOGY, UCUM } from './datatypes.ts';
-import { Hl7Error } from './hl7-error.ts';
 import type { Field, Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
 
 /** The flags of HL7 table 0078 that FHIR has under the same code. */
-const FLAGS = new Set('L H LL HH LU HU < > N A AA U D B W S R I POS NEG IND DET ND RR NR WR'.split(' '));
-
-const MEDIA_TYPES: Readonly<Record<string, string>> = {
-  pdf: 'application/pdf',
-  rtf: 'application/rtf',
-  xml: 'application/xml',
-  jpeg: 'image/jpeg',
-  jpg: 'image/jpeg',
-  png: 'image/png',
-  gif: 'image/gif',
-  tiff: 'image/tiff',
-  html: 'text/html',
-  plain: 'text/plain',
-};
+const FLAGS = new Set(
+  'L H LL HH LU HU < > N A AA U D B W S R I SDD NS MS VS POS NEG IND DET ND RR NR WR'.split(' '),
+);
+/** Widespread spellings of "critical" and "panic". A bare `C` is not among them, because it also means "corrected". */
+const CRITICAL_FLAGS: Readonly<Record<string, string>> = Object.fromEntries([
+  ...['H', 'L'].flatMap((side) =>
+    ['C#', '#C', 'P#', '#P', '#*', '*#', '#!', '!#'].map((form) => [form.replace('#', side), side + side]),
+  ),
+  ['CRIT', 'AA'],
+]);
 
 /** @param lines one OBX, or several that hold the lines of one text */
-export function readValue(lines: readonly [Segment, ...Segment[]], facility: string): JsonObject {
+export function readValue(
+  lines: readonly [Segment, ...Segment[]],
+  { facility, problems }: SenderContext,
+): JsonObject {
   const [obx] = lines;
   const type = obx.at(2);
   const unit = readUnit(obx.field(6));
@@ -33,69 +33,75 @@ export function readValue(lines: readonly [Segment, ...Segment[]], facility: str
     return {
       valueCodeableConcept: only ? concept(only, facility) : { text: values.map(conceptText).join('; ') },
     };
-  if (type === 'ED') return { valueString: only?.at(5) || values.length > 1 ? 'Attached to the report' : '' };
-  const text =
-    type === 'SN' ? values.map(structuredText).join('\n') : lines.map((line) => line.text(5)).join('\n');
+  const isNumber = ['NM', 'NUM', 'SN'].includes(type);
+  // Two numbers on two lines would be read as one with a space between its thousands.
+  const text = isNumber
+    ? values.map((one) => (type === 'SN' ? structuredText(one) : one.text)).join('; ')
+    : lines.map((line) => line.text(5)).join('\n');
   // Some laboratories send every number as ST.
-  const isNumeric = type === 'NM' || type === 'SN' || unit.unit !== '';
+  const isNumeric = isNumber || unit.unit !== '';
   const [, comparator, number = ''] = /^(?:([<>]=?)|=)? ?(\S+)$/.exec(text.trim()) ?? [];
-  const value = isNumeric ? decimal(number) : undefined;
+  const value = isNumeric ? localDecimal(number) : undefined;
   if (value !== undefined) return { valueQuantity: { value, comparator, ...unit } };
-  return { valueString: /\d$|^[<>= ]*\d.*$/.test(text) ? `${text} ${unit.unit}`.trimEnd() : text };
+  if (isNumeric && isAmbiguousNumber(number, undefined))
+    problems.add('OBX-5 has a number whose comma may mark decimals or thousands, so it is kept as text');
+  const isMeasure = /\d$/.test(text) || /^[<>= ]*\d.*$/.test(text);
+  return { valueString: isMeasure ? `${text} ${unit.unit}`.trimEnd() : text };
 }
+
+/** NM, or a number with a decimal comma that cannot be a mark between thousands. */
+const localDecimal = (text: string): unknown =>
+  decimal(text) ?? (isAmbiguousNumber(text, undefined) ? undefined : decimal(text.replace(',', '.')));
 
 /** SN, as in `>300`, `1:128`, `5-10` or `2+`. Two numbers without a separator must not run together. */
 const structuredText = (sn: Field): string =>
   [sn.at(1).replace(/\d$/, '$& '), sn.at(2), sn.at(3).replace(/^(?=\d|$)/, ' '), sn.at(4)].join('').trim();
 
 function readUnit(field: Field): { unit: string; system?: string; code?: string } {
-  const [code, text] = [field.at(1), field.at(2)];
-  // In `10^9/L`, the caret is rarely escaped.
-  if (code.endsWith('10') && /^-?\d/.test(text)) return { unit: `${code}^${text}` };
-  if (code !== '' && field.at(3).toUpperCase() === 'UCUM') return { unit: code, system: UCUM, code };
+  // The caret of an exponent, as in `10^9/L` or `kg/m^2`, is rarely escaped.
+  const parts: string[] = [];
+  for (const part of field.components) {
+    const base = parts.at(-1) ?? '';
+    const isExponent = base.endsWith('10')
+      ? /^-?\d/.test(part)
+      : /[a-z)]$/i.test(base) && /^(?:[23]|-[123])(?:$|[/)\]]|\.\D)/.test(part);
+    parts.push(isExponent ? `${parts.pop()}^${part}` : part);
+  }
+  const [code = '', text = '', system = ''] = parts;
+  const ucum = system.toUpperCase() === 'MDC' ? [code, text].map(withoutMdcUnit) : [];
+  const known = system.toUpperCase() === 'UCUM' ? code : ucum.find((one) => !parts.includes(one));
+  if (known) return { unit: known, system: UCUM, code: known };
   return { unit: /^\d*$/.test(code) ? text || code : code };
 }
 
 export function readRange(obx: Segment): JsonObject {
   const text = obx.text(7).trim();
-  const [, from = '', to = ''] = /^(-?[\d.]+) ?- ?([+-]?[\d.]+)$/.exec(text) ?? [];
-  const [low, high] = [from, to].map((bound) => ({ value: decimal(bound), ...readUnit(obx.field(6)) }));
+  const [, from = '', to = ''] = /^(-?[\d.,]+) ?- ?([+-]?[\d.,]+)$/.exec(text) ?? [];
+  const [low, high] = [from, to].map((bound) => ({ value: localDecimal(bound), ...readUnit(obx.field(6)) }));
   return low?.value === undefined || high?.value === undefined ? { text } : { low, high, text };
 }
 
-export function readFlags(lines: readonly Segment[]): JsonObject[] {
+export function readFlags(
+  lines: readonly Segment[],
+  { habits, localCodes, problems }: SenderContext,
+): JsonObject[] {
   const flags = new Map(
     lines.flatMap((obx) => obx.repetitions(8)).map((flag) => [flag.at(1).toUpperCase(), flag]),
   );
-  return [...flags].map(([code, flag]) =>
-    FLAGS.has(code)
-      ? { coding: [{ system: `${TERMINOLOGY}/v3-ObservationInterpretation`, code }] }
-      : { text: conceptText(flag) },
-  );
-}
-
-/** ED. @throws Hl7Error */
-export function readAttachments(obx: Segment): JsonObject[] {
-  if (obx.at(2) !== 'ED') return [];
-  return obx
-    .repetitions(5)
-    .filter((ed) => ed.at(5) !== '')
-    .map((ed) => ({
-      contentType:
-        lookupOwn(MEDIA_TYPES, (ed.at(3) || ed.at(2)).toLowerCase().split('/').at(-1) ?? '') ??
-        'application/octet-stream',
-      data: base64Of(ed.at(4).toUpperCase(), ed.at(5)),
-      title: conceptText(obx.field(3)),
-    }));
-}
-
-function base64Of(encoding: string, data: string): string {
-  try {
-    if (encoding === 'BASE64') return btoa(atob(data));
-    if (encoding === 'HEX') return toBase64(fromHex(data.toLowerCase()));
-  } catch {
-    throw new Hl7Error('data-type', 'OBX-5 has a file that is not in the encoding it names');
-  }
-  if (encoding === 'A') return toBase64(utf8(data));
-  throw new Hl7Error('table-value', 'OBX-5 has a file whose encoding is not Base64, Hex or A');
+  flags.delete('N/A');
+  const coded = (code: string): JsonObject => ({
+    coding: [{ system: `${TERMINOLOGY}/v3-ObservationInterpretation`, code }],
+  });
+  return [...flags].map(([code, flag]) => {
+    const text = conceptText(flag);
+    const own = habits?.flags.find((one) => one.flag === flag.at(1))?.means;
+    if (own !== undefined || FLAGS.has(code)) return coded(own ?? code);
+    // The institution's meaning is stored beside the record when it is written.
+    if (localCodes?.flags.some((one) => one.flag === text)) return { text };
+    const critical = lookupOwn(CRITICAL_FLAGS, code);
+    if (critical !== undefined) return { ...coded(critical), text };
+    if (unknownFlags({ interpretation: { text } }).length > 0)
+      problems.add('OBX-8 has an unknown flag, which may mean "critical": add it to the local codes');
+    return { text };
+  });
 }

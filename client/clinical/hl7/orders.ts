@@ -1,6 +1,6 @@
-/** Reads the orders and results of one patient in an ORU message (v2.5.1, chapter 7). */
-import { codingsOf, lookupOwn, type JsonObject } from '../resource.ts';
-import { LOINC, VITAL_SIGN_CODES } from '../vitals/vital-sign-codes.ts';
+/** Reads the orders and results of one patient (v2.5.1, chapter 7). */
+import { lookupOwn, type JsonObject } from '../resource.ts';
+import { readAttachments } from './attachments.ts';
 import {
   compact,
   concept,
@@ -12,13 +12,32 @@ import {
   TERMINOLOGY,
 } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
-import { readAttachments, readFlags, readRange, readValue } from './observation-value.ts';
-import type { SenderContext } from './patient.ts';
-import { stageOf, type ResultStatus } from './revision.ts';
+import { readFlags, readRange, readValue } from './observation-value.ts';
+import {
+  isDeviceCode,
+  isVitalSign,
+  orderCategory,
+  specimenOf,
+  type OrderCategory,
+} from './order-category.ts';
+import {
+  groupResults,
+  isAppendedLine,
+  isolateLabels,
+  testOf,
+  type OrderGroup,
+  type ResultGroup,
+} from './order-groups.ts';
+import { isWithdrawn, stageOf, type ResultStatus } from './revision.ts';
 import type { Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
 
 /** Orders and results of one patient. They must fit into one FHIR transaction. */
 const RESULTS_MAX = 500;
+
+export const ATTACHED = 'Attached to the report';
+export const DAMAGED = 'A file was sent, but it is damaged or incomplete';
+export const ADDENDUM = /^\W*(?:addend|supplementary|nachtrag|nachbefund|ergänzung|complément)/i;
 
 type StatusTable = Readonly<Record<string, ResultStatus>>;
 const COMMON_STATUSES: StatusTable = {
@@ -31,6 +50,12 @@ const COMMON_STATUSES: StatusTable = {
   X: 'cancelled',
   D: 'entered-in-error',
   W: 'entered-in-error',
+  PRELIMINARY: 'preliminary',
+  FINAL: 'final',
+  CORRECTED: 'corrected',
+  CANCELLED: 'cancelled',
+  CANCELED: 'cancelled',
+  CA: 'cancelled',
 };
 /** HL7 table 0085. */
 const RESULT_STATUSES: StatusTable = {
@@ -49,193 +74,236 @@ const ORDER_STATUSES: StatusTable = {
   N: 'registered',
   A: 'preliminary',
   M: 'preliminary',
+  B: 'corrected',
+  Y: 'unknown',
+  Z: 'unknown',
 };
-/** HL7 table 0074. */
-const IMAGING_SECTIONS = new Set('RAD RX CT NMR NMS CUS OUS RUS VUS XRC'.split(' '));
-const PROCEDURE_SECTIONS = new Set('AU CTH EC EN PF'.split(' '));
 
 export interface Order {
   /** The sender, order number and test. Laboratories reuse numbers, so the collection time counts as well. */
   readonly key: string;
+  /** The sender and order number, from which `orderKey` derives the keys of other tests on the same order. */
+  readonly source: readonly unknown[];
+  /** If a message repeats a test under one number, the key that one more repetition would have. */
+  readonly nextKey: string;
   readonly isNumbered: boolean;
   readonly status: ResultStatus;
   readonly collected: string | undefined;
   readonly issued: string | undefined;
-  readonly category: 'laboratory' | 'imaging' | 'procedure';
+  readonly category: OrderCategory;
+  /** OBR-26: the result that this order follows from, such as the isolate of a susceptibility panel. */
+  readonly parent: { readonly test: string; readonly subId: string; readonly name: string } | undefined;
+  /** The identifiers of the order that OBR-29 names, or else those of this one. */
+  readonly parentNumbers: readonly JsonObject[];
+  /** Whether OBX-4 holds numbers, and some are missing from their sequence. */
+  readonly skipsLines: boolean;
   /** Further elements of the DiagnosticReport. */
   readonly elements: JsonObject;
   readonly results: readonly Result[];
 }
 
+/** The numbers that OBX-4 gives the lines of a text. */
+export type LineSpan = readonly [first: number, last: number, count: number];
+
 export interface Result {
-  /** OBX-3 and OBX-4. */
-  readonly key: string;
+  /** OBX-3. */
+  readonly test: string;
+  /** OBX-4. */
+  readonly subId: string;
+  readonly kind: ResultGroup['kind'] | 'addendum';
+  readonly span: LineSpan | undefined;
+  /** OBX-2. */
+  readonly valueType: string;
   readonly status: ResultStatus;
   /** The status U, which makes an earlier value final without repeating it. */
   readonly isStatusOnly: boolean;
+  /** The status A, which some senders use for a correction and others for an addendum. */
+  readonly isAmended: boolean;
   /** Further elements of the Observation. */
   readonly elements: JsonObject;
   readonly attachments: readonly JsonObject[];
 }
 
-interface ResultGroup {
-  readonly lines: [Segment, ...Segment[]];
-  readonly notes: string[];
-}
-
-interface OrderGroup {
-  readonly obr: Segment;
-  readonly orc: Segment | undefined;
-  spm?: Segment;
-  readonly notes: string[];
-  readonly results: Map<string, ResultGroup[]>;
-}
+/** The ids of stored records derive from these two keys, so they must never change. */
+export const orderKey = (source: Order['source'], test: string, parentSubId: string): string =>
+  derivedId(...source, test, parentSubId);
+export const resultId = (reportId: unknown, test: string, subId: string, position = 0): string =>
+  derivedId(reportId, JSON.stringify([test, subId]), position);
 
 /** @throws Hl7Error */
-export function readOrders(segments: readonly Segment[], context: SenderContext): Order[] {
-  const orders = groupSegments(segments).map((group) => readOrder(group, context));
-  if (orders.length === 0) throw new Hl7Error('segment-sequence', 'a patient has no OBR segment');
-  const names = orders.flatMap(({ key, collected, results }) => [
-    ...new Set(results.map((result) => `${key} ${collected} ${result.key}`)),
-  ]);
-  if (new Set(names).size < names.length)
-    throw new Hl7Error(
-      'segment-sequence',
-      'two OBR segments report the same result: give each its own OBR-3',
-    );
-  if (orders.reduce((sum, { results }) => sum + 1 + results.length, 0) > RESULTS_MAX)
+export function readOrders(groups: readonly OrderGroup[], context: SenderContext): Order[] {
+  const isolates = isolateLabels(groups);
+  const sorted = groups.map((group) => ({ group, results: groupResults(group.results, isolates, context) }));
+  if (sorted.reduce((sum, { results }) => sum + 1 + results.length, 0) > RESULTS_MAX)
     throw new Hl7Error('too-large', `a patient has more than ${RESULTS_MAX} orders and results`);
-  return orders;
+  return separateRepetitions(sorted.map(({ group, results }) => readOrder(group, results, context)));
 }
 
-const isText = (obx: Segment): boolean => ['TX', 'FT', 'ST'].includes(obx.at(2)) && obx.at(6) === '';
-const testOf = (segment: Segment, position: number): string =>
-  segment.at(position) || segment.at(position, 4) || conceptText(segment.field(position));
-
-function groupSegments(segments: readonly Segment[]): OrderGroup[] {
-  const orders: OrderGroup[] = [];
-  const patientNotes: string[] = [];
-  let notes = patientNotes;
-  let orc: Segment | undefined;
-  for (const segment of segments) {
-    const order = orders.at(-1);
-    if (segment.name === 'NTE') notes.push(segment.text(3));
-    else if (segment.name === 'ORC') [orc, notes] = [segment, []];
-    else if (segment.name === 'SPM' && order !== undefined) order.spm ??= segment;
-    else if (segment.name === 'OBR') {
-      notes = [...(order === undefined ? patientNotes : []), ...(orc === undefined ? [] : notes)];
-      orders.push({ obr: segment, orc, notes, results: new Map() });
-      orc = undefined;
-    } else if (segment.name === 'OBX') {
-      if (order === undefined) throw new Hl7Error('segment-sequence', 'an OBX segment comes before its OBR');
-      notes = addResult(order, segment).notes;
-    }
-  }
-  return orders;
+/** Orders that report the same result under the same number and time differ only by their position. */
+function separateRepetitions(orders: readonly Omit<Order, 'nextKey'>[]): Order[] {
+  const [seen, counts] = [new Set<string>(), new Map<string, number>()];
+  const keyed = orders.map((order) => {
+    const name = `${order.key} ${order.collected}`;
+    const results = order.results.map(({ test, subId }) => JSON.stringify([name, test, subId]));
+    const isRepetition = results.some((result) => seen.has(result));
+    for (const result of results) seen.add(result);
+    if (isRepetition) counts.set(name, (counts.get(name) ?? 0) + 1);
+    return { order, name, key: isRepetition ? derivedId(order.key, counts.get(name)) : order.key };
+  });
+  return keyed.map(({ order, name, key }) => ({
+    ...order,
+    key,
+    nextKey: derivedId(order.key, (counts.get(name) ?? 0) + 1),
+  }));
 }
 
-/** Text segments with the same test and sub-id are the lines of one result. */
-function addResult({ results }: OrderGroup, obx: Segment): ResultGroup {
-  const key = JSON.stringify([testOf(obx, 3), obx.text(4)]);
-  const groups = results.get(key) ?? [];
-  results.set(key, groups);
-  const text = isText(obx) ? groups.find(({ lines }) => isText(lines[0])) : undefined;
-  const group = text ?? { lines: [obx], notes: [] };
-  if (text === undefined) groups.push(group);
-  else text.lines.push(obx);
-  return group;
-}
-
-function statusAt(segment: Segment, position: number, table: StatusTable): ResultStatus | undefined {
+function statusAt(
+  segment: Segment,
+  position: number,
+  table: StatusTable,
+  { problems }: SenderContext,
+): ResultStatus | undefined {
   const code = segment.at(position).toUpperCase();
   const status = lookupOwn(table, code);
-  if (status === undefined && code !== '')
-    throw new Hl7Error('table-value', `${segment.name}-${position} is not a known result status`);
-  return status;
+  if (status !== undefined || code === '') return status;
+  problems.add(`${segment.name}-${position} is not a known result status`);
+  return 'unknown';
 }
 
-function readOrder(group: OrderGroup, context: SenderContext): Order {
+function statedStatus({ obr, orc, results }: OrderGroup, context: SenderContext): ResultStatus | undefined {
+  const status = statusAt(obr, 25, ORDER_STATUSES, context);
+  const isCancelled = ['CA', 'OC', 'CR'].includes(orc?.at(1) ?? '') || orc?.at(5) === 'CA';
+  if (!isCancelled || isWithdrawn(status)) return status;
+  // Some senders cancel in ORC and leave the last status in OBR-25. Results that they repeat keep their own.
+  return status === undefined || results.every(({ obx }) => obx.at(11) !== '') ? 'cancelled' : status;
+}
+
+function readOrder(
+  group: OrderGroup,
+  resultGroups: readonly ResultGroup[],
+  context: SenderContext,
+): Omit<Order, 'nextKey'> {
   const { obr, orc, spm, notes } = group;
-  const { application, facility, zone } = context;
+  const { application, facility } = context;
   const filler = obr.at(3) === '' ? orc?.field(3) : obr.field(3);
-  const [number, placer] = [filler?.at(1) ?? '', obr.at(2) || (orc?.at(2) ?? '')];
-  const stated =
-    statusAt(obr, 25, ORDER_STATUSES) ?? (['CA', 'OC'].includes(orc?.at(1) ?? '') ? 'cancelled' : undefined);
-  const section = obr.at(24);
-  const category = IMAGING_SECTIONS.has(section)
-    ? 'imaging'
-    : PROCEDURE_SECTIONS.has(section)
-      ? 'procedure'
-      : 'laboratory';
-  const results = [...group.results].flatMap(([key, groups]) =>
-    groups.map((one) => ({
-      key,
-      ...readResult(one, { status: stated ?? 'unknown', category }, group, context),
-    })),
+  const placer = obr.at(2) || (orc?.at(2) ?? '');
+  const number = (filler?.at(1) ?? '') || (placer === '' ? group.sample : '');
+  const stated = statedStatus(group, context);
+  const category = orderCategory(group, context);
+  // A device describes its own parts in segments without a value, and may give the time only there.
+  const [parts, measured] = [true, false].map((isPart) =>
+    resultGroups.filter(
+      ({ lines: [obx] }) => (isDeviceCode(obx) && obx.at(2) + obx.raw(5) === '') === isPart,
+    ),
   );
-  const standing = results
-    .map(({ status }) => status)
-    .filter((status) => stageOf(status) < stageOf('cancelled'));
+  const results = (measured ?? []).map((one) => {
+    const holder = parts?.findLast(
+      ({ lines: [part] }) =>
+        part.at(14) !== '' && one.lines[0].text(4).startsWith(`${part.text(4).replace(/(?:\.0)+$/, '')}.`),
+    );
+    return readResult(
+      one,
+      { status: stated ?? 'unknown', category, holder: holder?.lines[0] },
+      group,
+      context,
+    );
+  });
+  const standing = results.map(({ status }) => status).filter((status) => !isWithdrawn(status));
+  const source = [application, facility, number || ['placer', placer], filler?.at(2) ?? ''];
+  const identifiers = (fillerNumber: string, placerNumber: string): JsonObject[] =>
+    Object.entries({ filler: fillerNumber, placer: placerNumber })
+      .filter(([, value]) => value !== '')
+      .map(([kind, value]) => ({ system: localSystem(kind, facility), value }));
+  const named = identifiers(obr.field(29).at(2, 1), obr.field(29).at(1, 1));
+  const parent = obr.field(26);
   return {
     // OBR-26 tells apart the susceptibility panels of two organisms in one culture.
-    key: derivedId(
-      application,
-      facility,
-      number || ['placer', placer],
-      filler?.at(2) ?? '',
-      testOf(obr, 4),
-      obr.at(26, 2),
-    ),
+    key: orderKey(source, testOf(obr, 4), obr.at(26, 2)),
+    source,
     isNumbered: number !== '',
     status: stated ?? standing.toSorted((a, b) => stageOf(a) - stageOf(b))[0] ?? 'unknown',
-    collected: dateTime(obr, 7, zone) ?? dateTime(spm, 17, zone),
-    issued: instant(dateTime(obr, 22, zone)),
+    collected:
+      dateTime(obr, 7, context) ??
+      dateTime(spm, 17, context) ??
+      (obr.toString() === 'OBR' ? dateTime(group.results[0]?.obx, 14, context) : undefined),
+    issued: instant(dateTime(obr, 22, context)),
     category,
+    parent:
+      obr.raw(26) === ''
+        ? undefined
+        : { test: parent.at(1, 1), subId: parent.at(2).replaceAll('&', '^'), name: parent.at(3) },
+    parentNumbers: named.length > 0 ? named : identifiers(number, placer),
+    skipsLines: skipsLines(group.results.map(({ obx }) => obx)),
     results,
     elements: compact({
-      identifier: [
-        number && { system: localSystem('filler', facility), value: number },
-        placer && { system: localSystem('placer', facility), value: placer },
-      ],
+      identifier: identifiers(number, placer),
       category: categoryConcepts(category),
       code: testOf(obr, 4) === '' ? { text: 'Results' } : concept(obr.field(4), facility),
       performer: [{ display: facility }],
-      conclusion: [obr.at(26, 3), ...notes].join('\n').trim(),
+      conclusion: notes.join('\n').trim(),
     }),
   };
 }
 
+const lineNumbers = (lines: readonly Segment[]): number[] =>
+  [...new Set(lines.map((obx) => obx.text(4)))]
+    .filter((subId) => /^\d{1,6}$/.test(subId))
+    .map(Number)
+    .toSorted((a, b) => a - b);
+
+const skipsLines = (lines: readonly Segment[]): boolean =>
+  lineNumbers(lines).some((number, i, all) => number > (all[i - 1] ?? 0) + 1);
+
 function readResult(
-  { lines: all, notes }: ResultGroup,
-  order: Pick<Order, 'status' | 'category'>,
-  { obr, spm }: OrderGroup,
-  { facility, zone }: SenderContext,
-): Omit<Result, 'key'> {
+  { lines: all, notes, kind }: ResultGroup,
+  order: Pick<Order, 'status' | 'category'> & { readonly holder: Segment | undefined },
+  group: OrderGroup,
+  context: SenderContext,
+): Result {
+  const { facility, habits, problems } = context;
   const statusOf = (line: Segment): ResultStatus =>
     order.status === 'entered-in-error'
       ? order.status
-      : (statusAt(line, 11, RESULT_STATUSES) ?? order.status);
+      : (statusAt(line, 11, RESULT_STATUSES, context) ?? order.status);
   const [obx = all[0], ...more] = all.filter((line) => statusOf(line) !== 'entered-in-error');
   const lines = [obx, ...more] as const;
-  if (testOf(obx, 3) === '' && !isText(obx))
-    throw new Hl7Error('field-missing', 'OBX-3 does not name the test');
-  const code = testOf(obx, 3) === '' ? { text: 'Report text' } : concept(obx.field(3), facility);
-  const specimen = spm ? conceptText(spm.field(4)) : obr.field(15).at(1, 2) || obr.field(15).at(1, 1);
-  const isVitalSign =
-    obr.at(24) + specimen === '' &&
-    codingsOf(code).some((one) => one.system === LOINC && VITAL_SIGN_CODES.has(one.code));
+  const test = testOf(obx, 3);
+  if (test === '' && kind === 'value') problems.add('OBX-3 does not name the test');
+  const unnamed = { text: kind === 'value' ? 'Unnamed result' : 'Report text' };
+  const specimen = specimenOf(group);
+  const isSign = group.obr.at(24) + specimen === '' && isVitalSign(obx, context);
+  const { attachments = [], isDamaged = false } = kind === 'file' ? readAttachments(lines, problems) : {};
+  const value =
+    kind === 'file'
+      ? { valueString: isDamaged ? DAMAGED : attachments.length > 0 ? ATTACHED : '' }
+      : readValue(lines, context);
+  // An addendum under a code of its own is a section like any other.
+  const isAddendum =
+    kind === 'text' &&
+    !ADDENDUM.test(conceptText(obx.field(3))) &&
+    (isAppendedLine(obx) || ADDENDUM.test(String(value['valueString'])));
+  const numbers = lineNumbers(all);
+  const isReportTime = habits?.obx14 === 'reported' && group.obr.at(7) + (group.spm?.at(17) ?? '') !== '';
   return {
+    test,
+    subId: all[0].text(4),
+    kind: isAddendum ? 'addendum' : kind,
+    span: numbers[0] === undefined ? undefined : [numbers[0], Math.max(...numbers), numbers.length],
+    valueType: obx.at(2),
     status:
       (['preliminary', 'corrected'] as const).find((status) => lines.map(statusOf).includes(status)) ??
       statusOf(obx),
     isStatusOnly: obx.at(11).toUpperCase() === 'U' && lines.every((line) => line.raw(5) === ''),
-    attachments: readAttachments(obx),
+    isAmended: obx.at(11).toUpperCase() === 'A',
+    attachments,
     elements: compact({
-      category: categoryConcepts(isVitalSign ? 'vital-signs' : order.category),
-      code,
-      effectiveDateTime: dateTime(obx, 14, zone),
-      ...readValue(lines, facility),
-      interpretation: readFlags(lines),
+      category: categoryConcepts(isSign ? 'vital-signs' : order.category),
+      code: test === '' ? unnamed : concept(obx.field(3), facility),
+      effectiveDateTime: isReportTime
+        ? undefined
+        : (dateTime(obx, 14, context) ?? dateTime(order.holder, 14, context)),
+      ...value,
+      interpretation: readFlags(lines, context),
       note: [{ text: notes.join('\n') }],
       specimen: { display: specimen.slice(0, 256) },
       referenceRange: [readRange(obx)],

@@ -1,10 +1,10 @@
 /** Reads the PID and MRG segments, and compares the patient of a message with a stored one. */
 import { differInSex, isSamePerson } from '../identity/people.ts';
-import type { ImportTimeZone } from '../import/table/time-zone.ts';
 import { lookupOwn, objectsOf, type JsonObject } from '../resource.ts';
 import { compact, dateTime, localSystem, TERMINOLOGY } from './datatypes.ts';
 import { Hl7Error } from './hl7-error.ts';
 import type { Field, Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
 
 const REPETITIONS_MAX = 32;
 const GENDERS: Readonly<Record<string, string>> = { F: 'female', M: 'male', O: 'other', A: 'other' };
@@ -21,28 +21,23 @@ const BIRTH_ADDRESSES = new Set(['N', 'BDL', 'BR', 'F']);
 /** Account, visit, subscriber and member numbers. An authority may issue them from the same range as patient numbers. */
 const IMPERSONAL_TYPES = new Set(['AN', 'VN', 'SN', 'MB']);
 
-export interface SenderContext {
-  /** MSH-3. */
-  readonly application: string;
-  /** MSH-4. */
-  readonly facility: string;
-  readonly zone: ImportTimeZone | undefined;
-  /** Identifier systems by `AUTHORITY` or `AUTHORITY:TYPE`. `@FACILITY` stands for a sender's missing authority. */
-  readonly authorities?: ReadonlyMap<string, string> | undefined;
-}
-
 /** Elements of a FHIR Patient. `null` deletes an element, and `undefined` leaves it as it is. */
-export function readDemographics(pid: Segment, { zone }: SenderContext): JsonObject {
-  const list = (position: number, read: (field: Field) => JsonObject): JsonObject[] | null | undefined =>
-    pid.isNull(position) ? null : compact({ all: boundedRepetitions(pid, position).map(read) }).all;
+export function readDemographics(pid: Segment, context: SenderContext): JsonObject {
+  const list = (position: number, read: (field: Field) => JsonObject): JsonObject[] | null | undefined => {
+    if (pid.isNull(position)) return null;
+    if (position === 5 || isBounded(pid, position))
+      return compact({ all: boundedRepetitions(pid, position).map(read) }).all;
+    context.problems.add(`PID-${position} is too long`);
+    return undefined;
+  };
   return {
     name: list(5, humanName) ?? undefined,
-    birthDate: dateTime(pid, 7, 0)?.slice(0, 10),
+    birthDate: dateTime(pid, 7, { ...context, zone: 0 })?.slice(0, 10),
     gender: pid.isNull(8) ? null : lookupOwn(GENDERS, pid.at(8).toUpperCase()),
     address: list(11, address),
     telecom: list(13, contactPoint),
     deceased:
-      dateTime(pid, 29, zone) ??
+      dateTime(pid, 29, context) ??
       lookupOwn({ Y: true, N: false }, pid.at(30)) ??
       (pid.isNull(30) ? null : undefined),
   };
@@ -90,10 +85,12 @@ function identifierSystem(field: Field, { authorities, facility }: SenderContext
     : localSystem('number', facility, name, type);
 }
 
+const isBounded = (segment: Segment, position: number): boolean =>
+  segment.repetitions(position).length <= REPETITIONS_MAX &&
+  segment.raw(position).length <= 256 * REPETITIONS_MAX;
+
 function boundedRepetitions(segment: Segment, position: number): Field[] {
-  const fields = segment.repetitions(position);
-  if (fields.length <= REPETITIONS_MAX && segment.raw(position).length <= 256 * REPETITIONS_MAX)
-    return fields;
+  if (isBounded(segment, position)) return segment.repetitions(position);
   throw new Hl7Error(
     'too-large',
     `${segment.name}-${position} is too long or repeats more than ${REPETITIONS_MAX} times`,

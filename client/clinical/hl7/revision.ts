@@ -16,7 +16,9 @@ const STAGES = [
 ] as const;
 export type ResultStatus = (typeof STAGES)[number];
 
-export const stageOf = (status: unknown): number => STAGES.indexOf(status as ResultStatus);
+/** An addendum is stored as `amended`. */
+export const stageOf = (status: unknown): number =>
+  STAGES.indexOf(status === 'amended' ? 'corrected' : (status as ResultStatus));
 export const isWithdrawn = (status: unknown): boolean => stageOf(status) >= stageOf('cancelled');
 
 export interface Revision {

@@ -3,7 +3,8 @@
  * and the null value are handled here.
  */
 import { Hl7Context, Hl7Segment } from '@medplum/core';
-import { fromHex } from '#crypto';
+import { fromHex, utf8 } from '#crypto';
+import { joinBytes } from '../import/streams/byte-reader.ts';
 import { withoutBom } from '../json-bytes.ts';
 import { lookupOwn } from '../resource.ts';
 import { Hl7Error } from './hl7-error.ts';
@@ -28,6 +29,8 @@ const CHARSETS: Readonly<Record<string, string>> = {
 interface Syntax {
   readonly context: Hl7Context;
   decode(bytes: Uint8Array): string;
+  /** Set if MSH-18 names another character set than the one in use. */
+  readonly decodeAsDeclared?: Syntax['decode'];
 }
 
 /** One repetition of a field. Positions count from 1, and absent or null parts read as ''. */
@@ -46,6 +49,10 @@ export class Field {
       this.#components.join(this.#syntax.context.componentSeparator),
       this.#syntax,
     ).trimEnd();
+  }
+
+  get components(): string[] {
+    return this.#components.map((_, i) => this.at(i + 1));
   }
 
   at(component: number, subcomponent?: number): string {
@@ -103,8 +110,20 @@ export class Segment {
     return this.#parsed.getField(position)?.toString().trim() ?? '';
   }
 
+  /** A segment without fields, to stand in for one that the message lacks. */
+  blank(name: string): Segment {
+    return new Segment(utf8(name), this.#syntax);
+  }
+
   toString(): string {
     return this.#parsed.toString();
+  }
+
+  /** The text by which a repeated message is recognised. It follows MSH-18 even where that is wrong, as stored digests do. */
+  get identity(): string {
+    const { context, decodeAsDeclared } = this.#syntax;
+    const parsed = decodeAsDeclared ? Hl7Segment.parse(decodeAsDeclared(this.bytes), context) : this.#parsed;
+    return parsed.toString().trimEnd();
   }
 }
 
@@ -121,32 +140,85 @@ export function peekHeader(message: Uint8Array): Segment | undefined {
 
 /**
  * @param charset overrides MSH-18
+ * @param problems collects the faults that were worked around
  * @throws Hl7Error
  */
-export function decodeSegments(message: Uint8Array, charset?: string): [Segment, ...Segment[]] {
+export function decodeSegments(
+  message: Uint8Array,
+  charset?: string,
+  problems = new Set<string>(),
+): [Segment, ...Segment[]] {
   if (message.length > MESSAGE_BYTES_MAX) throw new Hl7Error('too-large', 'the message is larger than 4 MiB');
   const [first = new Uint8Array(), ...lines] = splitSegments(withoutBom(message));
   const context = delimitersOf(first);
   if (context === undefined)
     throw new Hl7Error('segment-sequence', 'the message does not begin with an MSH segment');
-  const delimiters = first.subarray(3, 8);
+  if (declaredDelimiters(first) === undefined)
+    problems.add('MSH-2 is invalid, so the usual delimiters were assumed');
+  const delimiters = utf8(context.fieldSeparator + context.getMsh2());
   if (message.reduce((sum, byte) => sum + Number(delimiters.includes(byte)), 0) > DELIMITERS_MAX)
     throw new Hl7Error('too-large', `the message has more than ${DELIMITERS_MAX} delimiters`);
-  const syntax = { context, decode: decoderFor(charset ?? peekHeader(message)?.at(18) ?? '') };
-  const rest = lines.map((line) => new Segment(line, syntax));
-  for (const [i, { name }] of rest.entries()) {
-    if (name === 'MSH')
-      throw new Hl7Error('segment-sequence', 'there is a second MSH segment: send one message at a time');
-    if (!/^[A-Z][A-Z0-9]{2}$/.test(name))
-      throw new Hl7Error(
-        'segment-sequence',
-        `segment ${i + 2} has no name: look for a line break inside a field`,
-      );
-  }
-  return [new Segment(first, syntax), ...rest];
+  const name = charset ?? peekHeader(message)?.at(18) ?? '';
+  const declared = { context, decode: decoderFor(name, problems) };
+  // Accented text in a single-byte character set is practically never valid UTF-8.
+  const isMislabelled =
+    /8859|1252|latin/i.test(name) && message.some((byte) => byte > 0x7f) && isUtf8(message);
+  const syntax = isMislabelled
+    ? { context, decode: decoderFor('', problems), decodeAsDeclared: declared.decode }
+    : declared;
+  const rest = joinBrokenLines(lines, context.fieldSeparator, problems).map(
+    (line) => new Segment(line, syntax),
+  );
+  if (rest.some((segment) => segment.name === 'MSH'))
+    throw new Hl7Error('segment-sequence', 'there is a second MSH segment: send one message at a time');
+  // The sender's name is part of stored ids, so the header is always read as declared.
+  return [new Segment(first, declared), ...rest];
 }
 
-function delimitersOf(header: Uint8Array): Hl7Context | undefined {
+/** Joins a segment with its ADD segments, and with the lines that a line break inside a field has split off. */
+function joinBrokenLines(
+  lines: readonly Uint8Array[],
+  separator: string,
+  problems: Set<string>,
+): Uint8Array[] {
+  const segments: Uint8Array[][] = [];
+  for (const [i, line] of lines.entries()) {
+    const head = byteString(line.subarray(0, 12));
+    const name = head.split(separator)[0] ?? '';
+    const last = segments.at(-1);
+    const isNote = byteString(last?.[0]?.subarray(0, 3) ?? new Uint8Array()) === 'NTE';
+    // An empty ADD at the end announces another message. Senders use those of a note for its further lines.
+    if (name === 'ADD' && last !== undefined && (line.length > 4 || i < lines.length - 1))
+      last.push(isNote ? Uint8Array.of(LF) : new Uint8Array(), line.subarray(4));
+    else if (/^[A-Z][A-Z0-9]{2}$/.test(name)) segments.push([line]);
+    // A damaged name could put results under the wrong patient or order.
+    else if (
+      last === undefined ||
+      (name !== head && /(?:^|[^a-z])(?:MSH|PID|ORC|OB[RX]|AL1|IAM)\s*$/i.test(name))
+    )
+      throw new Hl7Error('segment-sequence', `segment ${i + 2} has no name`);
+    else {
+      last.push(Uint8Array.of(LF), line);
+      problems.add('a line has no segment name, and was read as part of the line before it');
+    }
+  }
+  return segments.map((parts) => (parts.length === 1 && parts[0] ? parts[0] : joinBytes(parts)));
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const delimitersOf = (header: Uint8Array): Hl7Context | undefined =>
+  declaredDelimiters(header) ??
+  (byteString(header.subarray(0, 5)) === 'MSH|^' ? new Hl7Context() : undefined);
+
+function declaredDelimiters(header: Uint8Array): Hl7Context | undefined {
   const delimiters = /^MSH([!-/:-@[-`{-~]{5})/.exec(byteString(header.subarray(0, 8)))?.[1]?.split('') ?? [];
   return new Set(delimiters).size === 5 ? new Hl7Context('\r', ...delimiters) : undefined;
 }
@@ -173,23 +245,30 @@ const startsSegment = (bytes: Uint8Array, at: number, separator: number | undefi
   bytes[at + 3] === separator && /^[A-Z][A-Z0-9]{2}/.test(byteString(bytes.subarray(at, at + 3)));
 
 /** Senders that declare nothing, or ASCII, use UTF-8 or Windows-1252 in practice. */
-function decoderFor(declared: string): Syntax['decode'] {
+function decoderFor(declared: string, problems: Set<string>): Syntax['decode'] {
   const name = declared.toUpperCase();
-  const isOpen = name === '' || name === 'ASCII';
-  let decoder: TextDecoder;
+  const guess = (bytes: Uint8Array): string =>
+    new TextDecoder(isUtf8(bytes) ? 'utf-8' : 'windows-1252').decode(bytes);
+  if (name === '' || name === 'ASCII') return guess;
+  let decoder: TextDecoder | undefined;
   try {
     const label = lookupOwn(CHARSETS, name) ?? name.replace(/^8859\//, 'iso-8859-');
-    decoder = new TextDecoder(isOpen ? 'utf-8' : label, { fatal: true });
+    // A message whose header can be read byte by byte is not in UTF-16.
+    if (!label.startsWith('UTF-16')) decoder = new TextDecoder(label, { fatal: true });
   } catch {
-    throw new Hl7Error('table-value', 'MSH-18 names an unsupported character set: use UNICODE UTF-8');
+    // The name is unknown, which only matters for text outside ASCII.
   }
   return (bytes) => {
     try {
-      return decoder.decode(bytes);
+      if (decoder !== undefined) return decoder.decode(bytes);
     } catch {
-      if (isOpen) return new TextDecoder('windows-1252').decode(bytes);
-      throw new Hl7Error('data-type', 'the text is not in the character set that MSH-18 names');
+      // The guess below applies.
     }
+    if (bytes.some((byte) => byte > 0x7f || byte === 0x1b))
+      problems.add(
+        'the text is not in a known character set that MSH-18 names, so some letters may be wrong',
+      );
+    return guess(bytes);
   };
 }
 

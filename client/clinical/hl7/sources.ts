@@ -1,6 +1,6 @@
 /** Finds the stored messages and reports that repeat a converted entry, without loading the parser. */
-import { at, codingsOf, objectsOf, textOf, type Resource } from '../resource.ts';
-import { HL7_ORIGINAL_SYSTEM, isConvertedOriginal } from './names.ts';
+import { at, objectsOf, textOf, type Resource } from '../resource.ts';
+import { isConvertedOriginal, isOriginal, originalText } from './names.ts';
 
 /** Finds every possible source. A converted original has no `type:` keyword, but its type has the word "HL7". */
 export const HL7_SOURCE_KEYWORDS = ['hl7', 'type:DiagnosticReport'];
@@ -39,10 +39,12 @@ export function findHl7Sources(versions: readonly Resource[], others: readonly R
     // A message has no link to its allergies, and none to its results once their report is erased.
     const isNamed = (entry: Resource): boolean =>
       entry.resourceType === 'AllergyIntolerance'
-        ? names(resource, 'AL1', entry)
+        ? names(resource, 'AL1', entry) || names(resource, 'IAM', entry)
         : parents.length === 0 && related.some((key) => !reports.has(key)) && names(resource, 'OBX', entry);
     if (!isLinked && !versions.some(isNamed)) return [];
-    const isSole = isConvertedOriginal(resource) && related.length > 0 && related.every(holdsNothingElse);
+    const hasAllergies = /^(?:AL1|IAM)/m.test(originalText(resource));
+    const isSole =
+      isConvertedOriginal(resource) && !hasAllergies && related.length > 0 && related.every(holdsNothingElse);
     return [{ resource, isShared: !isSole }];
   });
   // A report on several results only refers to them, unless it has their files or a conclusion.
@@ -62,24 +64,13 @@ const keyOf = ({ resourceType, id }: Resource): string => `${resourceType}/${tex
 const keysIn = (references: unknown): string[] =>
   objectsOf(references).flatMap(({ reference }) => textOf(reference) ?? []);
 
-const isOriginal = ({ type }: Resource): boolean =>
-  codingsOf(type).some(({ system }) => system === HL7_ORIGINAL_SYSTEM);
-
 /** Whether a segment of a message has the entry's code. Only ASCII is compared, since the message's charset is not stored. */
 function names(original: Resource, segment: string, { code }: Resource): boolean {
   const name = textOf(at(code, 'coding', 'code')) ?? textOf(at(code, 'text'));
   if (name === undefined) return false;
   const words = name.match(/[a-z\d]+/gi)?.map((word) => word.toUpperCase()) ?? [];
-  return messageText(original)
+  return originalText(original)
     .toUpperCase()
     .split(/[\r\n]+/)
     .some((line) => line.startsWith(segment) && words.every((word) => line.includes(word)));
-}
-
-function messageText(original: Resource): string {
-  try {
-    return atob(textOf(at(original, 'content', 'attachment', 'data')) ?? '');
-  } catch {
-    return '';
-  }
 }

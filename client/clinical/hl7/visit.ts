@@ -1,9 +1,8 @@
 /** Reads the visit in an ADT message (v2.5.1, chapter 3). */
 import { lookupOwn, type JsonObject } from '../resource.ts';
 import { dateTime, localSystem, TERMINOLOGY } from './datatypes.ts';
-import { Hl7Error } from './hl7-error.ts';
-import type { SenderContext } from './patient.ts';
 import type { Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
 
 /** The events that concern a visit, and the status that each gives its Encounter. */
 export const VISIT_EVENTS: Readonly<Record<string, { readonly status?: string; readonly cancels?: true }>> = {
@@ -12,11 +11,16 @@ export const VISIT_EVENTS: Readonly<Record<string, { readonly status?: string; r
   A03: { status: 'finished' },
   A04: { status: 'arrived' },
   A05: { status: 'planned' },
+  A06: { status: 'in-progress' },
+  A07: {},
   A08: {},
   A11: { status: 'cancelled', cancels: true },
   A12: { cancels: true },
   A13: { status: 'in-progress', cancels: true },
+  A17: {},
   A38: { status: 'cancelled', cancels: true },
+  A54: {},
+  A55: {},
 };
 
 const CLASSES: Readonly<Record<string, JsonObject>> = {
@@ -35,23 +39,33 @@ export interface Visit {
   readonly impliedStart: string | undefined;
 }
 
+/** The key of the visit that a message mentions, whatever its event. */
+export function visitKey(pid: Segment, pv1: Segment | undefined, facility: string): unknown {
+  const number = pv1?.at(19) || pid.at(18);
+  return number ? [facility, number] : undefined;
+}
+
 /** @throws Hl7Error */
 export function readVisit(
   pid: Segment,
   pv1: Segment | undefined,
   { event, occurred }: { readonly event: string; readonly occurred: string },
-  { facility, zone }: SenderContext,
+  context: SenderContext,
 ): Visit | undefined {
+  const { facility, problems } = context;
   const rule = lookupOwn(VISIT_EVENTS, event);
   if (rule === undefined || (pv1 === undefined && event === 'A08')) return undefined;
-  if (pv1 === undefined) throw new Hl7Error('segment-sequence', 'the PV1 segment is missing');
+  if (pv1 === undefined) {
+    problems.add('the PV1 segment is missing, so no visit was changed');
+    return undefined;
+  }
   const [start, end] = [44, 45].map((position) =>
-    pv1.isNull(position) ? null : dateTime(pv1, position, zone),
+    pv1.isNull(position) ? null : dateTime(pv1, position, context),
   );
   const number = pv1.at(19) || pid.at(18);
   const name = number || start;
-  if (!name && rule.cancels) throw new Hl7Error('field-missing', 'PV1-19 must name the visit to cancel');
-  if (!name && rule.status === undefined) return undefined;
+  if (!name && rule.cancels) problems.add('PV1-19 does not name the visit to cancel');
+  if (!name && (rule.cancels || rule.status === undefined)) return undefined;
   const kind = lookupOwn(CLASSES, pv1.at(2));
   const place = [1, 2, 3]
     .map((part) => pv1.field(3).at(part, 1))

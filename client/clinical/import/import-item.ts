@@ -57,6 +57,7 @@ export const REJECT_CODES = [
   'document-alone',
   'hl7-refused',
   'hl7-unconverted',
+  'hl7-problem',
   /** About a patient whose records were not asked for. */
   'other-person',
   /** In an export: a grant or an access, which belongs to the account that it was exported from. */

@@ -7,6 +7,8 @@ import { parseCda } from './cda/cda-parser.ts';
 import { convertFhirXml } from './fhir/xml-parser.ts';
 import { decodeTextStream } from './streams/text-decoding.ts';
 import { parseFhirJson, parseFhirNdjson } from './fhir/json-parser.ts';
+import type { EarlierRecords } from '../hl7/earlier-records.ts';
+import type { LocalCodes } from '../measurement/local-codes.ts';
 import type { DetectedFormat } from './detect-format.ts';
 import type { ByteSource, ImportFormat, ParsedItem } from './import-item.ts';
 import type { ByteCounter } from './streams/byte-reader.ts';
@@ -18,6 +20,10 @@ export interface OpenRecordsOptions extends TableImportOptions {
   readonly format?: Exclude<ImportFormat, 'folder'>;
   /** The caller stores `OpenedFile.documents`. Otherwise they are reported as left out. */
   readonly keepsDocuments?: boolean;
+  /** The institution's codes, whose entries for senders say how to read HL7 v2 messages. */
+  readonly loadLocalCodes?: () => Promise<LocalCodes | undefined>;
+  /** What earlier HL7 files hold. Reading a file adds to it, so each pass over the files needs its own. */
+  readonly earlier?: EarlierRecords;
   /** Whose the records of each person in the file are; see `settleSubjects`. */
   readonly subjects?: ReadonlyMap<string, 'patient' | 'other'>;
 }

@@ -55,6 +55,7 @@ export const REJECT_TEXTS = {
   'document-alone':
     'is a clinical document: it is stored to be read, with the original; its allergy, medication and problem sections are quoted in the summaries, but do not become separate records',
   'hl7-refused': 'is an HL7 message that cannot be imported: {qualifier}',
+  'hl7-problem': 'is an HL7 message that was imported despite a problem: {qualifier}',
   'hl7-unconverted': 'has clinical segments that are kept only in the original message: {qualifier}',
   'other-person': 'is about somebody else',
   'file-unknown': 'is a file or a sheet that is not read here',

@@ -1,9 +1,10 @@
 /** Reads and checks the file of an institution's local codes, flags and critical limits. docs/LOCAL-CODES.md describes it. */
 import { z } from 'zod';
+import { resolveTimeZoneInput } from '../import/table/time-zone.ts';
 import { urgentMeasureOf, type LocalLimit } from '../vitals/urgent-limits.ts';
 import { convertValue, testOfCode } from './known-tests.ts';
 import { codeKey, type LocalCodes } from './local-codes.ts';
-import type { LocalTest } from './local-meaning.ts';
+import type { LocalFlag, LocalTest } from './local-meaning.ts';
 
 export const LOCAL_CODES_BYTES_MAX = 2 * 1024 * 1024;
 const ADULT_YEARS = 18;
@@ -58,6 +59,18 @@ function fileSchema() {
     .optional();
   const codes = z.array(z.strictObject({ code: text, loinc, unit: text.optional(), note }));
   const means = z.enum(Object.keys(MEANINGS) as (keyof typeof MEANINGS)[]);
+  const flags = z.array(z.strictObject({ flag: text, means, note })).default([]);
+  const sender = z.strictObject({
+    facility: z.string().trim().max(200),
+    application: text.optional(),
+    category: z.enum(['laboratory', 'imaging', 'procedure', 'vital-signs']).optional(),
+    obx14: z.enum(['collected', 'reported']).optional(),
+    zone: text
+      .refine((zone) => resolveTimeZoneInput(zone) !== undefined, 'must be a zone such as Europe/Berlin')
+      .optional(),
+    flags,
+    note,
+  });
   return z.strictObject({
     version: z.literal(1),
     note,
@@ -71,7 +84,8 @@ function fileSchema() {
         }),
       )
       .default([]),
-    flags: z.array(z.strictObject({ flag: text, means, note })).default([]),
+    senders: z.array(sender).default([]),
+    flags,
     limits: z
       .array(
         z.strictObject({ loinc, unit: text, low: limit, high: limit, fromAge: age, belowAge: age, note }),
@@ -93,13 +107,17 @@ export function parseLocalCodes(file: Uint8Array | string): LocalCodes {
       parsed.error.issues.map(({ path, message }) => `${z.core.toDotPath(path) || 'the file'}: ${message}`),
     );
   const problems: string[] = [];
-  const { sources, flags, limits } = parsed.data;
-  for (const [i, { flag }] of flags.entries())
-    if (flags.findIndex((other) => other.flag === flag) < i)
-      problems.push(`flags[${i}]: "${flag}" is listed twice`);
+  const { sources, senders, flags, limits } = parsed.data;
+  for (const [i, { facility, application }] of senders.entries())
+    if (senders.findIndex((other) => other.facility === facility && other.application === application) < i)
+      problems.push(`senders[${i}]: this sender is listed twice`);
   const local = {
     codes: readCodes(sources, problems),
-    flags: flags.map(({ flag, means }) => ({ flag, means: MEANINGS[means] })),
+    flags: readFlags(flags, 'flags', problems),
+    senders: senders.map((sender, i) => ({
+      ...sender,
+      flags: readFlags(sender.flags, `senders[${i}].flags`, problems),
+    })),
     limits: readLimits(limits, problems),
   };
   if (problems.length > 0) throw new LocalCodesError(problems);
@@ -120,6 +138,13 @@ function parseJson(file: Uint8Array | string): unknown {
         : 'the file must be saved as UTF-8',
     ]);
   }
+}
+
+function readFlags(flags: CodesFile['flags'], place: string, problems: string[]): LocalFlag[] {
+  for (const [i, { flag }] of flags.entries())
+    if (flags.findIndex((other) => other.flag === flag) < i)
+      problems.push(`${place}[${i}]: "${flag}" is listed twice`);
+  return flags.map(({ flag, means }) => ({ flag, means: MEANINGS[means] }));
 }
 
 function readCodes(sources: CodesFile['sources'], problems: string[]): Map<string, LocalTest> {

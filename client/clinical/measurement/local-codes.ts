@@ -20,12 +20,28 @@ export interface CodeSource {
   readonly system?: string | undefined;
 }
 
+/** How one sender of HL7 v2 messages departs from the standard, or what it leaves unsaid. */
+export interface SenderHabits {
+  /** MSH-4. */
+  readonly facility: string;
+  /** MSH-3. Without it, the entry covers the facility's other applications. */
+  readonly application?: string | undefined;
+  /** What all its reports are. */
+  readonly category?: 'laboratory' | 'imaging' | 'procedure' | 'vital-signs' | undefined;
+  /** `reported`: OBX-14 holds the time of the report, so results take their order's collection time. */
+  readonly obx14?: 'collected' | 'reported' | undefined;
+  /** The zone of its times that have no offset. */
+  readonly zone?: string | undefined;
+  readonly flags: readonly LocalFlag[];
+}
+
 /** An institution's own codes, flags and critical limits. `parseLocalCodes` reads them from their file. */
 export interface LocalCodes {
   /** By `codeKey`. */
   readonly codes: ReadonlyMap<string, LocalTest>;
   readonly flags: readonly LocalFlag[];
   readonly limits: readonly LocalLimit[];
+  readonly senders?: readonly SenderHabits[];
 }
 
 /** A test code or a flag that arrived without a meaning. It says nothing about a patient. */

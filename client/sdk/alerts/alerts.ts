@@ -6,7 +6,7 @@ import {
   type Acknowledgement,
   type Notices,
 } from '#consensus/ledger';
-import type { PatientLimits, WriterLimits } from '#client/clinical';
+import type { PatientLimits, LocalCodes, WriterLimits } from '#client/clinical';
 import { chunks, uniqueIds } from '../collections.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
@@ -148,6 +148,11 @@ export class Alerts {
   async limits(patient: Uint8Array, options: CallOptions = {}): Promise<AlertLimits> {
     const { limits } = this.#parts;
     return await limits.withLocalLimits(await limits.read(patient, options), options);
+  }
+
+  /** The institution's codes that this client writes with, if it has any. */
+  async localCodes(options: CallOptions = {}): Promise<LocalCodes | undefined> {
+    return await this.#parts.limits.localCodes(options);
   }
 
   /** The limits against which this client's uploads are screened. A device can call it, and it usually costs one request. */

@@ -142,6 +142,7 @@ describe('a result', () => {
   it('does not guess which version or which result is meant', () => {
     expect(() => results(potassium(9, 'F', '4'), potassium(10, 'P', '5', { 22: '' }))).toThrow('unclear');
     expect(() => results(oru(obx(), obx({ 5: '5' })), oru(obx({ 11: 'C' })))).toThrow('several results');
+    expect(() => results(oru(obx(), obr(), obx({ 5: '5' })), oru(obx({ 11: 'C' })))).toThrow('several');
     expect(() => results(potassium(9, 'U', ''))).toThrow('not been received');
   });
 });
@@ -206,14 +207,10 @@ describe('a message', () => {
 
   it.each([
     ['MSH-11', message(msh({ 11: 'T' }), pid(), obr())],
-    ['MSH-18', Buffer.from(message(msh({ 18: 'UNICODE UTF-8' }), pid('Zoë'), obr()), 'latin1')],
-    ['MSH-9', adt(1, 'A37')],
+    ['MSH-9', message(msh({ 9: 'ORM^O01' }), pid(), obr())],
     ['MRG-1', adt(1, 'A40')],
-    ['OBX-14', oru(obx({ 14: '20260230' }))],
-    ['OBX-11', oru(obx({ 11: 'Q' }))],
     ['second MSH', oru(msh())],
     ['no name', oru(obx(), pid('Ben').toLowerCase(), obx())],
-    ['same result', oru(obx(), obr(), obx())],
   ])('is refused with "%s"', (text, sent) => {
     expect(() => parse(sent)).toThrow(text);
   });
@@ -298,7 +295,7 @@ describe('a file', () => {
     expect(await imported(both.slice(0, both.lastIndexOf('|mmol')))).toEqual(['final 4', 'file-damaged 5']);
     expect(await imported(`\v${first}\u001C\r\v${second}`)).toEqual(['final 4', 'file-damaged 5']);
     expect(await imported(message('BHS|^~\\&', first, 'BTS|2'))).toEqual(['final 4', 'file-damaged 6']);
-    expect(await imported(message(adt(1, 'A37'), adt(1, 'A01', pid(), 'AL1|1'), first))).toEqual([
+    expect(await imported(message(adt(1, 'A40'), adt(1, 'A01', pid(), 'AL1|1'), first))).toEqual([
       'final 4',
       'hl7-refused 1',
       'hl7-unconverted 4',

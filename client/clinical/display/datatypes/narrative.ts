@@ -25,6 +25,14 @@ export const plainText = (note: unknown): string =>
       .replaceAll(/&(#?\w+);/g, entityText),
   ) ?? '';
 
+/** A page shows a text line by line, as it was written: a table of doses in one line is read wrongly. */
+export const normalizeLines = (text: string): string =>
+  text
+    .replaceAll(/[^\S\n]+/g, ' ')
+    .replaceAll(/ ?\n ?/g, '\n')
+    .replaceAll(/\n{3,}/g, '\n\n')
+    .trim();
+
 /** What the tools of HL7 write lists every element once more, by names and codes that are for machines. */
 const MACHINE_TEXT =
   /^Generated Narrative|^(\w+: [^;]*; )?status: [\w-]+; |^\[Put rendering here\]$|Identifier: urn:|\bEntries:; [A-Z][A-Za-z]+\/|^Code: [^;]*\(https?:[^ ]*#[\w-]+\)$/;

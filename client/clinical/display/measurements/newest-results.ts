@@ -1,10 +1,12 @@
 /** Chooses the results that a summary shows: the newest of each test, and whatever is not known to be older. */
-import type { Resource } from '../../resource.ts';
+import { isFromMessage } from '../../hl7/names.ts';
+import { isSusceptibility } from '../../laboratory/microbiology.ts';
+import { at, type Resource } from '../../resource.ts';
 import { fhirDateEndMs, fhirDateStartMs } from '../datatypes/date.ts';
 import { displayResource, otherSubject } from '../display-resource.ts';
 import type { RecordContext } from '../record-context.ts';
 import type { ResourceDisplay } from '../types.ts';
-import { parentsOf, testIdentity } from './test-identity.ts';
+import { isolateOf, parentsOf, testIdentity } from './test-identity.ts';
 
 /** When a result was taken. A date without a time covers its whole day, and no date covers all time. */
 export interface DatedResult {
@@ -27,10 +29,23 @@ const isSettled = ({ resource }: DatedResult): boolean =>
 
 /**
  * Of the results of one test, newest first, those that no other replaces. Two results of the same time or report stand side
- * by side, such as two organisms in one culture. A preliminary or failed result does not replace the last final one.
+ * by side, such as two organisms in one culture. A preliminary or failed result does not replace the last final one, and a
+ * susceptibility never replaces that of another isolate.
  */
 export function currentResults<T extends DatedResult>(results: readonly T[], context: RecordContext): T[] {
   const sorted = results.toSorted((a, b) => b.fromMs - a.fromMs || 0);
+  const isolates = Map.groupBy(sorted, ({ resource }) => isolateKey(resource, context));
+  const current = new Set([...isolates.values()].flatMap((same) => unreplaced(same, context)));
+  return sorted.filter((one) => current.has(one));
+}
+
+/** A susceptibility from an HL7 message whose isolate is unknown may be of any, so it replaces nothing. */
+function isolateKey(resource: Resource, context: RecordContext): unknown {
+  if (!isFromMessage(resource)) return isolateOf(resource, context);
+  return at(resource, 'derivedFrom', 'reference') ?? (isSusceptibility(resource) ? resource : undefined);
+}
+
+function unreplaced<T extends DatedResult>(sorted: readonly T[], context: RecordContext): T[] {
   const newest = [sorted[0], sorted.find(isSettled)].flatMap((one) => one ?? []);
   const isBeside = (one: T, other: T): boolean => {
     if (one.toMs >= other.fromMs && one.fromMs <= other.toMs) return true;

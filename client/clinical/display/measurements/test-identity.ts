@@ -3,7 +3,9 @@
  * susceptibility, the organism belong to the test too. Words may keep two results apart, but only a code or a whole name joins them.
  */
 import { categoryOf } from '../../category.ts';
+import { isFromMessage } from '../../hl7/names.ts';
 import { originOf } from '../../identity/origin.ts';
+import { isEnteredInError } from '../../identity/versions.ts';
 import type { Analyte } from '../../laboratory/analyte-table.ts';
 import { analyteByCode, analyteByName, namesBlood } from '../../laboratory/analytes.ts';
 import {
@@ -14,7 +16,7 @@ import {
 } from '../../measurement/known-tests.ts';
 import { labelsOf, type LocalMeaning } from '../../measurement/local-meaning.ts';
 import { loincCodesOf } from '../../measurement/standard-codes.ts';
-import { objectsOf, type JsonObject } from '../../resource.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
 import { bodySitePhrase, conceptName } from '../datatypes/codeable-concept.ts';
 import { referenceText } from '../datatypes/element.ts';
 import { isEmptyPhrase, type Phrase } from '../phrase.ts';
@@ -186,23 +188,50 @@ function unsaid(specimen: Phrase, resource: JsonObject, context: RecordContext):
   return BLOOD.test(specimen) || isSaid ? '' : specimen;
 }
 
-/** The organism that a susceptibility was tested on: the finding in words of the nearest result above it. */
-export function organismOf(resource: JsonObject, context: RecordContext): Phrase {
-  if (resource['resourceType'] !== 'Observation' || hasAnalyteCode(resource)) return '';
-  const category = categoryOf(resource);
-  if (category !== 'laboratory' && category !== 'other') return '';
+const findingIn = (result: JsonObject, { language }: RecordContext): Phrase =>
+  conceptName(result['valueCodeableConcept'] ?? result['valueString'], language);
+
+function mayHaveOrganism(resource: JsonObject): boolean {
+  if (resource['resourceType'] !== 'Observation' || hasAnalyteCode(resource)) return false;
+  return ['laboratory', 'other'].includes(categoryOf(resource));
+}
+
+/** The isolate that a susceptibility was tested on: the nearest result above it with a finding in words. */
+export function isolateOf(resource: JsonObject, context: RecordContext): JsonObject | undefined {
+  if (!mayHaveOrganism(resource)) return undefined;
   const parents = parentsOf(resource, context);
   const sources = [resource, ...parents].flatMap((one) =>
     [...objectsOf(one['derivedFrom']), ...objectsOf(one['focus'])].flatMap(
       (reference) => context.resolve(reference, one) ?? [],
     ),
   );
-  return (
-    [...parents, ...sources]
-      .filter((one) => one['resourceType'] === 'Observation')
-      .map((one) => conceptName(one['valueCodeableConcept'] ?? one['valueString'], context.language))
-      .find((finding) => !isEmptyPhrase(finding)) ?? ''
-  );
+  const results = [...parents, ...sources].filter((one) => one['resourceType'] === 'Observation');
+  return results.find((one) => !isEmptyPhrase(findingIn(one, context))) ?? results.find(isEnteredInError);
+}
+
+/** The name of that isolate. A result from an HL7 message carries it too, for readers who have not opened the culture. */
+export function organismOf(resource: JsonObject, context: RecordContext): Phrase {
+  const isolate = isolateOf(resource, context);
+  const found = isolate === undefined ? '' : findingIn(isolate, context);
+  const carried = (isFromMessage(resource) && textOf(at(resource, 'derivedFrom', 'display'))) || '';
+  // It may add a number, which tells two isolates of one species apart.
+  return isEmptyPhrase(found) || (typeof found === 'string' && carried.startsWith(`${found} #`))
+    ? carried
+    : found;
+}
+
+const derivedByContext = new WeakMap<RecordContext['resources'], Map<unknown, Resource[]>>();
+
+/** The current results that name an isolate as their source. */
+export function derivedResults(isolate: JsonObject, context: RecordContext): Resource[] {
+  const index =
+    derivedByContext.get(context.resources) ??
+    Map.groupBy(
+      context.resources.filter((one) => one['derivedFrom'] !== undefined && !context.isSuperseded(one)),
+      (one): unknown => isolateOf(one, context),
+    );
+  derivedByContext.set(context.resources, index);
+  return index.get(isolate) ?? [];
 }
 
 /** Report, organism and susceptibility panel, and one to spare. */
@@ -225,9 +254,12 @@ function indexParents(context: RecordContext): Map<unknown, JsonObject> {
   const index = new Map<unknown, JsonObject>();
   for (const parent of context.resources)
     for (const contained of objectsOf(parent['contained'])) index.set(contained, parent);
+  const olderFirst = context.resources
+    .filter((one) => (one['result'] ?? one['hasMember']) !== undefined)
+    .toSorted((a, b) => Number(context.isSuperseded(b)) - Number(context.isSuperseded(a)));
   // A report may list the members of its panels too. The panel is nearer, so it is entered last.
   for (const member of ['result', 'hasMember'])
-    for (const parent of context.resources)
+    for (const parent of olderFirst)
       for (const reference of objectsOf(parent[member]))
         index.set(context.resolve(reference, parent), parent);
   return index;

@@ -3,7 +3,7 @@ import { at, isObject, objectsOf, resourceTypeOf, textOf, type JsonObject } from
 import { conceptName, conceptNames, nonEmptyText } from '../datatypes/codeable-concept.ts';
 import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, phrasesAt, referenceText } from '../datatypes/element.ts';
-import { narrativeText, sectionTexts } from '../datatypes/narrative.ts';
+import { narrativeText, normalizeLines, sectionTexts } from '../datatypes/narrative.ts';
 import { OBSERVATION_TIME_MEMBERS, referencedResults } from './observation.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, uniquePhrases, type Phrase } from '../phrase.ts';
 import type { RecordContext } from '../record-context.ts';
@@ -41,14 +41,6 @@ function decoded(bytes: Uint8Array, charset: string | undefined): string {
   }
 }
 
-/** A page shows them line by line, as they were written: a table of doses in one line is read wrongly. */
-const normalizeLines = (text: string): string =>
-  text
-    .replaceAll(/[^\S\n]+/g, ' ')
-    .replaceAll(/ ?\n ?/g, '\n')
-    .replaceAll(/\n{3,}/g, '\n\n')
-    .trim();
-
 /** Titles of all files, and the text of those that are text. */
 function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
   const files = attachments.filter(isObject);
@@ -56,7 +48,8 @@ function filesText(attachments: readonly unknown[], ownTitle: Phrase): Phrase {
     .flatMap(({ title }) => nonEmptyText(title) ?? [])
     .filter((title) => title !== ownTitle);
   const texts = files.map(({ contentType, data }) => {
-    const text = attachedText(contentType, data);
+    // A CDA document may hold a whole file in base64.
+    const text = attachedText(contentType, data).replaceAll(/JVBERi0[A-Za-z\d+/=\s]+/g, '');
     return (/html|xml/i.test(textOf(contentType) ?? '') ? narrativeText(text) : normalizeLines(text)).slice(
       0,
       FILE_TEXT_LENGTH_MAX,
@@ -85,6 +78,7 @@ export const documentReferenceRule: DisplayRule = (reference, context) => {
     statement: isEmptyPhrase(title) ? keyedPhrase('document') : title,
     qualifiers: [
       statusRuleOf({ status: reference['docStatus'] }).aside ?? '',
+      at(reference, 'relatesTo', 'code') === 'appends' ? keyedPhrase('addendum') : '',
       hasDocumentTag(reference, 'date-estimated') ? keyedPhrase('dateEstimated') : '',
     ],
     value: joinPhrases([description === title ? '' : description, filesText(attachments, title)]),

@@ -1,3 +1,4 @@
+import { isFromMessage } from '../../hl7/names.ts';
 import { analyteIn } from '../../laboratory/analytes.ts';
 import { effectiveOf } from '../../measurement/interpret.ts';
 import {
@@ -15,8 +16,8 @@ import { statusFields, type DisplayRule } from './rule.ts';
 import { displayTimeAt, referenceText } from '../datatypes/element.ts';
 import type { DisplayMessageKey } from '../english.ts';
 import { interpretationFindings, vitalSignOfPart } from '../measurements/flags.ts';
-import { organismOf, specimenOf } from '../measurements/test-identity.ts';
-import { narrativeText } from '../datatypes/narrative.ts';
+import { derivedResults, organismOf, specimenOf } from '../measurements/test-identity.ts';
+import { narrativeText, normalizeLines } from '../datatypes/narrative.ts';
 import { hasOnlyKnownModifiers, statusRuleOf } from '../status.ts';
 import { decimalOf, decimalText } from '../datatypes/decimal.ts';
 import { isEmptyPhrase, joinPhrases, keyedPhrase, type Phrase } from '../phrase.ts';
@@ -25,6 +26,9 @@ import { isEnteredInError, type RecordContext } from '../record-context.ts';
 import { choiceText, notesPhrase, quantityUnitText, unitText } from '../datatypes/value.ts';
 
 export const OBSERVATION_TIME_MEMBERS = ['effective', 'issued'] as const;
+
+/** A result that was measured further than this from the time of its report is quoted with its own time. */
+const OTHER_DAY_MS = 24 * 3_600_000;
 
 /** The form of LOINC's long names: `Cholesterol in LDL [Mass/volume] in Serum or Plasma`. */
 const LOINC_NAME = /\[[^\]]+\]| in (Serum|Blood|Platelet poor plasma)\b|^LOINC /;
@@ -40,7 +44,9 @@ export function observationTitle(part: JsonObject, language: string): Phrase {
   const isPlain =
     nonEmptyText(at(part, 'code', 'text')) === undefined || displays.includes(name) || name === sign?.display;
   if (!isPlain) return name;
-  if (sign !== undefined && conceptCodes(part['code']).includes(sign.code))
+  // A monitor's names, such as MDC_PULS_OXIM_SAT_O2, are for machines. Those of pressures say how they were measured.
+  const isDeviceName = name.startsWith('MDC_') && !/PRESS_BLD_(?!NONINV)/.test(name);
+  if (sign !== undefined && (isDeviceName || conceptCodes(part['code']).includes(sign.code)))
     return keyedPhrase(`sign.${sign.code}` as DisplayMessageKey);
   return (LOINC_NAME.test(name) ? analyteIn(part['code'])?.name : undefined) ?? name;
 }
@@ -121,7 +127,8 @@ export const boundedText = (number: string, bound: '<' | '>' | undefined): Phras
 /** What an Observation or a component found, in a number or in words; '' if it says nothing. */
 export function resultOf(part: JsonObject, language: string): Phrase {
   const row = rowText(part);
-  const value = isEmptyPhrase(row) ? choiceText(part, 'value', language) : row;
+  const lines = normalizeLines(textOf(part['valueString']) ?? '');
+  const value = isEmptyPhrase(row) ? lines || choiceText(part, 'value', language) : row;
   const findings = interpretationFindings(part, language);
   return joinPhrases([isEmptyPhrase(value) ? absentValue(part, language) : value, ...findings]);
 }
@@ -151,10 +158,29 @@ export function referencedResults(
   context: RecordContext,
 ): DisplayPart[] {
   const missing: Phrase[] = [];
-  const parts = objectsOf(references).flatMap((reference): DisplayPart[] => {
-    const found = context.resolve(reference, from);
+  const targets = objectsOf(references).map(
+    (reference) => [reference, context.resolve(reference, from)] as const,
+  );
+  const listed = new Set<JsonObject>(targets.flatMap(([, found]) => found ?? []));
+  const times = new Set([...listed].map(effectiveOf));
+  const byName = Map.groupBy(listed, ({ code }) => JSON.stringify(code));
+  const quote = (found: JsonObject): DisplayPart[] => {
+    const isSeries = new Set(byName.get(JSON.stringify(found['code']))?.map(effectiveOf)).size > 1;
+    const offsetMs =
+      Date.parse(effectiveOf(found) ?? '') - Date.parse(effectiveOf(from) ?? textOf(from['issued']) ?? '');
+    // One later time on all results is that of their analysis, which would only be repeated.
+    const isOfOtherDay = offsetMs < -OTHER_DAY_MS || (times.size > 1 && !(offsetMs <= OTHER_DAY_MS));
+    const isUndatedReport = (effectiveOf(from) ?? from['issued']) === undefined;
+    const isDated = isSeries || (isFromMessage(found) && (isOfOtherDay || isUndatedReport));
+    return isEnteredInError(found) ? [] : [quotedResult(found, context, isDated)];
+  };
+  // A culture shows each isolate with its susceptibilities, also if they were reported as panels of their own.
+  const below = (found: JsonObject): JsonObject[] =>
+    found['hasMember'] === undefined && isFromMessage(found) ? derivedResults(found, context) : [];
+  const nested = new Set([...listed].flatMap(below));
+  const parts = targets.flatMap(([reference, found]): DisplayPart[] => {
     if (found !== undefined && resourceTypeOf(found) === 'Observation')
-      return isEnteredInError(found) ? [] : [quotedResult(found, context)];
+      return nested.has(found) ? [] : [found, ...below(found)].flatMap(quote);
     const name = referenceText(reference, from, context);
     if (found === undefined) missing.push(name);
     return found === undefined ? [] : [{ name: '', value: name, flags: [] }];
@@ -168,7 +194,7 @@ export function referencedResults(
 }
 
 /** A result inside another resource, with everything that could change its meaning. */
-function quotedResult(found: JsonObject, context: RecordContext): DisplayPart {
+function quotedResult(found: JsonObject, context: RecordContext, isDated: boolean): DisplayPart {
   const { language } = context;
   const { doubt, measurements } = screenObservation(found, context);
   const components = objectsOf(found['component']);
@@ -185,8 +211,10 @@ function quotedResult(found: JsonObject, context: RecordContext): DisplayPart {
     notesPhrase(found['note']),
   ]);
   const isFlagged = isSafe && doubt !== 'implausible' && statusRuleOf(found).standing !== 'not-done';
+  const [title, date] = [observationTitle(found, language), effectiveOf(found)];
+  const which = joinPhrases([organismOf(found, context), isDated && date !== undefined ? { date } : '']);
   return {
-    name: observationTitle(found, language),
+    name: isEmptyPhrase(which) ? title : [title, ' (', which, ')'],
     value:
       isEmptyPhrase(aside) || isEmptyPhrase(result)
         ? joinPhrases([result, aside])

@@ -4,7 +4,7 @@
  */
 import { categoryOf } from '../../category.ts';
 import { documentWordsText, hasDocumentTag } from '../../fhir/document-index.ts';
-import { isConvertedOriginal } from '../../hl7/names.ts';
+import { isConvertedOriginal, isOriginal, originalText } from '../../hl7/names.ts';
 import { extractCdaNarrative, type CdaSection } from '../../import/cda/narrative.ts';
 import { RecordsError } from '../../records-error.ts';
 import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../../resource.ts';
@@ -147,6 +147,7 @@ export function documentSections(document: Resource, context: RecordContext): Do
 
 /** The whole text of a document that has no sections to quote; undefined if some of it is out of reach, like a scan. */
 export function documentText(document: Resource, context: RecordContext): string | undefined {
+  if (isOriginal(document)) return unconvertedText(document);
   if (document.resourceType !== 'DocumentReference' || categoryOf(document) === 'imaging')
     return JSON.stringify([document['text'], document['section']]);
   if (hasDocumentTag(document, 'text-all')) return documentWordsText(document);
@@ -155,6 +156,15 @@ export function documentText(document: Resource, context: RecordContext): string
     .map((one) => (one['data'] === undefined ? context.resolve(one['url'], document) : one))
     .map((file) => attachedText(file?.['contentType'], file?.['data']));
   return texts.length === 0 || texts.includes('') ? undefined : texts.join('\n');
+}
+
+/** The segments of an HL7 message that no other record holds. Its description names them. */
+function unconvertedText(original: Resource): string | undefined {
+  const names =
+    /Not added to the record: ([A-Z\d, ]+)/.exec(textOf(original['description']) ?? '')?.[1] ?? '';
+  if (names === '' || /AL1|IAM/.test(names)) return undefined;
+  const segments = originalText(original).split(/[\r\n]+/);
+  return segments.filter((line) => names.split(', ').includes(line.slice(0, 3))).join('\n');
 }
 
 /** Whether a CDA document has text in sections that summaries do not quote, such as results. No other record holds it. */

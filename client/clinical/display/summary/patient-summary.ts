@@ -48,7 +48,7 @@ const SECTIONS: readonly (readonly [title: string, code: string, of: readonly Ke
   ];
 
 const isResult = (resource: Resource): boolean =>
-  resourceTypeOf(resource) === 'DiagnosticReport' ||
+  (resourceTypeOf(resource) === 'DiagnosticReport' && categoryOf(resource) !== 'vital-signs') ||
   (resourceTypeOf(resource) === 'Observation' && isLabResult(resource));
 const isVital = (resource: Resource): boolean =>
   resourceTypeOf(resource) === 'Observation' && categoryOf(resource) === 'vital-signs';

@@ -1,4 +1,5 @@
 /** Folders and zip archives, read as a whole: their data becomes items, and their other files become documents. */
+import { EarlierRecords } from '../../hl7/earlier-records.ts';
 import { RecordsError } from '../../records-error.ts';
 import { detectFormat } from '../detect-format.ts';
 import { openFolderFile, type FolderFile, type ImportDocument } from '../documents/import-document.ts';
@@ -155,7 +156,7 @@ async function* parseFiles(
     if (kind !== 'csv' && kind !== 'xlsx' && kind !== 'json') throw new RecordsError('no-table');
     return parseFile(kind, { head, source: open() }, { ...options, name }, { bytesRead: 0 });
   });
-  const together = { ...options, stepDays };
+  const together = { earlier: new EarlierRecords(), ...options, stepDays };
   const lost = [...skipped];
   let failure: RecordsError | undefined;
   for (const { name, open } of files) {

@@ -2,6 +2,7 @@
 import { toHex } from '#crypto';
 import {
   buildImportOverview,
+  EarlierRecords,
   filePersonIds,
   importFailure,
   ImportOverviewBuilder,
@@ -18,6 +19,7 @@ import { writeOwnerOnce } from '../../people/owner-resource.ts';
 import { knownPatients } from '../../people/patient-lookup.ts';
 import { throwIfAborted, type CallOptions, type Progress } from '../../transport/call-options.ts';
 import { patientToChange, type ChartContext } from '../context.ts';
+import { loadEarlierMessages } from './earlier-messages.ts';
 import { toImportSource, type ImportInput } from './input.ts';
 import { openJournal, type ImportJournal, type MemoryJournals } from './journal.ts';
 import { choosePeople, findPeopleInFiles } from './people.ts';
@@ -83,8 +85,9 @@ export async function importIntoChart(
   let file: OpenedFile | undefined;
   try {
     const patient = await patientToChange(context, call);
-    const reading = { ...call, subject: `Patient/${toHex(patient)}` };
-    const { fingerprint, open } = await toImportSource(input, options.name);
+    const loadLocalCodes = () => client.alerts.localCodes(call);
+    const reading = { ...call, subject: `Patient/${toHex(patient)}`, loadLocalCodes };
+    const { fingerprint, name, open } = await toImportSource(input, options.name);
     journals.last = options.journal ?? journals.open(fingerprint);
     const journal = await openJournal(journals.last, fingerprint, Boolean(options.resume?.checkpoint));
     const resume = journal.canResume ? options.resume : undefined;
@@ -99,6 +102,9 @@ export async function importIntoChart(
     const taken = people.filter(({ isTaken }) => isTaken);
     file = await open({
       ...reading,
+      earlier: new EarlierRecords(() =>
+        loadEarlierMessages(context.records, resume?.checkpoint ? name : undefined, call),
+      ),
       ...(resume?.checkpoint && { checkpoint: resume.checkpoint }),
       ...((chosen !== undefined || people.length > 0) && {
         people: [...(chosen ?? []), ...filePersonIds(taken)],
@@ -135,7 +141,8 @@ export async function previewImport(
   const subject = `Patient/${toHex(patient)}`;
   let file: OpenedFile;
   try {
-    file = await (await toImportSource(input, options.name)).open({ ...options, subject });
+    const loadLocalCodes = () => context.client.alerts.localCodes(options);
+    file = await (await toImportSource(input, options.name)).open({ ...options, subject, loadLocalCodes });
   } catch (error) {
     if (!(error instanceof RecordsError) || error.code !== 'too-large') throw error;
     // Only archives and folders are measured before they are read. The overview names the limit.

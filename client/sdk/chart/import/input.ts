@@ -38,6 +38,7 @@ export type ImportInput =
 export interface ImportSource {
   /** Tells a repeat of an import from other contents under the same name. It covers the size and the beginning. */
   readonly fingerprint: string;
+  readonly name: string;
   readonly open: (options: Omit<OpenRecordsOptions, 'name'>) => Promise<OpenedFile>;
 }
 
@@ -56,11 +57,13 @@ export async function toImportSource(
   if ('read' in source) {
     const head = await source.read(0, Math.min(source.size, FINGERPRINT_BYTES));
     return {
+      name,
       fingerprint: fingerprintOf(utf8(`${source.size}/`), head),
       open: (options) => openRecords(source, { ...options, ...fixed }),
     };
   }
   return {
+    name,
     fingerprint: fingerprintOf(utf8([...source.data, ...source.documents].map(({ size }) => size).join())),
     open: (options) => openFolder(source, { ...options, ...fixed }),
   };

@@ -62,7 +62,12 @@ export interface ImportReport {
 
 export const LISTED_MAX = 200;
 /** These are reported, but are not records that were lost. */
-const NO_LOSS: ReadonlySet<RejectCode> = new Set(['column-unknown', 'system-file', 'package-file']);
+const NO_LOSS: ReadonlySet<RejectCode> = new Set([
+  'column-unknown',
+  'system-file',
+  'package-file',
+  'hl7-problem',
+]);
 
 export const emptyReport = (format: ImportFormat): ImportReport => ({
   format,

@@ -145,6 +145,7 @@ export const recordDisplayAr: DisplayMessages = {
   indeterminate: 'غير حاسم',
   resistant: 'مقاوم',
   susceptible: 'حساس',
+  addendum: 'ملحق',
   intermediate: 'متوسط الحساسية',
   critical: 'حرج',
   high: 'مرتفع',

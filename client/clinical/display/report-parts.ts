@@ -1,0 +1,55 @@
+/**
+ * An HL7 message becomes several resources, but a reader thinks of one report. This finds the entry that each result,
+ * susceptibility panel, older version and original stands behind in a timeline.
+ */
+import { isFromMessage, isOriginal } from '../hl7/names.ts';
+import { resourceKeyOf } from '../identity/reference.ts';
+import { at, objectsOf, type Resource } from '../resource.ts';
+import { isolateOf, parentsOf } from './measurements/test-identity.ts';
+import { isEnteredInError, type RecordContext } from './record-context.ts';
+
+const HOLDER_TYPES = ['DiagnosticReport', 'DocumentReference', 'Encounter'];
+
+/** Whether other resources can stand behind this one. */
+export const isReportHolder = (resource: Resource | undefined): boolean =>
+  resource !== undefined &&
+  isFromMessage(resource) &&
+  HOLDER_TYPES.includes(resource.resourceType) &&
+  !isOriginal(resource);
+
+/** The entries that show a resource or lead to it, nearest first. An original may lead to several. */
+export function holdersOf(resource: Resource | undefined, context: RecordContext): Resource[] {
+  if (resource === undefined || !isFromMessage(resource)) return [];
+  const isWithdrawn = (one: Resource): boolean => isEnteredInError(one) || one['status'] === 'cancelled';
+  const find = (reference: unknown): Resource[] => [context.resolve(reference, resource) ?? []].flat();
+  const reportOf = (result: Resource): Resource[] => parentsOf(result, context).slice(-1) as Resource[];
+  const cultureOf = (report: Resource): Resource[] => {
+    const results = objectsOf(report['result']).flatMap(find);
+    const standing = results.filter((one) => !isEnteredInError(one));
+    const cultures = (standing.length > 0 ? standing : results).map((one) => {
+      const isolate = isolateOf(one, context);
+      return isolate && reportOf(isolate as Resource)[0];
+    });
+    const [culture] = cultures;
+    // The culture shows a panel's results, but not its comment or its files.
+    const hasOwnContent = report['conclusion'] !== undefined || report['presentedForm'] !== undefined;
+    const isPanel = culture !== undefined && culture !== report && cultures.every((one) => one === culture);
+    return isPanel && !hasOwnContent && (isWithdrawn(report) || !isWithdrawn(culture)) ? [culture] : [];
+  };
+  const withCulture = (one: Resource): Resource[] => [one, ...cultureOf(one)];
+  if (isOriginal(resource))
+    return ['related', 'encounter'].flatMap((member) =>
+      objectsOf(at(resource, 'context', member))
+        .flatMap(find)
+        .flatMap(withCulture),
+    );
+  const [current = resource] = find({ reference: resourceKeyOf(resource) });
+  if (resource.resourceType !== 'Observation') {
+    if (!isReportHolder(resource)) return [];
+    return current === resource ? cultureOf(resource) : withCulture(current);
+  }
+  // A result that still counts must not disappear behind a report that does not.
+  return reportOf(current)
+    .filter((report) => isWithdrawn(current) || !isWithdrawn(report))
+    .flatMap(withCulture);
+}

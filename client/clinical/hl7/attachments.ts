@@ -1,0 +1,156 @@
+/** Reads the files in OBX segments (ED, v2.5.1, 2A.24). Senders shift the components and cut large files into parts. */
+import { fromHex, utf8 } from '#crypto';
+import { toBase64 } from '../fhir/attachment.ts';
+import { lookupOwn, type JsonObject } from '../resource.ts';
+import { conceptText } from './datatypes.ts';
+import type { Field, Segment } from './segments.ts';
+
+const MEDIA_TYPES: Readonly<Record<string, string>> = {
+  pdf: 'application/pdf',
+  rtf: 'application/rtf',
+  xml: 'application/xml',
+  jpeg: 'image/jpeg',
+  jpg: 'image/jpeg',
+  png: 'image/png',
+  gif: 'image/gif',
+  tiff: 'image/tiff',
+  html: 'text/html',
+  plain: 'text/plain',
+  text: 'text/plain',
+  txt: 'text/plain',
+};
+
+/** The first bytes of each kind of file. */
+const SIGNATURES: readonly (readonly [start: string, subtype: string])[] = [
+  ['%PDF', 'pdf'],
+  ['{\\rtf', 'rtf'],
+  ['<?xml', 'xml'],
+  ['<ClinicalDocument', 'xml'],
+  ['<html', 'html'],
+  ['<!DOCTYPE html', 'html'],
+  ['\u00FF\u00D8\u00FF', 'jpeg'],
+  ['\u0089PNG', 'png'],
+  ['GIF8', 'gif'],
+  ['II*\0', 'tiff'],
+  ['MM\0*', 'tiff'],
+];
+
+/** Senders cut files only because of a field's length, which is 65,536 characters in most versions. */
+const PART_LENGTH_MIN = 16_000;
+const MIME_HEADER = /^(?:Content-[\w-]+|MIME-Version):[^\n]*$/i;
+
+/** One repetition of OBX-5. */
+interface FilePart {
+  readonly subtype: string;
+  readonly encoding: string;
+  readonly data: string;
+}
+
+/** Some senders put a PDF into a text field. */
+export const isFile = (obx: Segment): boolean =>
+  obx.at(2) === 'ED' || /^(?:[^^]{0,40}\^){0,4}JVBERi0/.test(obx.raw(5).slice(0, 200));
+
+/** Whether an OBX holds a further part of the file that an earlier one began. */
+export function continuesFile(lines: readonly [Segment, ...Segment[]], next: Segment): boolean {
+  const first = lines.find((obx) => partsOf(obx).length > 0) ?? lines[0];
+  const [[start], [part]] = [partsOf(first), partsOf(next)];
+  if (first.at(2) !== next.at(2)) return false;
+  if (start === undefined || part === undefined) return next.at(2) === 'ED' && next.at(11) === first.at(11);
+  const isSameKind = signatureOf(start) !== undefined || first.text(4) === next.text(4);
+  return isSameKind && continuesPart(start, part) && (next.at(2) === 'ED' || /^[\w+/=]+$/.test(part.data));
+}
+
+/** @param lines the OBX segments of one result */
+export function readAttachments(
+  lines: readonly [Segment, ...Segment[]],
+  problems: Set<string>,
+): { attachments: JsonObject[]; isDamaged: boolean } {
+  const files: [FilePart, ...FilePart[]][] = [];
+  for (const part of lines.flatMap(partsOf)) {
+    const file = files.at(-1);
+    if (file !== undefined && continuesPart(file[0], part)) file.push(part);
+    else files.push([part]);
+  }
+  let isDamaged = false;
+  const attachments = files.flatMap((parts) => {
+    const [first] = parts;
+    const data = base64Of(first.encoding, parts);
+    const subtype = signatureOf(first) ?? first.subtype;
+    isDamaged ||= data === undefined || (subtype === 'pdf' && isCutPdf(data));
+    const contentType = lookupOwn(MEDIA_TYPES, subtype) ?? 'application/octet-stream';
+    if (data === undefined) return [];
+    const title = conceptText(lines[0].field(3));
+    const pdf = subtype === 'xml' ? wrappedPdf(data) : undefined;
+    return [
+      ...(pdf ? [{ contentType: MEDIA_TYPES['pdf'], data: pdf, title }] : []),
+      { contentType, data, title },
+    ];
+  });
+  if (isDamaged) problems.add('OBX-5 has a damaged or incomplete file');
+  return { attachments, isDamaged };
+}
+
+const partsOf = (obx: Segment): FilePart[] =>
+  obx
+    .repetitions(5)
+    .map(partOf)
+    .filter(({ data }) => data !== '' && !MIME_HEADER.test(data));
+
+function partOf(ed: Field): FilePart {
+  const components = ed.components;
+  const named = components.findIndex((one, i) => /^base ?64$|^hex$/i.test(one) || (one === 'A' && i === 3));
+  const at = named >= 0 ? named + 1 : Math.min(components.length - 1, 4);
+  const data = components.slice(at).join('^').replace(/\^+$/, '');
+  const types = components.slice(0, at).map((one) => one.toLowerCase().split('/').at(-1) ?? '');
+  const guess = /^[A-Za-z\d+/=\r\n]+$/.test(data) ? 'BASE64' : 'A';
+  const encoding = named >= 0 ? (components[named] ?? '').toUpperCase().replace(' ', '') : guess;
+  // `TEXT` in the second component is a family of types, which includes word processors' files.
+  const subtype = components[2] && at > 3 ? types[2] : types.findLast((one) => one in MEDIA_TYPES);
+  // A last component that only names a type is a header without its file.
+  const isHeader = named < 0 && at < 4 && data.length < 16;
+  return { subtype: subtype ?? (encoding === 'A' ? 'plain' : ''), encoding, data: isHeader ? '' : data };
+}
+
+/** Without a signature to show where files begin, two short parts with headers of their own are two files. */
+const continuesPart = (first: FilePart, next: FilePart): boolean =>
+  first.encoding !== 'A' &&
+  signatureOf(next) === undefined &&
+  (next.subtype === '' ||
+    (next.subtype === first.subtype &&
+      (signatureOf(first) !== undefined || first.data.length >= PART_LENGTH_MIN)));
+
+function signatureOf(part: FilePart): string | undefined {
+  const data = part.encoding === 'A' ? part.data : part.data.slice(0, 64).replaceAll(/\s/g, '');
+  const head = atob(base64Of(part.encoding, [{ ...part, data: data.slice(0, 40) }]) ?? '');
+  return SIGNATURES.find(([start]) => head.replace(/^ï»¿/, '').startsWith(start))?.[1];
+}
+
+/** A CDA document may be only a header around a PDF, which the pages could not show. */
+function wrappedPdf(base64: string): string | undefined {
+  const xml = atob(base64);
+  const start = xml.indexOf('JVBERi0');
+  if (start < 0 || !xml.slice(0, start).includes('nonXMLBody')) return undefined;
+  return base64Of('BASE64', [
+    { subtype: 'pdf', encoding: 'BASE64', data: xml.slice(start, xml.indexOf('<', start)) },
+  ]);
+}
+
+const isCutPdf = (base64: string): boolean => !atob(base64.slice(-2_048)).includes('%%EOF');
+
+/** Undefined if the data is not in that encoding. Parts are either cut from one encoded text or encoded one by one. */
+function base64Of(encoding: string, parts: readonly FilePart[]): string | undefined {
+  const data = parts.map((part) => part.data).join('');
+  if (encoding === 'A') return toBase64(utf8(data));
+  const text = data.replaceAll(/\s/g, '');
+  try {
+    if (encoding === 'HEX') return toBase64(fromHex(text.toLowerCase()));
+    return btoa(
+      text
+        .split(/=+/)
+        .map((run) => atob(run))
+        .join(''),
+    );
+  } catch {
+    return undefined;
+  }
+}

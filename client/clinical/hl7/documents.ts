@@ -1,0 +1,214 @@
+/** Converts an MDM message to a DocumentReference (v2.5.1, chapter 9). TXA-12 identifies the document. */
+import { utf8 } from '#crypto';
+import { toBase64 } from '../fhir/attachment.ts';
+import { findingOf } from '../laboratory/microbiology.ts';
+import { at, lookupOwn, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import { readAttachments } from './attachments.ts';
+import { Hl7Conflict, isEqual, keyOf, type ChartDraft } from './chart-draft.ts';
+import { compact, concept, conceptText, dateTime, derivedId, instant, localSystem } from './datatypes.ts';
+import { Hl7Error } from './hl7-error.ts';
+import { readValue } from './observation-value.ts';
+import { groupResults, type OrderGroup } from './order-groups.ts';
+import { DAMAGED } from './orders.ts';
+import { compareRevisions, revisionExtension, revisionOf, type Revision } from './revision.ts';
+import type { Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
+
+const NOT_SENT = { attachment: { title: 'No text or file was sent for this document' } };
+/** HL7 table 0270. */
+const TYPES: Readonly<Record<string, string>> = {
+  AR: 'Autopsy report',
+  CD: 'Cardiodiagnostics',
+  CN: 'Consultation',
+  DI: 'Diagnostic imaging',
+  DS: 'Discharge summary',
+  ED: 'Emergency department report',
+  HP: 'History and physical examination',
+  OP: 'Operative report',
+  PC: 'Psychiatric consultation',
+  PH: 'Psychiatric history and physical examination',
+  PN: 'Procedure note',
+  PR: 'Progress note',
+  SP: 'Surgical pathology',
+  TS: 'Transfer summary',
+};
+/** HL7 table 0271. */
+const COMPLETIONS: Readonly<Record<string, string>> = {
+  AU: 'final',
+  LA: 'final',
+  DI: 'preliminary',
+  DO: 'preliminary',
+  IN: 'preliminary',
+  IP: 'preliminary',
+  PA: 'preliminary',
+};
+
+export interface SentDocument {
+  /** The facility and TXA-12; undefined if the document has no number. */
+  readonly key: unknown;
+  /** The same for TXA-13. */
+  readonly parentKey: unknown;
+  readonly relation: 'appends' | 'replaces' | undefined;
+  readonly status: 'current' | 'superseded' | 'entered-in-error';
+  readonly docStatus: string | undefined;
+  /** Empty in a notification. */
+  readonly content: readonly JsonObject[];
+  /** Further elements of the DocumentReference. */
+  readonly elements: JsonObject;
+}
+
+/** @throws Hl7Error */
+export function readDocument(
+  txa: Segment | undefined,
+  orders: readonly OrderGroup[],
+  event: string,
+  context: SenderContext,
+): SentDocument {
+  if (txa === undefined) throw new Hl7Error('segment-sequence', 'the TXA segment is missing');
+  const { facility } = context;
+  const [number, parent] = [12, 13].map((position) => txa.field(position).components.find(Boolean) ?? '');
+  const relation = /^T0[56]$/.test(event) ? 'appends' : /^T(?:09|10)$/.test(event) ? 'replaces' : undefined;
+  // Some senders mark a deletion only in the status of the content.
+  const statuses = orders.flatMap(({ results }) => results.map(({ obx }) => obx.at(11)));
+  const isCancelled =
+    event === 'T11' || txa.at(19) === 'CA' || (/^[DW]$/.test(statuses[0] ?? '') && !statuses.includes('C'));
+  if (number === '' && (isCancelled || (!/^T0[12]$/.test(event) && parent === '')))
+    throw new Hl7Error('field-missing', 'TXA-12 must name the document to change');
+  if (relation === 'replaces' && parent === '')
+    context.problems.add('TXA-13 does not name the document that this one replaces');
+  const name = txa.at(2, 2) || (lookupOwn(TYPES, txa.at(2)) ?? txa.at(2));
+  const title = txa.text(25) || (orders[0]?.obr.at(4, 2) ?? '');
+  const [sameCode] = orders.flatMap(({ results }) => results.filter(({ obx }) => obx.at(3) === txa.at(2)));
+  const written = dateTime(txa, 6, context) ?? dateTime(txa, 7, context);
+  const authors = txa.repetitions(txa.raw(9) === '' ? 5 : 9).slice(0, 8);
+  return {
+    key: number ? [facility, txa.raw(12).replace(/\^+$/, '')] : undefined,
+    parentKey: parent ? [facility, txa.raw(13).replace(/\^+$/, '')] : undefined,
+    relation,
+    status: isCancelled ? 'entered-in-error' : txa.at(19) === 'OB' ? 'superseded' : 'current',
+    docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
+    content: readContent(orders, context).map((attachment) => ({ attachment })),
+    elements: compact({
+      masterIdentifier: number && { system: localSystem('document', facility), value: number },
+      type: {
+        ...concept(txa.field(2), facility),
+        text: (/^[\d-]*$/.test(name) && (sameCode?.obx.at(3, 2) || title)) || name,
+      },
+      description: title,
+      date: instant(written),
+      author: authors.map((xcn) => ({
+        display: [6, 3, 2]
+          .map((part) => xcn.at(part, 1))
+          .filter(Boolean)
+          .join(' '),
+      })),
+      context: { period: { start: dateTime(txa, 4, context) ?? written } },
+    }),
+  };
+}
+
+/** The files, and everything else as one text. */
+function readContent(orders: readonly OrderGroup[], context: SenderContext): JsonObject[] {
+  const groups = orders.flatMap(({ results }) => groupResults(results, new Set(), context));
+  const hasSections = new Set(groups.map(({ lines }) => lines[0].at(3, 2))).size > 1;
+  const files: JsonObject[] = [];
+  const texts = groups.flatMap(({ lines, notes, kind }) => {
+    const [obx] = lines;
+    if (kind === 'file') {
+      const { attachments, isDamaged } = readAttachments(lines, context.problems);
+      files.push(...attachments);
+      return [...(isDamaged ? [DAMAGED] : []), ...notes];
+    }
+    const value = readValue(lines, context);
+    const text =
+      value['valueQuantity'] === undefined ? findingOf(value) : quantityText(value['valueQuantity']);
+    const flags = obx.text(8) && ` (${obx.text(8)})`;
+    const name = kind === 'value' ? conceptText(obx.field(3)) : hasSections ? obx.at(3, 2) : '';
+    return [`${name && `${name}: `}${text}${flags}`, ...notes];
+  });
+  // An order's notes, or a pointer to the images, are not the document.
+  const hasText = groups.some(({ kind, lines }) => kind === 'text' && lines.some((obx) => obx.raw(5) !== ''));
+  if (texts.length === 0 && files.length === 0) return [];
+  if (!hasText && files.length === 0 && !texts.includes(DAMAGED))
+    texts.unshift(`${NOT_SENT.attachment.title}.`);
+  const text = [...texts, ...orders.flatMap(({ notes }) => notes)].join('\n').trim();
+  return [
+    ...files,
+    ...(text ? [{ contentType: 'text/plain; charset=utf-8', data: toBase64(utf8(text)) }] : []),
+  ];
+}
+
+const quantityText = (quantity: unknown): string =>
+  [at(quantity, 'comparator'), JSON.stringify(at(quantity, 'value')), at(quantity, 'unit')]
+    .flatMap((part) => textOf(part) || [])
+    .join(' ');
+
+/**
+ * @returns the key of the DocumentReference
+ * @throws Hl7Conflict
+ */
+export function applyDocument(
+  draft: ChartDraft,
+  document: SentDocument,
+  message: { readonly digest: string; readonly sent: string; readonly recorded: string },
+  isConfirmed: boolean,
+): string {
+  const { key, relation, status, docStatus, content, elements } = document;
+  const idOf = (name: unknown): string => derivedId(draft.subject, 'document', name);
+  // An addendum under its parent's number is a document of its own, so that it cannot overwrite the parent.
+  const isInPlace = relation === 'appends' && isEqual(document.parentKey ?? key, key);
+  const parentKey = isInPlace ? key : document.parentKey;
+  const id = idOf(isInPlace ? [key, content] : (key ?? message.digest));
+  const reference = `DocumentReference/${id}`;
+  const parent = parentKey === undefined ? reference : `DocumentReference/${idOf(parentKey)}`;
+  const stored = draft.get(reference);
+  const stage =
+    status === 'entered-in-error' ? status : (docStatus ?? textOf(stored?.['docStatus']) ?? 'unknown');
+  const revision: Revision = { status: stage, sent: message.sent, issued: message.recorded };
+  const verdict = compareRevisions(revision, revisionOf(stored));
+  if (verdict === 'unclear' && !isConfirmed) throw new Hl7Conflict('order-unclear');
+  const others = draft.stored('DocumentReference');
+  const isLinked = (one: Resource, code: string, target: string): boolean =>
+    objectsOf(one['relatesTo']).some(
+      (link) => link['code'] === code && at(link, 'target', 'reference') === target,
+    );
+  if (verdict === 'older') {
+    // A notification may overtake the message that has the content.
+    if (
+      stored?.['status'] !== 'entered-in-error' &&
+      isEqual(stored?.['content'], [NOT_SENT]) &&
+      content.length > 0
+    )
+      draft.put({ ...stored, resourceType: 'DocumentReference', content });
+    return reference;
+  }
+  const isReplaced = others.some((one) => isLinked(one, 'replaces', reference));
+  const next: Resource = {
+    resourceType: 'DocumentReference',
+    id,
+    subject: { reference: draft.subject },
+    date: instant(message.recorded),
+    ...stored,
+    ...elements,
+    ...(relation &&
+      parent !== reference && { relatesTo: [{ code: relation, target: { reference: parent } }] }),
+    extension: revisionExtension(revision),
+    status: status === 'current' && isReplaced ? 'superseded' : status,
+    docStatus: docStatus ?? stored?.['docStatus'],
+    content: content.length > 0 ? content : (stored?.['content'] ?? [NOT_SENT]),
+  };
+  draft.put(status === 'entered-in-error' ? withdrawn(next) : next);
+  const replaced = relation === 'replaces' && parent !== reference ? draft.get(parent) : undefined;
+  if (replaced?.['status'] === 'current') draft.put({ ...replaced, status: 'superseded' });
+  if (status === 'entered-in-error')
+    for (const addendum of others.filter((one) => isLinked(one, 'appends', keyOf(next))))
+      draft.put(withdrawn(addendum));
+  return reference;
+}
+
+/** A cancelled document may be another patient's, so its content stays only in the history. */
+const withdrawn = (document: Resource): Resource => ({
+  ...document,
+  status: 'entered-in-error',
+  content: [{ attachment: { title: 'Cancelled by its sender' } }],
+});

@@ -1,0 +1,66 @@
+/** Decides whether an order is a laboratory test, imaging, a procedure or a set of vital signs. Many senders omit OBR-24. */
+import { signCodeByName } from '../measurement/known-tests.ts';
+import { codeKey, type SenderHabits } from '../measurement/local-codes.ts';
+import { loincCodesOf } from '../measurement/standard-codes.ts';
+import { LOINC, VITAL_SIGN_CODES, GLUCOSE } from '../vitals/vital-sign-codes.ts';
+import { measuredSignOf } from '../vitals/units.ts';
+import { concept, conceptText } from './datatypes.ts';
+import type { OrderGroup } from './order-groups.ts';
+import type { Segment } from './segments.ts';
+import type { SenderContext } from './sender.ts';
+
+export type OrderCategory = NonNullable<SenderHabits['category']>;
+
+/** HL7 table 0074, and DICOM's modalities, which radiology systems send in its place. */
+const IMAGING_SECTIONS = new Set(
+  'RAD RX CT NMR NMS CUS OUS RUS VUS XRC CR DX MG MR MRI NM US XA XR'.split(' '),
+);
+const PROCEDURE_SECTIONS = new Set('AU CTH EC EN PF'.split(' '));
+/** `CT/NG` is a test for chlamydia, and `CRP US` an ultrasensitive one. */
+const IMAGING_NAME =
+  /^(?:CT|MRI?|MRT|US|XR|CXR|PET|NM)(?:$| (?!.*\b(?:NG|GC|PCR|NAAT?|DNA|RNA)\b))|\b(?:CT|MRI)$/;
+const IMAGING_WORD =
+  /x-?ray|radio(?:log|graph)|r[öo]e?ntgen|ultrasound|sonogra|tomogra|mammogra|echocardio|imag(?:ing|erie)|\b(?:chest|abdomen|spine)\b.*\bviews?\b/i;
+const PROCEDURE_WORD =
+  /\b(?:E[CK]G|EEG)\b|ele[ck]tro[ck]ardio|(?:endo|colono|gastro|broncho)s[ck]op|spirometr/i;
+
+export const specimenOf = ({ obr, spm }: OrderGroup): string =>
+  spm ? conceptText(spm.field(4)) : obr.field(15).at(1, 2) || obr.field(15).at(1, 1);
+
+/** IEEE 11073-10101, the codes of bedside devices. */
+export const isDeviceCode = (obx: Segment): boolean =>
+  [obx.at(3, 3), obx.at(3, 6)].some((system) => system.toUpperCase() === 'MDC');
+
+/** By a standard code, the institution's mapping or a whole name. Glucose counts only under the code of a meter. */
+export function isVitalSign(obx: Segment, { facility, localCodes }: SenderContext): boolean {
+  const mapped = localCodes?.codes.get(codeKey({ facility }, obx.at(3)))?.loinc;
+  const code = mapped ? { coding: [{ system: LOINC, code: mapped }] } : concept(obx.field(3), facility);
+  const codes = loincCodesOf(code);
+  if (codes.length === 0) return signCodeByName(conceptText(obx.field(3))) !== undefined;
+  return codes.some((one) => VITAL_SIGN_CODES.has(one) || (measuredSignOf(one) ?? GLUCOSE) !== GLUCOSE);
+}
+
+export function orderCategory(group: OrderGroup, context: SenderContext): OrderCategory {
+  const { obr, results } = group;
+  const section = obr.at(24).toUpperCase();
+  if (context.habits?.category !== undefined) return context.habits.category;
+  if (IMAGING_SECTIONS.has(section)) return 'imaging';
+  if (PROCEDURE_SECTIONS.has(section)) return 'procedure';
+  const measured = results.map(({ obx }) => obx);
+  if (measured.some(isDeviceCode) && specimenOf(group) === '') return 'vital-signs';
+  if (group.spm !== undefined) return 'laboratory';
+  const name = conceptText(obr.field(4));
+  const isImaging =
+    IMAGING_NAME.test(name) ||
+    IMAGING_WORD.test(`${name} ${section}`) ||
+    /^(?:RIS|PACS|RAD|RADIOLOGY)$/i.test(context.application);
+  // An ultrasound-guided biopsy that pathology reports is not imaging.
+  if (isImaging && !/biops|histo|cyto|aspirat/i.test(name)) return 'imaging';
+  if (specimenOf(group) !== '') return 'laboratory';
+  if (PROCEDURE_WORD.test(name) && section === '') return 'procedure';
+  const signs = measured.filter((obx) => isVitalSign(obx, context));
+  const isMonitoring = /vital|monitoring of patient|early warning|\bNEWS2?\b/i.test(name);
+  return isMonitoring || (signs.length > 0 && signs.length === measured.length)
+    ? 'vital-signs'
+    : 'laboratory';
+}

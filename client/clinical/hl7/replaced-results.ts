@@ -1,0 +1,202 @@
+/**
+ * Decides which findings in words a later version of a report replaces without naming them. A text is replaced whole, an
+ * addendum is added to it, and "no growth" gives way to an organism. A number is only ever replaced by name.
+ */
+import { findingOf, testNameOf } from '../laboratory/microbiology.ts';
+import type { JsonObject } from '../resource.ts';
+import { Hl7Conflict } from './chart-draft.ts';
+import { ADDENDUM, type Order, type Result } from './orders.ts';
+import { compareRevisions, isWithdrawn, stageOf, type Revision } from './revision.ts';
+import { timeOf, type StoredResult } from './stored-report.ts';
+
+const PENDING = /\bno\b.*\bgrowth|to follow|pending|in progress|to date|await|prelim|interim|kein wachstum/i;
+
+/** What the rules compare, from a message or from the record. */
+interface Finding extends Pick<Result, 'test' | 'kind'> {
+  readonly elements: JsonObject;
+  readonly status: unknown;
+  readonly hasSubId: boolean;
+  readonly timeMs: number;
+  /** Its report is final. */
+  readonly isComplete: boolean;
+}
+
+export interface ReportUpdate {
+  readonly order: Order;
+  readonly revision: Revision;
+  /** The id of each of the order's results. */
+  readonly ids: ReadonlyMap<Result, string>;
+  /** The results that the stored report has and that are not withdrawn. */
+  readonly standing: readonly StoredResult[];
+  readonly storedStatus: unknown;
+  readonly isConfirmed: boolean;
+}
+
+const plain = (elements: JsonObject): string => findingOf(elements).replaceAll(/\s+/g, ' ').trim();
+const repeats = (whole: JsonObject, part: JsonObject): boolean =>
+  plain(part) !== '' && plain(whole).includes(plain(part));
+const isFinal = (status: unknown): boolean => status === 'final' || stageOf(status) === stageOf('corrected');
+const isDraft = (status: unknown): boolean => stageOf(status) < stageOf('unknown');
+
+/** A text of sentences, as opposed to a value in a word or two. */
+export const isProse = ({ kind }: Pick<Result, 'kind'>, elements: JsonObject): boolean =>
+  kind === 'text' && /\n|\S+ +\S+ +\S/.test(findingOf(elements));
+
+/** An addendum that repeats the report is the whole new text. */
+export function withWholeText(result: Result, standing: readonly StoredResult[]): Result {
+  const texts = standing.filter(({ test, kind }) => test === result.test && kind === 'text');
+  const isWhole =
+    result.kind === 'addendum' &&
+    texts.length > 0 &&
+    texts.every(({ resource }) => plain(resource) === '' || repeats(result.elements, resource));
+  return isWhole ? { ...result, kind: 'text' } : result;
+}
+
+/**
+ * @returns the stored results that the order replaces, and its own results that a later version has replaced already
+ * @throws Hl7Conflict
+ */
+export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult>; overtaken: Set<Result> } {
+  const { order, revision, ids, standing, storedStatus, isConfirmed } = update;
+  const [replaced, overtaken] = [new Set<StoredResult>(), new Set<Result>()];
+  const listed = new Set(ids.values());
+  const unlisted = standing.filter(({ id }) => !listed.has(id));
+  for (const [result, id] of ids) {
+    const own = standing.find((one) => one.id === id);
+    const verdictOn = (one: StoredResult) =>
+      compareRevisions({ ...revision, status: result.status }, one.revision);
+    const texts = standing.filter(({ test, kind }) => test === result.test && kind === result.kind);
+    const isCurrent = texts.every((one) => verdictOn(one) !== 'older');
+    const excerpt = result.kind === 'text' && order.skipsLines ? excerptOf(result, texts) : undefined;
+    if (isCurrent && !isConfirmed && (excerpt === 'overlapping' || mayBeAddendum(result, texts)))
+      throw new Hl7Conflict('text-unclear');
+    const sent: Finding = {
+      ...result,
+      hasSubId: result.subId !== '',
+      timeMs: timeOf({ effectiveDateTime: order.collected, ...result.elements }),
+      isComplete: isFinal(order.status),
+    };
+    const rules = { order, isOneText: excerpt !== 'apart' && isOneText(texts, standing) };
+    for (const other of unlisted) {
+      const stored: Finding = {
+        ...other,
+        elements: other.resource,
+        status: other.resource['status'],
+        hasSubId: !other.hasSubId(''),
+        timeMs: timeOf(other.resource),
+        isComplete: isFinal(storedStatus),
+      };
+      const verdict = verdictOn(other);
+      const isKnown = result.kind === 'addendum' && repeats(stored.elements, sent.elements);
+      if (own === undefined && (isKnown || (verdict === 'older' && replaces(stored, sent, rules))))
+        overtaken.add(result);
+      else if (verdict !== 'older' && replaces(sent, stored, rules)) {
+        if (verdict === 'unclear' && !isConfirmed) throw new Hl7Conflict('order-unclear');
+        replaced.add(other);
+      }
+    }
+  }
+  const sections = unrepeatedSections(
+    update,
+    unlisted.filter((one) => !replaced.has(one)),
+    replaced,
+  );
+  if (sections.length > 0 && !isConfirmed) throw new Hl7Conflict('text-unclear');
+  return { replaced: new Set([...replaced, ...sections]), overtaken };
+}
+
+function replaces(
+  later: Finding,
+  earlier: Finding,
+  { order, isOneText: isWhole }: { readonly order: Order; readonly isOneText: boolean },
+): boolean {
+  const isSameTest = later.test === earlier.test;
+  if (earlier.elements['valueQuantity'] !== undefined) return false;
+  if (earlier.kind === 'addendum')
+    return (
+      repeats(later.elements, earlier.elements) ||
+      (isSameTest && (later.kind === 'addendum' ? isDraft(earlier.status) : isWithdrawn(later.status)))
+    );
+  if (later.kind === 'addendum') return false;
+  const isSilent = plain(later.elements) === '' && later.elements['valueQuantity'] === undefined;
+  if (isSilent && !(isSameTest && isWithdrawn(later.status))) return false;
+  const isPending =
+    isDraft(earlier.status) && PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`);
+  const isFinished = isDraft(earlier.status) && later.isComplete;
+  if (!isSameTest)
+    return isFinished && (isPending || (earlier.kind === 'text' && order.category === 'imaging'));
+  const isSameTime = !(Math.abs(later.timeMs - earlier.timeMs) > 0);
+  if (later.kind === earlier.kind && later.kind !== 'value')
+    return isWhole && (isSameTime || later.kind === 'file' || isProse(later, later.elements));
+  if (later.kind === 'file' || earlier.kind === 'file') return false;
+  // An isolate stays until it is withdrawn by its number, because many senders repeat only what has changed.
+  if (earlier.hasSubId === later.hasSubId) return isPending && later.isComplete;
+  if (earlier.hasSubId) return isFinished || later.status === 'corrected';
+  return isSameTime || isDraft(earlier.status) || later.status === 'corrected';
+}
+
+/** Whether stored texts are the lines of one, rather than a series or the findings on several specimens. */
+function isOneText(texts: readonly StoredResult[], all: readonly StoredResult[]): boolean {
+  const [first] = texts;
+  return texts.every(
+    (one, i) =>
+      first !== undefined &&
+      all[all.indexOf(first) + i] === one &&
+      !(Math.abs(timeOf(one.resource) - timeOf(first.resource)) >= 60_000),
+  );
+}
+
+/**
+ * Compares the line numbers of a text with the stored ones. `apart`: it follows them, or is exactly one stored part.
+ * `overlapping`: it has some of the stored lines, and nothing says what becomes of the rest.
+ */
+function excerptOf({ span }: Result, texts: readonly StoredResult[]): 'apart' | 'overlapping' | undefined {
+  const spans = texts.flatMap((one) => (one.span === undefined ? [] : [one.span]));
+  if (span === undefined || spans.length === 0) return undefined;
+  const hasGap = ([from, to, count]: NonNullable<Result['span']>): boolean => to - from + 1 > count;
+  const [first] = span;
+  if (spans.every(([from]) => first <= from) && (!hasGap(span) || spans.some(hasGap))) return undefined;
+  const isPart = texts.some((one) => !one.isLegacy && one.span?.join() === span.join());
+  return isPart || spans.every(([, to]) => first > to) ? 'apart' : 'overlapping';
+}
+
+/** An "amended" text that has no line in common with the report. */
+function mayBeAddendum(result: Result, texts: readonly StoredResult[]): boolean {
+  const lines = texts
+    .filter((one) => isProse(one, one.resource))
+    .flatMap(({ resource }) => findingOf(resource).split(/\n|(?<=\.) /));
+  return (
+    result.isAmended &&
+    lines.length > 0 &&
+    !lines.some((valueString) => repeats(result.elements, { valueString }))
+  );
+}
+
+/** When one section of a final narrative changes, the sections that the message leaves out may or may not still hold. */
+function unrepeatedSections(
+  { order, revision, ids, standing }: ReportUpdate,
+  unlisted: readonly StoredResult[],
+  replaced: ReadonlySet<StoredResult>,
+): StoredResult[] {
+  const isNarrative =
+    ['imaging', 'procedure'].includes(order.category) ||
+    (standing.every(({ kind }) => kind !== 'value') &&
+      order.results.every(({ valueType }) => valueType !== 'ST'));
+  const isSection = (one: Pick<Result, 'kind' | 'test'>, elements: JsonObject): boolean =>
+    isProse(one, elements) && !ADDENDUM.test(testNameOf(elements)) && !one.test.endsWith('&ADT');
+  const changed = [...ids].filter(([result, id]) => {
+    const before = standing.filter((one) => one.id === id || (replaced.has(one) && one.test === result.test));
+    const isChanged =
+      before.length === 0
+        ? result.status === 'corrected'
+        : before.some(({ resource }) => isFinal(resource['status']) && !repeats(result.elements, resource));
+    return isChanged && isSection(result, result.elements);
+  });
+  if (!isNarrative || changed.length === 0) return [];
+  return unlisted.filter(
+    (one) =>
+      isSection(one, one.resource) &&
+      changed.every(([{ test }]) => test !== one.test) &&
+      changed.some(([{ status }]) => compareRevisions({ ...revision, status }, one.revision) !== 'older'),
+  );
+}

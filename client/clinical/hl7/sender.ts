@@ -1,0 +1,30 @@
+/** What is known about the sender while one of its messages is read. */
+import type { ImportTimeZone } from '../import/table/time-zone.ts';
+import type { LocalCodes, SenderHabits } from '../measurement/local-codes.ts';
+
+export interface SenderContext {
+  /** MSH-3. */
+  readonly application: string;
+  /** MSH-4. */
+  readonly facility: string;
+  readonly zone: ImportTimeZone | undefined;
+  /** Identifier systems by `AUTHORITY` or `AUTHORITY:TYPE`. `@FACILITY` stands for a sender's missing authority. */
+  readonly authorities?: ReadonlyMap<string, string> | undefined;
+  readonly localCodes: LocalCodes | undefined;
+  readonly habits: SenderHabits | undefined;
+  /** Collects the faults that do not cost the message. Each names a field and never quotes it. */
+  readonly problems: Set<string>;
+}
+
+/** An entry for the application takes precedence over one for its whole facility. */
+export function habitsOf(
+  local: LocalCodes | undefined,
+  application: string,
+  facility: string,
+): SenderHabits | undefined {
+  const entries = local?.senders?.filter((one) => one.facility === facility) ?? [];
+  return (
+    entries.find((one) => one.application === application) ??
+    entries.find((one) => one.application === undefined)
+  );
+}

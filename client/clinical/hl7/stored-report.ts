@@ -1,0 +1,85 @@
+/** Reads what a stored DiagnosticReport knows about its results. Each entry of `result` notes its revision and its kind. */
+import { findingOf, namesOrganism } from '../laboratory/microbiology.ts';
+import { at, objectsOf, textOf, type JsonObject, type Resource } from '../resource.ts';
+import type { ChartDraft } from './chart-draft.ts';
+import { HL7_SYSTEM, LINE_NAME } from './names.ts';
+import { ATTACHED, resultId, type LineSpan, type Result } from './orders.ts';
+import { revisionExtension, revisionOf, type Revision } from './revision.ts';
+
+export const ORDER_SYSTEM = `${HL7_SYSTEM}:order`;
+const KIND_URL = `${HL7_SYSTEM}:kind`;
+/** How far a correction may move the collection time. Beyond this, the laboratory has reused the order number. */
+export const COLLECTION_SHIFT_MS_MAX = 31 * 24 * 3_600_000;
+
+export interface StoredResult extends Pick<Result, 'test' | 'kind' | 'span'> {
+  readonly id: string;
+  readonly resource: Resource;
+  readonly revision: Revision | undefined;
+  /** Release 0.3.0 filed it, which noted no kind and stored each numbered line of a text as a result. */
+  readonly isLegacy: boolean;
+  hasSubId(subId: string): boolean;
+}
+
+export const timeOf = (resource: JsonObject): number =>
+  Date.parse(textOf(resource['effectiveDateTime']) ?? '');
+
+/** OBX-3 or OBR-4 of a stored resource. */
+export function storedTest({ code }: JsonObject): string {
+  const test = textOf(at(code, 'coding', 'code') ?? at(code, 'text')) ?? '';
+  return ['Results', 'Report text', 'Unnamed result'].includes(test) || LINE_NAME.test(test) ? '' : test;
+}
+
+export const hasOrderKey = ({ identifier }: JsonObject, key: string): boolean =>
+  objectsOf(identifier).some(({ value }) => value === key);
+
+export const hasNumber = ({ identifier }: JsonObject, numbers: readonly JsonObject[]): boolean =>
+  objectsOf(identifier).some((own) =>
+    numbers.some(({ system, value }) => own['system'] === system && own['value'] === value),
+  );
+
+export const resultEntry = (
+  id: string,
+  revision: Revision,
+  { kind, span }: Pick<Result, 'kind' | 'span'>,
+): JsonObject => ({
+  reference: `Observation/${id}`,
+  extension: [
+    ...revisionExtension(revision),
+    { url: KIND_URL, valueString: [kind, ...(span ?? [])].join(' ') },
+  ],
+});
+
+/** In the report's order, without the results that were erased. */
+export function storedResults(draft: ChartDraft, report: Resource | undefined): StoredResult[] {
+  const entries = objectsOf(report?.['result']);
+  return entries.flatMap((entry) => {
+    const resource = draft.get(String(entry['reference']));
+    if (resource === undefined) return [];
+    const [id, test] = [String(resource['id']), storedTest(resource)];
+    const hasSubId = (subId: string): boolean => id === resultId(report?.['id'], test, subId);
+    const noted = objectsOf(entry['extension']).find(({ url }) => url === KIND_URL);
+    const [kind = legacyKind(resource), ...numbers] = textOf(noted?.['valueString'])?.split(' ') ?? [];
+    const line =
+      noted === undefined && kind === 'text'
+        ? Array.from({ length: entries.length + 1 }, (_, n) => n).find((n) => hasSubId(String(n)))
+        : undefined;
+    const span = line === undefined ? numbers.map(Number) : [line, line, 1];
+    return {
+      id,
+      test,
+      resource,
+      kind: kind as Result['kind'],
+      span: span.length === 3 ? (span as unknown as LineSpan) : undefined,
+      revision: revisionOf(entry),
+      isLegacy: noted === undefined,
+      hasSubId,
+    };
+  });
+}
+
+function legacyKind(resource: Resource): Result['kind'] {
+  const text = findingOf(resource);
+  if (text === ATTACHED) return 'file';
+  const isIsolate = namesOrganism(text) && text.split(' ').length <= 3;
+  return resource['valueString'] === undefined || isIsolate ? 'value' : 'text';
+}

@@ -1,0 +1,31 @@
+/** Loads what earlier HL7 files have stored, so that a later file can add to their reports or cancel them. */
+import { HL7_ID_PREFIX, originOf, parseResource, textOf, type Resource } from '#client/clinical';
+import type { OpenedRecord } from '../../records/open-record.ts';
+import type { CallOptions } from '../../transport/call-options.ts';
+import type { ChartRecords } from '../chart-records.ts';
+import { currentRecords, parseRecordResource } from '../versions.ts';
+
+/** @param resumed the name of a file whose import is being resumed, and which must be read as it was the first time */
+export async function loadEarlierMessages(
+  records: ChartRecords,
+  resumed: string | undefined,
+  options: CallOptions,
+): Promise<Resource[]> {
+  // The word is in the type of every original, and the results of a message are filed beside it.
+  const originals = (await records.find({ keywords: ['hl7'], isByPeople: true }, options)).hits;
+  if (originals.length === 0) return [];
+  const places = new Set(originals.map(({ compartment }) => `${compartment.category} ${compartment.period}`));
+  const categories = [...new Set(['allergy', ...originals.map(({ compartment }) => compartment.category)])];
+  const hits = (await records.find({ categories, isByPeople: true }, options)).hits.filter(
+    ({ compartment: { category, period } }) =>
+      category !== 'vital-signs' || places.has(`${category} ${period}`),
+  );
+  const isEarlier = (record: OpenedRecord): boolean => {
+    const resource = parseRecordResource(record);
+    const { file } = originOf(resource);
+    const isResumed = resumed !== undefined && (file === resumed || file?.startsWith(`${resumed}/`) === true);
+    return textOf(resource?.['id'])?.startsWith(HL7_ID_PREFIX) === true && !isResumed;
+  };
+  const earlier = (await records.open(hits, options)).filter(isEarlier);
+  return currentRecords(earlier).map(({ resource }) => parseResource(resource));
+}

@@ -1,0 +1,363 @@
+/** A report is one thing: what a reader sees after its versions, addenda, panels and cancellations have arrived. */
+import { describe, expect, it } from 'vitest';
+import {
+  at,
+  createRecordContext,
+  displayResource,
+  EarlierRecords,
+  ENGLISH_DISPLAY_MESSAGES,
+  openRecords,
+  patientSummaryLines,
+  renderDisplayLine,
+  type Resource,
+} from '#client/clinical';
+import { filed, FiledChart, messagesOf } from './filed-chart.ts';
+import { hour, message, msh, obr, obx, pid, type Fields } from './messages.ts';
+
+/** A version of a report that was issued at this hour. */
+const report = (issued: number, order: Fields, ...segments: string[]): string =>
+  message(
+    msh({ 7: hour(issued), 10: `R${issued}` }),
+    pid(),
+    obr({ 22: hour(issued), 25: 'F', ...order }),
+    ...segments,
+  );
+const text = (value: string, fields: Fields = {}): string =>
+  obx({ 2: 'TX', 3: 'CT^CT head', 5: value, 6: '', ...fields });
+const scan = (issued: number, ...lines: string[]): string =>
+  report(issued, { 4: 'CT^CT head', 24: 'CT' }, ...lines);
+const numbered = (status: string, ...lines: string[]): string[] =>
+  lines.map((line, i) => text(line, { 4: String(i + 1), 11: status }));
+
+const CULTURE = { 4: 'BC^Culture' };
+const organism = (name: string, subId: string, fields: Fields = {}): string =>
+  obx({ 2: 'CWE', 3: 'ORG^Organism', 4: subId, 5: `^${name}`, 6: '', ...fields });
+const drug = (name: string, result: string, subId = ''): string =>
+  obx({ 2: 'ST', 3: `${name}^${name}`, 4: subId, 5: result, 6: '' });
+const panel = (fields: Fields): string => obr({ 4: 'MIC^Panel', 25: 'F', ...fields });
+const [KLEBSIELLA, COLI] = ['Klebsiella pneumoniae', 'Escherichia coli'];
+const susceptibilities = (chart: FiledChart): string[] =>
+  chart.latest.filter((line) => line.startsWith('Mero'));
+
+describe('a narrative', () => {
+  const original = scan(9, ...numbered('F', 'No fracture.', 'No midline shift.', 'No bleeding is seen.'));
+
+  it.each([
+    ['report-lines', /^Chest X-ray: The heart .* There is no pneumothorax\. .* Do not start feeding\.$/],
+    [
+      'report-corrected',
+      /^CT head \(corrected\): No fracture\. Thin left subdural haematoma\.( \(corrected\))?$/,
+    ],
+    ['report-addendum', /^CT chest.*: Embolus in the right pulmonary artery\.; Addendum: discussed/],
+    ['prelim-no-growth', /^Blood culture: Staphylococcus aureus \(abnormal\)$/],
+  ])('of %s is one entry, in either order and when it is sent again', (name, entry) => {
+    const messages = messagesOf(name);
+    for (const sent of [messages, messages.toReversed()]) {
+      const chart = filed(...sent);
+      expect(chart.timeline).toEqual([expect.stringMatching(entry)]);
+      expect(chart.file(sent).written).toBe(0);
+    }
+  });
+
+  it.each([
+    ['one line', [text('Subdural on the left.', { 11: 'C' })]],
+    ['repetitions', [text('Subdural~on the left.', { 2: 'FT', 4: '1', 11: 'C' })]],
+    ['a final status and a new OBX-14', [text('Subdural on the left.', { 4: '1', 14: hour(12) })]],
+    [
+      'lines numbered from zero',
+      [text('Subdural', { 4: '0', 11: 'C' }), text('on the left.', { 4: '1', 11: 'C' })],
+    ],
+  ])('is replaced whole by a correction with %s', (_, lines) => {
+    const [entry, ...others] = filed(original, scan(12, ...lines)).timeline;
+    expect([entry, others]).toEqual([
+      expect.stringMatching(/: Subdural on the left\.( \(corrected\))?$/),
+      [],
+    ]);
+  });
+
+  it.each([
+    ['the status B', [text('Seen by Dr Li.', { 4: '1', 11: 'B' })]],
+    ['its heading', [text('ADDENDUM:', { 4: '1', 11: 'C' }), text('Seen by Dr Li.', { 4: '2', 11: 'C' })]],
+    ['a code of its own', [text('Seen by Dr Li.', { 3: 'ADD^Addendum', 11: 'C' })]],
+    ['the next line number', [text('Seen by Dr Li.', { 4: '4' })]],
+    [
+      'the whole text',
+      numbered('B', 'No fracture.', 'No midline shift.', 'No bleeding is seen.', 'Seen by Dr Li.'),
+    ],
+  ])('is kept once when an addendum comes with %s', (_, lines) => {
+    const [entry = ''] = filed(original, scan(12, ...lines)).timeline;
+    expect(entry.match(/No fracture|No bleeding|Seen by/g)).toEqual([
+      'No fracture',
+      'No bleeding',
+      'Seen by',
+    ]);
+  });
+
+  it('holds a change that covers only a part, until somebody confirms it', () => {
+    const sections = scan(
+      9,
+      text('There is no mass.', { 3: 'F^Findings' }),
+      text('No bleeding is seen.', { 3: 'I^Impression' }),
+    );
+    for (const [first = '', change = ''] of [
+      [original, scan(12, text('Subdural on the left.', { 4: '3', 11: 'C' }))],
+      [original, scan(12, text('Subdural on the left.', { 4: '1', 11: 'A' }))],
+      [sections, scan(12, text('Subdural on the left.', { 3: 'F^Findings', 11: 'C' }))],
+    ]) {
+      expect(() => filed(first, change)).toThrow('part of a report');
+      expect(filed(first).file([change], true).timeline).toEqual([
+        expect.not.stringContaining('No bleeding'),
+      ]);
+    }
+  });
+
+  it('is one text if OBX-3 numbers its lines', () => {
+    const lines = (...all: string[]) => all.map((line, i) => text(line, { 3: `^Report Line ${i + 1}` }));
+    const chart = filed(
+      scan(9, ...lines('Do not', 'start', 'feeding.')),
+      scan(12, ...lines('Start', 'feeding.')),
+    );
+    expect(chart.timeline).toEqual(['CT head (corrected): Report text: Start feeding. (corrected)']);
+  });
+
+  it('leaves the rest of a panel when one value is corrected', () => {
+    const others = [
+      obx({ 3: 'NA^Sodium', 5: '140' }),
+      text('The sample is slightly icteric.', { 3: 'C^Comment' }),
+    ];
+    expect(
+      filed(report(9, {}, obx(), ...others), report(10, { 25: 'C' }, obx({ 5: '4.4', 11: 'C' }))).latest,
+    ).toEqual(['Comment: The sample is slightly icteric.', 'Potassium: 4.4 mmol/L', 'Sodium: 140 mmol/L']);
+  });
+
+  it('keeps texts of different times apart, and corrects one by its time', () => {
+    const [series = ''] = messagesOf('text-series');
+    const correction = series.replace(/OBX\|1.*\s+/, '').replace('70/40||||||F', '90/60||||||C');
+    expect(filed(series).alerts).toBe(1);
+    expect(filed(series, correction).ofType('Observation')).toMatchObject([
+      { valueString: '130/80', effectiveDateTime: '2026-12-28T02:00:00Z' },
+      { valueString: '90/60', effectiveDateTime: '2026-12-28T08:00:00Z' },
+    ]);
+  });
+
+  it('drops an interim "no growth" under another code, and keeps a preliminary finding', () => {
+    const interim = [
+      text('No growth to date', { 3: 'PRE^Report', 11: 'P' }),
+      text('Gram-negative rods seen', { 3: 'GS^Gram stain', 11: 'P' }),
+    ];
+    expect(
+      filed(report(9, { ...CULTURE, 25: 'P' }, ...interim), report(12, CULTURE, organism(COLI, '1'))).latest,
+    ).toEqual(['Gram stain: Gram-negative rods seen', `Organism: ${COLI}`]);
+  });
+});
+
+describe('a susceptibility', () => {
+  const both = [organism(KLEBSIELLA, '1'), organism(COLI, '2')];
+  const expected = [`Mero (${COLI}): S`, `Mero (${KLEBSIELLA}): R`];
+
+  it.each(['two-isolates', 'two-isolates-timed'])('of %s names its organism in every view', (name) => {
+    const chart = filed(...messagesOf(name));
+    const lines = [
+      `Meropenem (${KLEBSIELLA}): ≥ 16 mg/L, resistant`,
+      `Meropenem (${COLI}): ≤ 0.25 mg/L, susceptible`,
+    ];
+    expect(susceptibilities(chart)).toEqual(lines.toSorted());
+    expect(chart.timeline).toEqual([
+      `Blood culture: ${KLEBSIELLA} (abnormal); ${lines[0]}; ${COLI} (abnormal); ${lines[1]}`,
+    ]);
+    const summary = patientSummaryLines(chart.context, ENGLISH_DISPLAY_MESSAGES).join('\n');
+    for (const line of lines) expect(summary).toContain(line);
+    const [klebsiella, , tested] = chart.ofType('Observation');
+    expect(at(tested, 'derivedFrom', 'reference')).toBe(`Observation/${String(klebsiella?.['id'])}`);
+    expect(renderDisplayLine(displayResource(tested), ENGLISH_DISPLAY_MESSAGES)).toContain(lines[0]);
+  });
+
+  it.each(
+    Object.entries({
+      'a shared OBX-4': [...both, drug('Mero', 'R', '1'), drug('Mero', 'S', '2')],
+      'a dotted OBX-4': [...both, drug('Mero', 'R', '1.1'), drug('Mero', 'S', '2.1')],
+      'its position': [organism(KLEBSIELLA, ''), drug('Mero', 'R'), organism(COLI, ''), drug('Mero', 'S')],
+      'its position, in text': [
+        organism('', '', { 2: 'TX', 5: KLEBSIELLA }),
+        drug('Mero', 'R'),
+        organism('', '', { 2: 'TX', 5: COLI }),
+        drug('Mero', 'S'),
+      ],
+      'OBX-4 in a panel without OBR-26': [...both, panel({}), drug('Mero', 'R', '1'), drug('Mero', 'S', '2')],
+      'OBR-26 with other order numbers': [
+        ...both,
+        panel({ 3: 'A2', 26: 'ORG^1', 29: '^A1' }),
+        drug('Mero', 'R'),
+        panel({ 3: 'A3', 26: 'ORG^2' }),
+        drug('Mero', 'S'),
+      ],
+      'only a name in OBR-26': [
+        ...both,
+        panel({ 26: `^^${KLEBSIELLA}` }),
+        drug('Mero', 'R'),
+        panel({ 26: `^^${COLI}` }),
+        drug('Mero', 'S'),
+      ],
+      'the structured OBX-4 of v2.8.2': [
+        organism(KLEBSIELLA, '^1^1^A'),
+        organism(COLI, '^2^1^B'),
+        panel({ 26: 'ORG^&1&1&A' }),
+        drug('Mero', 'R'),
+        panel({ 26: 'ORG^&2&1&B' }),
+        drug('Mero', 'S'),
+      ],
+    }),
+  )('finds its isolate by %s', (_, segments) => {
+    const chart = filed(report(9, CULTURE, ...segments));
+    expect(susceptibilities(chart)).toEqual(expected);
+    expect(chart.timeline).toHaveLength(1);
+  });
+
+  it('waits for its culture, and follows a correction of the organism', () => {
+    const tested = report(12, { 4: 'MIC^Panel', 26: 'ORG^2' }, drug('Mero', 'R'));
+    expect(() => filed(tested)).toThrow('which organism');
+    const chart = filed(
+      report(9, CULTURE, ...both),
+      tested,
+      report(14, CULTURE, organism('Serratia', '2', { 11: 'C' })),
+    );
+    expect(chart.latest).toEqual(['Mero (Serratia): R', `Organism: ${KLEBSIELLA}`, 'Organism: Serratia']);
+    expect(at(chart.ofType('Observation')[2], 'derivedFrom', 'display')).toBe('Serratia');
+  });
+
+  it('is held if it could belong to either organism', () => {
+    for (const segments of [
+      [organism(KLEBSIELLA, ''), organism(COLI, ''), drug('Mero', 'R')],
+      [...both, panel({}), drug('Mero', 'R')],
+      [...both, drug('Mero', 'R', '3')],
+      [organism(KLEBSIELLA, '1'), drug('Amp', 'R', '1'), drug('Mero', 'R', '2'), organism(COLI, '2')],
+    ])
+      expect(() => filed(report(9, CULTURE, ...segments))).toThrow('which organism');
+  });
+
+  it('never replaces that of another isolate of the same species', () => {
+    const chart = filed(
+      report(
+        9,
+        CULTURE,
+        organism(COLI, '1'),
+        organism(COLI, '2'),
+        drug('Mero', 'R', '1'),
+        drug('Mero', 'S', '2'),
+      ),
+      report(40, { ...CULTURE, 3: 'A2', 7: hour(30) }, organism(COLI, '1'), drug('Mero', 'R', '1')),
+      report(60, { ...CULTURE, 3: 'A3', 7: hour(50) }, organism(COLI, '1'), drug('Mero', 'S', '1')),
+    );
+    expect(susceptibilities(chart).join().replaceAll(COLI, 'E')).toBe(
+      'Mero (E #1): R,Mero (E #2): S,Mero (E): R,Mero (E): S',
+    );
+  });
+
+  it('is withdrawn or cancelled with its isolate, and with no other', () => {
+    expect(filed(...messagesOf('child-withdrawn')).latest).toEqual([]);
+    const panels = [panel({ 26: 'ORG^1' }), drug('Mero', 'R'), panel({ 26: 'ORG^2' }), drug('Mero', 'S')];
+    const culture = report(9, CULTURE, ...both, ...panels);
+    expect(filed(culture, report(12, { ...CULTURE, 25: 'X' }), culture).latest).toEqual([]);
+    expect(susceptibilities(filed(culture, report(12, CULTURE, organism('', '1', { 11: 'D' }))))).toEqual([
+      expected[0],
+    ]);
+  });
+
+  it('is not what a reflex test is', () => {
+    const screen = obx({ 2: 'ST', 3: 'HCV^HCV antibody', 4: '1', 5: 'Reactive', 6: '' });
+    const reflex = [
+      obr({ 4: 'RNA^RNA', 26: 'HCV^1^Reactive' }),
+      obx({ 3: 'RNA^HCV RNA', 5: '900', 6: 'IU/mL' }),
+    ];
+    expect(filed(report(9, {}, screen, ...reflex)).latest).toEqual([
+      'HCV RNA: 900 IU/mL',
+      'HCV antibody: Reactive',
+    ]);
+  });
+});
+
+describe('a cancellation', () => {
+  const critical = report(9, { 2: 'P1' }, obx({ 5: '7.4', 8: 'HH' }));
+  const reason = obx({ 2: 'ST', 3: 'WHY^Reason', 5: 'Wrong patient', 6: '', 11: 'X' });
+
+  it('with a reason covers the results and their alerts', () => {
+    const messages = messagesOf('cancelled-with-reason');
+    expect(filed(...messages.slice(0, 1)).alerts).toBe(1);
+    for (const chart of [filed(...messages), filed(...messages.toReversed())])
+      expect([chart.alerts, chart.latest, chart.timeline]).toEqual([
+        0,
+        [],
+        [expect.stringMatching(/^Cancelled.*Wrong blood/)],
+      ]);
+  });
+
+  it.each([
+    ['a final reason', report(12, { 25: 'X' }, reason.replace(/X$/, 'F'))],
+    ['ORC-1 and a stale OBR-25', report(12, {}, reason).replace('OBR', 'ORC|CA\rOBR')],
+    ['ORC-5', report(12, { 25: '' }).replace('OBR', 'ORC|SC||||CA\rOBR')],
+    ['only the placer’s number', report(12, { 2: 'P1', 3: '', 7: '', 25: 'X' })],
+  ])('is recognised with %s', (_, cancellation) => {
+    const chart = filed(critical, cancellation);
+    expect([chart.alerts, chart.ofType('DiagnosticReport')]).toMatchObject([0, [{ status: 'cancelled' }]]);
+  });
+
+  it('leaves a result that it repeats as final on the timeline', () => {
+    const chart = filed(critical, report(12, { 25: 'X' }, obx({ 5: '7.4', 8: 'HH' })));
+    expect([chart.alerts, chart.timeline[0]]).toEqual([1, 'Potassium: 7.4 mmol/L (critical, high)']);
+  });
+});
+
+describe('a record that release 0.3.0 filed', () => {
+  it.each([
+    'report-corrected',
+    'report-addendum',
+    'cancelled-with-reason',
+    'prelim-no-growth',
+    'child-withdrawn',
+  ])('ends as a new one would after %s', (name) => {
+    const [first = '', ...later] = messagesOf(name);
+    const [old, fresh] = [FiledChart.legacy(name).file(later), filed(first, ...later)];
+    const standing = ({ timeline }: FiledChart) =>
+      timeline.filter((line) => !line.startsWith('Entered in error'));
+    expect([standing(old), old.latest, old.alerts]).toEqual([standing(fresh), fresh.latest, fresh.alerts]);
+  });
+
+  it.each(['report-corrected', 'file-in-parts', 'comma', 'mislabelled-text', 'two-isolates-timed'])(
+    'ignores a replay of %s, and is repaired when the sender issues it again',
+    (name) => {
+      const [first = ''] = messagesOf(name);
+      const chart = FiledChart.legacy(name);
+      expect(chart.file([first]).written).toBe(0);
+      expect(chart.file([first.replace(/\|M\d+-\d+\|/, '|again|')]).timeline).toEqual(filed(first).timeline);
+    },
+  );
+
+  it('shows both susceptibilities although their organisms are unknown', () => {
+    expect(susceptibilities(FiledChart.legacy('two-isolates-timed'))).toHaveLength(2);
+  });
+});
+
+it.each([
+  'report-addendum',
+  'report-corrected',
+  'cancelled-with-reason',
+  'prelim-no-growth',
+  'child-withdrawn',
+])('the messages of %s have the same effect from separate files as from one', async (name) => {
+  const imported = async (files: readonly string[]): Promise<string[]> => {
+    const resources: Resource[] = [];
+    const earlier = new EarlierRecords();
+    for (const file of files)
+      for await (const item of (
+        await openRecords([Buffer.from(file)], { name, subject: 'Patient/p', earlier })
+      ).items)
+        if (item.kind === 'record') resources.push(item.resource);
+    const context = createRecordContext(resources, { nowMs: 0 });
+    return resources
+      .filter((one) => !context.isSuperseded(one))
+      .map((one) => renderDisplayLine(displayResource(one, context), ENGLISH_DISPLAY_MESSAGES))
+      .toSorted();
+  };
+  const messages = messagesOf(name);
+  expect(await imported([...messages, ...messages])).toEqual(await imported([messages.join('')]));
+});

@@ -1,0 +1,340 @@
+/** What hospitals send: other message types, faults that must not cost a result, and each sender's habits. */
+import { describe, expect, it } from 'vitest';
+import {
+  at,
+  categoryOf,
+  emergencyViewLines,
+  ENGLISH_DISPLAY_MESSAGES,
+  parseLocalCodes,
+} from '#client/clinical';
+import { filed, FiledChart, messagesOf } from './filed-chart.ts';
+import { adt, hour, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
+
+const CRITICAL = obx({ 5: '7.4', 8: 'HH' });
+const oru = (...segments: string[]): string => message(msh(), pid(), obr(), ...segments);
+const allergies = ({ context }: FiledChart): string =>
+  emergencyViewLines(context, ENGLISH_DISPLAY_MESSAGES)
+    .filter((line) => line.startsWith('Allergies'))
+    .join('\n');
+
+describe('a critical result', () => {
+  it.each<[string, string | Buffer, string[]]>([
+    ['zeros for a date of death', messagesOf('no-answer').join(''), []],
+    ['a damaged file', messagesOf('damaged-file').join(''), ['OBX-5']],
+    ['the event R30', messagesOf('point-of-care').join(''), []],
+    ['a decimal comma', messagesOf('comma').join(''), []],
+    ['the codes of a monitor', messagesOf('monitor').join(''), []],
+    ['an invalid date of birth', message(msh(), pid('Ann', { 7: 'UNKNOWN' }), obr(), CRITICAL), ['PID-7']],
+    ['an invalid OBX-14', oru(obx({ 5: '7.4', 8: 'HH', 14: '20260230' })), ['OBX-14']],
+    ['an ISO time', message(msh({ 7: '2026-02-03T09:00:00Z' }), pid(), obr(), CRITICAL), []],
+    ['no MSH-7 or MSH-10', message(msh({ 7: '', 10: '' }), pid(), obr(), CRITICAL), []],
+    ['an unknown status', oru(obx({ 5: '7.4', 8: 'HH', 11: 'Q' })), ['OBX-11']],
+    ['a result without a name', oru(CRITICAL, obx({ 3: '' })), ['OBX-3']],
+    ['a line break in a note', oru(CRITICAL, 'NTE|||Phoned', 'to the ward'), ['no segment name']],
+    ['a continuation', oru(CRITICAL.slice(0, 20), `ADD|${CRITICAL.slice(20)}`), []],
+    ['an empty line in a note', oru('NTE|||a', 'ADD|', 'ADD|b', CRITICAL), []],
+    ['a typographic tilde in MSH-2', oru(CRITICAL).replace('~', '˜'), ['MSH-2']],
+    ['no OBR', message(msh(), pid(), obx({ 5: '7.4', 8: 'HH', 14: hour(8) })), []],
+    ['the same test in two orders', oru(obx(), obr(), CRITICAL), []],
+    ['a very long address', message(msh(), pid('Ann', { 11: 'a~'.repeat(40) }), obr(), CRITICAL), ['PID-11']],
+    [
+      'a wrong MSH-18',
+      Buffer.from(message(msh({ 18: 'UNICODE UTF-8' }), pid('Zoë'), obr(), CRITICAL), 'latin1'),
+      ['MSH-18'],
+    ],
+    ['an admission around it', adt(9, 'A01', pid(), CRITICAL), []],
+  ])('raises its alert despite %s', (_, sent, problems) => {
+    const chart = filed(sent);
+    expect([chart.alerts, chart.problems]).toEqual([1, problems.map((one) => expect.stringContaining(one))]);
+  });
+
+  it.each(['R21', 'R22', 'R23', 'R24'])('of an OUL %s has its own order and specimen', (event) => {
+    const [order, orc] = [(test: string) => obr({ 3: '', 4: test }), (number: string) => `ORC|SC||${number}`];
+    const part = (test: string, specimen: string, result: string): string[] =>
+      ({
+        R21: [orc(test), order(test), `SPM|1|||^${specimen}`, result],
+        R24: [order(test), orc(test), `SPM|1|||^${specimen}`, result],
+      })[event] ?? [`SPM|1|||^${specimen}`, 'SAC', order(test), orc(test), result];
+    const urine = obx({ 3: 'KU^Potassium', 5: '40' });
+    const chart = filed(
+      message(
+        msh({ 9: `OUL^${event}` }),
+        pid(),
+        ...part('S', 'Serum', CRITICAL),
+        ...part('U', 'Urine', urine),
+      ),
+    );
+    expect(chart.ofType('DiagnosticReport').map((one) => at(one, 'identifier', 'value'))).toEqual(['S', 'U']);
+    expect([chart.alerts, chart.latest]).toEqual([
+      1,
+      ['Potassium (Urine): 40 mmol/L', 'Potassium: 7.4 mmol/L'],
+    ]);
+  });
+});
+
+describe('a value', () => {
+  it('keeps the exponent of its unit, and its letters under a wrong MSH-18', () => {
+    const units = (...sent: string[]) =>
+      filed(...sent)
+        .ofType('Observation')
+        .map((one) => at(one, 'valueQuantity', 'unit'));
+    expect(units(...messagesOf('units')).join(' ')).toBe(
+      'cells/mm^3 kg/m^2 mL/min/1.73m^2 x10^9/L 10^9/L mmol/L 10^3/mm^3',
+    );
+    expect(units(...messagesOf('mislabelled-text'))).toEqual(['µg/L']);
+    expect(units(oru(obx({ 6: '/min^1/min^UCUM' }), obx({ 3: 'X', 6: 'mg/d^24 hours' })))).toEqual([
+      '/min',
+      'mg/d',
+    ]);
+  });
+
+  it('is critical by a widespread flag, and is reported if its flag or number is unclear', () => {
+    const chart = filed(...messagesOf('flags'), oru(obx({ 5: '1,234' })));
+    expect([chart.alerts, chart.problems]).toEqual([
+      3,
+      [expect.stringContaining('OBX-8'), expect.stringContaining('comma')],
+    ]);
+  });
+
+  it('that repeats is not read as one number, and one of another day shows its date', () => {
+    const chart = filed(
+      oru(obx({ 3: '8867-4^Pulse^LN', 5: '60~120', 6: '/min' }), obx({ 14: hour(-48), 8: 'N/A' })),
+    );
+    expect([chart.alerts, chart.problems, chart.timeline]).toEqual([
+      0,
+      [],
+      [expect.stringMatching(/: 60; 120 .*Potassium \(01-Feb-2026 00:00 UTC\): 4.1 mmol\/L$/)],
+    ]);
+  });
+
+  it('of a monitor is a vital sign, and the next reading does not replace it', () => {
+    const reading = (time: number, value: string): string =>
+      oru(
+        obx({
+          2: '',
+          3: '69641^MDC_DEV_ANALY_SAT_O2_MDS^MDC',
+          4: '1.0.0.0',
+          5: '',
+          6: '',
+          11: 'X',
+          14: hour(time),
+        }),
+        obx({ 3: '150456^MDC_PULS_OXIM_SAT_O2^MDC', 4: '1.1.1.1', 5: value, 6: '262688^^MDC', 11: 'R' }),
+      );
+    const chart = filed(reading(7, '71'), reading(8, '98'));
+    expect(chart.timeline).toEqual([
+      expect.stringMatching(/Oxygen saturation \(.*07:00.*\): 71 %.*08:00.*: 98 %/),
+    ]);
+    expect(new Set([...chart.resources.values()].slice(1).map(categoryOf))).toEqual(new Set(['vital-signs']));
+  });
+
+  it.each([
+    ['XR^XR Chest 2 views', 'imaging'],
+    ['CT1^CT head without contrast', 'imaging'],
+    ['CTNG^CT NG PCR', 'laboratory'],
+    ['ECG^12-lead ECG', 'procedure'],
+  ])('of the order %s is filed under %s without OBR-24', (test, category) => {
+    const chart = filed(
+      message(msh(), pid(), obr({ 4: test }), obx({ 2: 'TX', 3: 'R', 5: 'Normal', 6: '' })),
+    );
+    expect(chart.ofType('DiagnosticReport').map(categoryOf)).toEqual([category]);
+  });
+});
+
+describe('a file', () => {
+  const pdf = '%PDF-1.4\n1 0 obj<</Type/Catalog>>endobj\ntrailer<</Root 1 0 R>>\n%%EOF\n';
+  const data = btoa(pdf);
+  const file = (value: string, fields: Fields = {}): string =>
+    obx({ 2: 'ED', 3: 'PDF', 5: value, 6: '', ...fields });
+  const whole = `^AP^PDF^Base64^${data}`;
+
+  it.each<[string, string, number]>([
+    ['the first component', messagesOf('file-in-first-component').join(''), 1],
+    ['two segments', messagesOf('file-in-parts').join(''), 1],
+    [
+      'parts cut anywhere',
+      oru(file(`^AP^PDF^Base64^${data.slice(0, 41)}`, { 4: '1' }), file(data.slice(41), { 4: '2' })),
+      1,
+    ],
+    [
+      'parts encoded one by one',
+      oru(...[pdf.slice(0, 20), pdf.slice(20)].map((part) => file(`^AP^PDF^Base64^${btoa(part)}`))),
+      1,
+    ],
+    ['shifted components', oru(file(`application/pdf^Base64^${data}`)), 1],
+    ['a text field', oru(file(data.slice(0, 40), { 2: 'TX' }), file(data.slice(40), { 2: 'TX' })), 1],
+    [
+      'lines under MIME headers',
+      oru(
+        ...['Content-Type: application/pdf', '', data.slice(0, 40), data.slice(40), ''].map((line) =>
+          file(line),
+        ),
+      ),
+      1,
+    ],
+    ['two whole files', oru(file(whole), file(whole)), 2],
+  ])('is read from %s', (_, sent, count) => {
+    const chart = filed(sent);
+    const files = Array.from({ length: count }, () => ({ contentType: 'application/pdf', data }));
+    expect([chart.problems, chart.ofType('DiagnosticReport')]).toMatchObject([
+      [],
+      [{ presentedForm: files }],
+    ]);
+  });
+
+  it('is taken out of a CDA document that only wraps it', () => {
+    const cda = btoa(`<ClinicalDocument><nonXMLBody><text representation="B64">${data}</text></nonXMLBody>`);
+    const chart = filed(oru(file(`^TEXT^XML^Base64^${cda}`)));
+    expect(chart.ofType('DiagnosticReport')).toMatchObject([{ presentedForm: [{ data }, { data: cda }] }]);
+    expect(chart.timeline.join()).not.toContain('JVBER');
+  });
+
+  it('is not joined to another that has no signature either', () => {
+    const letter = file(`^TEXT^XML^Base64^${btoa('one')}`);
+    expect(filed(oru(letter, letter)).ofType('DiagnosticReport')).toMatchObject([
+      { presentedForm: [{}, {}] },
+    ]);
+  });
+
+  it('is reported if its end is missing', () => {
+    expect(filed(oru(file(whole.slice(0, -12)))).timeline).toEqual([
+      expect.stringContaining('damaged or incomplete'),
+    ]);
+  });
+});
+
+describe('an allergy update', () => {
+  const iam = (time: number, fields: Fields): string =>
+    adt(time, 'A60', pid(), segment('IAM', { 2: 'DA', 3: 'PEN^Penicillin', 6: 'A', ...fields }));
+
+  it.each(['allergy-a60', 'allergy-iam'])('in %s ends "none known"', (name) => {
+    const messages = messagesOf(name);
+    expect(allergies(filed(...messages.slice(0, 1)))).toContain('none known');
+    expect(allergies(filed(...messages))).toMatch(/^Allergies: .*Penicillin.*Anaphylaxis/);
+    expect(allergies(filed(...messages))).not.toMatch(/none known \(|document/);
+  });
+
+  it('updates, ends and restores the same entry as AL1, in any order', () => {
+    const life = [
+      adt(1, 'A01', pid(), 'AL1|1|DA|PEN^Penicillin'),
+      iam(2, { 5: 'Rash', 6: 'U' }),
+      iam(3, { 6: 'D' }),
+    ];
+    const statuses = (chart: FiledChart) =>
+      chart.ofType('AllergyIntolerance').map((one) => at(one, 'clinicalStatus', 'coding', 'code'));
+    expect([statuses(filed(...life)), statuses(filed(...life.toReversed()))]).toEqual([
+      ['inactive'],
+      ['inactive'],
+    ]);
+    expect(statuses(filed(...life, iam(4, {})))).toEqual(['active']);
+    expect(statuses(filed(iam(1, {}), iam(2, { 6: 'D' }).replaceAll('EAST|', 'WEST|')))).toEqual([
+      'active',
+      'inactive',
+    ]);
+  });
+
+  it('is read from IAR segments and from a result', () => {
+    expect(allergies(filed(message(iam(1, {}), 'IAR|^Wheeze|SV')))).toMatch(/Wheeze, severe/);
+    expect(allergies(filed(oru(obx(), 'AL1|1||^Iodine')))).toContain('Iodine');
+  });
+
+  it('is warned of only if a message may have one that was not converted', () => {
+    const after = (...more: string[]): string =>
+      allergies(filed(adt(1, 'A01', pid(), 'AL1|1||NKA'), adt(2, 'A08', pid(), ...more)));
+    expect(after('OBX|1|ST|^Smoker||No', 'DG1|1||^Pneumonia')).not.toContain('document');
+    expect(after('DG1|1||^Anaphylaxis')).toContain('document');
+    expect(after('IAM|1||||Shock')).toContain('document');
+  });
+});
+
+describe('a routine event', () => {
+  it('changes the class of its visit, or nothing, and stands behind the visit on the timeline', () => {
+    const arrival = adt(1, 'A04').replace('PV1||I', 'PV1||E');
+    const chart = filed(
+      arrival,
+      adt(2, 'A06'),
+      ...['A09', 'A15', 'A16', 'A21'].map((event, i) => adt(3 + i, event)),
+    );
+    expect([chart.timeline, chart.problems]).toEqual([['In progress: inpatient encounter'], []]);
+    expect(chart.ofType('DocumentReference')).toHaveLength(6);
+  });
+
+  it('is reported if it moves or deletes something', () => {
+    expect(filed(adt(1, 'A45')).problems).toEqual([expect.stringContaining('A45 is kept but not applied')]);
+  });
+});
+
+describe('a document', () => {
+  const mdm = (time: number, event: string, txa: Fields, ...lines: string[]): string =>
+    message(
+      msh({ 7: hour(time), 9: `MDM^${event}`, 10: `D${time}` }),
+      pid(),
+      segment('TXA', { 2: 'DS', 12: 'D1', 17: 'AU', ...txa }),
+      ...lines.map((line, i) => obx({ 2: 'TX', 3: 'TEXT', 4: String(i + 1), 5: line, 6: '' })),
+    );
+  const first = mdm(1, 'T02', { 17: 'PA' }, 'Do not', 'drive.');
+
+  it.each<[string, string, string[]]>([
+    ['signed', mdm(2, 'T03', {}), ['Discharge summary: Do not drive.']],
+    ['edited', mdm(2, 'T08', {}, 'May drive.'), ['Discharge summary: May drive.']],
+    [
+      'replaced',
+      mdm(2, 'T10', { 12: 'D2', 13: 'D1' }, 'May drive.'),
+      ['Discharge summary: May drive.', 'Superseded: Discharge summary (preliminary): Do not drive.'],
+    ],
+    [
+      'added to',
+      mdm(2, 'T06', {}, 'For a month.'),
+      ['Discharge summary (addendum): For a month.', 'Discharge summary (preliminary): Do not drive.'],
+    ],
+    ['cancelled', mdm(2, 'T11', {}), ['Entered in error: Discharge summary']],
+  ])('is %s, in either order', (_, change, timeline) => {
+    for (const sent of [
+      [first, change],
+      [change, first],
+    ]) {
+      const chart = filed(...sent);
+      expect(chart.timeline.toSorted()).toEqual(timeline);
+      expect(chart.file(sent).written).toBe(0);
+    }
+  });
+
+  it('says so if it was only announced', () => {
+    expect(filed(message(mdm(1, 'T01', {}), 'NTE|||Urgent')).timeline).toEqual([
+      expect.stringContaining('No text or file'),
+    ]);
+  });
+
+  it('is shared as a document, with its original', () => {
+    expect(filed(first).ofType('DocumentReference').map(categoryOf)).toEqual(['document', 'document']);
+  });
+});
+
+describe('a sender’s habits', () => {
+  const habits = {
+    category: 'procedure',
+    obx14: 'reported',
+    zone: 'Asia/Tokyo',
+    flags: [{ flag: 'C', means: 'critical' }],
+  };
+  const codes = (...senders: object[]) => parseLocalCodes(JSON.stringify({ version: 1, senders }));
+  const sent = oru(obx({ 3: 'X^Test', 8: 'C', 14: hour(9) }));
+
+  it('apply to its messages and to no others', () => {
+    const own = new FiledChart(
+      codes({ facility: 'EAST' }, { facility: 'EAST', application: 'LAB', ...habits }),
+    ).file([sent]);
+    const other = new FiledChart(codes({ facility: 'WEST', ...habits })).file([sent]);
+    const facts = (chart: FiledChart) => {
+      const [result] = chart.ofType('Observation');
+      return [categoryOf(result), result?.['effectiveDateTime'], chart.alerts, chart.problems.length];
+    };
+    expect(facts(own)).toEqual(['procedure', '2026-02-03T08:00:00+09:00', 1, 0]);
+    expect(facts(other)).toEqual(['laboratory', '2026-02-03T09:00:00Z', 0, 1]);
+  });
+
+  it('are checked when the file is read', () => {
+    expect(() => codes({ facility: 'EAST', zone: 'Mars' })).toThrow('senders[0].zone');
+    expect(() => codes({ facility: 'EAST' }, { facility: 'EAST' })).toThrow('listed twice');
+  });
+});
