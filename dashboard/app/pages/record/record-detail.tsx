@@ -6,6 +6,8 @@ import {
   CommitStatus,
   DownloadButton,
   Link,
+  List,
+  ListRow,
   Literal,
   Notice,
   PageLayout,
@@ -26,7 +28,7 @@ import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
-import { ResourceTags, resourceTitleText } from './resource-row.tsx';
+import { ResourceTags, ResourceTitle, resourceTitleText, ResourceValue } from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -109,6 +111,7 @@ function Opened({
       {read?.type === 'Observation' && read.struck === null ? (
         <Trend chart={chart} record={record.id} />
       ) : null}
+      <ReportParts rows={record.behind} base={base} />
       {record.summary === null ? null : <PatientSummarySheet summary={record.summary} isAlone={false} />}
       <div class="actions">
         {read === null || read.struck !== null ? null : (
@@ -138,10 +141,8 @@ function Finding({ read }: { read: ResourceDisplayView }) {
       )}
       {read.parts.length === 0 ? null : (
         <ul class="held">
-          {read.parts.map(({ name, value: found, flags }, i) => (
-            <li key={i}>
-              {formatPhrase(name)}: <strong>{formatPhrase(found)}</strong> <ResultFlags flags={flags} />
-            </li>
+          {read.parts.map((part, i) => (
+            <FindingPart key={i} part={part} />
           ))}
         </ul>
       )}
@@ -151,6 +152,42 @@ function Finding({ read }: { read: ResourceDisplayView }) {
         </p>
       )}
     </div>
+  );
+}
+
+/** A value stands out beside its name, and a text keeps its lines. */
+function FindingPart({ part }: { part: ResourceDisplayView['parts'][number] }) {
+  const [name, value] = [formatPhrase(part.name), formatPhrase(part.value)];
+  const isText = value.length > GLANCE_LENGTH_MAX || value.includes('\n');
+  return (
+    <li>
+      {name === '' ? null : `${name}: `}
+      {isText ? (
+        <p class="prose" dir="auto">
+          {value}
+        </p>
+      ) : (
+        <strong>{value}</strong>
+      )}{' '}
+      <ResultFlags flags={part.flags} />
+    </li>
+  );
+}
+
+/** Each result of a report has a page with its trend, and each message can be read as it was received. */
+function ReportParts({ rows, base }: { rows: RecordView['behind']; base: string }) {
+  return rows.length === 0 ? null : (
+    <Panel title={t('record.behind')}>
+      <List>
+        {rows.map(({ id, read }) =>
+          read === null ? null : (
+            <ListRow key={id} title={<ResourceTitle read={read} />} to={`${base}/records/${id}`}>
+              <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
+            </ListRow>
+          ),
+        )}
+      </List>
+    </Panel>
   );
 }
 

@@ -1,3 +1,4 @@
+import { markedPhrase } from '#client/clinical';
 import { ResultFlags, Tag, UncheckedNote } from '../../design/index.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
@@ -53,9 +54,12 @@ export function ResourceTags({ read: { struck, flags, unchecked } }: { read: Res
 }
 
 /** Value and parts in one line. */
-export function resourceValueText({ value, parts }: ResourceDisplayView): string {
-  const named = parts.map((part) =>
-    listText([formatPhrase(part.name), formatPhrase(part.value)].filter(Boolean), ': '),
-  );
+export function resourceValueText({ type, value, parts }: ResourceDisplayView): string {
+  // A report's own marks do not say which of its results they are about.
+  const isMarked = type === 'DiagnosticReport' && parts.length > 1;
+  const named = parts.map((part) => {
+    const found = isMarked ? markedPhrase(part.value, part.flags) : part.value;
+    return listText([formatPhrase(part.name), formatPhrase(found)].filter(Boolean), ': ');
+  });
   return listText([formatPhrase(value), ...named].filter(Boolean), '; ');
 }

@@ -18,6 +18,7 @@ import { allowingGaps, findHits, openedRecordCache, openHits, recentMonths } fro
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation } from './key-information.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
+import { foldReports, withUnchecked } from './report-parts.ts';
 import { recordFacts, type RecordFacts } from './resource-view.ts';
 import { filterExactMatches, searchChart, type SpellingSuggestion } from './search.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
@@ -177,8 +178,8 @@ export async function recordRows(
 ): Promise<RecordListRow[]> {
   const writers = records.map(({ hit }) => hit.writer);
   const who = await lookUpPeople(client, writers, options);
-  const rows = records.map((record) => ({
-    ...recordFacts(client, record, displayContext),
+  const rows = [...foldReports(records, displayContext)].map(([record, behind]) => ({
+    ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
     writerName: who(record.hit.writer).name,
     isByPatient: equalBytes(record.hit.writer, record.hit.patient),
     series: seriesSummary(parseRecordResource(record)),

@@ -1,12 +1,21 @@
 import { decodeRecordHeader, toHex } from '#crypto';
 import { buildDisplayContext, parseRecordResource, successorOf, type OpenedRecord } from '#client/sdk';
-import { objectsOf, PERIOD_ALL, textOf, type JsonObject } from '#client/clinical';
+import {
+  at,
+  attachedText,
+  isHl7Original,
+  objectsOf,
+  PERIOD_ALL,
+  textOf,
+  type JsonObject,
+} from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
 import { findAndOpenRecords, recordById } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
 import { parseRecordJson, recordFacts, type RecordFacts } from './resource-view.ts';
+import { openReportParts } from './report-parts.ts';
 import { proofAtHeight, type ProofView } from './proof.ts';
 import { patientSummaryView, type SummaryView } from './patient-summary.ts';
 import {
@@ -34,6 +43,8 @@ export interface RecordView extends RecordFacts {
   attachments: AttachmentView[];
   /** A file too large to be shown, which can be saved. */
   file: FileView | null;
+  /** The results, older versions and originals that stand behind a report from an HL7 message. */
+  behind: Omit<RecordFacts, 'writerName'>[];
   proof: ProofView;
 }
 
@@ -63,13 +74,14 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
   const { hit, mediaType, resource } = opened;
   const json = mediaType.includes('json') ? parseRecordJson(resource) : undefined;
   const writer = toHex(hit.writer);
-  const [author, proof, { banner }, attachments] = await Promise.all([
+  const [author, proof, { banner }, attachments, behind] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
     proofAtHeight(chart.client, hit.height, chart.options),
     loadKeyInformation(chart),
     attachmentsOf(chart, opened),
+    openReportParts(chart, opened),
   ]);
-  const displayContext = await loadDisplayContext(chart, [opened]);
+  const displayContext = await loadDisplayContext(chart, [opened, ...behind]);
   return {
     ...recordFacts(chart.client, opened, displayContext),
     banner,
@@ -80,6 +92,7 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
     json: json === undefined ? null : resourceSourceText(json),
     summary: patientSummaryView(opened) ?? null,
     attachments,
+    behind: behind.map((one) => recordFacts(chart.client, one, displayContext)),
     file:
       json === undefined
         ? null
@@ -107,10 +120,18 @@ async function attachmentsOf(chart: ChartAccess, opened: OpenedRecord): Promise<
   if (json === undefined)
     return isDisplayableType(mediaType) ? [{ mediaType, title: '', bytes: resource }] : [];
   if (json.resourceType === 'Binary') return binaryOf(json, '');
+  if (isHl7Original(json)) return originalView(json);
   const files = FILES.flatMap(([member, inner]) =>
     objectsOf(json[member]).flatMap((one) => objectsOf(inner === undefined ? one : one[inner])),
   ).filter((one) => one['data'] !== undefined || one['url'] !== undefined);
   return (await Promise.all(files.map((file) => attached(chart, opened, file)))).flat();
+}
+
+/** An HL7 message as text, with a line for each segment. */
+function originalView(original: JsonObject): AttachmentView[] {
+  const text = attachedText('text/plain', at(original, 'content', 'attachment', 'data'));
+  const lines = text.replaceAll(/\r\n?/g, '\n').replaceAll(/([A-Za-z\d+/]{80})[A-Za-z\d+/]{120,}/g, '$1…');
+  return text === '' ? [] : [{ mediaType: 'text/plain', title: '', bytes: new TextEncoder().encode(lines) }];
 }
 
 /** Inline, or in a Binary: of the same month where we wrote it, of none where it was imported, for it has no date. */

@@ -1,0 +1,66 @@
+/** Shows a report from an HL7 message as one entry, with its results, older versions and originals behind it. */
+import { currentRecords, parseRecordResource, type Hit, type OpenedRecord } from '#client/sdk';
+import { displayResource, holdersOf, isReportHolder, objectsOf, type RecordContext } from '#client/clinical';
+import type { ChartAccess } from './chart-access.ts';
+import { loadDisplayContext } from './display-context.ts';
+import { allowingGaps, findHits, openHits } from './find-and-open.ts';
+import type { RecordFacts } from './resource-view.ts';
+
+/** How many of the records that were written around the same time are opened in one step, and at most. */
+const NEIGHBOURS = { step: 64, max: 1_024 };
+
+/** Each record that has a row of its own, with the records that stand behind it. */
+export function foldReports(
+  records: readonly OpenedRecord[],
+  context: RecordContext,
+): Map<OpenedRecord, OpenedRecord[]> {
+  const byResource = new Map(records.map((record) => [parseRecordResource(record), record]));
+  const entries = new Map<OpenedRecord, OpenedRecord[]>();
+  for (const record of records) {
+    const holder = holdersOf(parseRecordResource(record), context)
+      .map((one) => byResource.get(one))
+      .findLast((one) => one !== undefined);
+    const behind = entries.get(holder ?? record) ?? [];
+    entries.set(holder ?? record, behind);
+    if (holder !== undefined) behind.push(record);
+  }
+  return entries;
+}
+
+/** A report's row must say if a result behind it was not checked for urgent values. */
+export function withUnchecked<T extends Pick<RecordFacts, 'read'>>(
+  row: T,
+  behind: readonly OpenedRecord[],
+  context: RecordContext,
+): T {
+  const [unchecked] = currentRecords(behind).flatMap(
+    (record) => displayResource(parseRecordResource(record), context).unchecked ?? [],
+  );
+  return row.read?.struck === null && unchecked ? { ...row, read: { ...row.read, unchecked } } : row;
+}
+
+/** The records behind a report. Nothing indexes references, so they are looked for among those written closest to it. */
+export async function openReportParts(access: ChartAccess, report: OpenedRecord): Promise<OpenedRecord[]> {
+  const resource = parseRecordResource(report);
+  if (!isReportHolder(resource)) return [];
+  const chart = allowingGaps(access);
+  const { compartment, height } = report.hit;
+  const categories = [compartment.category, ...(resource?.['result'] === undefined ? [] : ['vital-signs'])];
+  const distance = (hit: Hit): number => Math.abs(hit.height - height);
+  const { hits } = await findHits(chart, { categories: [...new Set(categories)], isByPeople: true });
+  const nearest = hits.toSorted((a, b) => distance(a) - distance(b)).slice(0, NEIGHBOURS.max);
+  const opened: OpenedRecord[] = [];
+  for (;;) {
+    opened.push(...(await openHits(chart, nearest.splice(0, NEIGHBOURS.step))));
+    const context = await loadDisplayContext(chart, [report, ...opened]);
+    const isWhole = objectsOf(resource?.['result']).every(
+      (one) => context.resolve(one, resource) !== undefined,
+    );
+    if (!isWhole && nearest.length > 0) continue;
+    const isBehind = (record: OpenedRecord): boolean =>
+      holdersOf(parseRecordResource(record), context).some((one) => one === resource);
+    return opened
+      .filter(isBehind)
+      .toSorted((a, b) => b.hit.height - a.hit.height || a.hit.sequence - b.hit.sequence);
+  }
+}
