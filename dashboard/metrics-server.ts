@@ -121,6 +121,12 @@ const METRICS: readonly MetricDefinition[] = [
     'records, keyrings and ledger blocks that the last backup lacks',
     (s) => s.backup?.missing ?? undefined,
   ],
+  [
+    'phr_backup_damaged',
+    '1 if a backup has failed a verification, and is not repaired or replaced yet',
+    (s) => flag(s.backup?.isDamaged ?? false),
+  ],
+  ['phr_set_aside', 'folders that a restore or a repair has set aside', (s) => s.setAside ?? 0],
 ];
 
 type Member = NodeStatus['validators'][number];

@@ -175,7 +175,12 @@ class RequestRouter {
     this.#hub.onWatch = (id, isWatched) => this.#sessions.watch(id, isWatched);
     this.#sessions.onReplace = (id, next) => this.#hub.sessionReplaced(id, next);
     this.#assets = assetsOf(logger, options.assets);
-    this.#wraps = new WrapStore(options.accountsFile ?? ':memory:', backend.random(32), () => clock.now());
+    this.#wraps = new WrapStore(
+      options.accountsFile ?? ':memory:',
+      backend.random(32),
+      () => clock.now(),
+      services.reportDamage,
+    );
     this.#budget = new PassphraseBudget(options.trustedNetworks ?? [], clock);
     this.#legacyWraps = new LegacyWrapMigration({ ...options, wraps: this.#wraps, budget: this.#budget });
     this.#views = new EncryptedViewCache(options.accountsFile);
@@ -192,7 +197,14 @@ class RequestRouter {
     this.#legacyWraps.start();
     this.#provider?.monitor.start();
     const url = publicOrigin ?? `http://${name}.localhost:${port}`;
-    this.notifier = MailNotifier.open({ ...this.#options, options: mail, file: accountsFile, url });
+    const onAddressChange = (person: Uint8Array): void => this.#wraps.pages.changed(person);
+    this.notifier = MailNotifier.open({
+      ...this.#options,
+      options: mail,
+      file: accountsFile,
+      url,
+      onAddressChange,
+    });
     this.#kept = services.startPeerBackup(this.#wraps.pages);
     this.#wraps.pages.onChange(() => this.#kept?.changed());
     const endSessions = throttle(this.#options.clock, END_PAUSE_MS, () => this.#endSessions());

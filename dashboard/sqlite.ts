@@ -1,11 +1,33 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync, type SQLOutputValue } from 'node:sqlite';
+import { maintainChecksums, prepareAccountsDatabase } from '#node/services';
 
 const BUSY_TIMEOUT_MS = 5_000;
 
-/** Opens a file, or `:memory:`. Deleted rows are overwritten; with `FULL`, a change is on the disk when it returns. */
-export function openDatabase(file: string, synchronous: 'FULL' | 'NORMAL'): DatabaseSync {
+/** Opens `accounts.sqlite`, or `:memory:`. A change is on the disk when it returns. @throws StorageError `schema-unknown` */
+export function openAccounts(file: string): DatabaseSync {
+  const database = openDatabase(file, 'FULL');
+  try {
+    database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
+    prepareAccountsDatabase(database);
+    return database;
+  } catch (error) {
+    database.close();
+    throw error;
+  }
+}
+
+/** Opens a database that the node deletes when it is damaged, and whose last changes a power cut may take. */
+export function openDisposable(file: string, schema: string): DatabaseSync {
+  const database = openDatabase(file, 'NORMAL');
+  database.exec(schema);
+  maintainChecksums(database);
+  return database;
+}
+
+/** Deleted rows are overwritten. */
+function openDatabase(file: string, synchronous: 'FULL' | 'NORMAL'): DatabaseSync {
   if (file !== ':memory:') mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const database = new DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS });
   database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = ${synchronous}; PRAGMA secure_delete = ON`);

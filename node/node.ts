@@ -16,15 +16,16 @@ import { identityKeyStatement } from './services/identity-collector.ts';
 import { throttle } from './runtime/throttle.ts';
 import type { NodeServices } from './services/service-types.ts';
 import { damageBehind, DamageError, isMaintenanceHeight, lockDirectory } from '#storage';
-import { dataLayout } from './config.ts';
 import { LedgerScrub } from './ledger/ledger-scrub.ts';
+import { SetAsideRemover } from './retention/set-aside.ts';
+import { repairAccounts, wereAccountsRebuilt } from './startup/repair-accounts.ts';
 import { repairDerivedData } from './startup/repair.ts';
 import { HealthMonitor } from './monitoring/health-monitor.ts';
 import { OlderPrograms } from './monitoring/older-programs.ts';
 import { NodeEventBus } from './monitoring/event-bus.ts';
 import { EVIDENCE_TOPIC } from './evidence/evidence-relay.ts';
 import { createNodeContext, type NodeContext, type NodeInit } from './startup/node-context.ts';
-import { detectDataLoss, quarantineDamagedAccounts } from './startup/data-loss-check.ts';
+import { detectDataLoss } from './startup/data-loss-check.ts';
 import { openComponents, type NodeComponents } from './startup/components.ts';
 import { ClientCensus } from './network/client-census.ts';
 import type { RosterPeer } from './network/roster.ts';
@@ -62,7 +63,7 @@ export async function createNode(init: NodeInit): Promise<PhrNode> {
   const unlock = lockDirectory(config.dataDir);
   onFailure.defer(unlock);
   repairDerivedData(config.dataDir, damage);
-  quarantineDamagedAccounts(config.dataDir, clock.now(), damage.report);
+  repairAccounts(config.dataDir, damage, clock.now());
   const requestRestart = (): void => void (damage.isRestartUseful && init.onRestartNeeded?.());
   try {
     const lost = detectDataLoss(config.dataDir);
@@ -94,6 +95,8 @@ class RunningNode implements PhrNode {
   readonly #consults: ConsultRelay;
   readonly #monitor: HealthMonitor;
   readonly #ledgerScrub: LedgerScrub;
+  readonly #setAside: SetAsideRemover;
+  readonly #wereAccountsRebuilt: boolean;
   readonly #events = new NodeEventBus();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
@@ -112,9 +115,18 @@ class RunningNode implements PhrNode {
     this.#context = context;
     this.#parts = parts;
     this.#unlock = disk.unlock;
-    this.#lost = disk.lost;
+    const { dataDir } = context.config;
+    this.#wereAccountsRebuilt = !disk.lost.includes('accounts') && wereAccountsRebuilt(dataDir);
+    this.#lost = this.#wereAccountsRebuilt ? [...disk.lost, 'accounts'] : disk.lost;
     this.#monitor = new HealthMonitor(context, parts, () => this.#status());
-    this.#ledgerScrub = new LedgerScrub({ ...context, directory: dataLayout(context.config.dataDir).ledger });
+    this.#ledgerScrub = new LedgerScrub({ ...context, dataDir });
+    this.#setAside = new SetAsideRemover({
+      ...context,
+      dataDir,
+      store: parts.store,
+      status: () => this.#status(),
+      hasAskedForAccounts: () => parts.peerBackup.isSettled,
+    });
     this.#startedAtMs = context.clock.now();
     this.#emitStatusSoon = throttle(context.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
     this.#followChain = throttle(context.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
@@ -148,6 +160,7 @@ class RunningNode implements PhrNode {
       signHost: (host) => signHostStatement(context, host),
       signer: context,
       selfSealer: createSelfSealer(context),
+      reportDamage: context.damage.report,
       backups: () => readBackupLog(context.config.dataDir),
       institutions: () =>
         parts.roster
@@ -233,6 +246,7 @@ class RunningNode implements PhrNode {
     this.#parts.compactor.start();
     this.#parts.offloader.start();
     this.#ledgerScrub.start();
+    this.#setAside.start();
     resharer.start();
     versions.start();
     this.#emitStatus();
@@ -262,6 +276,7 @@ class RunningNode implements PhrNode {
     await scrub.stop();
     await this.#parts.compactor.stop();
     await this.#ledgerScrub.stop();
+    await this.#setAside.stop();
     await peerBackup.stop();
     await repair.stop();
     await attachments.stop();
@@ -384,7 +399,8 @@ class RunningNode implements PhrNode {
       lastGoodHeight: this.#monitor.lastGoodHeight,
       refusalOf: (node) => this.#parts.holderProbe.refusalOf(node),
       health: { ...this.#monitor.health, ...this.#parts.offloader.status },
-      hasAccounts: peerBackup.hasRestored,
+      hasAccounts: this.#wereAccountsRebuilt ? peerBackup.isSettled : peerBackup.hasRestored,
+      setAside: this.#setAside.count,
       joining: snapshotSync.progress ?? backfill.progress,
     });
   }

@@ -3,9 +3,9 @@ import { chmod, mkdir, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
 import { importChainFile } from './chain.ts';
 import type { StoredBlock } from './ledger-store.ts';
+import { openReadOnly } from './read-only-database.ts';
 import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -67,9 +67,7 @@ export async function copyLedger(
 
 /** The highest block of a copy that `copyLedger` made: read where it lies, whatever its size, and nothing is left beside it. */
 export function readLedgerHead(file: string): StoredBlock | undefined {
-  const address = pathToFileURL(file);
-  address.searchParams.set('immutable', '1');
-  const database = new DatabaseSync(address, { readOnly: true });
+  const database = openReadOnly(file, { isAtRest: true });
   try {
     const row = database.prepare('SELECT * FROM blocks ORDER BY height DESC LIMIT 1').get();
     if (row === undefined) return undefined;
@@ -85,7 +83,7 @@ export function readLedgerHead(file: string): StoredBlock | undefined {
 /** What is wrong with a database that nobody writes, in SQLite's words; undefined when nothing is. */
 export function checkDatabaseIntegrity(file: string): string | undefined {
   try {
-    const database = new DatabaseSync(file, { readOnly: true });
+    const database = openReadOnly(file, { isAtRest: true });
     try {
       const [found] = Object.values(database.prepare('PRAGMA quick_check(1)').get() ?? {});
       return found === 'ok' ? undefined : String(found).split('\n')[0];

@@ -34,7 +34,7 @@ export function findChainFile(directory: string): string | undefined {
     .toSorted((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)[0]?.file;
 }
 
-const sizeOf = ({ block, certificate, changes }: ChainEntry): number =>
+export const sizeOf = ({ block, certificate, changes }: ChainEntry): number =>
   HEADER_BYTES + block.length + certificate.length + changes.length;
 
 /**

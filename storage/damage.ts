@@ -41,12 +41,12 @@ export function damageBehind(error: unknown): Damage | undefined {
  */
 const SQLITE_DAMAGE_CODES = new Set([1, 11, 18, 26]);
 
-/** Turns SQLite's report of a malformed ledger database into a `DamageError`, and returns other errors unchanged. */
-export function asDatabaseDamage(error: unknown, file: string): unknown {
+/** Turns SQLite's report of a malformed database into a `DamageError`, and returns other errors unchanged. */
+export function asDatabaseDamage(error: unknown, file: string, part: Damage['part'] = 'indexes'): unknown {
   if (!(error instanceof Error)) return error;
   const isMalformed = 'errcode' in error && SQLITE_DAMAGE_CODES.has(Number(error.errcode) & 0xff);
   // node:sqlite throws this for an integer beyond 2^53, which we never store.
   const isOutOfRange = 'code' in error && error.code === 'ERR_OUT_OF_RANGE';
   if (!isMalformed && !isOutOfRange) return error;
-  return new DamageError({ part: 'indexes', file, place: 'database structure' }, error);
+  return new DamageError({ part, file, place: 'database structure' }, error);
 }

@@ -1,10 +1,10 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { StorageError } from './storage-error.ts';
 
-/** SQLITE_BUSY, https://www.sqlite.org/rescode.html#busy */
-const SQLITE_BUSY = 5;
+/** https://www.sqlite.org/rescode.html */
+const [SQLITE_BUSY, SQLITE_NOTADB] = [5, 26];
 const LOCK_FILE = 'lock.sqlite';
 const HOLDER_FILE = 'lock.holder';
 const HOLDER_TEXT_MAX = 16;
@@ -29,7 +29,12 @@ export function lockDirectory(directory: string): () => void {
     database.exec('BEGIN EXCLUSIVE');
   } catch (error) {
     database.close();
-    if (!isBusy(error)) throw new StorageError('write-failed', { cause: error });
+    if (hasCode(error, SQLITE_NOTADB)) {
+      // The file is always empty, so any bytes in it are damage.
+      truncateSync(join(directory, LOCK_FILE));
+      return lockDirectory(directory);
+    }
+    if (!hasCode(error, SQLITE_BUSY)) throw new StorageError('write-failed', { cause: error });
     throw new StorageError('directory-locked', { cause: error, facts: { pid: readPid(holder) } });
   }
   HELD.add(database);
@@ -57,8 +62,8 @@ export function lockHolderPid(directory: string): number | undefined {
   }
 }
 
-function isBusy(error: unknown): boolean {
-  return error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY;
+function hasCode(error: unknown, code: number): boolean {
+  return error instanceof Error && 'errcode' in error && error.errcode === code;
 }
 
 function readPid(path: string): number {

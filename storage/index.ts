@@ -1,4 +1,11 @@
 /** #storage: everything that must survive a crash. One process per data directory (`lockDirectory`). */
+export {
+  accountsFolderFiles,
+  asAccountsDamage,
+  prepareAccountsDatabase,
+  salvageAccounts,
+  verifyAccountsFile,
+} from './accounts-database.ts';
 export { checkDatabaseIntegrity, copyDatabase, copyLedger, hashFile, readLedgerHead } from './backup.ts';
 export {
   copyBlocks,
@@ -19,8 +26,10 @@ export {
   type Damage,
   type DamageListener,
 } from './damage.ts';
-export { openLedgerReader, verifyLedgerFiles, type LedgerReader } from './ledger-reader.ts';
+export { isLedgerOutdated, openLedgerReader, verifyLedgerFiles, type LedgerReader } from './ledger-reader.ts';
 export { DAMAGED_DATABASE_FILE, rebuildLedgerDatabase } from './ledger-rebuild.ts';
+export { salvageLedger } from './ledger-salvage.ts';
+export { createRowVerifier, maintainChecksums, RowDamage } from './table-checksums.ts';
 export { compactDatabase } from './compaction.ts';
 export { replaceFile, syncDirectoryNow } from './durable-file.ts';
 export { lockDirectory, lockHolderPid } from './directory-lock.ts';
@@ -31,7 +40,13 @@ export {
   openBlockstore,
   type DurableBlockstore as BlockStore,
 } from './durable-blockstore.ts';
-export { JOURNAL_RECORD_BYTES_MAX, openJournal, type Journal, type JournalDisk } from './journal.ts';
+export {
+  JOURNAL_RECORD_BYTES_MAX,
+  openJournal,
+  readJournal,
+  type Journal,
+  type JournalDisk,
+} from './journal.ts';
 export {
   COMPACTED_FILE,
   DATABASE_FILE,

@@ -1,6 +1,7 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fdatasync,
   fsyncSync,
   ftruncateSync,
@@ -14,7 +15,7 @@ import {
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { replaceFile, syncDirectoryNow } from './durable-file.ts';
-import { encodeGroup, scanJournal } from './journal-format.ts';
+import { encodeGroup, scanJournal, type JournalScan } from './journal-format.ts';
 import { InlineSyncBudget, withPreallocation } from './inline-sync.ts';
 import { StorageError } from './storage-error.ts';
 
@@ -210,6 +211,12 @@ export function openJournal(directory: string, options: JournalOptions = {}): Jo
     closeSync(fd);
     throw error instanceof StorageError ? error : new StorageError('read-failed', { cause: error });
   }
+}
+
+/** Reads a journal without changing it. @throws StorageError `journal-corrupt` */
+export function readJournal(directory: string): JournalScan {
+  const path = join(directory, JOURNAL_FILE);
+  return scanJournal(existsSync(path) ? readFileSync(path) : Buffer.alloc(0));
 }
 
 function nodeDisk(wait: InlineSyncBudget): JournalDisk {

@@ -1,15 +1,13 @@
 import { join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
 import { Chain } from './chain.ts';
 import { asDatabaseDamage, DamageError } from './damage.ts';
 import { DATABASE_FILE, LEDGER_SCHEMA_VERSION, schemaVersionOf } from './ledger-schema.ts';
 import type { LedgerStore } from './ledger-store.ts';
 import { PrivateRows } from './private-rows.ts';
+import { openReadOnly, type ReadOptions } from './read-only-database.ts';
 import { CHECKED_TABLES, verifyRow, verifyRowCount, type CheckedTable } from './row-checksum.ts';
 import { StateRows } from './state-rows.ts';
 import { StorageError } from './storage-error.ts';
-
-const BUSY_TIMEOUT_MS = 10_000;
 
 /** A read-only view of a ledger that its node may be writing. The height is that of the opening; rows may be newer. */
 export interface LedgerReader
@@ -18,10 +16,30 @@ export interface LedgerReader
 }
 
 /** @throws DamageError; StorageError `schema-unknown` if the node runs another release */
-export function openLedgerReader(directory: string): LedgerReader {
+export function openLedgerReader(directory: string, options?: ReadOptions): LedgerReader {
   const file = join(directory, DATABASE_FILE);
+  try {
+    return openReader(file, options);
+  } catch (error) {
+    throw asDatabaseDamage(error, file);
+  }
+}
+
+/** Whether an earlier release wrote this ledger, so that it has to be migrated before it can be read. */
+export function isLedgerOutdated(directory: string, options?: ReadOptions): boolean {
+  const file = join(directory, DATABASE_FILE);
+  try {
+    using database = openReadOnly(file, options);
+    return schemaVersionOf(database) < LEDGER_SCHEMA_VERSION;
+  } catch (error) {
+    if (asDatabaseDamage(error, file) instanceof DamageError) return false;
+    throw error;
+  }
+}
+
+function openReader(file: string, options?: ReadOptions): LedgerReader {
   using resources = new DisposableStack();
-  const database = resources.use(openReadOnly(file));
+  const database = resources.use(openReadOnly(file, options));
   database.exec('BEGIN');
   const version = schemaVersionOf(database);
   if (version !== LEDGER_SCHEMA_VERSION)
@@ -45,11 +63,11 @@ export function openLedgerReader(directory: string): LedgerReader {
  * Verifies every row and every block of a ledger, which its node may be writing. Yields after each, with what it is reading.
  * @throws DamageError for the first damage
  */
-export function* verifyLedgerFiles(directory: string): Generator<string> {
+export function* verifyLedgerFiles(directory: string, options?: ReadOptions): Generator<string> {
   const file = join(directory, DATABASE_FILE);
   using resources = new DisposableStack();
   try {
-    const database = resources.use(openReadOnly(file));
+    const database = resources.use(openReadOnly(file, options));
     database.exec('BEGIN');
     for (const table of Object.keys(CHECKED_TABLES) as CheckedTable[]) {
       const statement = database.prepare(`SELECT * FROM ${table}`);
@@ -74,6 +92,3 @@ export function* verifyLedgerFiles(directory: string): Generator<string> {
     throw asDatabaseDamage(error, file);
   }
 }
-
-const openReadOnly = (file: string): DatabaseSync =>
-  new DatabaseSync(file, { readOnly: true, timeout: BUSY_TIMEOUT_MS });

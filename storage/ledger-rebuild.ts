@@ -16,7 +16,7 @@ import {
 import { removeCopy } from './row-copy.ts';
 import { decodeRows, type PrivateRow } from './row-log.ts';
 
-/** The last damaged database is preserved, since a damaged row may be one that the chain cannot restore. */
+/** The last damaged database is set aside until the node is complete, since a damaged row may be one that the chain cannot restore. */
 export const DAMAGED_DATABASE_FILE = 'damaged.sqlite';
 const REBUILT_FILE = 'rebuilt.sqlite';
 const CHAIN_TABLES = ['blocks', 'changes', 'state', 'base'] as const;
@@ -54,11 +54,26 @@ export function rebuildLedgerDatabase(directory: string, options: RebuildOptions
 
 function writeRebuilt(directory: string, { keep, rowsAt }: RebuildOptions): void {
   using old = new DatabaseSync(join(directory, DATABASE_FILE));
-  using fresh = new DatabaseSync(join(directory, REBUILT_FILE));
-  fresh.exec(`PRAGMA page_size = ${PAGE_BYTES}; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON`);
-  migrate(fresh);
+  using fresh = createEmptyDatabase(join(directory, REBUILT_FILE));
   fresh.exec('BEGIN');
-  const height = copyChain(directory, old, fresh);
+  copyLocalRows(old, fresh, keep, rowsAt(copyChain(directory, old, fresh)));
+  fresh.exec('COMMIT');
+}
+
+export function createEmptyDatabase(file: string): DatabaseSync {
+  const database = new DatabaseSync(file);
+  database.exec(`PRAGMA page_size = ${PAGE_BYTES}; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON`);
+  migrate(database);
+  return database;
+}
+
+/** Copies the intact private rows of the given namespaces, and adds others. */
+export function copyLocalRows(
+  old: DatabaseSync,
+  fresh: DatabaseSync,
+  keep: readonly string[],
+  added: readonly PrivateRow[],
+): void {
   const insert = fresh.prepare('INSERT OR REPLACE INTO private VALUES (?, ?, ?, ?)');
   const remove = fresh.prepare('DELETE FROM private WHERE room = ? AND key = ?');
   const write = ([namespace, key, value]: PrivateRow): void =>
@@ -71,8 +86,8 @@ function writeRebuilt(directory: string, { keep, rowsAt }: RebuildOptions): void
     if (!isRowIntact('recent', entry)) return;
     for (const row of decodeRows(entry['rows'] as Uint8Array)) if (keep.includes(row[0])) write(row);
   });
-  rowsAt(height).forEach(write);
-  fresh.exec('UPDATE row_counts SET private = (SELECT count(*) FROM private); COMMIT');
+  added.forEach(write);
+  fresh.exec('UPDATE row_counts SET private = (SELECT count(*) FROM private)');
 }
 
 /** Returns the height of the chain. */
@@ -125,7 +140,7 @@ function indexChainFile(path: string, fresh: DatabaseSync): number {
 }
 
 /** Visits the rows of a table in order, and returns false if damage ended the scan. */
-function tryScan(database: DatabaseSync, table: CheckedTable, visit: (row: Row) => unknown): boolean {
+export function tryScan(database: DatabaseSync, table: CheckedTable, visit: (row: Row) => unknown): boolean {
   try {
     const columns = CHECKED_TABLES[table].columns.join(', ');
     for (const row of database.prepare(`SELECT ${columns}, checksum FROM ${table}`).iterate()) visit(row);

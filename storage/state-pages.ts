@@ -320,7 +320,7 @@ export function openStatePages(
   options: StatePagesOptions = {},
 ): StatePages {
   const path = join(directory, name);
-  const file = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+  const file = openSync(path, options.isReadOnly ? 'r' : constants.O_RDWR | constants.O_CREAT, 0o600);
   try {
     return new StatePages(file, path, options);
   } catch (error) {

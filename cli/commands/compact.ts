@@ -1,9 +1,10 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { DATABASE_FILE, DiskSpace, isBlockstoreEmpty, lockDirectory, openBlockstore } from '#storage';
 import { dataLayout, loadConfig } from '#node/config';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
+import { listSetAside } from '#node/retention/set-aside.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -16,9 +17,6 @@ import {
 } from '../command.ts';
 import { compactLedger, ledgerSizes, partialCopyBytes, type CompactionResult } from './compact-ledger.ts';
 import { formatMegabytes, withProgress, type ProgressContext } from '../terminal/progress.ts';
-
-/** What other commands and the node have put aside in a data directory: only a person knows whether it is needed. */
-const LEFTOVER_FILES = /^(?:before-restore-\d+|accounts-damaged-\d+|restore-[0-9a-f]{16})$/;
 
 export const compactCommand: Command = {
   name: 'compact',
@@ -59,9 +57,7 @@ async function compact({ options, io }: CommandArgs): Promise<ExitCode> {
       io.err('Not finished, and nothing is lost: start the node, or run the same command to resume.\n');
       throw error;
     });
-    const aside = readdirSync(dataDir).flatMap((name) =>
-      LEFTOVER_FILES.test(name) ? join(dataDir, name) : [],
-    );
+    const aside = listSetAside(dataDir);
     io.out(isJson ? jsonLine({ parts, aside }) : reportText(parts, aside));
     return EXIT.ok;
   } finally {
@@ -92,7 +88,7 @@ function reportText(parts: readonly CompactionResult[], aside: readonly string[]
       `${formatMegabytes(before)}, now ${formatMegabytes(after)}`,
     ]),
     ['given back', formatMegabytes(Math.max(0, freed))],
-    ...aside.map((path) => ['lies aside', `${path}: the node does not need it`]),
+    ...aside.map((path) => ['set aside', `${path}: the node deletes it once it is complete`]),
   ];
   return rows.map(([label = '', text]) => `${label.padEnd(12)} ${text}\n`).join('');
 }

@@ -105,7 +105,7 @@ export const STORAGE_ERROR_TEXTS: Readonly<Record<StorageErrorCode, ErrorHelp>> 
   'journal-closed': ['The journal is closed.', 'Start the node again.'],
   'journal-corrupt': [
     'The journal is damaged before its end, so the node cannot know what it signed.',
-    'Check the disk. Then move the journal directory aside and keep it. Without a journal, the node does not vote until the network has passed every height that it may have signed. Never put an older copy in its place.',
+    'Check the disk. Then run "phr check --repair", which sets the journal aside. Without a journal, the node does not vote until the network has passed every height that it may have signed. Never put an older copy in its place.',
   ],
   'journal-failed': [
     'The journal could not be written, so the node stopped signing.',
@@ -114,7 +114,7 @@ export const STORAGE_ERROR_TEXTS: Readonly<Record<StorageErrorCode, ErrorHelp>> 
   'journal-record-too-large': ['A journal record is larger than the limit.', 'Report it.'],
   'read-failed': [
     'A file of the node could not be read, or is damaged.',
-    'Check the disk. A damaged ledger directory can be moved aside, with the journal kept: the chain is fetched from the others.',
+    'Check the disk. Then run "phr check --repair" and start the node, which fetches what it lacks from the other members.',
   ],
   'block-erased': [
     'The block belongs to something that was erased.',

@@ -18,7 +18,7 @@ export function formatProgressLine(done: number, total: number | undefined, coun
 
 /** What may take hours: it can be broken off, and says how far it is. */
 export interface ProgressContext {
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   readonly show?: (line: () => string) => void;
 }
 

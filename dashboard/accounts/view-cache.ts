@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import { inTransaction, openDatabase } from '../sqlite.ts';
+import { inTransaction, openDisposable } from '../sqlite.ts';
 
 /** Of one person: the oldest go first. */
 const PERSON_BYTES_MAX = 4 * 1024 * 1024;
@@ -32,11 +32,11 @@ export class EncryptedViewCache {
   constructor(accountsFile: string | undefined) {
     const file = accountsFile === undefined ? ':memory:' : join(dirname(accountsFile), 'views.sqlite');
     try {
-      this.#database = open(file);
+      this.#database = openDisposable(file, SCHEMA);
     } catch {
       // Damaged: it is made anew.
       for (const end of ['', '-wal', '-shm']) rmSync(`${file}${end}`, { force: true });
-      this.#database = open(file);
+      this.#database = openDisposable(file, SCHEMA);
     }
   }
 
@@ -79,10 +79,4 @@ export class EncryptedViewCache {
   #run(sql: string, ...values: (Uint8Array | number)[]): void {
     this.#database.prepare(sql).run(...values);
   }
-}
-
-function open(file: string): DatabaseSync {
-  const database = openDatabase(file, 'NORMAL');
-  database.exec(SCHEMA);
-  return database;
 }

@@ -8,14 +8,13 @@ import {
   expectList,
   expectMap,
   expectText,
+  toHex,
 } from '#crypto';
 import { HARDENED_WRAPS_MAX } from '#node/api';
 import type { PeerBackupSource } from '#node/services';
 import { blob, inTransaction } from '../sqlite.ts';
+import type { VerifiedSelect } from './verified-select.ts';
 
-/** Beside the tables of the first release: when the wraps on each page were changed last. */
-const REVISIONS =
-  'CREATE TABLE IF NOT EXISTS pages (page INTEGER PRIMARY KEY, revision INTEGER NOT NULL) STRICT';
 const PAGE_BYTES_MAX = 7 * 1024 * 1024;
 /** A page of this size takes nothing more. The rest is room for the largest wrap that the API accepts, and for sealing. */
 const PAGE_FULL_BYTES = PAGE_BYTES_MAX - 512 * 1024;
@@ -26,13 +25,17 @@ const FIELD_BYTES_MAX = 4096;
 const ROWS_MAX = 100_000;
 /** The first byte of its id says on which page a wrap is. */
 const ON_PAGE = 'lookup >= ? AND lookup < ?';
+const ADDRESS_ON_PAGE = 'person >= ? AND person < ?';
+/** What sealing adds to a page, at most. */
+const SEALING_BYTES = 1024;
 
 /**
- * The wraps in pages that other institutions keep, sealed: the disk of this node is the only place where they are, and people
+ * The wraps and e-mail addresses in pages that other institutions keep, sealed: the disk of this node is the only place where they are, and people
  * open their accounts with them.
  */
 export class WrapBackupPages implements PeerBackupSource {
   readonly #database: DatabaseSync;
+  readonly #select: VerifiedSelect;
   readonly #now: () => number;
   /** All pages are asked for in a row. */
   readonly #revision: StatementSync;
@@ -40,10 +43,10 @@ export class WrapBackupPages implements PeerBackupSource {
   #early: Set<number> | undefined = new Set();
   #onChange: () => void = () => undefined;
 
-  constructor(database: DatabaseSync, now: () => number) {
+  constructor(database: DatabaseSync, select: VerifiedSelect, now: () => number) {
     this.#database = database;
     this.#now = now;
-    database.exec(REVISIONS);
+    this.#select = select;
     this.#revision = database.prepare('SELECT revision FROM pages WHERE page = ?');
   }
 
@@ -51,7 +54,7 @@ export class WrapBackupPages implements PeerBackupSource {
     this.#onChange = listener;
   }
 
-  /** A wrap was changed: call it in the transaction that does so. */
+  /** The wrap or the person's address with this id was changed. For a wrap, call it in the transaction that does so. */
   changed(lookup: Uint8Array): void {
     const page = lookup[0] ?? 0;
     if (this.#early === undefined) this.#raise(page);
@@ -73,30 +76,40 @@ export class WrapBackupPages implements PeerBackupSource {
     return Number(this.#revision.get(page)?.['revision'] ?? 0);
   }
 
+  /** @throws DamageError, so that a damaged row never replaces the other members' good copy */
   read(page: number): Uint8Array {
-    const wraps = this.#database.prepare(`SELECT * FROM wraps WHERE ${ON_PAGE} ORDER BY lookup`);
-    const hardenedWraps = this.#database.prepare(
-      'SELECT lookup, box FROM doors WHERE wrap = ? ORDER BY lookup',
-    );
-    return encode(
-      wraps.all(...boundsOf(page)).map((row) => ({
-        lookup: blob(row['lookup']),
-        person: blob(row['person']),
-        kind: String(row['kind']),
-        box: blob(row['box']),
-        label: blob(row['label']),
-        created: Number(row['created']),
-        doors: hardenedWraps
-          .all(blob(row['lookup']))
-          .map((hardened) => ({ lookup: blob(hardened['lookup']), box: blob(hardened['box']) })),
+    const wraps = this.#select('wraps', `${ON_PAGE} ORDER BY lookup`, ...boundsOf(page)).map((row) => ({
+      lookup: blob(row['lookup']),
+      person: blob(row['person']),
+      kind: String(row['kind']),
+      box: blob(row['box']),
+      label: blob(row['label']),
+      created: Number(row['created']),
+      doors: this.#select('doors', 'wrap = ? ORDER BY lookup', blob(row['lookup'])).map((hardened) => ({
+        lookup: blob(hardened['lookup']),
+        box: blob(hardened['box']),
       })),
+    }));
+    const addresses = this.#select('mail', `${ADDRESS_ON_PAGE} ORDER BY person`, ...boundsOf(page)).map(
+      (row) => ({
+        person: blob(row['person']),
+        box: blob(row['box']),
+        office: Number(row['office']),
+        topics: Number(row['topics']),
+        changed: Number(row['changed']),
+      }),
     );
+    const bytes = encode([...wraps, ...addresses]);
+    // `hasRoomFor` bounds only the wraps, which matter more.
+    return bytes.length > PAGE_BYTES_MAX - SEALING_BYTES ? encode(wraps) : bytes;
   }
 
   merge(page: number, revision: number, bytes: Uint8Array): void {
-    const rows = expectList(decode(bytes, PAGE_BYTES_MAX), 0, ROWS_MAX, 'page').map(wrapOf);
+    const entries = expectList(decode(bytes, PAGE_BYTES_MAX), 0, ROWS_MAX, 'page');
+    const rows = entries.filter((entry) => !isAddress(entry)).map(wrapOf);
     const database = this.#database;
     inTransaction(database, () => {
+      this.#mergeAddresses(page, revision, entries.filter(isAddress).map(addressOf));
       // What the page lacks was removed, unless it is younger than the page.
       const old = database.prepare(`SELECT lookup FROM wraps WHERE ${ON_PAGE} AND created <= ?`);
       for (const row of old.all(...boundsOf(page), revision)) {
@@ -114,7 +127,7 @@ export class WrapBackupPages implements PeerBackupSource {
       }
       database.prepare('INSERT OR REPLACE INTO pages VALUES (?, ?)').run(page, revision);
       // The others have to have that as well.
-      if (isYounger !== undefined) this.changed(Uint8Array.of(page));
+      if (isYounger !== undefined || this.#hasUnsentAddress(page)) this.changed(Uint8Array.of(page));
     });
   }
 
@@ -128,7 +141,29 @@ export class WrapBackupPages implements PeerBackupSource {
     const unkept = known
       .map((row) => Number.parseInt(String(row['page']), 16))
       .filter((page) => this.revisionOf(page) === 0);
-    for (const page of new Set([...early, ...unkept])) this.#raise(page);
+    const unsent = Array.from({ length: 256 }, (_, page) => page).filter((page) =>
+      this.#hasUnsentAddress(page),
+    );
+    for (const page of new Set([...early, ...unkept, ...unsent])) this.#raise(page);
+  }
+
+  /** Keeps the counts of what waits to be mailed, which the page does not have. */
+  #mergeAddresses(page: number, revision: number, addresses: readonly ReturnType<typeof addressOf>[]): void {
+    const database = this.#database;
+    const listed = new Set(addresses.map(({ person }) => toHex(person)));
+    const old = database.prepare(`SELECT person FROM mail WHERE ${ADDRESS_ON_PAGE} AND changed <= ?`);
+    for (const person of old.all(...boundsOf(page), revision).map((row) => blob(row['person'])))
+      if (!listed.has(toHex(person))) database.prepare('DELETE FROM mail WHERE person = ?').run(person);
+    const put = database.prepare(
+      `INSERT INTO mail (person, box, office, topics, changed) VALUES (:person, :box, :office, :topics, :changed)
+       ON CONFLICT (person) DO UPDATE SET box = :box, topics = :topics, changed = :changed WHERE changed <= :changed`,
+    );
+    for (const address of addresses) put.run(address);
+  }
+
+  #hasUnsentAddress(page: number): boolean {
+    const newer = this.#database.prepare(`SELECT 1 FROM mail WHERE ${ADDRESS_ON_PAGE} AND changed > ?`);
+    return newer.get(...boundsOf(page), this.revisionOf(page)) !== undefined;
   }
 
   #raise(page: number): void {
@@ -140,6 +175,20 @@ export class WrapBackupPages implements PeerBackupSource {
 function boundsOf(page: number): [Uint8Array, Uint8Array] {
   const end = page === 255 ? new Uint8Array(33).fill(255) : Uint8Array.of(page + 1);
   return [Uint8Array.of(page), end];
+}
+
+const isAddress = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && 'topics' in value;
+
+function addressOf(value: unknown) {
+  const map = expectMap(value, ['person', 'box', 'office', 'topics', 'changed'], 'address');
+  return {
+    person: expectBytes(map.person, 32, 'person'),
+    box: expectBytesUpTo(map.box, FIELD_BYTES_MAX, 'box'),
+    office: expectInteger(map.office, 0, 1, 'office'),
+    topics: expectInteger(map.topics, 0, Number.MAX_SAFE_INTEGER, 'topics'),
+    changed: expectInteger(map.changed, 0, Number.MAX_SAFE_INTEGER, 'changed'),
+  };
 }
 
 function wrapOf(value: unknown) {

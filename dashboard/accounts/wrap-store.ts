@@ -1,8 +1,10 @@
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite';
 import { DOMAIN, encode, kdf, utf8 } from '#crypto';
 import type { WrapKind } from '#node/api';
+import { StorageError, type DamageListener } from '#node/services';
 import { DashboardError } from '../options.ts';
-import { blob, inTransaction, openDatabase, truncateLog } from '../sqlite.ts';
+import { blob, inTransaction, openAccounts, truncateLog } from '../sqlite.ts';
+import { createVerifiedSelect, type VerifiedSelect } from './verified-select.ts';
 import { WrapBackupPages } from './wrap-backup-pages.ts';
 
 /** A passphrase, a recovery code, and a passkey for each of a person's devices. */
@@ -10,35 +12,9 @@ export const WRAPS_PER_PERSON_MAX = 16;
 /** One for each of a million people would be a national network; beyond it nothing new is kept. */
 export const WRAPS_MAX = 1_000_000;
 
-const SCHEMA_VERSION = 1;
 /** What a box of 64 sealed bytes looks like: nonce, commitment, ciphertext with its tag. */
 const DECOY = { nonce: 24, commitment: 32, box: 80 } as const;
 
-const SCHEMA = `
-  CREATE TABLE wraps (
-    lookup BLOB PRIMARY KEY,
-    person BLOB NOT NULL,
-    kind TEXT NOT NULL,
-    box BLOB NOT NULL,
-    label BLOB NOT NULL,
-    created INTEGER NOT NULL
-  ) STRICT, WITHOUT ROWID;
-  CREATE INDEX wraps_by_person ON wraps (person, created);
-  CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT;
-`;
-
-/**
- * The table of hardened wraps: a passphrase has one id and box for each institution that took part in it. The first
- * release ignores this table.
- */
-const HARDENED_WRAPS = `
-  CREATE TABLE IF NOT EXISTS doors (
-    lookup BLOB PRIMARY KEY,
-    wrap BLOB NOT NULL,
-    box BLOB NOT NULL
-  ) STRICT, WITHOUT ROWID;
-  CREATE INDEX IF NOT EXISTS doors_by_wrap ON doors (wrap);
-`;
 /** Made with a passphrase alone: its id is what that gives, so whoever has it can try passphrases. */
 const IS_LEGACY = `kind = 'passphrase' AND lookup NOT IN (SELECT lookup FROM doors)`;
 const IS_UNHARDENED = `${IS_LEGACY} AND lookup NOT IN (SELECT wrap FROM doors)`;
@@ -68,6 +44,7 @@ export class WrapStore {
   /** The same in pages, for others to keep. */
   readonly pages: WrapBackupPages;
   readonly #database: DatabaseSync;
+  readonly #select: VerifiedSelect;
   readonly #decoyKey: Uint8Array;
   /** Whether there is a legacy wrap that still waits for hardening; looked up again after a change. */
   #hasLegacy: boolean | undefined;
@@ -76,19 +53,20 @@ export class WrapStore {
    * @param file path of the database, or `:memory:`
    * @param random 32 bytes that the answers for unknown ids are made from, kept from the first opening on
    * @param now Unix milliseconds
+   * @param onDamage hears of a damaged row before the call that met it throws
    * @throws DashboardError `accounts-failed`
    */
-  constructor(file: string, random: Uint8Array, now: () => number = Date.now) {
+  constructor(file: string, random: Uint8Array, now: () => number = Date.now, onDamage?: DamageListener) {
     try {
-      this.#database = openDatabase(file, 'FULL');
-      this.#database.exec('PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON');
-      this.#decoyKey = this.#prepare(random);
-      this.#database.exec(HARDENED_WRAPS);
-      this.pages = new WrapBackupPages(this.#database, now);
+      this.#database = openAccounts(file);
+      this.#select = createVerifiedSelect(this.#database, onDamage);
+      this.#decoyKey = this.#keepDecoyKey(random);
+      this.pages = new WrapBackupPages(this.#database, this.#select, now);
       // What was removed while a backup was reading is still in the log.
       truncateLog(this.#database);
     } catch (cause) {
-      if (cause instanceof DashboardError) throw cause;
+      if (cause instanceof StorageError && cause.code === 'schema-unknown')
+        throw new DashboardError('accounts-failed', 'The store of accounts is of another version.');
       throw new DashboardError('accounts-failed', 'The store of accounts can not be opened.', { cause });
     }
   }
@@ -167,15 +145,13 @@ export class WrapStore {
 
   /** The id of the wrap that a hardened wrap belongs to. Any other id is returned unchanged. */
   #wrapOf(lookup: Uint8Array): Uint8Array {
-    const hardened = this.#get('SELECT wrap FROM doors WHERE lookup = ?', lookup);
+    const [hardened] = this.#select('doors', 'lookup = ?', lookup);
     return hardened === undefined ? lookup : blob(hardened['wrap']);
   }
 
   /** A person's wraps, oldest first. */
   list(person: Uint8Array): StoredWrap[] {
-    const rows = this.#database
-      .prepare('SELECT * FROM wraps WHERE person = ? ORDER BY created, lookup')
-      .all(person);
+    const rows = this.#select('wraps', 'person = ? ORDER BY created, lookup', person);
     return rows.map((row) => ({
       lookup: blob(row['lookup']),
       kind: String(row['kind']) as WrapKind,
@@ -203,8 +179,8 @@ export class WrapStore {
    * so the answer does not say whether there is an account. `isKnown` is for the node's own log.
    */
   find(lookup: Uint8Array): { box: Uint8Array; isKnown: boolean } {
-    const hardened = this.#get('SELECT box FROM doors WHERE lookup = ?', lookup);
-    const row = hardened ?? this.#get('SELECT box FROM wraps WHERE lookup = ?', lookup);
+    const row =
+      this.#select('doors', 'lookup = ?', lookup)[0] ?? this.#select('wraps', 'lookup = ?', lookup)[0];
     if (row !== undefined) return { box: blob(row['box']), isKnown: true };
     const bytes = kdf(DOMAIN.account, this.#decoyKey, [utf8('decoy'), lookup], 136);
     const nonce = bytes.subarray(0, DECOY.nonce);
@@ -214,7 +190,7 @@ export class WrapStore {
   }
 
   ownerOf(lookup: Uint8Array): Uint8Array | undefined {
-    const row = this.#get('SELECT person FROM wraps WHERE lookup = ?', this.#wrapOf(lookup));
+    const [row] = this.#select('wraps', 'lookup = ?', this.#wrapOf(lookup));
     return row && blob(row['person']);
   }
 
@@ -243,17 +219,9 @@ export class WrapStore {
     return count(this.#get('SELECT COUNT(*) AS n FROM wraps')) >= WRAPS_MAX;
   }
 
-  /** Makes the tables, or checks that they are of this version. @returns the key of the decoys */
-  #prepare(random: Uint8Array): Uint8Array {
-    const version = Number(this.#get('PRAGMA user_version')?.['user_version'] ?? 0);
-    if (version === 0) {
-      inTransaction(this.#database, () => {
-        this.#database.exec(`${SCHEMA} PRAGMA user_version = ${SCHEMA_VERSION}`);
-        this.#database.prepare('INSERT INTO meta VALUES (?, ?)').run('decoy', random);
-      });
-    } else if (version !== SCHEMA_VERSION) {
-      throw new DashboardError('accounts-failed', 'The store of accounts is of another version.');
-    }
+  /** Returns the key of the decoys, which is `random` at the first opening. */
+  #keepDecoyKey(random: Uint8Array): Uint8Array {
+    this.#database.prepare("INSERT OR IGNORE INTO meta VALUES ('decoy', ?)").run(random);
     return blob(this.#get("SELECT value FROM meta WHERE name = 'decoy'")?.['value']);
   }
 

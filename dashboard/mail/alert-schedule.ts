@@ -5,26 +5,13 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { equalBytes, toHex } from '#crypto';
 import type { NodeServices, OpenAlert } from '#node/services';
-import { blob, inTransaction, openDatabase } from '../sqlite.ts';
+import { blob, inTransaction, openAccounts } from '../sqlite.ts';
 import type { MailContent } from './templates.ts';
 
 /** After this long without an acknowledgement, everybody is reminded and the doctors' administrators are told. */
 export const ESCALATE_AFTER_MS = 15 * 60_000;
 /** Between two mails to one person about one patient, as long as nothing was acknowledged. */
 export const ALERT_MAIL_GAP_MS = 10 * 60_000;
-
-const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS alert_patients (patient BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
-  CREATE TABLE IF NOT EXISTS alert_mails (
-    patient BLOB NOT NULL,
-    person BLOB NOT NULL,
-    height INTEGER NOT NULL,
-    sent INTEGER NOT NULL,
-    overdue INTEGER NOT NULL,
-    unreported INTEGER NOT NULL,
-    PRIMARY KEY (patient, person)
-  ) STRICT, WITHOUT ROWID;
-`;
 
 /** One mail to one person, for all the patients that it is due for. */
 export interface AlertMail {
@@ -47,8 +34,7 @@ export class AlertSchedule {
 
   /** @param file of the accounts, or `:memory:` */
   constructor(file: string, services: Pick<NodeServices, 'openAlert' | 'account'>) {
-    this.#database = openDatabase(file, 'FULL');
-    this.#database.exec(SCHEMA);
+    this.#database = openAccounts(file);
     this.#services = services;
   }
 

@@ -34,6 +34,8 @@ interface MailNotifierInit {
   readonly logger: Logger;
   /** Of the accounts. */
   readonly file: string;
+  /** See `SubscriberStore`. */
+  readonly onAddressChange: (person: Uint8Array) => void;
   /** Where people sign in. */
   readonly url: string;
 }
@@ -77,16 +79,16 @@ export class MailNotifier {
   static open(
     init: Omit<MailNotifierInit, 'options'> & { options: MailOptions | undefined },
   ): MailNotifier | undefined {
-    const { options, file } = init;
+    const { options } = init;
     if (options !== undefined) return new MailNotifier({ ...init, options });
-    SubscriberStore.forgetAll(file);
+    SubscriberStore.forgetAll(init);
     return undefined;
   }
 
   constructor(init: MailNotifierInit) {
     const { services, clock, file } = init;
     this.#init = init;
-    this.#book = new SubscriberStore(file, services.selfSealer);
+    this.#book = new SubscriberStore(init);
     this.#alerts = new AlertSchedule(file, services);
     this.#check = new AddressVerification(clock);
     this.#newest = services.status().height;

@@ -2,28 +2,12 @@ import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { concatBytes, decode, encode, expectList, expectText, utf8 } from '#crypto';
 import { MAIL_LANGUAGES, MAIL_TOPICS, type MailLanguage, type MailTopic } from '#node/api';
-import type { NodeServices } from '#node/services';
-import { blob, inTransaction, openDatabase, truncateLog } from '../sqlite.ts';
+import type { Clock, NodeServices } from '#node/services';
+import { createVerifiedSelect, type VerifiedSelect } from '../accounts/verified-select.ts';
+import { blob, inTransaction, openAccounts, truncateLog } from '../sqlite.ts';
 
 const ENTRY_BYTES_MAX = 1024;
 const CONTEXT = utf8('mail');
-
-/**
- * Beside the wrapped keys of accounts, in the same file. An address and its language lie in a box that opens with the
- * node's key; what waits to be told is counted, as everybody with the ledger could.
- */
-const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS mail (
-    person BLOB PRIMARY KEY,
-    box BLOB NOT NULL,
-    office INTEGER NOT NULL,
-    topics INTEGER NOT NULL,
-    urgent INTEGER NOT NULL DEFAULT 0,
-    news INTEGER NOT NULL DEFAULT 0,
-    told INTEGER NOT NULL DEFAULT 0
-  ) STRICT, WITHOUT ROWID;
-  CREATE TABLE IF NOT EXISTS mail_height (only INTEGER PRIMARY KEY CHECK (only = 1), height INTEGER NOT NULL) STRICT;
-`;
 
 export interface Subscriber {
   readonly address: string;
@@ -41,31 +25,44 @@ export interface PendingNotifications {
 const bitsOf = (topics: readonly MailTopic[]): number =>
   MAIL_TOPICS.reduce((bits, topic, i) => bits | (topics.includes(topic) ? 1 << i : 0), 0);
 
-/** Who wants to be mailed, where, and of what; every change is on the disk when it returns. */
+interface SubscriberStoreInit {
+  /** Of the accounts, or `:memory:`. */
+  readonly file: string;
+  readonly services: Pick<NodeServices, 'selfSealer' | 'reportDamage'>;
+  readonly clock: Pick<Clock, 'now'>;
+  /** Hears whose address was set or removed, for the copy that the other members keep. */
+  readonly onAddressChange: (person: Uint8Array) => void;
+}
+
+/**
+ * Who wants to be mailed, where, and of what; every change is on the disk when it returns. An address and its language are
+ * in a box that opens with the node's key. What waits to be mailed is only counted, as anybody with the ledger could.
+ */
 export class SubscriberStore {
   readonly #database: DatabaseSync;
   readonly #boxes: NodeServices['selfSealer'];
+  readonly #select: VerifiedSelect;
+  readonly #init: SubscriberStoreInit;
 
-  /** @param file of the accounts, or `:memory:` */
-  constructor(file: string, boxes: NodeServices['selfSealer']) {
-    this.#database = openDatabase(file, 'FULL');
-    this.#database.exec(SCHEMA);
-    this.#boxes = boxes;
+  constructor(init: SubscriberStoreInit) {
+    this.#database = openAccounts(init.file);
+    this.#boxes = init.services.selfSealer;
+    this.#select = createVerifiedSelect(this.#database, init.services.reportDamage);
+    this.#init = init;
   }
 
   /** Without a mail server an address is of no use, and nobody would see to it that it goes with its account. */
-  static forgetAll(file: string): void {
+  static forgetAll({ file, onAddressChange }: SubscriberStoreInit): void {
     if (!existsSync(file)) return;
-    const database = openDatabase(file, 'FULL');
-    const isThere = database.prepare(`SELECT 1 FROM sqlite_schema WHERE name = 'mail'`).get() !== undefined;
-    if (isThere) database.exec('DROP TABLE mail; DROP TABLE IF EXISTS mail_height');
-    if (isThere) database.exec('DROP TABLE IF EXISTS alert_patients; DROP TABLE IF EXISTS alert_mails');
-    if (isThere) truncateLog(database);
-    database.close();
+    using database = openAccounts(file);
+    const gone = database.prepare('DELETE FROM mail RETURNING person').all();
+    database.exec('DELETE FROM mail_height; DELETE FROM alert_patients; DELETE FROM alert_mails');
+    truncateLog(database);
+    for (const { person } of gone) onAddressChange(blob(person));
   }
 
   find(person: Uint8Array): Subscriber | undefined {
-    const row = this.#database.prepare('SELECT box, topics FROM mail WHERE person = ?').get(person);
+    const [row] = this.#select('mail', 'person = ?', person);
     if (row === undefined) return undefined;
     const bits = Number(row['topics']);
     try {
@@ -88,16 +85,19 @@ export class SubscriberStore {
     const box = this.#boxes.seal(concatBytes(CONTEXT, person), encode([address, language]));
     this.#database
       .prepare(
-        `INSERT INTO mail (person, box, office, topics) VALUES (?, ?, ?, ?)
-         ON CONFLICT (person) DO UPDATE SET box = excluded.box, topics = excluded.topics`,
+        `INSERT INTO mail (person, box, office, topics, changed) VALUES (?, ?, ?, ?, ?)
+         ON CONFLICT (person) DO UPDATE SET box = excluded.box, topics = excluded.topics, changed = excluded.changed`,
       )
-      .run(person, box, Number(isOffice), bitsOf(topics));
+      .run(person, box, Number(isOffice), bitsOf(topics), this.#init.clock.now());
+    this.#init.onAddressChange(person);
     truncateLog(this.#database);
   }
 
   forget(person: Uint8Array): void {
     const gone = this.#database.prepare('DELETE FROM mail WHERE person = ?').run(person);
-    if (Number(gone.changes) > 0) truncateLog(this.#database);
+    if (Number(gone.changes) === 0) return;
+    this.#init.onAddressChange(person);
+    truncateLog(this.#database);
   }
 
   people(): Uint8Array[] {

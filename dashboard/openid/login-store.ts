@@ -2,7 +2,7 @@ import type { DatabaseSync } from 'node:sqlite';
 import { CryptoError, utf8 } from '#crypto';
 import type { StoredProviderSession } from '#node/api/openid.ts';
 import type { NodeServices } from '#node/services';
-import { blob, openDatabase } from '../sqlite.ts';
+import { blob, openDisposable } from '../sqlite.ts';
 
 const SCHEMA = `CREATE TABLE IF NOT EXISTS logins (
   login TEXT PRIMARY KEY,
@@ -23,8 +23,7 @@ export class LoginStore {
   readonly #sealer: NodeServices['selfSealer'];
 
   constructor(file: string, sealer: NodeServices['selfSealer']) {
-    this.#database = openDatabase(file, 'NORMAL');
-    this.#database.exec(SCHEMA);
+    this.#database = openDisposable(file, SCHEMA);
     this.#sealer = sealer;
   }
 

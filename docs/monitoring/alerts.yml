@@ -122,6 +122,20 @@ groups:
         annotations:
           summary: There is no backup, or the last one is overdue.
           action: See that phr backup follow runs. phr doctor shows its last error.
+      - alert: PhrBackupDamaged
+        expr: phr_backup_damaged == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: A backup has failed its verification or is gone, and nothing has repaired or replaced it.
+          action: Run phr doctor. It names the backup and the remedy. Check the backup disk.
+      - alert: PhrDataSetAside
+        expr: phr_set_aside > 0
+        for: 24h
+        labels: { severity: ticket }
+        annotations:
+          summary: Data that a restore or a repair set aside is still on the disk, and may hold erased records.
+          action: Run phr doctor. It names the folder and says when to delete it.
       - alert: PhrBackupIncomplete
         expr: phr_backup_missing > 0
         for: 30m

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { NodeStatus } from '#node/api';
 import { tryReadJson, writeJson } from '../runtime/json-file.ts';
+import { readFailedBackups } from './failed-backups.ts';
 
 const FILE = 'backups.json';
 const LOG_ENTRIES_MAX = 32;
@@ -47,6 +48,8 @@ const continuousSchema = z.object({
   missing: z.int(),
   /** Why the last attempt failed. */
   error: z.nullable(z.string()),
+  /** Whether the last attempt found nothing of the backup, as when its disk is not mounted. */
+  isGone: z.optional(z.boolean()),
 });
 /** The report that `phr backup follow` gives the node. */
 export type ContinuousBackupNote = z.infer<typeof continuousSchema>;
@@ -58,15 +61,29 @@ export function recordContinuousBackup(dataDir: string, note: ContinuousBackupNo
   writeJson(join(dataDir, CONTINUOUS_FILE), note);
 }
 
-/** The continuous backup if there is one, else the newest backup that is not known to be damaged. */
+/**
+ * The continuous backup if there is one, else the newest backup that is not known to be damaged. One that is dated in the
+ * future counts as late, since its age is unknown.
+ */
 export function readBackupStatus(dataDir: string, nowMs: number): NodeStatus['backup'] {
   const continuous = readContinuousBackup(dataDir);
+  const damage =
+    continuous?.isGone || readFailedBackups(dataDir).length > 0 ? { isDamaged: true } : undefined;
   if (continuous !== undefined) {
     const { atMs, missing, intervalMs } = continuous;
-    return { atMs, missing, isContinuous: true, isLate: nowMs - (atMs ?? 0) > intervalMs + GRACE_MS };
+    const isLate = Math.abs(nowMs - (atMs ?? 0)) > intervalMs + GRACE_MS;
+    return { atMs, missing, isContinuous: true, isLate, ...damage };
   }
-  const newest = readBackupLog(dataDir).find(({ isWhole }) => isWhole !== false);
-  if (newest === undefined) return undefined;
+  const usable = readBackupLog(dataDir).filter(({ isWhole }) => isWhole !== false);
+  const newest = usable.find(({ createdAtMs }) => createdAtMs <= nowMs + GRACE_MS) ?? usable[0];
+  if (newest === undefined)
+    return damage && { atMs: null, missing: null, isContinuous: false, isLate: true, ...damage };
   const { createdAtMs: atMs, missing = null } = newest;
-  return { atMs, missing, isContinuous: false, isLate: nowMs - atMs > SNAPSHOT_AGE_MS_MAX };
+  return {
+    atMs,
+    missing,
+    isContinuous: false,
+    isLate: Math.abs(nowMs - atMs) > SNAPSHOT_AGE_MS_MAX,
+    ...damage,
+  };
 }

@@ -58,9 +58,14 @@ export class PeerBackup {
     this.#boxes = createSelfSealer(init);
   }
 
-  /** Whether something came back that this disk had lost. */
+  /** Whether enough members have been asked for what this disk has lost. */
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
+  /** Whether they have been asked, and something came back. */
   get hasRestored(): boolean {
-    return this.#hasRestored;
+    return this.#isSettled && this.#hasRestored;
   }
 
   /** Starts backing up `source`. Call `changed` after each change, and `end` before closing it. */
@@ -135,6 +140,8 @@ export class PeerBackup {
         if (own === undefined || this.#source === undefined) return false;
         if (revision > own) {
           const box = decodeBackupPage(await ask(node, { kind: 'give', page }, signal));
+          // Another member may have given a newer revision meanwhile.
+          if (revision <= (this.#source?.revisionOf(page) ?? Infinity)) continue;
           this.#source?.merge(page, revision, this.#boxes.open(contextOf(page, revision), box));
           this.#hasRestored = true;
           taken += 1;

@@ -1,6 +1,5 @@
-import { rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { damageBehind, DAMAGED_DATABASE_FILE, verifyLedgerFiles } from '#storage';
+import { accountsFolderFiles, damageBehind, verifyAccountsFile, verifyLedgerFiles } from '#storage';
+import { dataLayout } from '../config.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
 import { BackgroundTask } from '../runtime/background-task.ts';
 import { sleep, startTimeSlice, type Clock } from '../runtime/clock.ts';
@@ -13,13 +12,13 @@ const REST_MS_MIN = 10 * 60_000;
 const REST_FACTOR = 20;
 
 interface LedgerScrubInit {
-  readonly directory: string;
+  readonly dataDir: string;
   readonly damage: DamageLog;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Rereads the ledger's files after the start and then periodically. A lookup cannot notice a row whose key is damaged. */
+/** Rereads the ledger's files and the accounts after the start and then periodically. A lookup cannot notice a row whose key is damaged. */
 export class LedgerScrub {
   readonly #init: LedgerScrubInit;
   readonly #task: BackgroundTask;
@@ -38,25 +37,30 @@ export class LedgerScrub {
   }
 
   async #pass(): Promise<void> {
-    const { directory, damage, clock, logger } = this.#init;
+    const { ledger, accounts } = dataLayout(this.#init.dataDir);
     const beganMs = performance.now();
+    if (await this.#verify(verifyLedgerFiles(ledger))) this.#init.damage.repaired('chain');
+    for (const file of accountsFolderFiles(accounts)) await this.#verify(verifyAccountsFile(file));
+    this.start(Math.max(REST_MS_MIN, REST_FACTOR * (performance.now() - beganMs)));
+  }
+
+  /** Returns whether the verification came to its end. */
+  async #verify(steps: Iterable<string>): Promise<boolean> {
+    const { damage, clock, logger } = this.#init;
     try {
       let isOver = startTimeSlice();
-      for (const _ of verifyLedgerFiles(directory)) {
+      for (const _ of steps) {
         if (!isOver()) continue;
         await sleep(clock, PAUSE_MS);
-        if (this.#task.isStopped) return;
+        if (this.#task.isStopped) return false;
         isOver = startTimeSlice();
       }
-      damage.repaired('chain');
-      // Erasure does not reach this copy, so it goes when its report expires.
-      if (damage.entries().every(({ part }) => part !== 'indexes'))
-        rmSync(join(directory, DAMAGED_DATABASE_FILE), { force: true });
+      return true;
     } catch (error) {
       const found = damageBehind(error);
       if (found) damage.report(found);
       else logger.warn({ code: errorCode(error) }, 'scrub-waits');
+      return false;
     }
-    this.start(Math.max(REST_MS_MIN, REST_FACTOR * (performance.now() - beganMs)));
   }
 }

@@ -47,10 +47,12 @@ interface Changes {
   height: number;
 }
 
+/** The pages are those of the store, or others that are made from its rows. */
+type StateSource =
+  | { readonly store: LedgerStore; readonly pages?: undefined }
+  | { readonly store: Pick<LedgerStore, 'stateRows'>; readonly pages: StatePages };
+
 interface StateStoreInit {
-  readonly store: LedgerStore;
-  /** Those of the store, or others that are made from its rows. */
-  readonly pages?: StatePages;
   readonly limits?: Partial<typeof LIMITS>;
   /** Hears how far it is when all pages are made anew, which takes a while. */
   readonly logger?: Logger;
@@ -71,11 +73,11 @@ export class StateStore {
   /** That of the state which is being written. */
   #height = 0;
 
-  constructor({ store, pages = store.pages(), limits, logger }: StateStoreInit) {
+  constructor({ store, pages, limits, logger }: StateSource & StateStoreInit) {
     this.#limits = { ...LIMITS, ...limits };
     this.#logger = logger;
     this.#rows = store.stateRows;
-    this.#pages = pages;
+    this.#pages = pages === undefined ? store.pages() : pages;
     this.#states = this.#saved();
   }
 

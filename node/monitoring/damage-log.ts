@@ -22,7 +22,7 @@ const entrySchema = z.object({
 });
 export type DamageEntry = z.infer<typeof entrySchema>;
 
-const isDerived = ({ part }: Damage): boolean => part === 'indexes' || part === 'state';
+const isRepairedAtStart = ({ part }: Damage): boolean => part !== 'chain' && part !== 'records';
 
 /** The damage that a node has found on its disk. It outlives the process, and tells the next start what to rebuild. */
 export class DamageLog {
@@ -53,7 +53,7 @@ export class DamageLog {
   /** Whether a restart would repair something. An unsaved or ever-growing log would make the node restart forever. */
   get isRestartUseful(): boolean {
     const sinceMs = this.#now() - RESTART_WINDOW_MS;
-    const recent = this.#entries.filter((entry) => isDerived(entry) && entry.foundAtMs > sinceMs);
+    const recent = this.#entries.filter((entry) => isRepairedAtStart(entry) && entry.foundAtMs > sinceMs);
     return this.#isSaved && recent.length <= RESTARTS_MAX && recent.some(({ isHandled }) => !isHandled);
   }
 
@@ -67,13 +67,13 @@ export class DamageLog {
     if (this.isPending(part)) return;
     const logger = this.#logger;
     if (logger) logger.error({ ...damage }, 'damage-found');
-    const isHandled = part === 'records' || part === 'accounts';
+    const isHandled = part === 'records';
     // Every read of a damaged pack reports it again.
     const others = this.entries().filter(({ file }) => part !== 'records' || file !== damage.file);
     const all = [{ ...damage, foundAtMs: this.#now(), isHandled }, ...others];
     const oldest = all.filter((entry) => entry.part === part)[ENTRIES_PER_PART_MAX];
     this.#save(all.filter((entry) => entry !== oldest));
-    if (isDerived(damage)) this.#onRebuildNeeded?.(damage);
+    if (isRepairedAtStart(damage)) this.#onRebuildNeeded?.(damage);
   };
 
   repaired(part: Damage['part']): void {

@@ -46,14 +46,16 @@ export function findProblems(status: NodeStatus): Problem[] {
   if (disk?.space === 'low')
     add('disk', false, 'The disk is nearly full. Free some space or enlarge the volume.');
   if (disk?.unrepaired)
-    add('damage', true, 'A file of the ledger is damaged. "phr doctor" names it and the remedy.');
+    add('damage', true, 'A file of the node is damaged. "phr doctor" names it and the remedy.');
   else if (disk?.damaged)
     add(
       'damage',
       false,
       `The node has found damaged files in the last week (${disk.damaged}). "phr doctor" names them. Check the disk.`,
     );
-  if (backup?.isLate && backup.isContinuous)
+  if (backup?.isDamaged)
+    add('backup', true, 'A backup is damaged or gone. "phr doctor" names it and the remedy.');
+  else if (backup?.isLate && backup.isContinuous)
     add(
       'backup',
       true,
@@ -78,6 +80,12 @@ export function findProblems(status: NodeStatus): Problem[] {
       'erasure',
       true,
       'Deleted records have been waiting for removal for more than a day. Check the free space, and the bucket if there is one.',
+    );
+  else if (status.setAside)
+    add(
+      'erasure',
+      false,
+      `Data that a restore or a repair set aside may hold erased records (${status.setAside}). "phr doctor" names it.`,
     );
   return problems;
 }

@@ -40,6 +40,8 @@ export interface NodeStatusInit {
   lost: readonly LostPart[];
   /** Whether others gave the accounts back. */
   hasAccounts: boolean;
+  /** How many folders a restore or a repair has set aside. */
+  setAside?: number;
   health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate' | 'storageFault'>;
   clockJump?: ClockJump | undefined;
   /** Transactions have been waiting for a block for too long. */
@@ -109,6 +111,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     ...init.health,
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),
+    ...(init.setAside ? { setAside: init.setAside } : {}),
     ...(init.joining && { joining: init.joining }),
     ...(init.networkKey && { networkKey: init.networkKey }),
     rules: { inForce, known, next, coming },

@@ -87,6 +87,7 @@ export interface NodeServicesInit extends Omit<ConversionCollectorInit, 'request
   consults: NodeServices['consults'];
   clients: NodeServices['clients'];
   selfSealer: NodeServices['selfSealer'];
+  reportDamage: NodeServices['reportDamage'];
   peerBackup: Pick<PeerBackup, 'keep'>;
   status(): NodeStatus;
   /** False when so few validators are in reach that nothing can commit. */
@@ -171,6 +172,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     consults: init.consults,
     clients: init.clients,
     selfSealer: init.selfSealer,
+    reportDamage: init.reportDamage,
     startPeerBackup: (source) => init.peerBackup.keep(source),
     identityKey: () => init.identityKey,
     identities: (args, { signal }) => collectIdentities({ ...init, ...holders }, args, signal),

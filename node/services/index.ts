@@ -1,4 +1,14 @@
 /** The daemon's interface to its HTTP server, which may import nothing else of it but `#node/api`. */
+export {
+  asAccountsDamage,
+  createRowVerifier,
+  DamageError,
+  maintainChecksums,
+  prepareAccountsDatabase,
+  RowDamage,
+  StorageError,
+  type DamageListener,
+} from '#storage';
 export { ConsultRelay } from './consult-relay.ts';
 export {
   CERTIFICATE_ERROR_CODES,

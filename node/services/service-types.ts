@@ -1,5 +1,6 @@
 import type { CID } from '#crypto';
 import type { SetChange } from '#consensus/ledger';
+import type { DamageListener } from '#storage';
 import type {
   BlockEvent,
   LaneRange,
@@ -143,6 +144,8 @@ export interface NodeServices {
     /** Sign-ins by older clients at every member; for administrators. */
     collect(reader: { role: string }, signal: AbortSignal): Promise<OlderClients[]>;
   };
+  /** Reports damage to the accounts, which the node repairs by restarting. */
+  readonly reportDamage: DamageListener;
   /** Backs up `source` to other institutions. Call `changed` after each change, and `end` before closing it. */
   startPeerBackup(source: PeerBackupSource): { changed(): void; end(): void };
 }

@@ -10,6 +10,7 @@ import {
   PAGES_FILE,
   rebuildLedgerDatabase,
   type Damage,
+  type PrivateRow,
 } from '#storage';
 import { dataLayout } from '../config.ts';
 import { LOCAL_NAMESPACES } from '../ledger/local-rows.ts';
@@ -46,7 +47,8 @@ export function repairDerivedData(dataDir: string, log: DamageLog): void {
     } catch (error) {
       if (damageBehind(error)?.part !== 'indexes') throw error;
     }
-    if (log.isPending('indexes')) rebuildIndexes(dataDir);
+    if (log.isPending('indexes'))
+      rebuildLedgerDatabase(ledger, { keep: LOCAL_NAMESPACES, rowsAt: backfillRowsAt });
     if (log.isPending('state')) {
       const pages = openStatePages(ledger);
       pages.clear();
@@ -57,10 +59,6 @@ export function repairDerivedData(dataDir: string, log: DamageLog): void {
   log.repaired('state');
 }
 
-function rebuildIndexes(dataDir: string): void {
-  rebuildLedgerDatabase(dataLayout(dataDir).ledger, {
-    keep: LOCAL_NAMESPACES,
-    // A backfill of the whole chain verifies the stored blocks, indexes their transactions and fetches any that are absent.
-    rowsAt: (height) => (height === 0 ? [] : [backfillStartRow({ get: () => undefined }, 0, height)]),
-  });
-}
+/** A backfill of the whole chain verifies the stored blocks, indexes their transactions and fetches any that are absent. */
+export const backfillRowsAt = (height: number): PrivateRow[] =>
+  height === 0 ? [] : [backfillStartRow({ get: () => undefined }, 0, height)];

@@ -5,17 +5,19 @@ import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
 import { readValidatorSetChanges } from '#node/ledger/validator-set-changes.ts';
 import { StateStore } from '#node/ledger/state-store.ts';
-import type { LedgerStore, StatePages, StoredBlock } from '#storage';
+import type { LedgerReader, StatePages, StoredBlock } from '#storage';
 import type { CheckFinding } from './command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
 
 /** How many blocks are checked: the first, the last and others evenly between. */
 export const BLOCKS_SAMPLED_MAX = 64;
 
+type ChainSource = Pick<LedgerReader, 'blockAt' | 'get' | 'stateRows'>;
+
 interface ChainCheck {
   readonly backend: Backend;
   readonly genesis: Genesis;
-  readonly store: LedgerStore;
+  readonly store: ChainSource;
   readonly head: StoredBlock;
   /** Empty, or as a check of the same ledger left them that was broken off. */
   readonly pages: StatePages;
@@ -45,7 +47,7 @@ export async function checkChain(
 
 function checkBlocks(
   backend: Backend,
-  store: LedgerStore,
+  store: ChainSource,
   genesis: Genesis,
   height: number,
   state: LedgerState,
@@ -68,7 +70,7 @@ function checkBlocks(
   return {
     part: 'blocks',
     state: 'ok',
-    text: `${heights.length} of ${height} checked: hash, parent, certificate${past ? '; older ones were still on their way from others' : ''}`,
+    text: `${heights.length} of ${height} checked: hash, parent, certificate${past ? '; the node has yet to fetch or verify the older ones' : ''}`,
   };
 }
 
@@ -87,9 +89,20 @@ export function sampleHeights(height: number): number[] {
   return [...new Set(picked)];
 }
 
+/** Whether a stored block is well-formed, and is the one that its certificate names. It verifies no signature. */
+export function isBlockConsistent({ height, block, certificate }: StoredBlock): boolean {
+  try {
+    const decoded = decodeBlock(block);
+    const isNamed = equalBytes(decodeCertificate(certificate).blockHash, hashHeader(decoded.header));
+    return isNamed && decoded.header.height === height && bodyMatchesHeader(decoded);
+  } catch {
+    return false;
+  }
+}
+
 function blockProblem(
   backend: Backend,
-  store: LedgerStore,
+  store: ChainSource,
   history: ValidatorHistory,
   height: number,
 ): string | undefined {
@@ -113,7 +126,7 @@ function blockProblem(
   return undefined;
 }
 
-function parentProblem(store: LedgerStore, height: number): string | undefined {
+function parentProblem(store: ChainSource, height: number): string | undefined {
   const [stored, parent] = [store.blockAt(height), store.blockAt(height - 1)];
   if (height === 1 || stored === undefined) return undefined;
   if (parent === undefined) return 'the parent is missing';

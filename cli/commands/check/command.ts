@@ -1,17 +1,16 @@
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { equalBytes, toHex, type Backend } from '#crypto';
 import { chainIdOf, decodeGenesis, verifyGenesis, type Genesis } from '#consensus/ledger';
 import {
-  checkDatabaseIntegrity,
   describeDamage,
   lockDirectory,
-  openJournal,
-  openLedgerStore,
+  openLedgerReader,
   openStatePages,
+  readJournal,
   StorageError,
   type Damage,
-  type LedgerStore,
+  type LedgerReader,
   type PackBucket,
   type StoredBlock,
 } from '#storage';
@@ -19,11 +18,12 @@ import { dataLayout, type Config } from '#node/config';
 import { nodeKeysOf, type NodeKey } from '#node/node-key.ts';
 import { detectDataLoss, estimateLostBlockFraction } from '#node/startup/data-loss-check.ts';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
-import { repairDerivedData } from '#node/startup/repair.ts';
 import { openNodeBucket } from '../../node-bucket.ts';
-import { checkBucket, forgetBucket } from './bucket.ts';
+import { checkBucket } from './bucket.ts';
 import { checkChain } from './chain.ts';
-import { DAMAGE_REMEDIES, findDamage, repairBlocks } from './damage.ts';
+import { DAMAGE_REMEDIES, findDamage } from './damage.ts';
+import { openLedgerView } from './ledger-view.ts';
+import { repairNode } from './repair.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -44,6 +44,10 @@ import { loadNativeBackend } from '../../native-backend.ts';
 const MISSING_FRACTION_MAX = 0.05;
 const DAMAGE_SHOWN_MAX = 20;
 const CHECK_PAGES = /^check-\d+\.pages$/;
+const REPLACE_LEDGER =
+  'If the genesis is right, rename the ledger directory to ledger-damaged and start the node, which fetches the chain from the other members.';
+const RESTORE_KEY =
+  'If the key, the configuration or the genesis is lost or damaged, put back the copy that "phr backup key" made.';
 
 export interface CheckFinding {
   part:
@@ -69,29 +73,36 @@ export const checkCommand: Command = {
   summary: "verify a stopped node's key, journal and ledger",
   description: `
 Verifies a stopped node. It checks that the configuration, genesis and key belong together, that the TLS certificate is
-valid, and that the journal, the chain, the indexes, the state pages and every encrypted block match their checksums. It
+valid, and that the journal, the chain, the indexes, the state pages, the accounts and every encrypted block match their checksums. It
 also checks a sample of certificates, the state root, and that accounts and records are present. For each damaged file it
 names the place and the remedy.
 
-The state is rebuilt in a temporary file beside the ledger. If the check is interrupted, run it again to resume it.
+Without --repair it changes nothing. It rebuilds the state in a temporary file beside the ledger, and checks the ledger of an
+earlier release in a temporary copy. If the check is interrupted, run it again to resume it.
 
 Exit codes: 0 all is well; 1 something is damaged or inconsistent; 3 the node is running, so its files were skipped, the bucket was not read, or the
 certificate needs attention.`,
   options: {
     ...CONFIG_OPTION,
-    '--repair': 'discard damaged indexes, state pages and blocks, which the node then rebuilds or fetches',
+    '--repair': 'discard whatever is damaged, which the node then rebuilds or fetches from the other members',
     '--skip-bucket': 'do not download the packs in the bucket',
     '--forget-bucket': 'with --repair: give up the packs in a bucket that is gone for good',
     ...JSON_OPTION,
   },
   async run({ options, io }) {
     const [file, backend] = [options.requiredPath('config'), await loadNativeBackend()];
+    try {
+      verifyGenesis(backend, decodeGenesis(readNodeStartInputs(file).genesis));
+    } catch (error) {
+      if (!options.flag('json')) io.err(`${RESTORE_KEY}\n`);
+      throw error;
+    }
     const [skipsBucket, forgetsBucket] = [options.flag('skip-bucket'), options.flag('forget-bucket')];
     if (forgetsBucket && !options.flag('repair')) throw new UsageError('--forget-bucket needs --repair');
     const bucket = skipsBucket || forgetsBucket ? undefined : openNodeBucket(file, backend, io.signal);
     const findings = await withProgress(io, options.flag('json'), async (work) => {
       if (options.flag('repair'))
-        await repair(readNodeStartInputs(file).config.dataDir, { bucket, forgetsBucket }, work);
+        await repairNode(readNodeStartInputs(file).config.dataDir, { bucket, forgetsBucket }, work);
       return checkNode(file, backend, work, bucket);
     });
     if (options.flag('json')) io.out(jsonLine(findings));
@@ -104,28 +115,6 @@ export function exitCodeForFindings(findings: readonly CheckFinding[]): ExitCode
   // A node runs without browsers too, and it takes a renewed certificate while it runs.
   if (findings.some(({ part, state }) => state === 'failed' && part !== 'tls')) return EXIT.error;
   return findings.some(({ state }) => state === 'failed' || state === 'skipped') ? EXIT.degraded : EXIT.ok;
-}
-
-async function repair(
-  dataDir: string,
-  { bucket, forgetsBucket }: { bucket: PackBucket | undefined; forgetsBucket: boolean },
-  work: ProgressContext,
-): Promise<void> {
-  if (!existsSync(dataDir)) return;
-  if (process.getuid !== undefined && process.getuid() !== statSync(dataDir).uid)
-    throw new UsageError('run --repair as the user of the node, who must own the new files');
-  const release = lockDirectory(dataDir);
-  try {
-    const log = new DamageLog(dataDir);
-    const found = await findDamage(dataDir, work);
-    for (const damage of found) if (damage.part !== 'records') log.report(damage);
-    if (log.isPending('indexes') || log.isPending('state')) repairDerivedData(dataDir, log);
-    if (found.some(({ part }) => part === 'records')) await repairBlocks(dataDir, log.report, work);
-    if (forgetsBucket) await forgetBucket(dataDir);
-    if (bucket) await checkBucket(dataDir, bucket, work, 'live');
-  } finally {
-    release();
-  }
 }
 
 /** @throws ConfigError, NodeKeyError, LedgerError when there is nothing to check */
@@ -179,20 +168,31 @@ async function checkFiles(
   work: ProgressContext,
 ): Promise<CheckFinding[]> {
   const layout = dataLayout(dataDir);
-  const damage = await findDamage(dataDir, work);
+  using view = openLedgerView(dataDir);
+  const damage = await findDamage(dataDir, work, view);
   const isIntact = damage.every(({ part }) => part !== 'chain' && part !== 'indexes');
-  const ledger = isIntact ? await checkLedger(backend, layout.ledger, genesis, work) : [];
+  const ledger = isIntact ? await checkLedger(backend, view.directory, genesis, work) : [];
   const isReadable = isIntact && ledger.every(({ part, state }) => part !== 'ledger' || state === 'ok');
-  const lost = isReadable ? detectDataLoss(dataDir) : [];
+  const lost = isReadable ? detectDataLoss(dataDir, view.directory) : [];
   const gone = lost.map((part): CheckFinding => {
     return { part: part === 'blocks' ? 'records' : part, state: 'failed', text: DATA_LOSS_MESSAGES[part] };
   });
-  const share = isReadable && !lost.includes('blocks') ? await estimateLostBlockFraction(dataDir) : 0;
+  const share =
+    isReadable && !lost.includes('blocks') ? await estimateLostBlockFraction(dataDir, view.directory) : 0;
   if (share > MISSING_FRACTION_MAX) {
     const text = lostBlocksMessage(`some ${Math.ceil(share * 100)} % of the sealed records`);
     gone.push({ part: 'records', state: 'failed', text });
   }
-  const found = [await checkJournal(layout.journal), ...ledger, checkAccounts(layout.accounts)];
+  const accounts: CheckFinding[] = damage.some(({ file }) => file === layout.accounts)
+    ? [
+        {
+          part: 'accounts',
+          state: 'failed',
+          text: 'damaged, so some passphrases or passkeys may not work. Records and recovery codes are safe.',
+        },
+      ]
+    : [{ part: 'accounts', state: 'ok', text: existsSync(layout.accounts) ? 'no damage found' : 'none yet' }];
+  const found = [checkJournal(layout.journal), ...ledger, ...accounts];
   return [
     ...found.filter(({ part }) => !gone.some((one) => one.part === part)),
     ...gone,
@@ -219,21 +219,10 @@ function diskFindings(dataDir: string, damage: readonly Damage[]): CheckFinding[
         `${file} was damaged on ${new Date(foundAtMs).toISOString()} (${place}). Check the disk.`,
       ),
     );
-  return [finding('ok', 'ledger, state pages and encrypted blocks match their checksums'), ...earlier];
-}
-
-function checkAccounts(file: string): CheckFinding {
-  if (!existsSync(file)) return { part: 'accounts', state: 'ok', text: 'none yet' };
-  const damage = checkDatabaseIntegrity(file);
-  return damage === undefined
-    ? { part: 'accounts', state: 'ok', text: 'whole' }
-    : {
-        part: 'accounts',
-        state: 'failed',
-        text:
-          `${file} is damaged (${damage}). Start the node: it moves the file aside and restores the accounts from the other members. ` +
-          'Records and recovery codes are safe.',
-      };
+  return [
+    finding('ok', 'ledger, state pages, accounts and encrypted blocks match their checksums'),
+    ...earlier,
+  ];
 }
 
 /** Whether the key is that of an institution of the genesis, under the configured name. */
@@ -249,38 +238,37 @@ export async function checkNodeKey(
     // One that joined later is on the ledger, not in the genesis.
     return config.peers.length > 0
       ? { part: 'key', state: 'ok', text: `node ${toHex(keys.id)}, which joins a running network` }
-      : { part: 'key', state: 'failed', text: 'the genesis has no institution with this key' };
+      : {
+          part: 'key',
+          state: 'failed',
+          text: `the genesis has no institution with this key. ${RESTORE_KEY}`,
+        };
   }
   const { peerIdFromSeed } = await import('#node/network/libp2p-host.ts');
   if (lineage === undefined && (await peerIdFromSeed(keys.peerSeed)) !== self.peerId) {
-    return { part: 'key', state: 'failed', text: `the genesis gives ${self.name} another peer id` };
+    return {
+      part: 'key',
+      state: 'failed',
+      text: `the genesis gives ${self.name} another peer id. ${RESTORE_KEY}`,
+    };
   }
   return self.name === config.name
     ? { part: 'key', state: 'ok', text: `${self.name}, node ${toHex(self.id)}` }
     : {
         part: 'key',
         state: 'failed',
-        text: `the key is that of ${self.name}, the configuration that of ${config.name}`,
+        text: `the key is that of ${self.name}, the configuration that of ${config.name}. ${RESTORE_KEY}`,
       };
 }
 
-async function checkJournal(directory: string): Promise<CheckFinding> {
-  if (!existsSync(directory)) return { part: 'journal', state: 'ok', text: 'empty' };
+function checkJournal(directory: string): CheckFinding {
   try {
-    const journal = openJournal(directory);
-    try {
-      let records = 0;
-      for (const _ of journal.replay()) records += 1;
-      return { part: 'journal', state: 'ok', text: `${records} records, ${journal.bytes} bytes` };
-    } finally {
-      await journal.close();
-    }
+    const { records, wholeBytes } = readJournal(directory);
+    const text = wholeBytes === 0 ? 'empty' : `${records.length} records, ${wholeBytes} bytes`;
+    return { part: 'journal', state: 'ok', text };
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
-    const text =
-      error.code === 'journal-corrupt'
-        ? `${join(directory, 'journal.log')} is damaged (entry at byte ${error.facts['offset']}). Move the journal directory aside and start the node, which stays silent until it is past its earlier votes.`
-        : error.message;
+    const text = `${join(directory, 'journal.log')} is damaged (entry at byte ${error.facts['offset']}). Run "phr check --repair" and start the node, which stays silent until it is past its earlier votes.`;
     return { part: 'journal', state: 'failed', text: `${error.code}: ${text}` };
   }
 }
@@ -293,17 +281,21 @@ async function checkLedger(
 ): Promise<CheckFinding[]> {
   if (!existsSync(join(directory, 'ledger.sqlite'))) return [{ part: 'ledger', state: 'ok', text: 'empty' }];
   try {
-    const store = openLedgerStore(directory);
-    try {
-      const head = store.head();
-      if (head === undefined) return [{ part: 'ledger', state: 'ok', text: 'no block yet' }];
-      return [
-        { part: 'ledger', state: 'ok', text: `height ${head.height}` },
-        ...(await checkBeside(directory, { backend, genesis, store, head }, work)),
-      ];
-    } finally {
-      store.close();
-    }
+    using store = openLedgerReader(directory, { isAtRest: true });
+    const { height } = store;
+    const head = store.blockAt(height);
+    if (head === undefined) return [{ part: 'ledger', state: 'ok', text: 'no block yet' }];
+    const findings = await checkBeside(
+      directory,
+      { backend, genesis, store, head: { ...head, height } },
+      work,
+    );
+    return [
+      { part: 'ledger', state: 'ok', text: `height ${height}` },
+      ...findings.map((one) =>
+        one.state === 'ok' ? one : { ...one, text: `${one.text}. ${REPLACE_LEDGER}` },
+      ),
+    ];
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     return [{ part: 'ledger', state: 'failed', text: `${error.code}: ${error.message}` }];
@@ -313,7 +305,7 @@ async function checkLedger(
 /** Not among the temporary files: these are often in memory, and a state may have many gigabytes. */
 async function checkBeside(
   directory: string,
-  init: { backend: Backend; genesis: Genesis; store: LedgerStore; head: StoredBlock },
+  init: { backend: Backend; genesis: Genesis; store: LedgerReader; head: StoredBlock },
   work: ProgressContext,
 ): Promise<CheckFinding[]> {
   const name = `check-${init.head.height}.pages`;

@@ -5,44 +5,59 @@ import { dataLayout } from '#node/config';
 import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
 import { findDamagedFiles } from '#node/startup/repair.ts';
 import {
+  accountsFolderFiles,
   checkDatabaseIntegrity,
   damageBehind,
   DamageError,
   DATABASE_FILE,
+  isLedgerOutdated,
   openBlockstore,
   openLedgerStore,
   openStatePages,
   PAGES_FILE,
+  verifyAccountsFile,
   verifyLedgerFiles,
   type BlockStore,
   type Damage,
   type DamageListener,
 } from '#storage';
 import type { ProgressContext } from '../../terminal/progress.ts';
+import { openLedgerView, type LedgerView } from './ledger-view.ts';
 
 const REBUILD = 'Run "phr check --repair" and start the node, which rebuilds it from the chain.';
 
 export const DAMAGE_REMEDIES: Readonly<Record<Damage['part'], string>> = {
   chain:
-    'With the node stopped, restore a backup or move the ledger directory aside, and keep the journal. The node then fetches the chain from the other members.',
+    'Stop the node and run "phr check --repair", which keeps the intact part of the chain. Then start the node, which fetches the rest from the other members.',
   indexes: REBUILD,
   state: REBUILD,
   records: 'Run "phr check --repair" and start the node, which fetches what it lacks from the other members.',
-  accounts: 'Start the node, which gets the accounts back from the other members.',
+  accounts: 'Start the node, which keeps what is intact and takes the rest back from the other members.',
 };
 
-/** Verifies the checksums of a stopped node's ledger, state pages and encrypted blocks. */
-export async function findDamage(dataDir: string, work: ProgressContext): Promise<Damage[]> {
-  const { ledger, blocks } = dataLayout(dataDir);
+/**
+ * Verifies the checksums of a stopped node's ledger, state pages, encrypted blocks and accounts, and changes nothing.
+ * @param view the caller's, if it has opened one
+ */
+export async function findDamage(
+  dataDir: string,
+  work: ProgressContext,
+  view?: LedgerView,
+): Promise<Damage[]> {
+  const { ledger, blocks, accounts } = dataLayout(dataDir);
+  using ownView = view ? undefined : openLedgerView(dataDir);
+  const readable = (view ?? ownView)?.directory ?? ledger;
   const found = findDamagedFiles(dataDir);
-  const onDamage: DamageListener = (damage) => void found.push(damage);
+  const onDamage: DamageListener = (damage) =>
+    void found.push({ ...damage, file: damage.file.replace(readable, ledger) });
   const isUnchecked = (name: string): boolean =>
     existsSync(join(ledger, name)) && !found.some(({ file }) => file === join(ledger, name));
   await using store = await openBlockstore(blocks, { mode: 'read', onDamage });
   for (const steps of [
-    isUnchecked(DATABASE_FILE) ? ledgerSteps(ledger) : [],
+    isUnchecked(DATABASE_FILE) ? ledgerSteps(readable) : [],
     isUnchecked(PAGES_FILE) ? pageSteps(ledger) : [],
     blockSteps(store),
+    ...accountsFolderFiles(accounts).map((file) => verifyAccountsFile(file, { isAtRest: true })),
   ]) {
     const damage = await runSteps(steps, work);
     if (damage) onDamage(damage);
@@ -70,10 +85,10 @@ export async function runSteps(
   }
 }
 
+/** Verifies a ledger that nobody writes. That of an earlier release is migrated first, so it must be a copy. */
 export function* ledgerSteps(directory: string): Generator<string> {
-  // The ledger of an earlier release gets its checksums here.
-  openLedgerStore(directory).close();
-  yield* verifyLedgerFiles(directory);
+  if (isLedgerOutdated(directory, { isAtRest: true })) openLedgerStore(directory).close();
+  yield* verifyLedgerFiles(directory, { isAtRest: true });
   const file = join(directory, DATABASE_FILE);
   if (checkDatabaseIntegrity(file) !== undefined)
     throw new DamageError({ part: 'indexes', file, place: 'database structure' });

@@ -1,6 +1,8 @@
 import { readBackupStatus, readContinuousBackup } from '#node/backup/backup-log.ts';
+import { readFailedBackups } from '#node/backup/failed-backups.ts';
 import type { Config } from '#node/config';
 import { DamageLog } from '#node/monitoring/damage-log.ts';
+import { listSetAside } from '#node/retention/set-aside.ts';
 import { keyBackedUpAtMs } from '../backup/key.ts';
 import { DAMAGE_REMEDIES } from '../check/damage.ts';
 import { describeBackup } from '../status.ts';
@@ -10,6 +12,8 @@ import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
 export function diagnoseStorage(config: Config, hasKey: boolean): Diagnostic[] {
   return [
     ...damageDiagnostics(config),
+    ...setAsideDiagnostics(config),
+    ...failedBackupDiagnostics(config),
     backupDiagnostic(config),
     ...(hasKey ? [keyBackupDiagnostic(config)] : []),
   ];
@@ -25,15 +29,37 @@ function damageDiagnostics({ dataDir }: Config): Diagnostic[] {
   }));
 }
 
+function setAsideDiagnostics({ dataDir }: Config): Diagnostic[] {
+  return listSetAside(dataDir).map((path) => ({
+    part: 'damage',
+    state: 'warning',
+    text: `${path} was set aside, and may hold erased records`,
+    safe: 'The node does not use it, and deletes it once it works and all copies are complete.',
+    mend: 'If it stays, it may hold lost records, or blocks that the network gave up. Delete it when nobody needs those.',
+  }));
+}
+
+function failedBackupDiagnostics({ dataDir }: Config): Diagnostic[] {
+  return readFailedBackups(dataDir).map(({ directory, atMs, isContinuous }) => ({
+    part: 'backup',
+    state: 'failed',
+    text: `${directory} was found damaged or gone on ${new Date(atMs).toISOString()}`,
+    safe: 'The node works without it, and "phr backup restore --anyway" still returns whatever verifies.',
+    mend: isContinuous
+      ? `Check its disk. The next update repairs it; "phr backup follow --once --backup ${directory}" makes one now, or says why it cannot.`
+      : 'Check its disk, and make a new backup with "phr backup rotate" or "phr backup create".',
+  }));
+}
+
 function backupDiagnostic({ dataDir }: Config): Diagnostic {
   const backup = readBackupStatus(dataDir, Date.now());
   const error = readContinuousBackup(dataDir)?.error ?? undefined;
   const text = `${describeBackup(backup)}${error === undefined ? '' : `; the last attempt failed: ${error}`}`;
-  if (backup?.isLate === false && backup.missing === 0 && error === undefined)
+  if (backup?.isLate === false && !backup.isDamaged && backup.missing === 0 && error === undefined)
     return okDiagnostic('backup', text);
   return {
     part: 'backup',
-    state: backup?.isLate && backup.isContinuous ? 'failed' : 'warning',
+    state: backup?.isDamaged || (backup?.isLate && backup.isContinuous) ? 'failed' : 'warning',
     text,
     safe: 'The node works without a backup, but a disaster at several members would lose records.',
     mend: 'Keep "phr backup follow --backup <directory>" running beside the node.',

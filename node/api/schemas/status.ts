@@ -139,8 +139,12 @@ export const statusSchema = z.object({
       missing: z.nullable(integer),
       isContinuous: z.boolean(),
       isLate: z.boolean(),
+      /** Whether a backup has failed a verification, and has not been repaired or replaced since. */
+      isDamaged: z.optional(z.boolean()),
     }),
   ),
+  /** Folders that a restore or a repair has set aside, and that are not deleted yet. */
+  setAside: z.optional(integer),
   /** The end of the certificate for TLS, where the node itself serves one. */
   certificateExpiresAtMs: z.optional(integer),
 });

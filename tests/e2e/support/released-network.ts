@@ -49,11 +49,16 @@ export class ReleasedNetwork {
     return join(this.#fixture, name);
   }
 
+  /** Writes the nodes' keys and configurations, with the permissions that `phr` asks for. */
+  async prepare(): Promise<void> {
+    await prepareDevnet(this.dataDir, this.plan);
+  }
+
   /** Starts all four nodes with the given `phr`, by default today's. Unlike `devnet up`, this builds no pages. */
   async start(entry = NODE_ENTRY): Promise<void> {
     this.#portLock = await lockPorts(this.plan.basePort);
     await requireFreePorts(this.plan);
-    await prepareDevnet(this.dataDir, this.plan);
+    await this.prepare();
     const names = this.plan.nodes.map(({ name }) => name);
     for (const name of names) startDevnetNode(this.dataDir, name, entry);
     await waitReady(this.dataDir, names, { timeoutMs: START_WAIT_MS });

@@ -291,6 +291,8 @@ export class FakeServices implements NodeServices {
     open: (_context: Uint8Array, box: Uint8Array) => box.toReversed(),
   };
 
+  readonly reportDamage = (): void => undefined;
+
   /** Of no institution that is in reach: a test that wants some puts its own in this place. */
   startPeerBackup(): { changed(): void; end(): void } {
     return { changed: () => undefined, end: () => undefined };

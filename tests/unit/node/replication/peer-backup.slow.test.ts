@@ -7,6 +7,11 @@ import { encodePeerBackupMessage } from '../../../../node/backup/peer-backup-mes
 import { PeerBackup } from '../../../../node/backup/peer-backup.ts';
 import { NetworkError } from '../../../../node/network/network-error.ts';
 import { WrapStore } from '../../../../dashboard/accounts/wrap-store.ts';
+import { SubscriberStore } from '../../../../dashboard/mail/subscriber-store.ts';
+import { dataLayout } from '../../../../node/config.ts';
+import { DamageLog } from '../../../../node/monitoring/damage-log.ts';
+import { repairAccounts } from '../../../../node/startup/repair-accounts.ts';
+import { flipBytesIn } from '../../../support/file-damage.ts';
 import { logger, TestClock } from './replication-fixture.ts';
 
 const SECOND_MS = 1_000;
@@ -41,7 +46,7 @@ class Houses {
   /** A file of accounts, new or the one of before, and the machinery that looks after it. */
   #begin(isNew = true): WrapStore {
     if (isNew) this.#file += 1;
-    const wraps = new WrapStore(join(scratch, `${this.#file}.sqlite`), new Uint8Array(32), () =>
+    const wraps = new WrapStore(dataLayout(this.dataDir).accounts, new Uint8Array(32), () =>
       this.clock.now(),
     );
     const [own] = this.houses as [House];
@@ -51,9 +56,32 @@ class Houses {
     return wraps;
   }
 
-  async restart(isLost: boolean): Promise<void> {
+  get dataDir(): string {
+    return join(scratch, String(this.#file));
+  }
+
+  withAddresses<T>(use: (book: SubscriberStore) => T): T {
+    const selfSealer = {
+      seal: (_: Uint8Array, bytes: Uint8Array) => bytes,
+      open: (_: Uint8Array, box: Uint8Array) => box,
+    };
+    const book = new SubscriberStore({
+      file: dataLayout(this.dataDir).accounts,
+      services: { selfSealer, reportDamage: () => undefined },
+      clock: this.clock,
+      onAddressChange: (person) => this.wraps.pages.changed(person),
+    });
+    try {
+      return use(book);
+    } finally {
+      book.close();
+    }
+  }
+
+  async restart(isLost: boolean, meanwhile?: () => void): Promise<void> {
     await this.houses[0]!.peerBackup.stop();
     this.wraps.close();
+    meanwhile?.();
     this.wraps = this.#begin(isLost);
   }
 
@@ -115,6 +143,42 @@ it('ways into accounts are there again after the disk was lost, those that were 
   await world.clock.pass(5 * SECOND_MS);
   expect(labels(world.wraps)).toEqual(before);
   expect(world.wraps.find(doors[0]!.lookup)).toEqual({ box: doors[0]!.box, isKnown: true });
+  await world.close();
+});
+
+it('a wrap with a flipped bit comes back from the others, also when its page is changed first', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  const [old, fresh] = [wrapOf('old'), wrapOf('fresh')];
+  fresh.lookup[0] = old.lookup[0]!;
+  world.wraps.put(maria, old, world.clock.now(), doors);
+  await world.clock.pass(5 * SECOND_MS);
+  await world.restart(false, () => flipBytesIn(dataLayout(world.dataDir).accounts, old.box));
+  await world.clock.pass(5 * SECOND_MS);
+  world.wraps.put(maria, fresh, world.clock.now());
+  await world.clock.pass(5 * SECOND_MS);
+  await world.restart(false, () => repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0));
+  expect(labels(world.wraps)).toEqual(['box fresh']);
+  await world.clock.pass(5 * SECOND_MS);
+  expect(labels(world.wraps)).toEqual(['box old', 'box fresh']);
+  expect(world.wraps.find(doors[0]!.lookup).isKnown).toBe(true);
+  await world.close();
+});
+
+it('e-mail addresses come back after the disk was lost, and removed ones do not', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  const [bob, wish] = [
+    sha256(utf8('bob')),
+    { address: 'ward@example.org', language: 'ar', topics: ['news'] } as const,
+  ];
+  world.withAddresses((book) => [maria, bob].forEach((person) => book.put(person, wish, false)));
+  await world.clock.pass(5 * SECOND_MS);
+  world.withAddresses((book) => book.forget(bob));
+  await world.clock.pass(5 * SECOND_MS);
+  await world.restart(true);
+  await world.clock.pass(5 * SECOND_MS);
+  expect(world.withAddresses((book) => [book.find(maria), book.find(bob)])).toEqual([wish, undefined]);
   await world.close();
 });
 

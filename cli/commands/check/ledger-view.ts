@@ -1,0 +1,26 @@
+import { constants, cpSync, existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { dataLayout } from '#node/config';
+import { DATABASE_FILE, isLedgerOutdated } from '#storage';
+
+/** Where a check reads a stopped node's ledger. */
+export interface LedgerView extends Disposable {
+  readonly directory: string;
+}
+
+/** The ledger itself, or a temporary copy if an earlier release wrote it: that release could not open it after a migration. */
+export function openLedgerView(dataDir: string): LedgerView {
+  const { ledger } = dataLayout(dataDir);
+  if (!existsSync(join(ledger, DATABASE_FILE)) || !isLedgerOutdated(ledger, { isAtRest: true }))
+    return { directory: ledger, [Symbol.dispose]: () => undefined };
+  const directory = join(dataDir, 'ledger-copy');
+  const remove = (): void => rmSync(directory, { recursive: true, force: true });
+  remove();
+  try {
+    cpSync(ledger, directory, { recursive: true, mode: constants.COPYFILE_FICLONE });
+  } catch (error) {
+    remove();
+    throw error;
+  }
+  return { directory, [Symbol.dispose]: remove };
+}

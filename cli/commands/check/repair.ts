@@ -1,0 +1,84 @@
+/** `phr check --repair`: discards whatever is damaged, so that the node can rebuild it or fetch it from the other members. */
+import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { dataLayout } from '#node/config';
+import { DamageLog } from '#node/monitoring/damage-log.ts';
+import { createSetAsideFolder } from '#node/retention/set-aside.ts';
+import { repairAccounts } from '#node/startup/repair-accounts.ts';
+import { repairDerivedData } from '#node/startup/repair.ts';
+import {
+  damageBehind,
+  lockDirectory,
+  readJournal,
+  StorageError,
+  syncDirectoryNow,
+  type PackBucket,
+} from '#storage';
+import { UsageError } from '../../command.ts';
+import type { ProgressContext } from '../../terminal/progress.ts';
+import { checkBucket, forgetBucket } from './bucket.ts';
+import { findDamage, repairBlocks } from './damage.ts';
+import { copyIntactChain } from './salvage.ts';
+
+export async function repairNode(
+  dataDir: string,
+  { bucket, forgetsBucket }: { bucket: PackBucket | undefined; forgetsBucket: boolean },
+  work: ProgressContext,
+): Promise<void> {
+  if (!existsSync(dataDir)) return;
+  if (process.getuid !== undefined && process.getuid() !== statSync(dataDir).uid)
+    throw new UsageError('run --repair as the user of the node, who must own the new files');
+  using lock = new DisposableStack();
+  lock.defer(lockDirectory(dataDir));
+  const log = new DamageLog(dataDir);
+  const found = await findDamage(dataDir, work);
+  for (const damage of found) if (damage.part !== 'records') log.report(damage);
+  if (found.some(({ part }) => part === 'chain') || !tryRebuildIndexes(dataDir, log)) {
+    await shortenChain(dataDir, work);
+    for (const part of ['chain', 'indexes', 'state'] as const) log.repaired(part);
+  }
+  repairAccounts(dataDir, log, Date.now());
+  const { journal } = dataLayout(dataDir);
+  if (isJournalDamaged(journal)) setAside(dataDir, journal, 'journal-damaged');
+  if (found.some(({ part }) => part === 'records')) await repairBlocks(dataDir, log.report, work);
+  if (forgetsBucket) await forgetBucket(dataDir);
+  if (bucket) await checkBucket(dataDir, bucket, work, 'live');
+}
+
+/** Returns false if the rebuild finds the chain itself damaged. */
+function tryRebuildIndexes(dataDir: string, log: DamageLog): boolean {
+  try {
+    if (log.isPending('indexes') || log.isPending('state')) repairDerivedData(dataDir, log);
+    return true;
+  } catch (error) {
+    if (damageBehind(error)?.part !== 'chain') throw error;
+    return false;
+  }
+}
+
+/** The journal stays, so the node signs nothing until it is past the blocks that it has given up. */
+async function shortenChain(dataDir: string, work: ProgressContext): Promise<void> {
+  const { ledger } = dataLayout(dataDir);
+  const shortened = join(dataDir, 'ledger-copy');
+  rmSync(shortened, { recursive: true, force: true });
+  const height = await copyIntactChain(ledger, shortened, work);
+  setAside(dataDir, ledger, 'ledger-damaged');
+  if (height > 0) renameSync(shortened, ledger);
+  else rmSync(shortened, { recursive: true });
+  syncDirectoryNow(dataDir);
+}
+
+function isJournalDamaged(directory: string): boolean {
+  try {
+    readJournal(directory);
+    return false;
+  } catch (error) {
+    if (error instanceof StorageError && error.code === 'journal-corrupt') return true;
+    throw error;
+  }
+}
+
+function setAside(dataDir: string, part: string, reason: 'ledger-damaged' | 'journal-damaged'): void {
+  renameSync(part, join(createSetAsideFolder(dataDir, reason, Date.now()), basename(part)));
+  syncDirectoryNow(dataDir);
+}

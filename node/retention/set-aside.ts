@@ -1,0 +1,125 @@
+/** What a restore or a repair sets aside in the data directory. Erasure does not reach it, so it must not stay. */
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { equalBytes } from '#crypto';
+import type { NodeStatus } from '#node/api';
+import { DAMAGED_DATABASE_FILE, openLedgerReader, type LedgerStore } from '#storage';
+import { dataLayout } from '../config.ts';
+import { BackgroundTask } from '../runtime/background-task.ts';
+import type { Clock } from '../runtime/clock.ts';
+import { errorCode, type Logger } from '../runtime/logger.ts';
+
+/** Besides our own folders: `ledger-damaged`, which earlier manuals asked for, and the work of an interrupted command. */
+const FOLDERS =
+  /^(?:(?:before-restore|(?:ledger|journal|accounts)-damaged)(?:-\d+)?|restore-[0-9a-f]{16}|ledger-copy)$/;
+const CHECK_PAGES = /^check-\d+\.pages$/;
+const INTERVAL_MS = 2_000;
+/** A node that has just started can look complete before it learns that it is behind. */
+const COMPLETE_LOOKS_MIN = 3;
+const RETRY_MS = 10 * 60_000;
+
+type Reason = 'before-restore' | `${'ledger' | 'journal' | 'accounts'}-damaged`;
+
+/** Creates a folder for data that is being replaced. */
+export function createSetAsideFolder(dataDir: string, reason: Reason, nowMs: number): string {
+  const folder = join(dataDir, `${reason}-${nowMs}`);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  return folder;
+}
+
+export function listSetAside(dataDir: string): string[] {
+  return [
+    ...entriesOf(dataDir, (name) => FOLDERS.test(name)),
+    ...entriesOf(
+      dataLayout(dataDir).ledger,
+      (name) => name === DAMAGED_DATABASE_FILE || CHECK_PAGES.test(name),
+    ),
+  ];
+}
+
+interface SetAsideRemoverInit {
+  readonly dataDir: string;
+  readonly store: Pick<LedgerStore, 'blockAt'>;
+  readonly status: () => NodeStatus;
+  /** Whether the other members have been asked for the accounts. */
+  readonly hasAskedForAccounts: () => boolean;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Deletes what was set aside once the node is complete. Until then it may hold the only copy of something. */
+export class SetAsideRemover {
+  readonly #init: SetAsideRemoverInit;
+  readonly #task: BackgroundTask;
+  #paths: string[];
+  #completeLooks = 0;
+
+  constructor(init: SetAsideRemoverInit) {
+    this.#init = init;
+    this.#task = new BackgroundTask(init.clock);
+    this.#paths = listSetAside(init.dataDir);
+  }
+
+  get count(): number {
+    return this.#paths.filter((path) => existsSync(path)).length;
+  }
+
+  start(delayMs = INTERVAL_MS): void {
+    this.#paths = this.#paths.filter((path) => existsSync(path));
+    if (this.#paths.length > 0) this.#task.schedule(delayMs, () => this.#look());
+  }
+
+  async stop(): Promise<void> {
+    await this.#task.stop();
+  }
+
+  async #look(): Promise<void> {
+    const { status, hasAskedForAccounts, logger } = this.#init;
+    try {
+      this.#completeLooks = hasAskedForAccounts() && isComplete(status()) ? this.#completeLooks + 1 : 0;
+      if (this.#completeLooks < COMPLETE_LOOKS_MIN) return this.start();
+      for (const path of this.#paths) await this.#remove(path);
+    } catch (error) {
+      logger.warn({ code: errorCode(error) }, 'retention-waits');
+    }
+    this.start(RETRY_MS);
+  }
+
+  /** A ledger with blocks that the network has given up is their only trace, so the operator decides about it. */
+  async #remove(path: string): Promise<void> {
+    const { ledger, blocks } = dataLayout(path);
+    const chain = this.#compareChain(existsSync(ledger) ? ledger : path);
+    if (chain === 'ahead') return;
+    const unneeded = chain === 'given-up' ? [blocks, join(path, 'accounts')] : [path];
+    for (const one of unneeded) await rm(one, { recursive: true, force: true });
+    if (chain === 'contained') this.#init.logger.info({ path }, 'set-aside-deleted');
+  }
+
+  #compareChain(directory: string): 'contained' | 'ahead' | 'given-up' {
+    const head = readHead(directory);
+    if (head === undefined) return 'contained';
+    const own = this.#init.store.blockAt(head.height);
+    if (own === undefined) return 'ahead';
+    return equalBytes(own.block, head.block) ? 'contained' : 'given-up';
+  }
+}
+
+function isComplete({ condition, joining, lost, copies }: NodeStatus): boolean {
+  const hasEverything = copies !== undefined && copies.short + (copies.attachments ?? 0) === 0;
+  return condition === 'working' && joining === undefined && lost === undefined && hasEverything;
+}
+
+/** Undefined if there is no readable ledger. */
+function readHead(directory: string): { height: number; block: Uint8Array } | undefined {
+  try {
+    using ledger = openLedgerReader(directory, { isAtRest: true });
+    const head = ledger.blockAt(ledger.height);
+    return head && { height: ledger.height, block: head.block };
+  } catch {
+    return undefined;
+  }
+}
+
+const entriesOf = (directory: string, isWanted: (name: string) => boolean): string[] =>
+  (existsSync(directory) ? readdirSync(directory) : []).filter(isWanted).map((name) => join(directory, name));

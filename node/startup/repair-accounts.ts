@@ -1,0 +1,63 @@
+import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import {
+  accountsFolderFiles,
+  damageBehind,
+  salvageAccounts,
+  syncDirectoryNow,
+  verifyAccountsFile,
+  type Damage,
+} from '#storage';
+import { dataLayout } from '../config.ts';
+import type { DamageLog } from '../monitoring/damage-log.ts';
+import { createSetAsideFolder, listSetAside } from '../retention/set-aside.ts';
+
+/** Of a larger file, a start verifies only the first row, and leaves the rest to the scrub. */
+const VERIFIED_AT_START_BYTES_MAX = 32 * 1024 * 1024;
+const SQLITE_SUFFIXES = ['-wal', '-shm', '-journal', ''];
+
+/**
+ * Replaces damaged accounts by their intact rows, and the node then takes the rest back from the other members. It deletes a
+ * damaged cache or list of logins. The caller holds the directory lock, and nothing has opened the files yet.
+ */
+export function repairAccounts(dataDir: string, log: DamageLog, nowMs: number): void {
+  const { accounts } = dataLayout(dataDir);
+  const isSuspect = log.isPending('accounts');
+  for (const file of accountsFolderFiles(accounts)) {
+    const damage = findDamage(file, isSuspect || statSync(file).size <= VERIFIED_AT_START_BYTES_MAX);
+    if (damage === undefined) continue;
+    log.report(damage);
+    if (file === accounts) rebuild(dataDir, nowMs);
+    else for (const suffix of SQLITE_SUFFIXES) rmSync(file + suffix, { force: true });
+    log.repaired('accounts');
+  }
+  log.repaired('accounts');
+}
+
+/** Whether the accounts were rebuilt, and the node has not been complete since. */
+export const wereAccountsRebuilt = (dataDir: string): boolean =>
+  listSetAside(dataDir).some((path) => basename(path).startsWith('accounts-'));
+
+function findDamage(file: string, isThorough: boolean): Damage | undefined {
+  try {
+    for (const _ of verifyAccountsFile(file, { isAtRest: isThorough })) if (!isThorough) break;
+    return undefined;
+  } catch (error) {
+    const damage = damageBehind(error);
+    if (damage === undefined) throw error;
+    return damage;
+  }
+}
+
+/** A crash leaves the old file, the new one or none, and the next start copes with each. */
+function rebuild(dataDir: string, nowMs: number): void {
+  const { accounts } = dataLayout(dataDir);
+  const rebuilt = `${accounts}.part`;
+  for (const suffix of SQLITE_SUFFIXES) rmSync(rebuilt + suffix, { force: true });
+  salvageAccounts(accounts, rebuilt);
+  const aside = createSetAsideFolder(dataDir, 'accounts-damaged', nowMs);
+  for (const file of SQLITE_SUFFIXES.map((suffix) => accounts + suffix))
+    if (existsSync(file)) renameSync(file, join(aside, basename(file)));
+  renameSync(rebuilt, accounts);
+  syncDirectoryNow(dirname(accounts));
+}

@@ -1,0 +1,150 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { beforeEach, expect, it, vi } from 'vitest';
+import { sha256, utf8 } from '#crypto';
+import { dataLayout } from '#node/config';
+import { verifyAccountsFile } from '#storage';
+import { EncryptedViewCache } from '../../../dashboard/accounts/view-cache.ts';
+import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
+import { SubscriberStore } from '../../../dashboard/mail/subscriber-store.ts';
+import { LoginStore } from '../../../dashboard/openid/login-store.ts';
+import { DamageLog } from '../../../node/monitoring/damage-log.ts';
+import { repairAccounts, wereAccountsRebuilt } from '../../../node/startup/repair-accounts.ts';
+import { flipBytesIn } from '../../support/file-damage.ts';
+import { scratchDirectory } from '../storage/scratch-directory.ts';
+
+const id = (name: string): Uint8Array => sha256(utf8(name));
+const wrapOf = (name: string) => ({
+  lookup: id(name),
+  kind: 'passkey' as const,
+  box: id(`box ${name}`),
+  label: id('label'),
+});
+const selfSealer = {
+  seal: (_: Uint8Array, bytes: Uint8Array) => bytes,
+  open: (_: Uint8Array, box: Uint8Array) => box,
+};
+let dataDir: string;
+let file: string;
+
+const openBook = () =>
+  new SubscriberStore({
+    file,
+    services: { selfSealer, reportDamage: vi.fn() },
+    clock: Date,
+    onAddressChange: vi.fn(),
+  });
+const verify = (path = file): void => void Array.from(verifyAccountsFile(path, { isAtRest: true }));
+
+function execute(sql: string, path = file): void {
+  using database = new DatabaseSync(path);
+  database.exec(sql);
+}
+
+function repair(): DamageLog {
+  const log = new DamageLog(dataDir);
+  repairAccounts(dataDir, log, 7);
+  return log;
+}
+
+beforeEach(() => {
+  dataDir = scratchDirectory();
+  file = dataLayout(dataDir).accounts;
+  const store = new WrapStore(file, id('decoy'));
+  store.pages.settle();
+  store.put(id('maria'), wrapOf('one'), 1, [{ lookup: id('door'), box: id('behind the door') }]);
+  for (const name of ['two', 'two', 'three']) store.put(id('bob'), wrapOf(name), 2);
+  store.remove(id('bob'), id('three'));
+  store.close();
+  const book = openBook();
+  for (const address of ['old@example.org', 'bob@example.org'])
+    book.put(id('bob'), { address, language: 'en', topics: [] }, false);
+  book.count(5, [{ topic: 'alert', people: [id('bob')], isForOffice: false }]);
+  book.close();
+});
+
+it('finds no damage after inserts, replacements, updates and deletions', () => {
+  expect(repair().entries()).toEqual([]);
+  expect(wereAccountsRebuilt(dataDir)).toBe(false);
+});
+
+it.each([
+  ['a changed box', () => flipBytesIn(file, id('box one'))],
+  ['a changed id', () => flipBytesIn(file, id('door'))],
+  ['a changed owner', () => flipBytesIn(file, id('maria'))],
+  ['a vanished row', () => execute('DELETE FROM doors')],
+  ['a changed revision', () => execute('UPDATE pages SET revision = revision * 2')],
+  ['a changed address', () => flipBytesIn(file, utf8('bob@example.org'))],
+  ['a changed count of urgent mails', () => execute('UPDATE mail SET urgent = 0')],
+  ['a changed key of the decoys', () => flipBytesIn(file, id('decoy'))],
+  ['a changed column name', () => execute('ALTER TABLE doors RENAME box TO boy')],
+])('finds %s in the accounts, keeps the other rows and asks for every page again', (_, spoil) => {
+  spoil();
+  expect(verify).toThrow(`${file} is damaged`);
+  expect(repair().entries()).toMatchObject([{ part: 'accounts', file, isHandled: true }]);
+  verify();
+  const store = new WrapStore(file, id('another decoy'));
+  expect(store.find(id('two'))).toEqual({ box: id('box two'), isKnown: true });
+  expect([store.pages.revisionOf(id('two')[0]!), wereAccountsRebuilt(dataDir)]).toEqual([0, true]);
+  store.close();
+});
+
+it('replaces accounts that SQLite cannot read', () => {
+  writeFileSync(file, readFileSync(file).fill(0xa5, 0, 4096));
+  repair();
+  verify();
+  expect(existsSync(join(dataDir, 'accounts-damaged-7', 'accounts.sqlite'))).toBe(true);
+});
+
+it('gives a damaged wrap neither to its owner nor to the other members, and reports it', () => {
+  flipBytesIn(file, id('box one'));
+  const log = new DamageLog(dataDir);
+  const store = new WrapStore(file, id('decoy'), Date.now, log.report);
+  expect(() => store.find(id('one'))).toThrow('table wraps');
+  expect(() => store.pages.read(id('one')[0]!)).toThrow('table wraps');
+  store.close();
+  expect(log.isRestartUseful).toBe(true);
+});
+
+it('does not lose sight of damage when the damaged row is updated', () => {
+  flipBytesIn(file, utf8('bob@example.org'));
+  const book = openBook();
+  book.count(6, [{ topic: 'alert', people: [id('bob')], isForOffice: false }]);
+  book.close();
+  expect(verify).toThrow('table mail');
+});
+
+it('gives the accounts of an earlier release their checksums, and sends its addresses to the other members', () => {
+  execute('DROP TABLE checksums; DROP TABLE alert_mails; DELETE FROM pages; ALTER TABLE mail DROP changed');
+  expect(repair().entries()).toEqual([]);
+  const store = new WrapStore(file, id('decoy'));
+  store.pages.settle();
+  expect(store.pages.revisionOf(id('bob')[0]!)).toBeGreaterThan(0);
+  store.close();
+  verify();
+  flipBytesIn(file, id('box two'));
+  expect(verify).toThrow('table wraps');
+});
+
+it('deletes a damaged cache of pages and a damaged list of logins, and leaves the accounts alone', () => {
+  const [views, logins] = ['views.sqlite', 'openid.sqlite'].map((name) => join(dirname(file), name)) as [
+    string,
+    string,
+  ];
+  const cache = new EncryptedViewCache(file);
+  cache.keep(id('maria'), id('view'), id('page'), 1);
+  cache.close();
+  const store = new LoginStore(logins, selfSealer);
+  store.put('login', { signedInAtMs: 1, refusedAtMs: 2 }, { subject: 'subject', refreshToken: 'token' });
+  store.close();
+  expect(repair().entries()).toEqual([]);
+  flipBytesIn(views, id('page'));
+  execute('UPDATE logins SET refused = 0', logins);
+  expect(repair().entries()).toMatchObject([{ file: logins }, { file: views }]);
+  expect([existsSync(views), existsSync(logins), wereAccountsRebuilt(dataDir)]).toEqual([
+    false,
+    false,
+    false,
+  ]);
+});
