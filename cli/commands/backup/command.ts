@@ -1,13 +1,25 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { HEIGHT_MAX } from '#consensus';
 import { decodeGenesis } from '#consensus/ledger';
-import { recordBackup } from '#node/backup/backup-log.ts';
+import { readContinuousBackup, recordBackup } from '#node/backup/backup-log.ts';
+import {
+  findFailedBackup,
+  forgetFailedBackup,
+  forgetFailedBackups,
+  recordFailedBackup,
+} from '#node/backup/failed-backups.ts';
 import { lockDirectory, lockHolderPid } from '#storage';
-import { isGood, restoreBackup, verifyBackup, type BackupVerification } from './verify-and-restore.ts';
-import { createBackup, partialBackupPath } from './create.ts';
+import { restoreBackup, verifyBackup } from './verify-and-restore.ts';
+import { holdsContinuousBackup } from './continuous.ts';
+import { BACKUP_DATABASES, createBackup, partialBackupPath } from './create.ts';
+import { isGood, isRestorable, type BackupFinding, type BackupVerification } from './finding.ts';
 import { follow, INTERVAL_SECONDS_DEFAULT } from './follow.ts';
 import { backUpKey } from './key.ts';
 import {
   backupSize,
+  findBackupManifest,
+  hasManifest,
   isContinuous,
   readBackupManifest,
   type BackupManifest,
@@ -16,6 +28,7 @@ import {
 } from './manifest.ts';
 import { createNodeSupplier } from './node-supplier.ts';
 import { countMissing, describeCoverage } from './records.ts';
+import { listBackupsIn, nextBackupIn, pruneBackups } from './rotate.ts';
 import {
   CONFIG_OPTION,
   EXIT,
@@ -33,6 +46,8 @@ import { readNodeStartInputs } from '../start.ts';
 import { printFinding } from '../../terminal/text.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 
+const KEEP_DEFAULT = 7;
+
 function placeOf({ options }: CommandArgs) {
   const { config, genesis } = readNodeStartInputs(options.requiredPath('config'));
   return { config, genesis: decodeGenesis(genesis) };
@@ -40,11 +55,17 @@ function placeOf({ options }: CommandArgs) {
 
 async function create(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  const { config, genesis } = placeOf(args);
-  const { dataDir, name } = config;
-  const directory = options.requiredPath('backup');
   const earlier = options.path('since');
   if (earlier !== undefined) readBackupManifest(earlier);
+  const { list, code } = await createAndReport(args, options.requiredPath('backup'), earlier);
+  if (options.flag('json')) io.out(jsonLine(summaryOf(list, list.missing)));
+  return code;
+}
+
+async function createAndReport(args: CommandArgs, directory: string, earlier: string | undefined) {
+  const { options, io } = args;
+  const { config, genesis } = placeOf(args);
+  const { dataDir, name } = config;
   const backend = await loadNativeBackend();
   const supply = createNodeSupplier(config, backend, io.signal);
   const remote = openNodeBucket(options.requiredPath('config'), backend, io.signal);
@@ -58,9 +79,10 @@ async function create(args: CommandArgs): Promise<ExitCode> {
     throw error;
   });
   recordBackup(dataDir, logEntryOf(list, list.missing));
+  const isFollowed = readContinuousBackup(dataDir) !== undefined;
+  forgetFailedBackups(dataDir, (failed) => !(failed.isContinuous && isFollowed));
   const isComplete = countMissing(list.missing) === 0;
-  if (isJson) io.out(jsonLine(summaryOf(list, list.missing)));
-  else {
+  if (!isJson) {
     io.out(`backup of ${list.name} at height ${list.height}: ${backupSize(list)} bytes\n`);
     if (list.createdAtMs !== init.nowMs)
       io.out(`its ledger dates from ${new Date(list.createdAtMs).toISOString()}, when the backup started\n`);
@@ -69,62 +91,136 @@ async function create(args: CommandArgs): Promise<ExitCode> {
     if (!isComplete) io.out('back up again while this node and the other members are running\n');
   }
   // Scripts that stop the node for its backup have always got the node's own share, and exit code 0.
-  return isComplete || !isRunning ? EXIT.ok : EXIT.degraded;
+  return { list, code: isComplete || !isRunning ? EXIT.ok : EXIT.degraded };
+}
+
+async function rotate(args: CommandArgs): Promise<ExitCode> {
+  const { options, io } = args;
+  const { config } = placeOf(args);
+  const folder = options.requiredPath('backup');
+  const keep = options.integer('keep', { min: 1, max: 1000 }) ?? KEEP_DEFAULT;
+  if (!existsSync(dirname(folder)))
+    throw new UsageError(`${dirname(folder)} does not exist: mount the backup disk, or create the directory`);
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  using lock = new DisposableStack();
+  lock.defer(lockDirectory(folder));
+  const earlier = listBackupsIn(folder, config, Date.now()).find(({ manifest }) => manifest)?.directory;
+  const directory = nextBackupIn(folder, Date.now());
+  const { list, code } = await createAndReport(args, directory, earlier);
+  const { findings, isWhole } = await verifyAndReport(args, directory);
+  const deleted = isWhole ? pruneBackups(listBackupsIn(folder, config, Date.now()), keep) : [];
+  if (options.flag('json'))
+    io.out(jsonLine({ ...summaryOf(list, list.missing), directory, isWhole, findings, deleted }));
+  else {
+    io.out(
+      isWhole
+        ? `the backup is in ${directory}\n`
+        : `${directory} failed its verification, so no older backup was deleted\n`,
+    );
+    for (const old of deleted) io.out(`deleted ${old}\n`);
+  }
+  return isWhole ? code : EXIT.error;
 }
 
 async function verify(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
-  const { config } = placeOf(args);
-  const verification = await verificationFromArgs(args);
+  const { list, findings, isWhole } = await verifyAndReport(args, options.requiredPath('backup'));
+  if (options.flag('json'))
+    io.out(jsonLine({ ...summaryOf(list, findings.at(-1)?.missing), isWhole, findings }));
+  else if (!isWhole) io.out(adviceAfter(findings, holdsContinuousBackup(options.requiredPath('backup'))));
+  return isWhole ? EXIT.ok : EXIT.error;
+}
+
+/** Prints the findings unless JSON is wanted, and passes the result on to the node's status. */
+async function verifyAndReport(args: CommandArgs, directory: string) {
+  const { options, io } = args;
+  const { dataDir, name } = placeOf(args).config;
+  const verification = await verificationOf(args, directory);
+  const { list } = verification;
+  const earlierFailure = findFailedBackup(dataDir, directory);
+  const isOurs = (list?.name ?? name) === name && existsSync(dataDir);
+  const followed = readContinuousBackup(dataDir)?.directory;
+  const isFollowed =
+    followed === undefined || (existsSync(followed) && realpathSync(followed) === realpathSync(directory));
   const findings = await withProgress(io, options.flag('json'), (work) =>
     verifyBackup(verification, options.path('scratch'), work),
   );
-  const { list } = verification;
-  const [isWhole, missing] = [isGood(findings), findings.at(-1)?.missing];
-  if (!isContinuous(list) && list.name === config.name && existsSync(config.dataDir))
-    recordBackup(config.dataDir, { ...logEntryOf(list, missing), verifiedAtMs: Date.now(), isWhole });
-  if (options.flag('json')) io.out(jsonLine({ ...summaryOf(list, missing), isWhole, findings }));
-  else for (const finding of findings) printFinding(io, finding);
-  return isWhole ? EXIT.ok : EXIT.error;
+  const isWhole = isGood(findings);
+  if (!options.flag('json')) for (const finding of findings) printFinding(io, finding);
+  if (isWhole) forgetFailedBackup(dataDir, earlierFailure);
+  else if (isOurs) recordFailedBackup(dataDir, directory, holdsContinuousBackup(directory) && isFollowed);
+  if (isOurs && list && !isContinuous(list))
+    recordBackup(dataDir, {
+      ...logEntryOf(list, findings.at(-1)?.missing),
+      verifiedAtMs: Date.now(),
+      isWhole,
+    });
+  return { list, findings, isWhole };
+}
+
+function adviceAfter(findings: readonly BackupFinding[], isFollowed: boolean): string {
+  const remedy = isFollowed
+    ? 'the next update of "phr backup follow" repairs this backup'
+    : 'make a new backup';
+  const rest = isRestorable(findings)
+    ? '; until then, "phr backup restore --anyway" returns whatever verifies'
+    : '';
+  return `check the backup's disk; ${remedy}${rest}\n`;
 }
 
 async function restore(args: CommandArgs): Promise<ExitCode> {
   const { options, io } = args;
   if (!options.flag('yes')) throw new UsageError('restoring replaces the node’s data: confirm with --yes');
   const { config } = placeOf(args);
-  const release = lockDirectory(config.dataDir);
-  try {
-    const verification = await verificationFromArgs(args);
-    const { list } = verification;
-    const withAccounts = list.name === config.name;
-    const { findings, aside } = await withProgress(io, options.flag('json'), (work) =>
-      restoreBackup(verification, config.dataDir, work, {
-        withAccounts,
-        despiteDamage: options.flag('anyway'),
-      }),
+  const heightMax = options.integer('height', { min: 1, max: HEIGHT_MAX });
+  using lock = new DisposableStack();
+  lock.defer(lockDirectory(config.dataDir));
+  const verification = await verificationOf(args, options.requiredPath('backup'));
+  const { list } = verification;
+  const withAccounts = list ? list.name === config.name : options.flag('own-accounts');
+  const { findings, aside, height } = await withProgress(io, options.flag('json'), (work) =>
+    restoreBackup(verification, config.dataDir, work, {
+      withAccounts,
+      heightMax,
+      despiteDamage: options.flag('anyway'),
+    }),
+  );
+  const failures = findings.filter(({ state }) => state === 'failed');
+  const hint = isRestorable(findings) ? '. If there is no better backup, --anyway restores the rest' : '';
+  if (failures.length > 0)
+    throw new Error(
+      `nothing was changed: ${failures.map(({ part, text }) => `${part}: ${text}`).join('. ')}${hint}`,
     );
-    const bad = findings.find(({ state }) => state === 'failed');
-    const hint = bad?.part === 'records' ? '. If there is no better backup, --anyway restores the rest' : '';
-    if (bad !== undefined) throw new Error(`nothing was changed: ${bad.part}: ${bad.text}${hint}`);
-    if (options.flag('json')) io.out(jsonLine({ ...summaryOf(list, findings.at(-1)?.missing), aside }));
-    else {
-      io.out(`restored at height ${list.height}; the node fetches newer blocks from the others\n`);
-      io.out(`the backup is from ${new Date(list.createdAtMs).toISOString()}\n`);
-      for (const finding of findings) if (finding.part === 'records') printFinding(io, finding);
-      if (!withAccounts) io.out(`it is a backup of ${list.name}, whose accounts were left out\n`);
-      io.out('if other members have lost their data too, "phr status" will ask for "phr recover"\n');
-      if (aside !== null) io.out(`the previous data is in ${aside}\n`);
-    }
+  const problems = findings.filter(({ state }) => state !== 'ok');
+  if (options.flag('json')) {
+    io.out(jsonLine({ ...summaryOf(list, findings.at(-1)?.missing), height, aside, problems }));
     return EXIT.ok;
-  } finally {
-    release();
   }
+  if (height === 0)
+    io.out('restored without a ledger; the node keeps its own, or fetches one from the others\n');
+  else if (height === heightMax)
+    io.out(`restored up to block ${height}. Start the node only when no running member has a later block\n`);
+  else io.out(`restored at height ${height}; the node fetches newer blocks from the others\n`);
+  if (list) io.out(`the backup is from ${new Date(list.createdAtMs).toISOString()}\n`);
+  for (const finding of findings)
+    if (finding.part === 'records' || problems.includes(finding)) printFinding(io, finding);
+  if (!withAccounts)
+    io.out(
+      list
+        ? `it is a backup of ${list.name}, whose accounts were left out\n`
+        : 'its accounts were left out; if this node made the backup, --own-accounts restores them\n',
+    );
+  io.out('if other members have lost their data too, "phr status" will ask for "phr recover"\n');
+  if (aside !== null)
+    io.out(`the previous data is in ${aside}, which the node deletes once it is complete\n`);
+  return EXIT.ok;
 }
 
-async function verificationFromArgs(args: CommandArgs): Promise<BackupVerification> {
+async function verificationOf(args: CommandArgs, directory: string): Promise<BackupVerification> {
+  if (!hasManifest(directory) && !existsSync(join(directory, BACKUP_DATABASES.ledger)))
+    throw new UsageError(`${directory} is not a backup`);
   const { genesis } = placeOf(args);
-  const directory = args.options.requiredPath('backup');
-  return { directory, list: readBackupManifest(directory), genesis, backend: await loadNativeBackend() };
+  return { directory, list: findBackupManifest(directory), genesis, backend: await loadNativeBackend() };
 }
 
 const logEntryOf = (list: SnapshotManifest, missing: Missing | undefined) => ({
@@ -136,12 +232,12 @@ const logEntryOf = (list: SnapshotManifest, missing: Missing | undefined) => ({
   isWhole: null,
 });
 
-const summaryOf = (list: BackupManifest, missing: Missing | undefined) => ({
-  name: list.name,
-  createdAtMs: list.createdAtMs,
-  height: list.height,
-  stateRoot: list.stateRoot,
-  ...(!isContinuous(list) && { bytes: backupSize(list), blocks: list.blocks.count }),
+const summaryOf = (list: BackupManifest | undefined, missing: Missing | undefined) => ({
+  name: list?.name,
+  createdAtMs: list?.createdAtMs,
+  height: list?.height,
+  stateRoot: list?.stateRoot,
+  ...(list && !isContinuous(list) && { bytes: backupSize(list), blocks: list.blocks.count }),
   isComplete: missing !== undefined && countMissing(missing) === 0,
   missing,
 });
@@ -156,7 +252,7 @@ A backup holds the ledger, every encrypted record of the network, and the accoun
 sign in at this node. It does not hold the node's key, which "phr backup key" copies. It does not hold the vote journal
 either, because old votes must never be restored.
 
-Records that are erased later remain in backups made by "create", so delete old ones regularly. If a command is interrupted,
+Records that are erased later remain in backups made by "create", so delete old ones regularly, as "rotate" does. If a command is interrupted,
 run it again to resume it.`,
   subcommands: [
     {
@@ -180,16 +276,35 @@ Exit codes: 0 the backup is written; 3 it is written, but the running node could
       name: 'follow',
       summary: 'keep a continuous backup up to date',
       description: `
-Runs until SIGINT or SIGTERM. Each update adds the new blocks, records and accounts, and deletes what was erased. The backup
-can be verified or restored at any moment. After a failure, such as a full or absent disk, it keeps trying, and "phr status"
+Runs until SIGINT or SIGTERM. Each update adds the new blocks, records and accounts, and deletes what was erased. It also
+rereads a part of the backup, and copies again whatever is lost or damaged. The backup can be verified or restored at any moment. After a failure, such as a full or absent disk, it keeps trying, and "phr status"
 reports the backup's age. Run it as the node's user.`,
       options: {
         ...CONFIG_OPTION,
         '--backup <directory>': required('a new or empty directory on another disk, or the one used before'),
         '--interval <seconds>': `pause between updates (default: ${INTERVAL_SECONDS_DEFAULT})`,
+        '--new': 'start again in a directory whose backup is gone or was moved away',
         '--once': 'make one update; exit with 1 if it fails and with 3 if records are missing',
       },
       run: follow,
+    },
+    {
+      name: 'rotate',
+      summary: 'make and verify a dated backup, and delete the oldest',
+      description: `
+For a daily schedule. Makes a backup in a new dated directory, which shares unchanged records with the previous one, and
+verifies it. Only then does it delete older backups. It keeps them by number, not by age, and always keeps the newest
+complete one.
+
+Exit codes: 0 the backup is written and verified; 1 it failed, and nothing was deleted; 3 the running node could not get every record.`,
+      options: {
+        ...CONFIG_OPTION,
+        '--backup <directory>': required('the directory for the dated backups'),
+        '--keep <number>': `how many backups to keep (default: ${KEEP_DEFAULT})`,
+        '--scratch <directory>': 'where to copy the ledger for its verification (default: beside the backup)',
+        ...JSON_OPTION,
+      },
+      run: rotate,
     },
     {
       name: 'key',
@@ -209,7 +324,7 @@ A restored node needs these three files. The copy of the key is not encrypted, s
       summary: 'check that a backup is complete and intact',
       description: `
 Copies the ledger to a scratch directory and checks the files, the chain, the certificates, the state root and the hash of
-every encrypted block. An intact backup that lacks records of the network gets a warning.`,
+every encrypted block. An intact backup that lacks records of the network gets a warning. "phr status" reports a failure until the backup is repaired or replaced.`,
       options: {
         ...EXISTING_BACKUP,
         '--scratch <directory>': 'where to copy the ledger (default: beside the backup)',
@@ -221,11 +336,15 @@ every encrypted block. An intact backup that lacks records of the network gets a
       name: 'restore',
       summary: "replace a stopped node's data with a backup",
       description:
-        "Copies and verifies the backup, then moves the node's current data aside. The node must be stopped. Another member's backup works too.",
+        "Copies and verifies the backup, then moves the node's current data aside. The node must be stopped. Another member's backup works too. From a damaged backup it restores whatever verifies, and names the rest.",
       options: {
         ...EXISTING_BACKUP,
         '--yes': "confirm that the node's data is to be replaced",
-        '--anyway': 'restore the rest even if some encrypted records are damaged',
+        '--anyway': 'restore the rest even if records, accounts or blocks of the backup are lost',
+        '--height <block>':
+          'restore the chain only up to this block, such as the last one before a block dated in the future',
+        '--own-accounts':
+          'confirm that this node made a backup whose manifest is lost, so that its accounts are restored too',
         ...JSON_OPTION,
       },
       run: restore,

@@ -2,17 +2,19 @@
  * A continuous backup is laid out like a data directory and updated in place. Each update writes records before the ledger
  * blocks that name them, and the manifest last, so the backup can be restored after a crash at any moment.
  */
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { constants, cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { compareBytes, concatBytes, equalBytes, linkOfDigest } from '#crypto';
-import { decodeBlock } from '#consensus';
+import { compareBytes, concatBytes, equalBytes, linkOfDigest, toHex } from '#crypto';
+import { decodeBlock, hashHeader } from '#consensus';
 import { hashTransaction, type Genesis } from '#consensus/ledger';
+import { findFailedBackup, forgetFailedBackup, recordFailedBackup } from '#node/backup/failed-backups.ts';
 import { dataLayout } from '#node/config';
 import { LOCAL_NAMESPACES } from '#node/ledger/local-rows.ts';
 import { readBackfillProgress } from '#node/sync/backfill.ts';
 import {
   copyDatabase,
   copyLedger,
+  DamageError,
   DATABASE_FILE,
   lockDirectory,
   openBlockstore,
@@ -20,6 +22,7 @@ import {
   openLedgerStore,
   syncDirectoryNow,
   type BlockStore,
+  type DamageListener,
   type LedgerReader,
   type LedgerStore,
   type PrivateRow,
@@ -27,15 +30,27 @@ import {
 } from '#storage';
 import { UsageError } from '../../command.ts';
 import type { ProgressContext } from '../../terminal/progress.ts';
+import { ledgerSteps, runSteps } from '../check/damage.ts';
+import { damagedSourceError } from './create.ts';
 import {
+  findBackupManifest,
   hasManifest,
   isContinuous,
   manifestHead,
-  readBackupManifest,
+  MANIFEST_FILE,
   writeBackupManifest,
   type ContinuousManifest,
 } from './manifest.ts';
-import { collectRecords, dropErased, heightsAfter, localFirst, type BlockSupplier } from './records.ts';
+import {
+  collectRecords,
+  dropErased,
+  heightsAfter,
+  isDueForDeletion,
+  localFirst,
+  type BlockSupplier,
+} from './records.ts';
+import { findAccountsDamage, rereadAllPacks, rereadNextPart } from './reread.ts';
+import { EARLIER_LEDGER_DIRECTORY, trackTimeJump } from './time-jump.ts';
 
 /** Marks the directory as ours before it has a manifest, and holds its lock. */
 export const LOCK_DIRECTORY = 'continuous';
@@ -54,86 +69,184 @@ export interface ContinuousBackupInit {
   /** For blocks that the node does not hold. */
   readonly supply?: BlockSupplier;
   readonly remote?: PackBucket | undefined;
+  /** Hears of loss or damage in the backup, which the update then repairs. */
+  readonly onDamage?: DamageListener;
 }
 
-/** Brings the backup up to the node's newest block. @throws UsageError if trying again cannot help */
+/**
+ * Brings the backup up to the node's newest block, and rereads a part of it. After any damage, found here or by a
+ * verification, it rereads everything and copies again what is lost.
+ * @throws UsageError if trying again cannot help
+ */
 export async function updateContinuousBackup(
   init: ContinuousBackupInit,
   work: ProgressContext = {},
 ): Promise<ContinuousManifest> {
-  const [from, to] = [dataLayout(init.dataDir), dataLayout(init.directory)];
+  const { dataDir, directory } = init;
+  const [from, to] = [dataLayout(dataDir), dataLayout(directory)];
   using lock = new DisposableStack();
-  lock.defer(lockTarget(init.directory));
+  lock.defer(lockTarget(directory));
   if (!existsSync(join(from.ledger, DATABASE_FILE))) throw new Error('the node has no ledger yet');
   using ledger = openLedgerReader(from.ledger);
   if (ledger.height === 0 || readBackfillProgress(ledger) !== undefined)
     throw new Error('the node is still fetching its ledger');
   const head = manifestHead(init, ledger.blockAt(ledger.height)?.block);
-  const last = hasManifest(init.directory) ? readBackupManifest(init.directory) : undefined;
+  const last = findBackupManifest(directory);
   if (last && !(isContinuous(last) && last.name === head.name && last.chainId === head.chainId))
-    throw new UsageError(`${init.directory} holds the backup of another node`);
-  const copiedHeight = last ? commonHeight(ledger, to.ledger) : 0;
+    throw new UsageError(`${directory} holds the backup of another node`);
+  if (last) requireBlock(ledger, last);
 
+  const hasFailed = findFailedBackup(dataDir, directory) !== undefined;
+  let isDamaged = hasFailed;
+  // The store forgets a lost pack once it has reported it, so the note must outlast an update that fails.
+  const onDamage: DamageListener = (damage) => {
+    if (!isDamaged) recordFailedBackup(dataDir, directory, true);
+    isDamaged = true;
+    init.onDamage?.(damage);
+  };
+  if (!last && hasManifest(directory))
+    onDamage({ part: 'indexes', file: join(directory, MANIFEST_FILE), place: 'checksum' });
+  if (last && !existsSync(to.blocks)) onDamage({ part: 'records', file: to.blocks, place: 'missing' });
   await using local = await openBlockstore(from.blocks, { mode: 'read', remote: init.remote });
-  await using store = await openBlockstore(to.blocks, { mode: 'archive' });
-  const heights = heightsAfter(last?.height ?? 0, ledger.height, last?.gaps);
-  const coverage = await collectRecords(
-    { ledger, store, supply: localFirst(local, init.supply) },
-    heights,
+  await using store = await openBlockstore(to.blocks, { mode: 'archive', onDamage });
+  const reread = last && (await rereadNextPart(ledger, store, last, work));
+  if (reread?.hasLostRecords && !isDamaged)
+    onDamage({ part: 'records', file: to.blocks, place: 'records are missing' });
+  const isDue = isDamaged || !reread?.position.height;
+  const copiedHeight = await verifiedHeight(ledger, to.ledger, { last, isDue, onDamage }, work);
+  const accountsDamage =
+    isDue && last?.accountsStamp ? await findAccountsDamage(to.accounts, work) : undefined;
+  if (accountsDamage) onDamage(accountsDamage);
+
+  const isThorough = isDamaged || last === undefined;
+  const failure = findFailedBackup(dataDir, directory);
+  if (isThorough) await rereadAllPacks(store, work);
+  const heights = isThorough
+    ? heightsAfter(0, ledger.height)
+    : heightsAfter(last.height, ledger.height, last.gaps);
+  const supply = localFirst(local, init.supply);
+  const { missing, gaps } = await collectRecords({ ledger, store, supply }, heights, work);
+
+  let jump = trackTimeJump(ledger, last);
+  const earlierLedger = join(directory, EARLIER_LEDGER_DIRECTORY);
+  const { baseHeight } = ledger.stateRows;
+  const target = { directory: to.ledger, store, keepsAttachments: jump !== undefined };
+  // A node that has installed a snapshot lacks the state changes of the blocks that it skipped. A verification also
+  // compares the state root, so it may have found what no checksum shows.
+  if (copiedHeight === 0 || copiedHeight < baseHeight || hasFailed) {
+    if (jump && copiedHeight > 0 && baseHeight > jump.height) {
+      if (jump.snapshotHeight === undefined) copyDirectory(to.ledger, earlierLedger);
+      jump = { ...jump, snapshotHeight: baseHeight };
+      if (last) writeBackupManifest(directory, { ...last, jump });
+    }
+    await replaceLedger(from.ledger, target, work);
+  } else await extendLedger(ledger, target, work);
+  if (last?.jump && !jump) await dropErased(store, to.ledger);
+  await store.compact({ signal: work.signal });
+  const accountsStamp = await copyAccounts(
+    from.accounts,
+    to.accounts,
+    accountsDamage ? '' : (last?.accountsStamp ?? ''),
     work,
   );
-  // A node that has installed a snapshot lacks the state changes of the blocks that it skipped.
-  if (copiedHeight === 0 || copiedHeight < ledger.stateRows.baseHeight)
-    await replaceLedger(from.ledger, to.ledger, store, work);
-  else await extendLedger(ledger, to.ledger, store, work);
-  await store.compact({ signal: work.signal });
-  const accountsStamp = await copyAccounts(from.accounts, to.accounts, last?.accountsStamp ?? '');
+  if (isDamaged && !isThorough) throw new Error('the backup is damaged, and the next update repairs it');
 
-  const manifest = { ...head, version: 2, createdAtMs: init.nowMs, ...coverage, accountsStamp } as const;
-  writeBackupManifest(init.directory, manifest);
+  const manifest: ContinuousManifest = {
+    ...head,
+    version: 2,
+    createdAtMs: init.nowMs,
+    missing,
+    gaps,
+    accountsStamp,
+    ...(reread && { reread: reread.position }),
+    ...(jump && { jump }),
+  };
+  writeBackupManifest(directory, manifest);
+  if (!jump) rmSync(earlierLedger, { recursive: true, force: true });
+  if (isThorough) forgetFailedBackup(dataDir, failure);
   return manifest;
 }
 
+/** Whether anything of a continuous backup is in this directory. */
+export const holdsContinuousBackup = (directory: string): boolean =>
+  existsSync(join(directory, LOCK_DIRECTORY)) || findBackupManifest(directory)?.version === 2;
+
 function lockTarget(directory: string): () => void {
-  const entries = readdirSync(directory).filter((name) => name !== 'lost+found');
-  if (entries.length > 0 && !entries.includes(LOCK_DIRECTORY))
+  const isEmpty = readdirSync(directory).every((name) => name === 'lost+found');
+  if (!isEmpty && !holdsContinuousBackup(directory))
     throw new UsageError(`${directory} is not empty, and holds no continuous backup`);
   return lockDirectory(join(directory, LOCK_DIRECTORY));
 }
 
-/** The height of the backup's ledger. A backup never follows its node backwards: it may be the only copy of its blocks. */
-function commonHeight(ledger: LedgerReader, directory: string): number {
-  const copy = openLedgerStore(directory);
-  try {
-    const head = copy.head();
-    if (head === undefined) return 0;
-    const own = ledger.blockAt(head.height);
-    if (own === undefined)
-      throw new Error(`the node is at block ${ledger.height}, behind the backup at block ${head.height}`);
-    if (!equalBytes(own.block, head.block))
-      throw new UsageError(
-        'the backup has blocks that the network has given up. Keep it, and use a new directory',
-      );
-    return head.height;
-  } finally {
-    copy.close();
-  }
+/** A backup never follows its node backwards: it may be the only copy of its blocks. */
+function requireBlock(ledger: LedgerReader, { height, hash }: { height: number; hash: string }): void {
+  const own = ledger.blockAt(height);
+  if (own === undefined)
+    throw new Error(`the node is at block ${ledger.height}, behind the backup at block ${height}`);
+  if (hashOf(own.block) !== hash)
+    throw new UsageError(
+      'the backup has blocks that the network has given up. Move it away, and start a new one with --new',
+    );
+}
+
+const hashOf = (block: Uint8Array): string => toHex(hashHeader(decodeBlock(block).header));
+
+/** The height of the backup's ledger, or 0 if it is damaged. Its checksums are verified if they are due. */
+async function verifiedHeight(
+  ledger: LedgerReader,
+  directory: string,
+  {
+    last,
+    isDue,
+    onDamage,
+  }: { last: ContinuousManifest | undefined; isDue: boolean; onDamage: DamageListener },
+  work: ProgressContext,
+): Promise<number> {
+  let height = 0;
+  const steps = function* (): Generator<string> {
+    using resources = new DisposableStack();
+    const head = resources.adopt(openLedgerStore(directory), (copy) => copy.close()).head();
+    resources.dispose();
+    if (head) requireBlock(ledger, { height: head.height, hash: hashOf(head.block) });
+    height = head?.height ?? 0;
+    if (height < (last?.height ?? 0))
+      throw new DamageError({ part: 'chain', file: directory, place: `it ends at block ${height}` });
+    if (isDue) yield* ledgerSteps(directory);
+  };
+  const damage = await runSteps(steps(), { signal: work.signal });
+  if (damage) onDamage(damage);
+  return damage ? 0 : height;
+}
+
+interface LedgerTarget {
+  readonly directory: string;
+  readonly store: BlockStore;
+  /** See `isDueForDeletion`. */
+  readonly keepsAttachments: boolean;
+}
+
+function copyDirectory(from: string, to: string): void {
+  rmSync(to, { recursive: true, force: true });
+  cpSync(from, to, { recursive: true, mode: constants.COPYFILE_FICLONE });
 }
 
 async function replaceLedger(
   from: string,
-  to: string,
-  store: BlockStore,
-  { signal, show }: ProgressContext,
+  { directory: to, store, keepsAttachments }: LedgerTarget,
+  work: ProgressContext,
 ): Promise<void> {
   const staged = `${to}.part`;
   rmSync(staged, { recursive: true, force: true });
   await copyLedger(join(from, DATABASE_FILE), join(staged, DATABASE_FILE), {
-    signal,
-    onHeight: (height, last) => show?.(() => `ledger: block ${height} of ${last}`),
+    signal: work.signal,
+    onHeight: (height, last) => work.show?.(() => `ledger: block ${height} of ${last}`),
   });
-  await dropErased(store, staged);
+  const damage = await runSteps(ledgerSteps(staged), work);
+  if (damage) throw damagedSourceError(damage);
+  await dropErased(store, staged, { keepsAttachments });
   mkdirSync(to, { recursive: true, mode: 0o700 });
+  // The log of a damaged database must never be replayed into the new one.
+  rmSync(join(to, `${DATABASE_FILE}-wal`), { force: true });
   renameSync(join(staged, DATABASE_FILE), join(to, DATABASE_FILE));
   syncDirectoryNow(to);
   for (const name of readdirSync(to)) if (name !== DATABASE_FILE) rmSync(join(to, name));
@@ -142,8 +255,7 @@ async function replaceLedger(
 
 async function extendLedger(
   ledger: LedgerReader,
-  to: string,
-  store: BlockStore,
+  { directory: to, store, keepsAttachments }: LedgerTarget,
   { signal, show }: ProgressContext,
 ): Promise<void> {
   const copy = openLedgerStore(to);
@@ -166,7 +278,7 @@ async function extendLedger(
     for (const [digest] of rowsOf(copy, ERASING)) {
       show?.(() => 'deleting erased records');
       signal?.throwIfAborted();
-      await store.delete(linkOfDigest('raw', digest));
+      if (isDueForDeletion(copy, digest, keepsAttachments)) await store.delete(linkOfDigest('raw', digest));
       copy.writeSoon([[ERASING, digest, null]]);
     }
     copy.scrub();
@@ -201,7 +313,12 @@ function* rowsOf(rows: Rows, namespace: string): Generator<[key: Uint8Array, val
 }
 
 /** Copies the accounts if they have changed, and returns their stamp. */
-async function copyAccounts(from: string, to: string, lastStamp: string): Promise<string> {
+async function copyAccounts(
+  from: string,
+  to: string,
+  lastStamp: string,
+  { signal }: ProgressContext,
+): Promise<string> {
   if (!existsSync(from)) return lastStamp;
   const stamp = [from, `${from}-wal`]
     .map((file) => statSync(file, { throwIfNoEntry: false }))
@@ -211,6 +328,8 @@ async function copyAccounts(from: string, to: string, lastStamp: string): Promis
   const staged = `${to}.part`;
   for (const file of [staged, `${staged}-journal`]) rmSync(file, { force: true });
   await copyDatabase(from, staged);
+  const damage = await findAccountsDamage(staged, { signal });
+  if (damage) throw damagedSourceError(damage);
   renameSync(staged, to);
   syncDirectoryNow(dirname(to));
   return stamp;

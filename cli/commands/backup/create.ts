@@ -15,14 +15,17 @@ import {
   syncDirectoryNow,
   type BlockCount,
   type CopyOptions,
+  type Damage,
   type PackBucket,
 } from '#storage';
 import { dataLayout } from '#node/config';
 import { UsageError } from '../../command.ts';
 import { formatProgressLine, type ProgressContext } from '../../terminal/progress.ts';
+import { ledgerSteps, runSteps } from '../check/damage.ts';
 import { BlockSet } from './block-set.ts';
 import { manifestHead, writeBackupManifest, type Missing, type SnapshotManifest } from './manifest.ts';
 import { collectAllRecords, dropErased, localFirst, type BlockSupplier } from './records.ts';
+import { findAccountsDamage } from './reread.ts';
 
 /** In a backup that is not whole yet: of which ledger, and since when. */
 const RESUME_FILE = 'begun.json';
@@ -41,6 +44,12 @@ export const blockCopyOptions = ({ signal, show }: ProgressContext, total?: numb
   signal,
   onBlock: ({ count, bytes }) => show?.(() => formatProgressLine(bytes, total, `${count} encrypted blocks`)),
 });
+
+/** A fresh copy failed its checksums, so it must not pass for a backup. */
+export const damagedSourceError = ({ part, place }: Damage): Error =>
+  new Error(
+    `the copy of the node's ${part === 'accounts' ? 'accounts' : 'ledger'} is damaged (${place}). Stop the node, run "phr check --repair" and start it again`,
+  );
 
 /** Where a backup lies until it is whole. */
 export const partialBackupPath = (directory: string): string => `${directory}.part`;
@@ -98,6 +107,13 @@ export async function createBackup(
   rmSync(dirname(join(part, BACKUP_DATABASES.accounts)), { recursive: true, force: true });
   const hasAccounts = existsSync(layout.accounts);
   if (hasAccounts) await copyDatabase(layout.accounts, join(part, BACKUP_DATABASES.accounts));
+  const damage =
+    (await runSteps(ledgerSteps(dirname(ledger)), work)) ??
+    (hasAccounts ? await findAccountsDamage(join(part, BACKUP_DATABASES.accounts), work) : undefined);
+  if (damage) {
+    rmSync(dirname(ledger), { recursive: true });
+    throw damagedSourceError(damage);
+  }
   // After the ledger, so that what it names is among the blocks.
   const list: SnapshotManifest & Collected = {
     ...manifest,

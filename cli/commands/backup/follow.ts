@@ -7,13 +7,14 @@ import {
   recordContinuousBackup,
   type ContinuousBackupNote,
 } from '#node/backup/backup-log.ts';
+import { forgetFailedBackups } from '#node/backup/failed-backups.ts';
+import { describeDamage, type DamageListener } from '#storage';
 import { EXIT, UsageError, type CommandArgs, type ExitCode } from '../../command.ts';
 import { loadNativeBackend } from '../../native-backend.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { openNodeBucket } from '../../node-bucket.ts';
 import { readNodeStartInputs } from '../start.ts';
-import { updateContinuousBackup } from './continuous.ts';
-import { hasManifest } from './manifest.ts';
+import { holdsContinuousBackup, updateContinuousBackup } from './continuous.ts';
 import { createNodeSupplier } from './node-supplier.ts';
 import { countMissing, describeCoverage } from './records.ts';
 
@@ -30,19 +31,24 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
   const init = { ...config, remote, directory, genesis: decodeGenesis(genesis) };
   const known = readContinuousBackup(config.dataDir);
   let note: ContinuousBackupNote =
-    known?.directory === directory
+    known?.directory === directory && !options.flag('new')
       ? { ...known, intervalMs }
       : { directory, intervalMs, atMs: null, missing: 0, error: null };
 
   while (!io.signal.aborted) {
     const nowMs = Date.now();
     const time = new Date(nowMs).toISOString();
+    const onDamage: DamageListener = (damage) =>
+      io.err(`${time} ${describeDamage(damage)}: repairing the backup\n`);
     try {
+      note = { ...note, isGone: note.atMs !== null && !holdsContinuousBackup(directory) };
       prepareTarget(note);
       const supply = createNodeSupplier(config, backend, io.signal);
       const { height, missing } = await withProgress(io, false, (work) =>
-        updateContinuousBackup({ ...init, nowMs, supply }, work),
+        updateContinuousBackup({ ...init, nowMs, supply, onDamage }, work),
       );
+      // This backup takes the place of any earlier one.
+      if (note.atMs === null) forgetFailedBackups(config.dataDir, ({ isContinuous }) => isContinuous);
       note = { ...note, atMs: nowMs, missing: countMissing(missing), error: null };
       io.out(`${time} backup at height ${height}, ${describeCoverage(missing)}\n`);
     } catch (error) {
@@ -66,9 +72,11 @@ export async function follow({ options, io }: CommandArgs): Promise<ExitCode> {
 const exitCodeFor = (missing: number): ExitCode => (missing === 0 ? EXIT.ok : EXIT.degraded);
 
 /** Never starts again in the empty mount point of a disk that has gone. */
-function prepareTarget({ directory, atMs }: ContinuousBackupNote): void {
-  if (atMs !== null && !hasManifest(directory))
-    throw new Error(`the backup in ${directory} is gone. Mount its disk, or use a new directory`);
+function prepareTarget({ directory, isGone }: ContinuousBackupNote): void {
+  if (isGone)
+    throw new Error(
+      `the backup in ${directory} is gone. Mount its disk, or start a new backup with "phr backup follow --once --new --backup ${directory}"`,
+    );
   if (!existsSync(dirname(directory)))
     throw new UsageError(
       `${dirname(directory)} does not exist: mount the backup disk, or create the directory`,

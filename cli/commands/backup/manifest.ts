@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { toHex } from '#crypto';
+import { sha256, toHex, utf8 } from '#crypto';
 import { decodeBlock, hashHeader } from '#consensus';
 import { chainIdOf, type Genesis } from '#consensus/ledger';
 import { tryReadJson, writeJson } from '#node/runtime/json-file.ts';
 import { UsageError } from '../../command.ts';
 
 const FORMAT = 'phr-mesh-backup';
-const MANIFEST_FILE = 'backup.json';
+export const MANIFEST_FILE = 'backup.json';
 
 const hex32 = z.string().check(z.regex(/^[0-9a-f]{64}$/));
 const fileSchema = z.strictObject({ bytes: z.int(), sha256: hex32 });
@@ -33,6 +33,15 @@ const snapshotSchema = z.strictObject({
   /** Earlier releases did not count. */
   missing: z.optional(missingSchema),
 });
+/** See time-jump.ts. */
+const jumpSchema = z.strictObject({
+  /** The last block before the jump. */
+  height: z.int(),
+  /** In block time. */
+  keptUntilMs: z.int(),
+  /** The base of the backup's ledger, if the node has installed a snapshot since the jump. */
+  snapshotHeight: z.optional(z.int()),
+});
 /** Describes the last finished update. An interrupted one may have left the files further ahead. */
 const continuousSchema = z.strictObject({
   ...common,
@@ -42,10 +51,14 @@ const continuousSchema = z.strictObject({
   gaps: z.array(z.int()),
   /** Changes when the node's accounts do; empty if it has none. */
   accountsStamp: z.string(),
+  /** The pack and the ledger block that were reread last. */
+  reread: z.optional(z.strictObject({ pack: z.string(), height: z.int() })),
+  jump: z.optional(jumpSchema),
 });
 
 /** Data that the backup's ledger refers to but that the backup does not contain. */
 export type Missing = z.infer<typeof missingSchema>;
+export type TimeJump = z.infer<typeof jumpSchema>;
 export type SnapshotManifest = z.infer<typeof snapshotSchema>;
 export type ContinuousManifest = z.infer<typeof continuousSchema>;
 export type BackupManifest = SnapshotManifest | ContinuousManifest;
@@ -76,15 +89,28 @@ export function manifestHead(
 
 export const hasManifest = (directory: string): boolean => existsSync(join(directory, MANIFEST_FILE));
 
+/** Undefined if the manifest is lost or damaged. @throws UsageError if a newer release wrote it */
+export function findBackupManifest(directory: string): BackupManifest | undefined {
+  const file = join(directory, MANIFEST_FILE);
+  const { checksum, ...fields } = tryReadJson(file, z.record(z.string(), z.unknown())) ?? {};
+  // Earlier releases wrote no checksum.
+  if (checksum !== undefined && checksum !== checksumOf(fields)) return undefined;
+  const { data } = z.union([snapshotSchema, continuousSchema]).safeParse(fields);
+  if (data === undefined && checksum !== undefined) throw new UsageError(`a newer release wrote ${file}`);
+  return data;
+}
+
 /** @throws UsageError for what is no backup */
 export function readBackupManifest(directory: string): BackupManifest {
   if (!hasManifest(directory)) throw new UsageError(`${directory} is not a backup`);
-  const file = join(directory, MANIFEST_FILE);
-  const manifest = tryReadJson(file, z.union([snapshotSchema, continuousSchema]));
-  if (manifest === undefined) throw new UsageError(`${file} cannot be read as the manifest of a backup`);
+  const manifest = findBackupManifest(directory);
+  if (manifest === undefined)
+    throw new UsageError(`${join(directory, MANIFEST_FILE)} cannot be read as the manifest of a backup`);
   return manifest;
 }
 
 export function writeBackupManifest(directory: string, manifest: BackupManifest): void {
-  writeJson(join(directory, MANIFEST_FILE), manifest);
+  writeJson(join(directory, MANIFEST_FILE), { ...manifest, checksum: checksumOf(manifest) });
 }
+
+const checksumOf = (fields: object): string => toHex(sha256(utf8(JSON.stringify(fields))));

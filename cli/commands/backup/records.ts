@@ -1,9 +1,9 @@
 /** Finds the encrypted blocks that a chain names and a backup lacks, and fetches them. */
-import { isLink, type CID } from '#crypto';
+import { isLink, toHex, type CID } from '#crypto';
 import { decodeBlock } from '#consensus';
 import { anchoredIn, attachmentsOf, decodeTransaction } from '#consensus/ledger';
 import { bodyBlocks } from '#node/replication/record-dag.ts';
-import { BlockReferences } from '#node/retention/block-references.ts';
+import { BlockReferences, REFERENCE_KIND } from '#node/retention/block-references.ts';
 import { createTimeSlicer, systemClock } from '#node/runtime/clock.ts';
 import {
   absentIfUnreadable,
@@ -19,6 +19,7 @@ import type { BlockSet } from './block-set.ts';
 import type { Missing } from './manifest.ts';
 
 const BATCH_LINKS = 128;
+const IDS_MAX = 10_000;
 
 /** Puts those of the blocks that it can get into the store. */
 export type BlockSupplier = (cids: readonly CID[], store: BlockStore) => Promise<void>;
@@ -40,6 +41,8 @@ export interface Coverage {
   readonly missing: Missing;
   /** The heights at which something is missing. */
   readonly gaps: number[];
+  /** The ids of the first missing records, and the CIDs of missing attachments. */
+  readonly ids: string[];
 }
 
 interface Collection {
@@ -56,6 +59,7 @@ interface Link {
   readonly kind: 'records' | 'attachments';
   readonly cid: CID;
   readonly height: number;
+  readonly recordId?: Uint8Array;
   readonly isOptional?: boolean;
 }
 
@@ -93,11 +97,16 @@ export async function collectRecords(
   const references = new BlockReferences(ledger);
   const missing = { records: 0, attachments: 0, ledgerBlocks: 0 };
   const gaps = new Set<number>();
+  const ids: string[] = [];
   const batch: Link[] = [];
   const flush = async (): Promise<void> => {
-    for (const { kind, height, isOptional } of await complete(batch.splice(0, BATCH_LINKS), collection)) {
+    for (const { kind, cid, recordId, height, isOptional } of await complete(
+      batch.splice(0, BATCH_LINKS),
+      collection,
+    )) {
       if (isOptional === true) continue;
       missing[kind] += 1;
+      if (ids.length < IDS_MAX) ids.push(recordId ? toHex(recordId) : String(cid));
       gaps.add(height);
     }
   };
@@ -114,7 +123,7 @@ export async function collectRecords(
     signal?.throwIfAborted();
   }
   await flush();
-  return { missing, gaps: [...gaps] };
+  return { missing, gaps: [...gaps], ids };
 }
 
 /**
@@ -129,11 +138,15 @@ export async function collectAllRecords(
   const coverage = await collectRecords({ ...rest, ledger }, heightsAfter(0, ledger.height), work);
   if (coverage.gaps.length === 0 || original === undefined) return coverage;
   using newer = tryOpen(original);
-  return await collectRecords(
-    { ...rest, ledger: { ...ledger, get: (newer ?? ledger).get } },
-    coverage.gaps,
-    work,
-  );
+  const get: LedgerReader['get'] = (namespace, key) => {
+    try {
+      return (newer ?? ledger).get(namespace, key);
+    } catch {
+      // The original may be damaged where the copy has been repaired.
+      return ledger.get(namespace, key);
+    }
+  };
+  return await collectRecords({ ...rest, ledger: { ...ledger, get } }, coverage.gaps, work);
 }
 
 /** Undefined for the ledger of an earlier release, or one on a read-only disk. */
@@ -154,7 +167,12 @@ function linksIn(block: Uint8Array, references: BlockReferences): Link[] {
   const links = transactions.flatMap((wire): Link[] => {
     const { transaction } = decodeTransaction(wire);
     if (transaction.kind === 'record.anchor')
-      return anchoredIn(transaction).map(({ header }) => ({ kind: 'records', cid: header, height }));
+      return anchoredIn(transaction).map(({ header, recordId }) => ({
+        kind: 'records',
+        cid: header,
+        recordId,
+        height,
+      }));
     return attachmentsOf(transaction).map((cid) => {
       // A node that meets a deal after it became obsolete neither keeps nor erases its boxes.
       const isOptional = transaction.kind === 'reshare.deal' && !references.isLinked(cid.multihash.digest);
@@ -198,8 +216,22 @@ async function lackingBlocks({ kind, cid }: Link, store: BlockStore, needed?: Bl
 }
 
 /** Deletes the blocks that the ledger in this directory knows to be erased. */
-export async function dropErased(store: BlockStore, directory: string): Promise<void> {
+export async function dropErased(
+  store: BlockStore,
+  directory: string,
+  { keepsAttachments = false } = {},
+): Promise<void> {
   using ledger = tryOpen(directory);
-  const references = ledger && new BlockReferences(ledger);
-  if (references) await deleteBlocks(store, (cid) => references.isErased(cid.multihash.digest));
+  if (ledger)
+    await deleteBlocks(store, (cid) => isDueForDeletion(ledger, cid.multihash.digest, keepsAttachments));
+}
+
+/** @param keepsAttachments spares keyrings and key shares, which an earlier block may need */
+export function isDueForDeletion(
+  rows: Pick<LedgerReader, 'get' | 'range'>,
+  digest: Uint8Array,
+  keepsAttachments: boolean,
+): boolean {
+  if (keepsAttachments && rows.get('erased-blocks', digest)?.[0] === REFERENCE_KIND.attachment) return false;
+  return new BlockReferences(rows).isErased(digest);
 }

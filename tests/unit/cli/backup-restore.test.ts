@@ -1,21 +1,19 @@
-import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { linkOf, utf8 } from '#crypto';
 import { StateStore } from '../../../node/ledger/state-store.ts';
 import { openBlockstore, openStatePages } from '#storage';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
-import {
-  restoreBackup,
-  verifyBackup,
-  type BackupVerification,
-} from '../../../cli/commands/backup/verify-and-restore.ts';
+import { restoreBackup, verifyBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
+import type { BackupVerification } from '../../../cli/commands/backup/finding.ts';
 import { checkChain } from '../../../cli/commands/check/chain.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
 import { backend } from '../ledger/consortium.ts';
 import { TestChain } from '../node/test-chain.ts';
 import { register } from '../node/sync/sync-fixture.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
+import { FILE_FAULTS } from '../../support/file-damage.ts';
 import { holdsBlock } from '../../support/packs.ts';
 
 const HEIGHT = 4;
@@ -87,14 +85,10 @@ describe('a restore', () => {
     expect(existsSync(join(dataDir, staged))).toBe(false);
   });
 
-  it.each([
-    ['files', /ledger\.sqlite$/],
-    ['records', /\.car$/],
-  ])('of a backup with damaged %s leaves the data directory as it was', async (part, name) => {
-    const names = readdirSync(trial.directory, { recursive: true }).map(String);
-    const file = join(trial.directory, names.find((one) => name.test(one)) ?? '');
-    writeFileSync(file, readFileSync(file).with(-1, 0x55));
-    expect(failures((await restoreBackup(trial, dataDir)).findings)).toEqual([part]);
+  it('of a backup that has lost blocks of its chain leaves the data directory as it was', async () => {
+    FILE_FAULTS.truncated(join(trial.directory, 'ledger', 'ledger.sqlite'));
+    const { findings } = await restoreBackup(trial, dataDir);
+    expect(findings.filter(({ state }) => state === 'failed')).toMatchObject([{ part: 'files' }]);
     expect([readdirSync(dataDir), heightNow()]).toEqual([['blocks', 'ledger'], HEIGHT + 1]);
   });
 });

@@ -1,10 +1,12 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { decodeRecordHeader, linkOf, parseLink, toHex, utf8, type CID } from '#crypto';
-import { readRecord } from '#consensus/ledger';
+import { decodeRecordHeader, linkOf, parseLink, sha256, toHex, utf8, type CID } from '#crypto';
+import { decodeBlock } from '#consensus';
+import { attachmentsOf, decodeTransaction, readRecord } from '#consensus/ledger';
 import {
   DurableBlockstore,
+  findChainFile,
   openBlockstore,
   openLedgerReader,
   openLedgerStore,
@@ -13,19 +15,21 @@ import {
 } from '#storage';
 import { updateContinuousBackup } from '../../../cli/commands/backup/continuous.ts';
 import { createBackup } from '../../../cli/commands/backup/create.ts';
-import { readBackupManifest } from '../../../cli/commands/backup/manifest.ts';
+import { findBackupManifest, readBackupManifest } from '../../../cli/commands/backup/manifest.ts';
 import type { BlockSupplier } from '../../../cli/commands/backup/records.ts';
 import { restoreBackup } from '../../../cli/commands/backup/verify-and-restore.ts';
 import type { ProgressContext } from '../../../cli/terminal/progress.ts';
-import { readContinuousBackup } from '../../../node/backup/backup-log.ts';
+import { readBackupStatus, readContinuousBackup } from '../../../node/backup/backup-log.ts';
 import { answerBlockRequest, sealBlockRequest } from '../../../node/backup/block-request.ts';
-import { BlockReferences } from '../../../node/retention/block-references.ts';
+import { BlockReferences, REFERENCE_KIND } from '../../../node/retention/block-references.ts';
 import { backend, node } from '../ledger/consortium.ts';
 import { NOVEMBER, openClinic, type Clinic } from '../sdk/support/clinic.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 import { writeLedgerFiles, writeNodeFiles } from './node-files.ts';
 import { phr } from './run-phr.ts';
-import { holdsBlock, holdsBytes } from '../../support/packs.ts';
+import { holdsBlock, holdsBytes, packFiles } from '../../support/packs.ts';
+import { FILE_FAULTS, flipBytesIn } from '../../support/file-damage.ts';
+import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
 
 const NOTHING = { records: 0, attachments: 0, ledgerBlocks: 0 };
 let clinic: Clinic;
@@ -67,13 +71,38 @@ async function write(bytes = 10): Promise<CID> {
 
 const erase = (cid: CID): void => store.write([new BlockReferences(store).erased({ cid, claim: 1 }, true)]);
 
-async function restore(from = directory) {
+async function restore(from = directory, options: Parameters<typeof restoreBackup>[3] = {}) {
   const dataDir = scratchDirectory();
-  const { findings } = await restoreBackup(
-    { ...init(), backend, directory: from, list: readBackupManifest(from) },
+  const { findings, height } = await restoreBackup(
+    { ...init(), backend, directory: from, list: findBackupManifest(from) },
     dataDir,
+    {},
+    options,
   );
-  return { dataDir, problems: findings.filter(({ state }) => state !== 'ok') };
+  return { dataDir, height, problems: findings.filter(({ state }) => state !== 'ok') };
+}
+
+const status = () => readBackupStatus(files.dataDir, Date.now());
+const PASSKEYS = ['one', 'two'].map((name) => ({
+  lookup: sha256(utf8(name)),
+  kind: 'passkey' as const,
+  box: sha256(utf8(`box ${name}`)),
+  label: utf8(name),
+}));
+
+function addPasskeys(): void {
+  const wraps = new WrapStore(join(files.dataDir, 'accounts', 'accounts.sqlite'), new Uint8Array(32));
+  for (const passkey of PASSKEYS) wraps.put(clinic.maria.keys.id, passkey, 1);
+  wraps.close();
+}
+
+/** Gives the node every block, so that commands need no other member. */
+async function storeAllBlocks(): Promise<void> {
+  await using blocks = await openBlockstore(join(files.dataDir, 'blocks'));
+  await supply(
+    [...clinic.network.blocks.keys()].map((cid) => parseLink(cid)),
+    blocks,
+  );
 }
 
 beforeEach(async () => {
@@ -254,5 +283,226 @@ describe('a continuous backup', () => {
       atMs,
       error: expect.stringContaining('is gone'),
     });
+    expect(status()?.isDamaged).toBe(true);
+    await storeAllBlocks();
+    expect(await run('follow', '--once', '--new')).toMatchObject({ code: 0 });
+    expect(status()?.isDamaged).toBeUndefined();
   });
+});
+
+describe('a damaged continuous backup', () => {
+  const inBackup = (path: string): string => join(directory, path);
+  let header: CID;
+  beforeEach(async () => {
+    mkdirSync(directory);
+    addPasskeys();
+    await update();
+    header = await write();
+    await update();
+  });
+
+  it.each([
+    ['its packs are deleted', () => packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted)],
+    ['its folder of blocks is deleted', () => rmSync(inBackup('blocks'), { recursive: true })],
+    [
+      'a bit of a record flips',
+      () => flipBytesIn(packFiles(inBackup('blocks'))[0]!, clinic.network.blocks.get(String(header))!),
+    ],
+    ['its chain is cut short', () => FILE_FAULTS.truncated(findChainFile(inBackup('ledger'))!)],
+    [
+      'a bit of an old block flips',
+      () => flipBytesIn(inBackup('ledger/ledger.sqlite'), clinic.network.chain[0]!.certificate.subarray(-32)),
+    ],
+    ['a bit of a passkey flips', () => flipBytesIn(inBackup('accounts/accounts.sqlite'), PASSKEYS[0]!.box)],
+    [
+      'a digit of its manifest changes',
+      () => flipBytesIn(inBackup('backup.json'), utf8(readBackupManifest(directory).hash)),
+    ],
+  ])('is repaired by the next update when %s', async (_, spoil) => {
+    spoil();
+    expect((await restore()).problems).not.toEqual([]);
+    const onDamage = vi.fn();
+    expect((await updateContinuousBackup({ ...init(), onDamage })).missing).toEqual(NOTHING);
+    expect(onDamage).toHaveBeenCalled();
+    expect([(await restore()).problems, status()]).toEqual([[], undefined]);
+  });
+
+  it('is reported from a failed verification until an update has repaired it, and is never called complete meanwhile', async () => {
+    packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
+    expect(await run('verify')).toMatchObject({ code: 1, out: expect.stringContaining('next update') });
+    expect(status()?.isDamaged).toBe(true);
+    expect(await run('follow', '--once')).toMatchObject({
+      code: 3,
+      out: expect.stringContaining('INCOMPLETE'),
+    });
+    await storeAllBlocks();
+    expect(await run('follow', '--once')).toMatchObject({ code: 0 });
+    expect(status()).toEqual({ atMs: expect.any(Number), missing: 0, isContinuous: true, isLate: false });
+    expect(await run('verify')).toMatchObject({ code: 0 });
+  });
+
+  it('remembers a lost pack through an update that fails', async () => {
+    packFiles(inBackup('blocks')).forEach(FILE_FAULTS.deleted);
+    vi.spyOn(DurableBlockstore.prototype, 'put').mockRejectedValueOnce(new StorageError('disk-full'));
+    await expect(update()).rejects.toMatchObject({ code: 'disk-full' });
+    expect(status()?.isDamaged).toBe(true);
+    await update();
+    expect([(await restore()).problems, status()]).toEqual([[], undefined]);
+  });
+
+  it('keeps its good accounts when those of the node are damaged', async () => {
+    flipBytesIn(join(files.dataDir, 'accounts', 'accounts.sqlite'), PASSKEYS[0]!.box);
+    await expect(update()).rejects.toThrow('phr check --repair');
+    await expect(createBackup({ ...init(), directory: `${directory}-new` })).rejects.toThrow(
+      'phr check --repair',
+    );
+    expect((await restore()).problems).toEqual([]);
+  });
+});
+
+describe('a restore of a damaged backup', () => {
+  const anyway = { despiteDamage: true };
+  let headers: CID[];
+  beforeEach(async () => {
+    addPasskeys();
+    headers = [await write(), await write()];
+    store.put('advice-boxes', utf8('note'), utf8('a consultation'));
+    store.put('record-log', utf8('row'), utf8('a row that the node derives'));
+    await createBackup(init());
+  });
+
+  it('needs no accounts at another member, and keeps the intact ones at its own', async () => {
+    flipBytesIn(join(directory, 'accounts', 'accounts.sqlite'), PASSKEYS[0]!.box);
+    expect((await restore(directory, { withAccounts: false })).problems).toEqual([]);
+    expect(await run('restore', '--yes')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('--anyway'),
+    });
+    const { dataDir, problems } = await restore(directory, anyway);
+    expect(problems).toMatchObject([{ part: 'accounts', state: 'warning' }]);
+    const wraps = new WrapStore(join(dataDir, 'accounts', 'accounts.sqlite'), new Uint8Array(32));
+    expect(PASSKEYS.map(({ lookup }) => wraps.find(lookup).isKnown)).toEqual([false, true]);
+    wraps.close();
+  });
+
+  it('drops derived rows, and keeps the whole chain and the notes', async () => {
+    flipBytesIn(join(directory, 'ledger', 'ledger.sqlite'), utf8('a row that the node derives'));
+    const { dataDir, height, problems } = await restore();
+    expect([height, problems]).toMatchObject([clinic.network.height, [{ part: 'files', state: 'warning' }]]);
+    using ledger = openLedgerReader(join(dataDir, 'ledger'));
+    expect([ledger.get('advice-boxes', utf8('note')), ledger.get('record-log', utf8('row'))]).toEqual([
+      utf8('a consultation'),
+      undefined,
+    ]);
+  });
+
+  it('keeps the chain before a damaged block, and every record', async () => {
+    const { chain, height: last } = clinic.network;
+    flipBytesIn(join(directory, 'ledger', 'ledger.sqlite'), chain.at(-1)!.certificate.subarray(-32));
+    const { dataDir, height, problems } = await restore(directory, anyway);
+    expect([height, problems]).toMatchObject([
+      last - 1,
+      [{ text: expect.stringContaining(`up to block ${last - 1}`) }],
+    ]);
+    expect(headers.map((cid) => holds(cid, dataDir))).toEqual([true, true]);
+  });
+
+  it('names the record that is lost, and leaves the data directory alone unless it is told to go on', async () => {
+    const header = clinic.network.blocks.get(String(headers[0]))!;
+    flipBytesIn(packFiles(join(directory, 'blocks'))[0]!, header);
+    expect(readdirSync((await restore()).dataDir)).toEqual([]);
+    const { dataDir, problems } = await restore(directory, anyway);
+    expect(problems).toMatchObject([{ missingIds: [toHex(decodeRecordHeader(header).recordId)] }]);
+    expect(headers.map((cid) => holds(cid, dataDir))).toEqual([false, true]);
+  });
+
+  it('works without the manifest, and is in the status until there is a new backup', async () => {
+    rmSync(join(directory, 'backup.json'));
+    const { height, problems } = await restore(directory, anyway);
+    expect([height, problems.length]).toEqual([clinic.network.height, 1]);
+    expect([(await run('verify')).code, status()?.isDamaged]).toEqual([1, true]);
+    directory = `${directory}-new`;
+    await run('create');
+    expect(status()?.isDamaged).toBeUndefined();
+  });
+});
+
+describe('a continuous backup after a jump of the time', () => {
+  const YEAR_MS = 365 * 86_400_000;
+  let before: number;
+  let key: CID;
+  let [kept, erased, later]: CID[] = [];
+
+  function commitEmptyBlock(afterMs: number): void {
+    const { network } = clinic;
+    network.timeMs += afterMs;
+    network.commit([]);
+    store.commit({ ...network.chain.at(-1)!, height: network.height, changes: [] });
+  }
+
+  beforeEach(async () => {
+    mkdirSync(directory);
+    [kept, erased] = [await write(), await write()];
+    before = (await update()).height;
+    key = clinic.network.chain
+      .flatMap(({ block }) => decodeBlock(block).transactions)
+      .flatMap((wire) => attachmentsOf(decodeTransaction(wire).transaction))[0]!;
+    commitEmptyBlock(YEAR_MS);
+    later = await write();
+    erase(erased);
+    store.write([new BlockReferences(store).erased({ cid: key, claim: REFERENCE_KIND.attachment }, true)]);
+  });
+
+  it.each([false, true])(
+    'returns to the block before it, with the keys of then (after a snapshot: %s)',
+    async (hasSnapshot) => {
+      const { network } = clinic;
+      if (hasSnapshot) {
+        network.commit([]);
+        store.stagedSnapshot.replace(new Uint8Array(0), undefined, network.state.entries());
+        store.installSnapshot({ ...network.chain.at(-1)!, height: network.height }, [], []);
+      }
+      const manifest = await updateContinuousBackup({ ...init(), nowMs: Date.now() + YEAR_MS });
+      expect(manifest).toMatchObject({ height: network.height, jump: { height: before } });
+      const { dataDir, height, problems } = await restore(directory, { heightMax: before });
+      expect([height, problems]).toEqual([before, []]);
+      expect([kept!, key, erased!, later!].map((cid) => holds(cid, dataDir))).toEqual([
+        true,
+        true,
+        false,
+        false,
+      ]);
+      using ledger = openLedgerReader(join(dataDir, 'ledger'));
+      expect([ledger.height, new BlockReferences(ledger).isErased(key.multihash.digest)]).toEqual([
+        before,
+        false,
+      ]);
+    },
+  );
+
+  it('deletes replaced keys once the chain has run on for three days', async () => {
+    await update();
+    for (let minutes = 0; minutes < 3 * 24 * 60; minutes += 9) commitEmptyBlock(9 * 60_000);
+    expect(holds(key)).toBe(true);
+    expect([(await update()).jump, holds(key)]).toEqual([undefined, false]);
+  });
+});
+
+it('phr backup rotate keeps a number of verified backups, whatever the clock says', async () => {
+  await write();
+  await storeAllBlocks();
+  mkdirSync(join(directory, 'notes'), { recursive: true });
+  const rotate = async () =>
+    JSON.parse((await run('rotate', '--keep', '2', '--json')).out) as {
+      directory: string;
+      deleted: string[];
+    };
+  const [first, second] = [await rotate(), await rotate()];
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 365 * 86_400_000);
+  const future = await rotate();
+  now.mockRestore();
+  expect([second.deleted, future.deleted]).toEqual([[], [first.directory]]);
+  expect(status()?.atMs).toBeLessThan(Date.now());
+  expect((await rotate()).deleted).toEqual([future.directory]);
+  expect([existsSync(second.directory), existsSync(join(directory, 'notes'))]).toEqual([true, true]);
 });

@@ -1,0 +1,29 @@
+import type { Backend } from '#crypto';
+import type { Genesis } from '#consensus/ledger';
+import type { BackupManifest, Missing } from './manifest.ts';
+
+/** A backup, and what it is judged by. */
+export interface BackupVerification {
+  readonly directory: string;
+  /** Undefined if the manifest is lost or damaged. */
+  readonly list: BackupManifest | undefined;
+  readonly genesis: Genesis;
+  readonly backend: Backend;
+}
+
+export interface BackupFinding {
+  part: 'files' | 'chain' | 'ledger' | 'blocks' | 'state' | 'records' | 'accounts';
+  state: 'ok' | 'warning' | 'failed';
+  text: string;
+  /** What a restore does about a failure: it makes up for it, or it goes on without something. Otherwise it refuses. */
+  restore?: 'repairs' | 'omits';
+  missing?: Missing;
+  /** The ids of the first missing records, and the CIDs of missing keyrings and key shares. */
+  missingIds?: string[];
+}
+
+export const isGood = (findings: readonly BackupFinding[]): boolean =>
+  findings.every(({ state }) => state !== 'failed');
+
+export const isRestorable = (findings: readonly BackupFinding[]): boolean =>
+  findings.every(({ state, restore }) => state !== 'failed' || restore !== undefined);

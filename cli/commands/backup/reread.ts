@@ -1,0 +1,55 @@
+/** Each update of a continuous backup rereads a part of it, so that loss and damage are found while the node can still repair them. */
+import { statSync } from 'node:fs';
+import { verifyAccountsFile, type BlockStore, type Damage, type LedgerReader } from '#storage';
+import type { ProgressContext } from '../../terminal/progress.ts';
+import { runSteps } from '../check/damage.ts';
+import type { ContinuousManifest } from './manifest.ts';
+import { collectRecords, heightsAfter } from './records.ts';
+
+/** One update looks for the records of so many ledger blocks, or of so many bytes of them. */
+const LEDGER_BLOCKS_MAX = 2_000;
+const LEDGER_BYTES_MAX = 2 * 1024 * 1024;
+
+export type RereadPosition = NonNullable<ContinuousManifest['reread']>;
+
+/**
+ * Hashes the next pack, whose damage the store reports, and looks for the records of the next ledger blocks. The new position
+ * has height 0 at the end of a round, when the databases are due.
+ */
+export async function rereadNextPart(
+  ledger: LedgerReader,
+  store: BlockStore,
+  last: ContinuousManifest,
+  work: ProgressContext,
+): Promise<{ position: RereadPosition; hasLostRecords: boolean }> {
+  const { pack: lastPack = '', height: after = 0 } = last.reread ?? {};
+  const names = store.packs().map(({ name }) => name);
+  const pack = names.find((name) => name > lastPack) ?? names[0] ?? '';
+  if (pack !== '') for await (const _ of store.scanPack(pack)) work.signal?.throwIfAborted();
+  let through = after;
+  for (let bytes = 0; through < Math.min(last.height, after + LEDGER_BLOCKS_MAX) && bytes < LEDGER_BYTES_MAX;)
+    bytes += ledger.blockAt((through += 1))?.block.length ?? 0;
+  const { gaps } = await collectRecords({ ledger, store }, heightsAfter(after, through), {
+    signal: work.signal,
+  });
+  return {
+    position: { pack, height: through < last.height ? through : 0 },
+    hasLostRecords: gaps.some((height) => !last.gaps.includes(height)),
+  };
+}
+
+export async function rereadAllPacks(store: BlockStore, { signal, show }: ProgressContext): Promise<void> {
+  let count = 0;
+  for await (const blocks of store.scan({ withIndex: true })) {
+    count += blocks.length;
+    show?.(() => `rereading: ${count} encrypted blocks`);
+    signal?.throwIfAborted();
+  }
+}
+
+/** Verifies a copy of the accounts that nobody writes. */
+export async function findAccountsDamage(file: string, work: ProgressContext): Promise<Damage | undefined> {
+  if (!statSync(file, { throwIfNoEntry: false })?.size)
+    return { part: 'accounts', file, place: 'missing or empty' };
+  return await runSteps(verifyAccountsFile(file, { isAtRest: true }), work);
+}

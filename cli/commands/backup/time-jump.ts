@@ -1,0 +1,33 @@
+/**
+ * A block dated in the future stops the network, and the way out is a restore to the block before it. No clock can tell such a
+ * block from the first one after an outage, since the backup's clock may have jumped too. So after any long gap between two
+ * blocks, a continuous backup keeps what that restore needs, until the chain has run on for some days.
+ */
+import { decodeBlock } from '#consensus';
+import type { LedgerReader } from '#storage';
+import type { ContinuousManifest, TimeJump } from './manifest.ts';
+
+/** An idle network makes a block every minute. A shorter jump is waited out faster than a restore is done. */
+const GAP_MS_MAX = 10 * 60_000;
+const KEPT_MS = 3 * 86_400_000;
+
+/** The backup's ledger as it was before its node installed a snapshot, which cannot be cut back to an earlier block. */
+export const EARLIER_LEDGER_DIRECTORY = 'ledger-before-jump';
+
+/** The jump that is still kept once the backup has the node's newest block. */
+export function trackTimeJump(
+  ledger: LedgerReader,
+  last: ContinuousManifest | undefined,
+): TimeJump | undefined {
+  let jump = last?.jump;
+  let beforeMs = Infinity;
+  for (let height = last?.height ?? 1; height <= ledger.height; height += 1) {
+    const found = ledger.blockAt(height);
+    if (found === undefined) continue;
+    const { time } = decodeBlock(found.block).header;
+    if (time - beforeMs > GAP_MS_MAX) jump = { height: height - 1, ...jump, keptUntilMs: time + KEPT_MS };
+    else if (jump && time >= jump.keptUntilMs) jump = undefined;
+    beforeMs = time;
+  }
+  return jump;
+}

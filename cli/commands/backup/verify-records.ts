@@ -1,0 +1,61 @@
+import { existsSync } from 'node:fs';
+import { dataLayout } from '#node/config';
+import { copyBlocks, countBlocks, openBlockstore, PACK_INDEX_FILE, type BlockStore } from '#storage';
+import type { ProgressContext } from '../../terminal/progress.ts';
+import { blockCopyOptions } from './create.ts';
+import type { BackupFinding, BackupVerification } from './finding.ts';
+import { isContinuous, type BackupManifest } from './manifest.ts';
+import { collectAllRecords, countMissing, describeCoverage, type Coverage } from './records.ts';
+
+const NAMED_MAX = 10;
+
+/** Hashes every encrypted block, copies it if `copy` is given, and says whether the ledger in `place` needs others. */
+export async function verifyRecords(
+  { directory, list }: BackupVerification,
+  place: string,
+  work: ProgressContext,
+  copy?: BlockStore,
+): Promise<BackupFinding> {
+  const [backup, staged] = [dataLayout(directory), dataLayout(place)];
+  const damaged = new Set<string>();
+  await using source = await openBlockstore(backup.blocks, {
+    mode: 'read',
+    // A restore builds a new index from the packs.
+    onDamage: ({ file }) => void (file.endsWith(PACK_INDEX_FILE) || damaged.add(file)),
+  });
+  const snapshot = list && !isContinuous(list) ? list : undefined;
+  const options = blockCopyOptions(work, snapshot?.blocks.bytes);
+  const { count, bytes } = await (copy ? copyBlocks(source, copy, options) : countBlocks(source, options));
+  const gone = Math.max(0, (snapshot?.blocks.count ?? 0) - count);
+  const original = snapshot ? undefined : backup.ledger;
+  const coverage: Coverage | undefined = !existsSync(staged.ledger)
+    ? undefined
+    : snapshot?.missing && countMissing(snapshot.missing) + gone + damaged.size === 0
+      ? { missing: snapshot.missing, gaps: [], ids: [] }
+      : await collectAllRecords({ copy: staged.ledger, original, store: copy ?? source }, work);
+  const isDamaged = gone + damaged.size > 0;
+  const hasLost = coverage && list ? hasLostRecords(list, coverage, gone) : isDamaged;
+  const text = [
+    `${count} encrypted blocks, ${bytes} bytes`,
+    ...(gone > 0 ? [`${gone} more were written`] : []),
+    ...(damaged.size > 0 ? [`damaged or missing: ${listOf([...damaged], damaged.size)}`] : []),
+    coverage ? describeCoverage(coverage.missing) : 'without a ledger, it is unknown which records it lacks',
+    ...(coverage?.ids.length ? [`it lacks ${listOf(coverage.ids, countMissing(coverage.missing))}`] : []),
+  ].join('; ');
+  const facts = {
+    part: 'records' as const,
+    text,
+    ...(coverage && { missing: coverage.missing, missingIds: coverage.ids }),
+  };
+  if (hasLost || isDamaged) return { ...facts, state: 'failed', restore: hasLost ? 'omits' : 'repairs' };
+  return { ...facts, state: coverage && countMissing(coverage.missing) === 0 ? 'ok' : 'warning' };
+}
+
+/** Whether the backup lacks more than it did when it was written. */
+function hasLostRecords(list: BackupManifest, { missing, gaps }: Coverage, gone: number): boolean {
+  if (isContinuous(list)) return gaps.some((height) => height <= list.height && !list.gaps.includes(height));
+  return gone > 0 && countMissing(missing) > (list.missing ? countMissing(list.missing) : 0);
+}
+
+const listOf = (names: readonly string[], all: number): string =>
+  `${names.slice(0, NAMED_MAX).join(', ')}${all > NAMED_MAX ? ` and ${all - NAMED_MAX} more` : ''}`;
