@@ -93,6 +93,15 @@ export class Alerts {
     }
   }
 
+  /**
+   * Records that none of a team's patients has an open urgent value from before the block time `throughMs`, as a doctor or
+   * clinician of the team. The members' worklists do not look further back, so call it only after checking every patient.
+   * @throws ClientError `refused` for anybody else, and before version 5 of the rules
+   */
+  async recordTeamCheck(team: Uint8Array, throughMs: number, options: CallOptions = {}): Promise<Submitted> {
+    return await this.#parts.connection.submission.submit('team.check', { team, throughMs }, options);
+  }
+
   /** Returns who acknowledged each record and when, or null if nobody has. */
   async acknowledgements(
     records: readonly Uint8Array[],

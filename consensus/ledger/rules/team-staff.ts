@@ -4,7 +4,7 @@
  */
 import { equalBytes, toHex } from '#crypto';
 import { TEAM_MEMBERS_MIN, TEAM_STAFF_MAX } from '../bounds.ts';
-import { findMember, isPresent, runningPeriods, worksFor } from '../carers.ts';
+import { findMember, isPresent, readJob, runningPeriods, worksFor } from '../carers.ts';
 import { readCare, readPerson, readTeamStaff, STATE } from '../schema/index.ts';
 import { allDistinct, append, includesId, refuse, require, type Rule } from './rule.ts';
 import { hasEnoughKeyHolders, putTeam, teamOf } from './team.ts';
@@ -53,10 +53,23 @@ const setRosterEntry: Rule<'roster.set'> = (run, { body: { patient, keyNumber, e
   require(periods.some((one) => equalBytes(one.team, team.id)), 'not-in-care');
   require(keyNumber === team.keyNumber, 'team-key-outdated');
   STATE.rosterEntry.write(state, team.id, patient, { keyNumber, entry, height: context.height });
+  return { patient, audit: null };
+};
+
+/** Only those who can acknowledge the team's urgent values may say that none is open. An earlier time changes nothing. */
+const recordCheck: Rule<'team.check'> = (run, { body: { throughMs, ...body } }) => {
+  const { state, sender, context } = run;
+  const team = teamOf(run, body.team);
+  require(findMember(state.get, team.id, sender.id) !== undefined, 'not-in-team');
+  require(team.scope === 'full' && readJob(state.get, team.id, sender.id) !== 'program', 'not-permitted');
+  require(throughMs <= context.timeMs, 'malformed', { field: 'throughMs' });
+  if (throughMs > (STATE.teamCheck.read(state.get, team.id)?.throughMs ?? -1))
+    STATE.teamCheck.write(state, team.id, { throughMs, by: sender.id });
   return { patient: null, audit: null };
 };
 
 export const TEAM_STAFF_RULES = {
   'team.assign': assignJobs,
   'roster.set': setRosterEntry,
+  'team.check': recordCheck,
 };

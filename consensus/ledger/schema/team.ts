@@ -113,6 +113,13 @@ export const TEAM_KINDS = {
     body: { team: idShape, patient: idShape, keyNumber: countShape, entry: linkShape },
     about: itsPatient,
   }),
+  /** The team's worklist has nothing open from before the block time `throughMs`. */
+  'team.check': kind({
+    by: TEAM_ROLES,
+    since: RULES.teamJobs,
+    shownAs: 'team.change',
+    body: { team: idShape, throughMs: timeShape },
+  }),
 };
 
 export const TEAM_STATE = {
@@ -180,6 +187,8 @@ export const TEAM_STATE = {
     entry: linkShape,
     height: heightShape,
   }),
+  /** The latest time that a `team.check` named, and who sent it. */
+  teamCheck: at<[team: Id]>('team-check', 1).holds(128, { throughMs: timeShape, by: idShape }),
   /** An act that waits for its second sender, under the hash of institution, kind and body. */
   jointAct: at<[id: Id]>('joint-act', 1).holds(SMALL + JOINT_ACT_BYTES_MAX, {
     id: idShape,

@@ -317,6 +317,13 @@ export const CARE_STORIES = {
     s.step('not-permitted', 'clerk', 'keyring.start', s.generation('clerk'));
     for (const by of ['clerk', 'server']) s.step('not-permitted', by, 'alert.acknowledge', alert);
     s.ok('unit nurse', 'alert.acknowledge', alert);
+    const check = { team, throughMs: chain.timeMs };
+    for (const by of ['clerk', 'consultant']) s.step('not-in-team', by, 'team.check', check);
+    s.step('not-permitted', 'server', 'team.check', check);
+    s.step('malformed', 'unit nurse', 'team.check', { team, throughMs: chain.timeMs + DAY_MS });
+    s.ok('unit nurse', 'team.check', check);
+    s.ok('unit lead', 'team.check', { team, throughMs: check.throughMs - 1 });
+    deepStrictEqual(STATE.teamCheck.read(chain.get, team).throughMs, check.throughMs);
     s.ok('clerk', 'care.end', { patient, team, bar: false });
     deepStrictEqual(STATE.rosterEntry.read(chain.get, team, patient), undefined);
 

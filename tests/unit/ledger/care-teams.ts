@@ -219,6 +219,7 @@ export function careBodies(chain, patient) {
     'team.assign': () => jobs(chain, team, { alice: 'program' }),
     'team.link': () => ({ team, number: 1, keyNumber: 2, box: link('link') }),
     'roster.set': () => ({ team, patient, keyNumber: 1, entry: link('entry') }),
+    'team.check': () => ({ team, throughMs: 1 }),
     'card.set': () => ({ patient, card: card('second card').publicKeys }),
     'card.block': () => ({ patient, card: ERNA }),
     'card.consent': () => ({ patient, subject: team, consent: null }),

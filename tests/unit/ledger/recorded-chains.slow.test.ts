@@ -86,8 +86,8 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-5.chain': {
-    root: '7977f4f2328fd9199566347812170ed985d26c14d55eb8d1f42cb74ea06b595f',
-    versions: { 4: { from: 1, kinds: 33 }, 5: { from: 148, kinds: 96 } },
+    root: 'edc9c64b62f2c160b6ea22392e97b151eb3486b8cf4e9d380a5d43020587144b',
+    versions: { 4: { from: 1, kinds: 33 }, 5: { from: 148, kinds: 97 } },
     refusals: 93,
   },
   'rules-5-genesis.chain': {
@@ -101,9 +101,9 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 2,
   },
   'rules-5-care.chain': {
-    root: '8bdccf059f4ee4c997af5bdc037e368901154562610343db69cad1ae44d8b21d',
-    versions: { 5: { from: 1, kinds: 52 } },
-    refusals: 65,
+    root: '9c9f837fed12e6628344b38f57860bc7143f4e07126f9949241ebe28c03cc934',
+    versions: { 5: { from: 1, kinds: 53 } },
+    refusals: 69,
   },
 };
 

@@ -94,6 +94,7 @@ test('who may do what under version 1: towards the own patient / towards another
     team.assign           unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     team.link             unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     roster.set            unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
+    team.check            unknown       inactive      role          role          role          later         later         later         later         role          role          role          inactive
     keyring.seal          unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     key.request           unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     care.open             unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
@@ -198,6 +199,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     team.assign           unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     team.link             unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     roster.set            unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
+    team.check            unknown       inactive      role          role          role          none          none          none          none          role          role          role          inactive
     keyring.seal          unknown       inactive      + / care      care          role          + / care      care          care          care          role          role          role          inactive
     key.request           unknown       inactive      care          care          role          care          care          care          care          role          role          role          inactive
     care.open             unknown       inactive      none          none          role          none          none          none          none          role          role          role          inactive

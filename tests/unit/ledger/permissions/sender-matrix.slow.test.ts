@@ -264,6 +264,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     team.assign           rules-not-in-force
     team.link             rules-not-in-force
     roster.set            rules-not-in-force
+    team.check            rules-not-in-force
     keyring.seal          rules-not-in-force
     key.request           rules-not-in-force
     care.open             rules-not-in-force
@@ -357,6 +358,7 @@ test('the answers towards nobody that differ under the newest rules', () => {
     team.assign           team-unknown
     team.link             team-unknown
     roster.set            team-unknown
+    team.check            team-unknown
     keyring.seal          person-unknown
     key.request           not-in-care
     care.open             person-unknown

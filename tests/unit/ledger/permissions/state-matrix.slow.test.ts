@@ -121,6 +121,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     team.assign |  |  |  | - | -
     team.link |  |  |  | - | -
     roster.set |  |  |  |  |
+    team.check |  |  |  | - | -
     keyring.seal |  |  |  |  |
     key.request |  |  |  |  |
     care.open |  |  |  |  |
@@ -225,6 +226,7 @@ test('who may do what towards a patient under the newest rules, in every state o
     team.assign |  |  |  | - | -
     team.link |  |  |  | - | -
     roster.set |  |  |  |  |
+    team.check |  |  |  | - | -
     keyring.seal | patient custodian | custodian |  |  |
     key.request |  |  |  |  |
     care.open |  |  |  |  |

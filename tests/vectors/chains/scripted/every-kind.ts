@@ -88,6 +88,7 @@ function useVersion5Kinds(chain: Recorder): void {
   chain.must('registrar', 'team.assign', jobs(chain, team, { 'triage nurse': 'clinician' }));
   chain.must('registrar', 'team.change', teamChange(chain, team, ['registrar', 'triage nurse']));
   chain.must('registrar', 'team.link', { team, number: 1, keyNumber: 2, box: link('earlier key') });
+  chain.must('registrar', 'team.check', { team, throughMs: chain.timeMs });
 }
 
 const signAs = (name: string, domain: Parameters<typeof signTagged>[1], message: Uint8Array): Uint8Array =>
