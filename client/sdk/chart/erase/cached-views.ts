@@ -6,8 +6,12 @@ import type { CallOptions } from '../../transport/call-options.ts';
 /** These names are stored. Increase the number when the shape of a view changes. */
 export const RECORD_VIEW_NAMES = { keyInformation: 'holds 1', latest: 'latest 3' } as const;
 
+/** A long view continues in pages, whose names are numbered from 0. */
 export async function clearRecordViews({ account }: PhrClient, options: CallOptions): Promise<void> {
-  await Promise.all(
-    Object.values(RECORD_VIEW_NAMES).map((name) => account.keepView(name, utf8('{}'), options)),
-  );
+  const clear = async (name: string): Promise<void> => {
+    await account.keepView(name, utf8('{}'), options);
+    for (let page = 0; (await account.lastView(`${name}/${page}`, options)) !== undefined; page += 1)
+      await account.keepView(`${name}/${page}`, new Uint8Array(), options);
+  };
+  await Promise.all(Object.values(RECORD_VIEW_NAMES).map(clear));
 }

@@ -19,8 +19,9 @@ export type ReadMarks = ReadonlyMap<string, ReadMark>;
 /** Of this sign-in: a browser that keeps nothing knows them until then. */
 const known = new WeakMap<PhrClient, ReadMarks>();
 
-/** Name of the row in this browser. */
-const ROW = 'read marks';
+/** A row holds 256 KiB, and a mark takes up to 250 bytes. */
+const MARKS_PER_ROW = 1000;
+const rowName = (page: number): string => (page === 0 ? 'read marks' : `read marks ${page}`);
 
 const keysOf = ({ keys: { root, id } }: PhrClient): DraftKeys => draftKeys(root, id);
 
@@ -39,8 +40,12 @@ export async function loadReadMarks(client: PhrClient): Promise<ReadMarks> {
 }
 
 async function loadStoredMarks(client: PhrClient): Promise<[string, ReadMark][]> {
-  const row = await openRow('marks', keysOf(client), ROW).catch(() => undefined);
-  return (row?.value ?? []) as [string, ReadMark][];
+  const marks: [string, ReadMark][] = [];
+  for (let page = 0; marks.length >= page * MARKS_PER_ROW; page += 1) {
+    const row = await openRow('marks', keysOf(client), rowName(page)).catch(() => undefined);
+    marks.push(...((row?.value ?? []) as [string, ReadMark][]));
+  }
+  return marks;
 }
 
 /**
@@ -54,7 +59,10 @@ export async function saveReadMarks(client: PhrClient, changed: ReadMarks): Prom
   known.set(client, marks);
   const read = [...marks].flatMap(([other, { height }]) => (height === 0 ? [] : [[other, height]]));
   if (read.length > 0) saveCachedView(client, READ, read);
-  const row = sealRow(keysOf(client), ROW, utf8(JSON.stringify([...marks])));
-  await putRow('marks', row).catch(() => undefined);
+  const rows = Array.from({ length: Math.ceil(marks.size / MARKS_PER_ROW) }, (_, page) => {
+    const some = [...marks].slice(page * MARKS_PER_ROW, (page + 1) * MARKS_PER_ROW);
+    return sealRow(keysOf(client), rowName(page), utf8(JSON.stringify(some)));
+  });
+  for (const row of rows) await putRow('marks', row).catch(() => undefined);
   return marks;
 }

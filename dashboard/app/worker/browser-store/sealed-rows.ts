@@ -22,15 +22,23 @@ export const removeRow = (store: SealedStore, slot: string): Promise<unknown> =>
 export const rowsOf = (store: SealedStore, owner: string): Promise<SealedRow[]> =>
   storeRequest<SealedRow[]>(store, 'readonly', (rows) => rows.index('owner').getAll(owner));
 
-/** Opens a row that holds JSON; undefined when there is none. Rejects when these keys do not open it. */
+/** Undefined when there is no such row. Rejects when these keys do not open it. */
+export async function openRowBytes(
+  store: SealedStore,
+  keys: DraftKeys,
+  name: string,
+): Promise<{ bytes: Uint8Array; savedAtMs: number } | undefined> {
+  const slot = draftSlot(keys, name);
+  const row = await getRow(store, toHex(slot));
+  return row && { bytes: openDraft(keys, slot, row.box), savedAtMs: row.savedAtMs };
+}
+
+/** As `openRowBytes`, for a row that holds JSON. */
 export async function openRow(
   store: SealedStore,
   keys: DraftKeys,
   name: string,
 ): Promise<{ value: unknown; savedAtMs: number } | undefined> {
-  const slot = draftSlot(keys, name);
-  const row = await getRow(store, toHex(slot));
-  if (row === undefined) return undefined;
-  const text = new TextDecoder().decode(openDraft(keys, slot, row.box));
-  return { value: JSON.parse(text), savedAtMs: row.savedAtMs };
+  const row = await openRowBytes(store, keys, name);
+  return row && { value: JSON.parse(new TextDecoder().decode(row.bytes)), savedAtMs: row.savedAtMs };
 }

@@ -57,10 +57,13 @@ export function browserKeyringCache(person: Root): KeyringCache {
   };
 }
 
-/** Removes the keyrings that are sealed under these keys. */
+/** Removes the keyrings, read marks and lists that are sealed under these keys. */
 export async function clearKeyringCache(person: Root): Promise<void> {
   const keys = keysOf(person);
-  if (keys !== undefined) for (const slot of (await allOf(toHex(keys.owner))).keys()) await remove(slot);
+  if (keys === undefined) return;
+  for (const store of ['keyrings', 'marks'] as const)
+    for (const { slot } of await rowsOf(store, toHex(keys.owner)).catch(() => []))
+      await removeRow(store, slot).catch(() => undefined);
 }
 
 async function remove(slot: string): Promise<void> {

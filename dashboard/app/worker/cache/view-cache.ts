@@ -1,57 +1,137 @@
-import { utf8 } from '#crypto';
+/** Keeps what a page last showed, sealed at the node for the person's other devices, and on this device where that pays. */
 import type { PhrClient } from '#client/sdk';
 import { mapPerClient } from './per-client.ts';
+import {
+  deviceStore,
+  nodeStore,
+  readHead,
+  readText,
+  UNPAGED_CHARACTERS_MAX,
+  writeText,
+  type ViewHead,
+} from './view-pages.ts';
 
-/** The node forgets after a month what nobody kept again. */
-const KEPT_AGAIN_MS = 7 * 86_400_000;
-/** The length of a list tells little. */
-const PADDED_TO = 4096;
+/** The node forgets a view after a month, so an unchanged one is saved again after this long. */
+const RESAVE_MS = 7 * 86_400_000;
+/** A view that was not found is asked for again after this long, not after every block. */
+const REASK_MS = 15 * 60_000;
+const NODE_LAG_MS_MAX = 3_600_000;
 
-interface CachedView {
-  view: unknown;
-  keptAtMs: number;
+export interface SaveOptions {
+  /** Also keeps it on this device. An erasure cannot reach that copy, so use it only for views that quote no clinical content. */
+  readonly isOnDevice?: boolean;
+  /** The change is small, so the node's copy of a long view may stay an hour behind. */
+  readonly mayLag?: boolean;
 }
 
-/** What JSON would lose, and how it is made again: curves are typed arrays, and ranges may be open at one end. */
-const REMADE = {
+interface Slot {
+  view?: unknown;
+  loading?: Promise<void>;
+  /** When no view was last found. */
+  missedAtMs?: number;
+  /** The JSON of the view as it was last stored. */
+  stored?: string | undefined;
+  nodeAtMs: number;
+  nodePages: number;
+  devicePages: number;
+  isWriting?: boolean;
+  /** A save that waits for the running one. */
+  next?: SaveOptions | undefined;
+}
+
+/** What JSON would lose, and how to restore it: curves are typed arrays, and ranges may be open at one end. */
+const REVIVERS = {
   floats: (values: number[]) => Float64Array.from(values),
   bytes: (values: number[]) => Uint8Array.from(values),
   number: Number,
 };
 
-const textOf = (view: unknown): string =>
-  JSON.stringify(view, (_, value: unknown) => {
+const toJson = (view: unknown): string =>
+  JSON.stringify(view ?? null, (_, value: unknown) => {
     if (value instanceof Float64Array) return { $: 'floats', of: [...value] };
     if (value instanceof Uint8Array) return { $: 'bytes', of: [...value] };
     return typeof value === 'number' && !Number.isFinite(value) ? { $: 'number', of: `${value}` } : value;
   });
 
-const remade = (_: string, value: { $?: keyof typeof REMADE; of: number[] } | null): unknown =>
-  value?.$ === undefined ? value : REMADE[value.$](value.of);
+const revive = (_: string, value: { $?: keyof typeof REVIVERS; of: number[] } | null): unknown =>
+  value?.$ === undefined ? value : REVIVERS[value.$](value.of);
 
-/** Of this sign-in: what lies at the node is from before it. */
-const knownTo = mapPerClient<CachedView>();
+const slots = mapPerClient<Slot>();
 
-/** What a page said last, here or on another device, to be shown while it is made anew. */
-export async function loadCachedView<T>(client: PhrClient, name: string): Promise<T | undefined> {
-  const mine = knownTo(client);
-  if (!mine.has(name)) {
-    // A node of an older release has none, and one that is away gives none: then the page is made without it.
-    const bytes = await client.account.lastView(name).catch(() => undefined);
-    if (bytes !== undefined && !mine.has(name))
-      mine.set(name, JSON.parse(new TextDecoder().decode(bytes), remade) as CachedView);
-  }
-  return mine.get(name)?.view as T | undefined;
+function slotOf(client: PhrClient, name: string): Slot {
+  const slot = slots(client).get(name) ?? { nodeAtMs: 0, nodePages: 0, devicePages: 0 };
+  slots(client).set(name, slot);
+  return slot;
 }
 
-/** Nobody waits for it: what fails, or is too large, the next device makes from the beginning. */
-export function saveCachedView(client: PhrClient, name: string, view: unknown): void {
-  const last = knownTo(client).get(name);
-  const isKept = last && Date.now() - last.keptAtMs < KEPT_AGAIN_MS;
-  if (isKept && textOf(last.view) === textOf(view)) return;
-  const stored: CachedView = { view, keptAtMs: Date.now() };
-  knownTo(client).set(name, stored);
-  const text = textOf(stored);
-  const length = Math.ceil(text.length / PADDED_TO) * PADDED_TO;
-  void client.account.keepView(name, utf8(text.padEnd(length))).catch(() => undefined);
+/** The newest saved view, from this device or another. Undefined if there is none, or the node cannot be reached. */
+export async function loadCachedView<T>(client: PhrClient, name: string): Promise<T | undefined> {
+  const slot = slotOf(client, name);
+  if (!('view' in slot) && Date.now() >= (slot.missedAtMs ?? -Infinity) + REASK_MS) {
+    slot.loading ??= load(client, name, slot).finally(() => delete slot.loading);
+    await slot.loading;
+  }
+  return (slot.view ?? undefined) as T | undefined;
+}
+
+async function load(client: PhrClient, name: string, slot: Slot): Promise<void> {
+  const stores = [deviceStore(client), nodeStore(client)];
+  const heads = await Promise.all(stores.map((store) => readHead(store, name)));
+  const [onDevice, atNode] = heads;
+  if ('view' in slot) return;
+  slot.nodeAtMs = atNode?.keptAtMs ?? 0;
+  [slot.devicePages, slot.nodePages] = [onDevice?.pages?.count ?? 0, atNode?.pages?.count ?? 0];
+  for (const i of slot.nodeAtMs > (onDevice?.keptAtMs ?? 0) ? [1, 0] : [0, 1]) {
+    const [store, head] = [stores[i], heads[i]];
+    const text = store && head && (await readText(store, name, head));
+    if (text === undefined || 'view' in slot) continue;
+    slot.view = (JSON.parse(text, revive) as { view?: unknown }).view;
+    // A long view from the node counts as unsaved, so that a caller who keeps it on the device stores it there.
+    slot.stored = head === atNode && head?.pages ? undefined : toJson(slot.view);
+  }
+  slot.missedAtMs = Date.now();
+}
+
+/** Saves in the background. A view that is too long for the node is kept on this device, and a failed save is repeated by the next. */
+export function saveCachedView(
+  client: PhrClient,
+  name: string,
+  view: unknown,
+  options: SaveOptions = {},
+): void {
+  const slot = slotOf(client, name);
+  slot.view = view;
+  slot.next = { ...options, mayLag: options.mayLag === true && slot.next?.mayLag !== false };
+  if (slot.isWriting !== true) void writeAll(client, name, slot);
+}
+
+async function writeAll(client: PhrClient, name: string, slot: Slot): Promise<void> {
+  slot.isWriting = true;
+  for (let options = slot.next; options !== undefined; options = slot.next) {
+    slot.next = undefined;
+    await write(client, name, slot, options).catch(() => (slot.stored = undefined));
+  }
+  slot.isWriting = false;
+}
+
+async function write(client: PhrClient, name: string, slot: Slot, options: SaveOptions): Promise<void> {
+  const [json, keptAtMs] = [toJson(slot.view), Date.now()];
+  const ageMs = keptAtMs - slot.nodeAtMs;
+  if (json === slot.stored && ageMs < RESAVE_MS) return;
+  slot.stored = json;
+  const head: ViewHead = { text: `{"keptAtMs":${keptAtMs},"view":${json}}`, keptAtMs };
+  const toDevice = async (): Promise<void> => {
+    slot.devicePages = (await writeText(deviceStore(client), name, head, slot.devicePages)).pages;
+  };
+  // Some private windows keep nothing, and the node's copy then serves alone.
+  const isOnDevice = options.isOnDevice === true || slot.devicePages > 0;
+  const written = isOnDevice ? toDevice().catch(() => undefined) : undefined;
+  try {
+    if (options.mayLag && json.length > UNPAGED_CHARACTERS_MAX && ageMs < NODE_LAG_MS_MAX) return;
+    const { pages, fits } = await writeText(nodeStore(client), name, head, slot.nodePages);
+    [slot.nodePages, slot.nodeAtMs] = [pages, keptAtMs];
+    if (!fits && !isOnDevice) await toDevice();
+  } finally {
+    await written;
+  }
 }

@@ -1,11 +1,13 @@
 import { expect, it, vi } from 'vitest';
-import { toHex } from '#crypto';
+import { sha256, toHex, utf8 } from '#crypto';
+import { VIEW_BYTES_MAX } from '#node/api';
 import { entryCalls } from '../../../../dashboard/app/worker/entry/calls.ts';
 import { loadReadMarks, saveReadMarks } from '../../../../dashboard/app/worker/browser-store/read-marks.ts';
 import { loadCachedView, saveCachedView } from '../../../../dashboard/app/worker/cache/view-cache.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { NOVEMBER, openClinic, wearableReadings } from '../../sdk/support/clinic.ts';
+import { until } from '../../../until.ts';
 
 it('a request that went to her doctor is in her list, and does not wait for her', async () => {
   const { maria, alice, bob } = await openClinic();
@@ -50,7 +52,7 @@ async function twoDevices() {
   const atNode = new Map<string, Uint8Array>();
   vi.spyOn(maria.account, 'keepView').mockImplementation(async (name, view) => void atNode.set(name, view));
   vi.spyOn(next.account, 'lastView').mockImplementation(async (name) => atNode.get(name));
-  return { maria, next };
+  return { maria, next, atNode };
 }
 
 it('a page that was kept is the same on the next device, curves and open ranges too', async () => {
@@ -62,6 +64,20 @@ it('a page that was kept is the same on the next device, curves and open ranges 
   };
   saveCachedView(maria, 'page', page);
   expect(await loadCachedView(next, 'page')).toStrictEqual(page);
+});
+
+it('a view of a megabyte is kept in pages, which count only together and are blanked when it shrinks', async () => {
+  const { maria, next, atNode } = await twoDevices();
+  const rows = Array.from({ length: 16_000 }, (_, i) => toHex(sha256(utf8(`${i}`))));
+  saveCachedView(maria, 'list', rows);
+  await until(() => expect([...atNode.keys()]).toEqual(['list/0', 'list/1', 'list/2', 'list']));
+  for (const { length } of atNode.values()) expect(length).toBeLessThanOrEqual(VIEW_BYTES_MAX);
+  for (const [name, box] of new Map(atNode)) atNode.set(name.replace('list', 'mixed'), box);
+  atNode.set('mixed/1', atNode.get('list/0')!);
+  expect(await loadCachedView(next, 'list')).toEqual(rows);
+  expect(await loadCachedView(next, 'mixed')).toBeUndefined();
+  saveCachedView(maria, 'list', []);
+  await until(() => expect([0, 1, 2].map((i) => atNode.get(`list/${i}`)?.length)).toEqual([0, 0, 0]));
 });
 
 it('what was read on one device is read on the next', async () => {

@@ -1,0 +1,113 @@
+/**
+ * Stores a text of any length in a store of small boxes. A short text is one box. A long one is compressed and split into
+ * pages, and its box holds their number and digest, so that pages of two versions are never taken for one.
+ */
+import { concatBytes, draftKeys, sha256, toHex, utf8, type DraftKeys } from '#crypto';
+import { ClientError, type PhrClient } from '#client/sdk';
+import { openRowBytes, putRow, sealRow } from '../browser-store/sealed-rows.ts';
+
+/** Sizes are rounded up to this, so that they say little about the contents. */
+const PADDING_BYTES = 4096;
+const PAGE_BYTES = 60 * PADDING_BYTES;
+export const UNPAGED_CHARACTERS_MAX = 32 * 1024;
+
+export interface BoxStore {
+  readonly pagesMax: number;
+  get(name: string): Promise<Uint8Array | undefined>;
+  put(name: string, bytes: Uint8Array): Promise<unknown>;
+}
+
+/** The first box of a view. Without `pages`, `text` is the view itself. */
+export interface ViewHead {
+  readonly text: string;
+  readonly keptAtMs: number;
+  readonly pages?: { readonly count: number; readonly bytes: number; readonly digest: string };
+}
+
+/** The node keeps 4 MiB for each person. */
+export const nodeStore = ({ account }: PhrClient): BoxStore => ({
+  pagesMax: 12,
+  get: (name) => account.lastView(name),
+  put: (name, bytes) => account.keepView(name, bytes),
+});
+
+export function deviceStore({ keys: { root, id } }: PhrClient): BoxStore {
+  const keys = (): DraftKeys => {
+    // A lock overwrites the root, and anybody could open what is sealed under zeros.
+    if (root.every((byte) => byte === 0)) throw new ClientError('no-keys');
+    return draftKeys(root, id);
+  };
+  return {
+    pagesMax: 256,
+    get: async (name) => (await openRowBytes('marks', keys(), `view/${name}`))?.bytes,
+    put: async (name, bytes) => await putRow('marks', sealRow(keys(), `view/${name}`, bytes)),
+  };
+}
+
+/** Undefined if the store has none or cannot be reached. */
+export async function readHead(store: BoxStore, name: string): Promise<ViewHead | undefined> {
+  try {
+    const bytes = await store.get(name);
+    const text = bytes && new TextDecoder().decode(bytes).trimEnd();
+    if (text === undefined) return undefined;
+    const { keptAtMs = 0, pages } = JSON.parse(text) as Partial<ViewHead>;
+    return { text, keptAtMs, ...(pages && { pages }) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined if a page is missing or belongs to another version. */
+export async function readText(
+  store: BoxStore,
+  name: string,
+  { text, pages }: ViewHead,
+): Promise<string | undefined> {
+  if (pages === undefined) return text;
+  const parts = await Promise.all(
+    Array.from({ length: pages.count }, (_, i) => store.get(`${name}/${i}`).catch(() => undefined)),
+  );
+  const packed = concatBytes(...parts.filter((part) => part !== undefined)).slice(0, pages.bytes);
+  if (toHex(sha256(packed)) !== pages.digest) return undefined;
+  return await new Response(streamOf(packed).pipeThrough(new DecompressionStream('gzip'))).text();
+}
+
+/**
+ * Replaces the view, and blanks the pages of its predecessor, which may quote an erased record. A text that is too long for
+ * the store leaves it empty, and `fits` is then false.
+ * @param text JSON of an object that has `keptAtMs`
+ */
+export async function writeText(
+  store: BoxStore,
+  name: string,
+  { text, keptAtMs }: ViewHead,
+  pagesBefore: number,
+): Promise<{ pages: number; fits: boolean }> {
+  let [head, pages, fits] = [text, 0, true];
+  if (text.length > UNPAGED_CHARACTERS_MAX) {
+    const stream = streamOf(utf8(text)).pipeThrough(new CompressionStream('gzip'));
+    const packed = new Uint8Array(await new Response(stream).arrayBuffer());
+    const count = Math.ceil(packed.length / PAGE_BYTES);
+    fits = count <= store.pagesMax;
+    for (; fits && pages < count; pages += 1)
+      await store.put(
+        `${name}/${pages}`,
+        padded(packed.subarray(pages * PAGE_BYTES).subarray(0, PAGE_BYTES)),
+      );
+    const digest = toHex(sha256(packed));
+    head = JSON.stringify(fits ? { keptAtMs, pages: { count, bytes: packed.length, digest } } : {});
+  }
+  await store.put(name, padded(utf8(head)));
+  for (let i = pages; i < pagesBefore; i += 1) await store.put(`${name}/${i}`, new Uint8Array());
+  return { pages, fits };
+}
+
+const streamOf = (bytes: Uint8Array): ReadableStream<Uint8Array<ArrayBuffer>> =>
+  new Blob([bytes.slice()]).stream();
+
+/** Pads with spaces, which JSON ignores. */
+function padded(bytes: Uint8Array): Uint8Array {
+  const box = new Uint8Array(Math.ceil(bytes.length / PADDING_BYTES) * PADDING_BYTES).fill(0x20);
+  box.set(bytes);
+  return box;
+}
