@@ -183,5 +183,5 @@ export { mapConcurrently, SerialQueue } from './transport/concurrency.ts';
 export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';
 export type { AwaitedConsent, CardStatus } from './teams/card-status.ts';
 export type { HomeTeamNotice } from './teams/home-team-notices.ts';
-export type { PatientDetails } from './teams/patient-details.ts';
+export { detailsOf as patientDetailsOf, type PatientDetails } from './teams/patient-details.ts';
 export type { CareTeam, PendingAct } from './teams/teams.ts';

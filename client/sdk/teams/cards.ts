@@ -238,9 +238,11 @@ export class Cards {
   /**
    * Lists what the caller's teams must know about their home patients who have no account: cards that are unsealed or on
    * hold, and then the admissions and emergencies of the last 14 days, newest first. A referral is listed only while it
-   * runs. This reads an entry for each of the teams' patients, and unlocks no keys.
+   * runs. This reads an entry for each of the teams' patients, or only for `patients`, and unlocks no keys.
    */
-  async notices(options: CallOptions = {}): Promise<HomeTeamNotice[]> {
+  async notices(
+    options: CallOptions & { readonly patients?: readonly Uint8Array[] } = {},
+  ): Promise<HomeTeamNotice[]> {
     return await homeTeamNotices(this.#connection, options);
   }
 

@@ -52,7 +52,7 @@ type Admission = Extract<HomeTeamNotice, { kind: 'admission' }>;
 
 export async function homeTeamNotices(
   connection: Connection,
-  options: CallOptions,
+  { patients: chosen, ...options }: CallOptions & { readonly patients?: readonly Uint8Array[] },
 ): Promise<HomeTeamNotice[]> {
   const { keys, state } = connection;
   const joined = uniqueIds(await readCountedList(connection, 'teams-of', keys.id, options));
@@ -63,9 +63,9 @@ export async function homeTeamNotices(
     options,
   );
   const isMine = (team: Uint8Array): boolean => teams.some((one) => equalBytes(one, team));
-  const lists = await Promise.all(
-    teams.map((team) => readCountedList(connection, 'team-patients', team, options)),
-  );
+  const lists = chosen
+    ? [chosen]
+    : await Promise.all(teams.map((team) => readCountedList(connection, 'team-patients', team, options)));
   const patients = uniqueIds(lists.flat());
   const notices = await followState(
     state,

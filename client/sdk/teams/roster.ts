@@ -71,6 +71,16 @@ export class Roster {
     return list;
   }
 
+  /** Returns the entries of some of a team's patients, in order, or why one cannot be read. @throws ClientError as `list` does */
+  async details(
+    team: Uint8Array,
+    patients: readonly Uint8Array[],
+    options: CallOptions = {},
+  ): Promise<(PatientDetails | RosterGap)[]> {
+    await this.#requireAccess(team, options);
+    return await this.#entries.read(team, patients, options);
+  }
+
   /**
    * Writes the missing entries, as a member. It opens each of those patients' personal details, which her audit log shows.
    * `remaining` counts patients whose entries are still missing, for example because their records have no name.

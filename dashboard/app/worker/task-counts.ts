@@ -1,4 +1,7 @@
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
+import { listCountKey } from '#consensus/ledger';
+import { reuse, stateMark } from './cache/reuse.ts';
+import { careIndex } from './care/care-index.ts';
 import { ownInstitution } from './administrator/people.ts';
 import type { WorkerContext } from './rpc/context.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from './emergencies.ts';
@@ -25,9 +28,8 @@ export async function countProfessionalTasks(context: WorkerContext): Promise<Re
 }
 
 async function forDoctor(context: WorkerContext): Promise<Record<string, number>> {
-  const { signedIn, signal } = context;
   const [requests, unread, shares, acts, notices] = await Promise.all([
-    countOpenRequests(signedIn().client, { signal }),
+    countDoctorRequests(context),
     unreadMessages(context),
     underShares(context),
     countPendingActs(context),
@@ -40,6 +42,24 @@ async function forDoctor(context: WorkerContext): Promise<Record<string, number>
     '/doctor/pending': acts,
     '/doctor/card-patients': notices,
   };
+}
+
+/** A request and its answer appear in her change lists. Only a new request can raise the count from none. */
+async function countDoctorRequests(context: WorkerContext): Promise<number> {
+  const { client } = context.signedIn();
+  const { version, teams } = await careIndex(context);
+  const { count } = await reuse<{ listed: string; count: number }>(
+    client,
+    { name: 'open requests', mark: `${version}` },
+    async (last) => {
+      const owners = [client.keys.id, ...teams.map(({ id }) => fromHex(id))];
+      const keys = owners.map((owner) => listCountKey('requests-to', owner));
+      const listed = await stateMark(client, keys);
+      if (last?.listed === listed && last.count === 0) return last;
+      return { listed, count: await countOpenRequests(client, { signal: context.signal }) };
+    },
+  );
+  return count;
 }
 
 /** Shares that are new to her, and what was written under those that she has or gave. */

@@ -9,20 +9,36 @@ import { t } from '../../i18n/translate.ts';
 import { connectionState } from '../../state/network.ts';
 import { alertGroups, chartPath, worklist, type AlertGroup, type ChartAlert } from '../../state/worklist.ts';
 import type { HiddenAlert } from '../../worker/alerts/hidden-alerts.ts';
-import type { ChartScan } from '../../worker/alerts/scan-chart.ts';
+import type { ChartScan, WatchedChart } from '../../worker/alerts/scan-chart.ts';
 import { patientNameText } from '../common/name-text.ts';
 import { PatientDoctors } from '../doctor/phone-list.tsx';
 import { AcknowledgeButton } from './acknowledge-button.tsx';
 import { Ago, alertValueText } from './alert-value.tsx';
 
-const nameOf = ({ person, patient }: ChartScan | HiddenAlert): string => patientNameText(person, patient);
+const nameOf = ({ person, patient }: WatchedChart | HiddenAlert): string => patientNameText(person, patient);
 
 const keyOf = ({ alert }: ChartAlert): string => alert.id + alertValueText(alert);
 
 const charts = (): ChartScan[] => worklist.value?.charts ?? [];
 
-const isEverybodyChecked = (): boolean =>
-  worklist.value?.unwatched === undefined && !charts().some(({ isIncomplete }) => isIncomplete);
+/** Patients whose check failed, or whose keys the doctor lacks. */
+const unchecked = (): WatchedChart[] => [
+  ...charts().filter(({ isIncomplete }) => isIncomplete),
+  ...(worklist.value?.withoutKeys ?? []),
+];
+
+const isEverybodyChecked = (): boolean => unchecked().length === 0;
+
+/** An outage can leave thousands unchecked. */
+const UNCHECKED_NAMES_MAX = 12;
+
+function Unchecked() {
+  const names = unchecked().map(nameOf);
+  if (names.length === 0) return null;
+  const others = names.splice(UNCHECKED_NAMES_MAX).length;
+  if (others > 0) names.push(t('urgent.unchecked.others', { patients: others }));
+  return <Notice tone="halt" text={t('urgent.unchecked', { names: listText(names) })} />;
+}
 
 /** "None" is said only when every record was searched and the list is current. */
 function Nothing({ text }: { text: string }) {
@@ -34,9 +50,7 @@ function Nothing({ text }: { text: string }) {
 export function UrgentPanel() {
   const groups = alertGroups.value;
   const hidden = worklist.value?.hidden ?? [];
-  const unwatched = worklist.value?.unwatched ?? 0;
   const count = groups.length + hidden.length;
-  const unchecked = charts().filter(({ isIncomplete }) => isIncomplete);
   const isStale = worklist.value?.isStale === true || connectionState.value === 'lost';
   return (
     <div class={count > 0 ? 'worklist urgent-box' : 'worklist'} aria-live="polite">
@@ -55,10 +69,7 @@ export function UrgentPanel() {
         {hidden.map((alert) => (
           <HiddenNotice key={alert.patient} alert={alert} />
         ))}
-        {unwatched === 0 ? null : <Notice text={t('team.unwatched', { patients: unwatched })} />}
-        {unchecked.length === 0 ? null : (
-          <Notice tone="halt" text={t('urgent.unchecked', { names: listText(unchecked.map(nameOf)) })} />
-        )}
+        <Unchecked />
       </Panel>
     </div>
   );

@@ -135,12 +135,11 @@ function EmailHint() {
 }
 
 function Tasks({ view }: { view: DoctorHome }) {
-  const { requests, shared, emergencies } = view;
+  const { requests, shared, emergencies, sealedOut } = view;
   const counted = (page: string): number => taskCounts.value[page] ?? 0;
-  const sealed = (view.work ?? []).filter(({ isSealedOut }) => isSealedOut).length;
   const jobs = jobsToChoose(useOwnTeams());
   const tasks = [
-    { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealed },
+    { to: '/doctor/patients', icon: 'key', text: 'doctor.home.sealed', count: sealedOut },
     { to: '/doctor/requests', icon: 'people', text: 'doctor.home.requests', count: requests },
     { to: '/doctor/shared', icon: 'share', text: 'doctor.home.shared', count: shared },
     { to: '/doctor/emergency', icon: 'emergency', text: 'doctor.home.emergencies', count: emergencies },
@@ -183,12 +182,13 @@ function Tasks({ view }: { view: DoctorHome }) {
   );
 }
 
-function RecentActivity({ view: { work, isLooking } }: { view: DoctorHome }) {
+function RecentActivity({ view: { work, patients, isLooking } }: { view: DoctorHome }) {
   if (work === null) return <Loading what={t('doctor.home.looking')} />;
-  if (work.length === 0) return <EmptyState {...titleAndText('doctor.patients.none')} />;
+  if (patients === 0) return <EmptyState {...titleAndText('doctor.patients.none')} />;
   return (
     <Panel title={t('doctor.home.work')} icon="people">
       {isLooking ? <p role="status">{t('doctor.home.looking')}</p> : null}
+      {work.length === 0 ? <p class="soft">{t('doctor.home.work.none')}</p> : null}
       <List>
         {work.map(({ id, person, fresh, categories, newestMs, isIncomplete }) => (
           <ListRow
@@ -206,6 +206,11 @@ function RecentActivity({ view: { work, isLooking } }: { view: DoctorHome }) {
           </ListRow>
         ))}
       </List>
+      {patients > work.length ? (
+        <p>
+          <Link to="/doctor/patients">{t('doctor.home.work.more', { patients })}</Link>
+        </p>
+      ) : null}
     </Panel>
   );
 }

@@ -1,16 +1,21 @@
 import { Link, Notice } from '../../design/index.ts';
 import { t } from '../../i18n/translate.ts';
 import { useCall } from '../../state/use-call.ts';
-import type { WorkListRow } from '../../worker/doctor/work-list.ts';
+import { worklist } from '../../state/worklist.ts';
+import type { ActivityRow } from '../../worker/doctor/recent-activity.ts';
 import { patientNameText } from '../common/name-text.ts';
 import { KeyHelperList } from '../record/key-helpers.tsx';
 
-/** Each patient costs a few requests, and the list of recent activity marks all of them. */
+/** Each patient costs a few requests, and the worklist names all of them. */
 const PATIENTS_SHOWN_MAX = 8;
 
 /** Patients of whom the doctor lacks some keys, and whom she can ask for them. */
-export function MissingKeys({ work }: { work: readonly WorkListRow[] | null }) {
-  const rows = (work ?? []).filter(({ isIncomplete }) => isIncomplete).slice(0, PATIENTS_SHOWN_MAX);
+export function MissingKeys({ work }: { work: readonly ActivityRow[] | null }) {
+  const checked = (worklist.value?.charts ?? []).flatMap((chart) =>
+    chart.grant === null && !chart.isCarer ? { ...chart, id: chart.patient } : [],
+  );
+  const incomplete = [...checked, ...(work ?? [])].filter(({ isIncomplete }) => isIncomplete);
+  const rows = [...new Map(incomplete.map((row) => [row.id, row])).values()].slice(0, PATIENTS_SHOWN_MAX);
   return (
     <>
       {rows.map((row) => (
@@ -20,7 +25,7 @@ export function MissingKeys({ work }: { work: readonly WorkListRow[] | null }) {
   );
 }
 
-function MissingKeysOf({ row: { id, person } }: { row: WorkListRow }) {
+function MissingKeysOf({ row: { id, person } }: { row: Pick<ActivityRow, 'id' | 'person'> }) {
   const state = useCall('record.key-helpers', { patient: id });
   if (state.kind !== 'ready' || state.value === null) return null;
   return (

@@ -22,13 +22,14 @@ import { KeyChangeTasks } from '../account/key-change-tasks.tsx';
 import { CallResult } from '../common/call-result.tsx';
 import { patientNameText } from '../common/name-text.ts';
 import { ConfirmDialog } from '../common/confirm-dialog.tsx';
+import { RosterMatches } from '../team/roster-search.tsx';
 import { useCommit, type OnCommitted } from '../../state/use-confirmation.ts';
 
-/** Everybody this doctor is or was in charge of. */
+/** Everybody this doctor is or was in charge of. The search also finds her teams' patients. */
 export function Page() {
   const patients = useCall('doctor.patients', undefined);
   const { height, onDone } = useCommit(patients.reload);
-  const [name, setName] = useState('');
+  const [query, setQuery] = useState('');
   return (
     <PageLayout
       title={t('doctor.patients.title')}
@@ -42,10 +43,12 @@ export function Page() {
     >
       <CommitNotice height={height} />
       <CallResult state={patients}>
-        {(list) =>
-          list.length === 0 ? (
-            <EmptyState {...titleAndText('doctor.patients.none')} />
-          ) : (
+        {(list) => {
+          const found = list.filter(({ person, id }) =>
+            matchesName(`${patientNameText(person, id)} ${person.born} ${person.number ?? ''}`, query),
+          );
+          const loading = list.filter(({ isLoading }) => isLoading).length;
+          return (
             <>
               {list.some(({ state }) => state === 'waiting') ? <KeyChangeTasks /> : null}
               {list
@@ -58,18 +61,36 @@ export function Page() {
                   name="patient-name"
                   type="search"
                   label={t('doctor.patients.search')}
-                  value={name}
-                  onInput={setName}
+                  value={query}
+                  onInput={setQuery}
                 />
               </div>
-              <List
-                patients={list.filter(({ person, id }) => matchesName(patientNameText(person, id), name))}
-              />
+              {loading === 0 ? null : (
+                <p role="status">{t('doctor.patients.loading', { patients: loading })}</p>
+              )}
+              {found.length === 0 ? null : <List rows={found} />}
+              {query.trim() === '' ? (
+                list.length === 0 && <NoOwnPatients />
+              ) : (
+                <RosterMatches query={query} listed={found.map(({ id }) => id)} />
+              )}
             </>
-          )
-        }
+          );
+        }}
       </CallResult>
     </PageLayout>
+  );
+}
+
+function NoOwnPatients() {
+  const teams = useCall('team.mine', undefined);
+  if (teams.kind === 'loading') return null;
+  if (teams.kind === 'failed' || teams.value.length === 0)
+    return <EmptyState {...titleAndText('doctor.patients.none')} />;
+  return (
+    <p>
+      {t('doctor.patients.teams-only')} <Link to="/doctor/ward">{t('team.list.title')}</Link>
+    </p>
   );
 }
 
@@ -102,12 +123,7 @@ function GiveKeys({ row, onDone }: { row: PatientRow; onDone: OnCommitted }) {
   );
 }
 
-function List({ patients }: { patients: readonly PatientRow[] }) {
-  if (patients.length === 0) return <EmptyState title={t('doctor.patients.unfound')} />;
-  const isFormer = ({ state }: PatientRow): number => Number(state === 'ended');
-  const rows = patients.toSorted(
-    (a, b) => isFormer(a) - isFormer(b) || a.person.name.localeCompare(b.person.name),
-  );
+function List({ rows }: { rows: readonly PatientRow[] }) {
   const urgent = new Set(urgentAlerts.value.map(({ chart }) => chart.patient));
   return (
     <Table
@@ -136,6 +152,14 @@ function List({ patients }: { patients: readonly PatientRow[] }) {
           sort: ({ person }) => person.born ?? '',
           cell: ({ person }) => <Literal>{formatPhrase({ date: person.born })}</Literal>,
         },
+        ...(rows.some(({ person }) => person.number)
+          ? [
+              {
+                label: t('doctor.column.number'),
+                cell: ({ person }: PatientRow) => <Literal>{person.number ?? ''}</Literal>,
+              },
+            ]
+          : []),
         { label: t('doctor.column.home'), cell: ({ home }) => <Literal>{home}</Literal> },
         {
           label: t('doctor.column.state'),

@@ -18,9 +18,10 @@ import { useCall } from '../../state/use-call.ts';
 import type { AuditEntryView } from '../../worker/patient/audit-entries.ts';
 import type { RefusalRow } from '../../worker/patient/audit-log.ts';
 import { minuteText } from '../../i18n/format.ts';
-import { distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts';
+import { listText } from '../../i18n/locale.ts';
+import { automaticChecks, distinctRecords, groupIntoVisits } from '../../worker/patient/visits.ts';
 import { t, titleAndText } from '../../i18n/translate.ts';
-import { auditEntryText, isViewingEntry, recipientFacts } from './audit-text.ts';
+import { actorText, auditEntryText, isViewingEntry, recipientFacts } from './audit-text.ts';
 import { CallResult } from '../common/call-result.tsx';
 import { SHOW_MORE_COUNT, ShowMore } from '../common/show-more.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -66,6 +67,7 @@ export function Page({ parameters }: PageProps) {
               <>
                 <AuditEntryList
                   rows={view.rows.filter((row) => isShown(row, filter))}
+                  checks={automaticChecks(view.rows)}
                   isWhole={view.older === 0}
                 />
                 <ShowMore older={view.older} onMore={() => setLimit(2 * view.rows.length)} />
@@ -106,8 +108,13 @@ function KeyHistory({ patient, list }: { patient: string; list: 'keys' | 'card' 
 const isShown = (row: AuditEntryView, filter: Filter): boolean =>
   filter === 'all' || (!row.isOwn && (filter === 'others' || isViewingEntry(row)));
 
-function AuditEntryList({ rows: all, isWhole }: { rows: readonly AuditEntryView[]; isWhole: boolean }) {
-  const rows = groupIntoVisits(all);
+function AuditEntryList(props: {
+  rows: readonly AuditEntryView[];
+  checks?: ReadonlySet<number>;
+  isWhole: boolean;
+}) {
+  const { checks, isWhole } = props;
+  const rows = groupIntoVisits(props.rows, checks);
   if (rows.length === 0) {
     if (!isWhole) return null;
     return <EmptyState {...titleAndText('patient.accesses.empty')} />;
@@ -115,11 +122,47 @@ function AuditEntryList({ rows: all, isWhole }: { rows: readonly AuditEntryView[
   return (
     <section class="panel" aria-label={t('patient.accesses.list')}>
       <ul class="lines">
-        {rows.map((visit) => (
-          <Visit key={visit.at(-1)?.position} rows={visit} />
-        ))}
+        {rows.map((visit) => {
+          const position = visit.at(-1)?.position ?? -1;
+          const Group = checks?.has(position) === true ? Checks : Visit;
+          return <Group key={position} rows={visit} />;
+        })}
       </ul>
     </section>
+  );
+}
+
+/** One team's automatic checks. The ledger cannot tell why a member got the keys, so the text claims no more than it shows. */
+function Checks({ rows }: { rows: readonly AuditEntryView[] }) {
+  const [newest] = rows;
+  if (newest === undefined) return null;
+  const names = listText([...new Set(rows.map(actorText))]);
+  return (
+    <li>
+      <details>
+        <summary class="soft">
+          {t('team.history.checks', { team: newest.team?.name ?? '', times: rows.length, names })}
+        </summary>
+        <p class="soft small">{t('team.history.checks.text')}</p>
+        <Entries rows={rows} />
+      </details>
+      <span class="line-facts">
+        <Time atMs={newest.timeMs} />
+      </span>
+    </li>
+  );
+}
+
+function Entries({ rows }: { rows: readonly AuditEntryView[] }) {
+  return (
+    <ul class="lines">
+      {rows.map((row) => (
+        <li key={row.position}>
+          <a href={`${patientBase(row.ward)}/accesses/${row.position}`}>{auditEntryText(row)}</a>
+          <Time atMs={row.timeMs} />
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -141,14 +184,7 @@ function Visit({ rows }: { rows: readonly AuditEntryView[] }) {
       ) : (
         <details>
           <summary class="line-title">{auditEntryText({ ...newest, records })}</summary>
-          <ul class="lines">
-            {rows.map((row) => (
-              <li key={row.position}>
-                <a href={`${patientBase(newest.ward)}/accesses/${row.position}`}>{auditEntryText(row)}</a>
-                <Time atMs={row.timeMs} />
-              </li>
-            ))}
-          </ul>
+          <Entries rows={rows} />
         </details>
       )}
       <span class="line-facts">

@@ -14,10 +14,17 @@ import { ConfirmButton } from './confirm-button.tsx';
 
 const ROWS_SHOWN_MAX = 50;
 
-const nameOf = ({ id, details }: RosterRow): string =>
+export const nameOf = ({ id, details }: RosterRow): string =>
   details === null
     ? t('team.roster.unnamed', { number: shortId(id) })
     : [details.family, details.given].filter(Boolean).join(', ');
+
+export const identityOf = ({ details }: RosterRow): string =>
+  listText(
+    [details?.birthDate && formatPhrase({ date: details.birthDate }), details?.number].flatMap(
+      (one) => one || [],
+    ),
+  );
 
 /** A receptionist's list of the team's patients, with a search box. `only` narrows it to one patient. */
 export function Roster({ team, only }: { team: string; only?: string }) {
@@ -83,12 +90,6 @@ function Rows(props: {
   onDischarged: () => void;
 }) {
   const { team, rows, onCard, onDischarged } = props;
-  const identityOf = ({ details }: RosterRow): string =>
-    listText(
-      [details?.birthDate && formatPhrase({ date: details.birthDate }), details?.number].flatMap(
-        (one) => one || [],
-      ),
-    );
   const actions = (row: RosterRow) => (
     <div class="actions">
       <Button kind="secondary" label={`${t('card.title')}: ${nameOf(row)}`} onClick={() => onCard(row)}>
@@ -149,7 +150,7 @@ function PatientCard({ row, onBack }: { row: RosterRow; onBack: () => void }) {
   );
 }
 
-/** Tells a member how many patients the receptionists cannot find by name, and lets her add them. */
+/** Tells a member how many patients the team cannot find by name, and lets her add them. */
 export function MissingNames({ team }: { team: string }) {
   const state = useCall('team.roster', { team });
   const [isTried, setTried] = useState(false);

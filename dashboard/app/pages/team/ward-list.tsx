@@ -8,6 +8,7 @@ import {
   Notice,
   PageLayout,
   Table,
+  TextField,
 } from '../../design/index.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { listText } from '../../i18n/locale.ts';
@@ -20,6 +21,7 @@ import { PersonName } from '../common/person-name.tsx';
 import { CareEnd } from './care-teams.tsx';
 import { OwnTeam } from './own-team.tsx';
 import { Roster } from './roster.tsx';
+import { RosterMatches } from './roster-search.tsx';
 import { navigate } from '../../router/location.ts';
 import { PatientSearch } from '../common/patient-search.tsx';
 
@@ -28,14 +30,47 @@ export function Page() {
   return (
     <PageLayout title={t('team.list.title')} isWide>
       <OwnTeam>
-        {(team, _, { isReceptionist }) => (
+        {(team, _, { isReceptionist, hasRoster }) => (
           <>
             <p class="soft">{t(isReceptionist ? 'team.roster.lead' : 'team.list.lead')}</p>
-            {isReceptionist ? <Roster team={team} /> : <Patients team={team} />}
+            {isReceptionist ? (
+              <Roster team={team} />
+            ) : (
+              <Searchable key={team} team={team} hasRoster={hasRoster} />
+            )}
           </>
         )}
       </OwnTeam>
     </PageLayout>
+  );
+}
+
+/** Without a roster, the names of patients on other pages are unknown, so only the network can find them. */
+function Searchable({ team, hasRoster }: { team: string; hasRoster: boolean }) {
+  const [query, setQuery] = useState('');
+  const isSearching = query.trim() !== '';
+  return (
+    <>
+      {hasRoster ? (
+        <div class="filters" role="search">
+          <TextField
+            name="roster-search"
+            type="search"
+            label={t('team.roster.search')}
+            value={query}
+            onInput={setQuery}
+          />
+        </div>
+      ) : (
+        <div>
+          <PatientSearch onFound={({ id }) => navigate(`/doctor/patients/${id}`)} />
+        </div>
+      )}
+      {isSearching ? <RosterMatches team={team} query={query} /> : null}
+      <div class={isSearching ? undefined : 'stack'} hidden={isSearching}>
+        <Patients team={team} />
+      </div>
+    </>
   );
 }
 
@@ -50,11 +85,6 @@ function Patients({ team }: { team: string }) {
           <EmptyState title={t('team.list.none')} />
         ) : (
           <>
-            {pages === 1 ? null : (
-              <div>
-                <PatientSearch onFound={({ id }) => navigate(`/doctor/patients/${id}`)} />
-              </div>
-            )}
             {ending === 0 ? null : <Notice tone="wait" text={t('team.list.ending', { patients: ending })} />}
             <Table
               caption={t('team.list.title')}

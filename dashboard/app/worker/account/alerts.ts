@@ -1,13 +1,13 @@
 /** Alerts: recoveries, guardianships, erasure requests and suspensions that concern the user or somebody in their care. */
-import { equalBytes, personIdOf, toHex } from '#crypto';
+import { equalBytes, fromHex, personIdOf, toHex } from '#crypto';
 import {
   inChargeKeys,
   isCaredFor,
-  listCountKey,
   OBJECTION_WINDOW_MS,
   readCount,
   readErasureRequests,
   readerKeys,
+  readFormerDoctors,
   readGuardianships,
   readItem,
   readPerson,
@@ -25,7 +25,8 @@ import {
 import { recoveryKeyFingerprint } from './recovery-request.ts';
 import { blockTimesAt } from '../block-times.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { mapPerClient } from '../cache/per-client.ts';
+import { reuse, stateMark } from '../cache/reuse.ts';
+import { careIndex, type CareIndex } from '../care/care-index.ts';
 import {
   erasureWindowMs,
   followState,
@@ -91,9 +92,22 @@ interface Subject {
   rules: number;
 }
 
-/** @param sweepAgeMsMax how old the last look at all patients of the user's teams may be */
-export async function alertsOf(context: WorkerContext, sweepAgeMsMax = 0): Promise<Alert[]> {
-  const alerts = await findAlerts(context, sweepAgeMsMax);
+export async function alertsOf(context: WorkerContext): Promise<Alert[]> {
+  const { client, person } = context.signedIn();
+  const options = { signal: context.signal };
+  if (person.role === 'patient')
+    return await alertsAmong(context, await client.guardians.wards(client.keys.id, options));
+  if (person.role !== 'doctor') return await alertsAmong(context, []);
+  const index = await careIndex(context);
+  // The index notices only within a week that a guardian has lost her keys.
+  const listed = index.patients.filter(({ facts }) => facts.hasSecurityNotice ?? facts.expiresMs);
+  const unlisted = await unlistedPatients(context, index);
+  return await alertsAmong(context, [...listed.map(({ id }) => fromHex(id)), ...unlisted]);
+}
+
+/** The alerts about the user and these people. */
+async function alertsAmong(context: WorkerContext, people: readonly Uint8Array[]): Promise<Alert[]> {
+  const alerts = await findAlerts(context, people);
   const heights = alerts.flatMap((alert) => (alert.kind === 'suspension' ? alert.height : []));
   const timeOf = await blockTimesAt(context.signedIn().client, heights, { signal: context.signal });
   // A suspension can last for years; it is urgent only while it is new.
@@ -104,62 +118,71 @@ export async function alertsOf(context: WorkerContext, sweepAgeMsMax = 0): Promi
 
 /** The user's own erasure request is not urgent until it can be completed. */
 export async function pendingAlertKinds(context: WorkerContext): Promise<Alert['kind'][]> {
-  const { id } = context.signedIn().person;
-  const alerts = await alertsOf(context, LIST_AGE_MS_MAX);
+  const { id, role } = context.signedIn().person;
+  const alerts = await (role === 'doctor' ? recentDoctorAlerts(context) : alertsOf(context));
   return alerts
     .filter((alert) => alert.kind !== 'erasure' || alert.by !== id || alert.mayComplete)
     .map(({ kind }) => kind);
 }
 
-/** The user, and everybody for whom the user is or was a doctor or guardian. */
-async function peopleAround(
-  { signedIn, signal }: WorkerContext,
-  sweepAgeMsMax: number,
-): Promise<Uint8Array[]> {
-  const { client, person } = signedIn();
-  const { id } = client.keys;
-  if (person.role === 'patient') return [id, ...(await client.guardians.wards(id, { signal }))];
-  if (person.role !== 'doctor') return [id];
-  const [assigned, { get }] = await Promise.all([
-    client.care.patientIds(id, { signal }),
-    client.read([listCountKey('teams-of', id)], { signal }),
+/** Runs after every block. Objections have at least a week, so what no change list announces may be an hour late. */
+async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
+  const { client } = context.signedIn();
+  const { id: me } = client.keys;
+  const [index, own] = await Promise.all([
+    careIndex(context),
+    stateMark(client, [stateKeys.recovery(me), stateKeys.erasureRequests(me)]),
   ]);
-  // Former teams count too, because a doctor whom an administrator removed can still object.
-  if (readCount(get, 'teams-of', id) === 0) return [id, ...assigned];
-  // A practice has thousands of patients, so look only at those whom the directory or the last sweep points to.
-  const homes = currentInstitutions(client).map((home) => home.id);
-  const { entries } = await client.people.listed(homes, ['recovery', 'guardianship'], { signal });
-  const teams = await client.teams.mine({ signal });
-  const members = teams.flatMap((team) => team.members.map((member) => member.person));
-  const closed = await closedByDoctors(client, members, signal);
-  const swept = await sweepTeamPatients(client, sweepAgeMsMax, signal);
-  return [id, ...assigned, ...closed, ...swept, ...entries.map((entry) => entry.person.id)];
+  const flagged = index.patients.filter(({ facts }) => facts.hasSecurityNotice);
+  const left = index.patients.filter(({ facts }) => facts.isClosed ?? facts.own?.mayObject);
+  const ties = [...index.teams, ...left].map(({ id }) => id).join();
+  const unlisted = await reuse(client, { name: 'unlisted patients', mark: ties }, () =>
+    unlistedPatients(context, index),
+  );
+  const mark = [
+    own,
+    ...unlisted.map((id) => toHex(id)),
+    ...flagged.map(({ id, facts }) => id + facts.revision),
+  ];
+  return await reuse(client, { name: 'security notices', mark: mark.join() }, () =>
+    alertsAmong(context, [...flagged.map(({ id }) => fromHex(id)), ...unlisted]),
+  );
 }
 
-/** Objections have at least a week, so the lists behind the count of alerts can be an hour old. */
-const LIST_AGE_MS_MAX = 3_600_000;
-const sweeps = mapPerClient<{ atMs: number; ids: Uint8Array[] }, 'last'>();
-
-/** The patients of the user's present and former teams who are suspended or have an erasure request. No directory lists them. */
-async function sweepTeamPatients(
-  client: PhrClient,
-  ageMsMax: number,
-  signal: AbortSignal,
+/** Patients for whom a doctor may object, although they are not on her change lists. */
+async function unlistedPatients(
+  { signedIn, signal }: WorkerContext,
+  index: CareIndex,
 ): Promise<Uint8Array[]> {
-  const last = sweeps(client).get('last');
-  if (last !== undefined && ageMsMax > 0 && Date.now() < last.atMs + ageMsMax) return last.ids;
+  const { client } = signedIn();
+  const former = index.patients.flatMap(({ id, facts }) => (facts.own?.mayObject ? [fromHex(id)] : []));
+  const closed =
+    index.teams.length === 0 ? [] : await index.closedRecords(() => closedByColleagues(client, signal));
+  const ofFormerTeams = index.hasFormerTeams ? await formerTeamPatients(client, signal) : [];
+  return [...former, ...closed.map((id) => fromHex(id)), ...ofFormerTeams];
+}
+
+/** A doctor whom an administrator removed from a team can object for its patients for a while. */
+async function formerTeamPatients(client: PhrClient, signal: AbortSignal): Promise<Uint8Array[]> {
+  const { id: me } = client.keys;
   const itemsOf = (get: Get, list: 'teams-of' | 'team-patients', owner: Uint8Array): Uint8Array[] =>
     Array.from({ length: readCount(get, list, owner) }, (_, i) => readItem(get, list, owner, i) ?? []).flat();
-  const ids = await followState(
+  const patients = await followState(
     client,
-    (get) =>
-      itemsOf(get, 'teams-of', client.keys.id)
-        .flatMap((team) => itemsOf(get, 'team-patients', team))
-        .filter((id) => isSuspendedOrErasing(get, id)),
+    (get, { timeMs }) =>
+      itemsOf(get, 'teams-of', me)
+        .filter((team) => readFormerDoctors(get, team, timeMs).some(({ doctor }) => equalBytes(doctor, me)))
+        .flatMap((team) => itemsOf(get, 'team-patients', team)),
     { signal },
   );
-  sweeps(client).set('last', { atMs: Date.now(), ids });
-  return ids;
+  if (patients.length === 0) return [];
+  // A practice has thousands of patients, and the directory lists recoveries and guardianships more cheaply.
+  const homes = currentInstitutions(client).map((home) => home.id);
+  const [{ entries }, others] = await Promise.all([
+    client.people.listed(homes, ['recovery', 'guardianship'], { signal }),
+    followState(client, (get) => patients.filter((id) => isSuspendedOrErasing(get, id)), { signal }),
+  ]);
+  return [...others, ...entries.map((entry) => entry.person.id)];
 }
 
 function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
@@ -168,33 +191,24 @@ function isSuspendedOrErasing(get: Get, id: Uint8Array): boolean {
   return person?.status === 'suspended' || requests !== undefined;
 }
 
-const closedRecords = mapPerClient<{ atMs: number; ids: Uint8Array[] }>();
-
-/** The records that the doctors among these people have closed. The patient whose record one was merged into can ask to erase it. */
-async function closedByDoctors(
-  client: PhrClient,
-  members: readonly Uint8Array[],
-  signal: AbortSignal,
-): Promise<Uint8Array[]> {
-  const closedBy = async (member: Uint8Array): Promise<Uint8Array[]> => {
-    const known = closedRecords(client).get(toHex(member));
-    if (known !== undefined && Date.now() < known.atMs + LIST_AGE_MS_MAX) return known.ids;
-    const { entries } = await client.people.acts(member, { signal });
-    const ids = entries.flatMap(({ kind, about }) => (kind === 'person.close' ? about : []));
-    closedRecords(client).set(toHex(member), { atMs: Date.now(), ids });
-    return ids;
-  };
-  const { get } = await client.read(members.map(stateKeys.person), { signal });
-  const doctors = members.filter((id) => readPerson(get, id)?.role === 'doctor');
-  return (await mapConcurrently(doctors, closedBy)).flat();
+/** The records that her teams' doctors have closed. The patient into whose record one was merged can ask to erase it. */
+async function closedByColleagues(client: PhrClient, signal: AbortSignal): Promise<string[]> {
+  const members = (await client.teams.mine({ signal })).flatMap((team) => team.members);
+  const closed = await mapConcurrently(
+    members.filter(({ role }) => role === 'doctor'),
+    async ({ person }) => {
+      const { entries } = await client.people.acts(person, { signal });
+      return entries.flatMap(({ kind, about }) => (kind === 'person.close' ? about : []));
+    },
+  );
+  return closed.flat().map((id) => toHex(id));
 }
 
-/** A doctor has hundreds of patients and this runs after every block, so a first, small read sorts out the quiet ones. */
-async function findAlerts(context: WorkerContext, sweepAgeMsMax: number): Promise<Alert[]> {
+/** A first, small read sorts out the quiet ones. */
+async function findAlerts(context: WorkerContext, around: readonly Uint8Array[]): Promise<Alert[]> {
   const { client } = context.signedIn();
   const [me, options] = [client.keys.id, { signal: context.signal }];
-  const around = await peopleAround(context, sweepAgeMsMax);
-  const people = [...new Map(around.map((id) => [toHex(id), id])).values()];
+  const people = [...new Map([me, ...around].map((id) => [toHex(id), id])).values()];
   const keysOf = (id: Uint8Array): Uint8Array[] => [
     stateKeys.person(id),
     stateKeys.recovery(id),

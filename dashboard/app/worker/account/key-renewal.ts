@@ -1,4 +1,5 @@
 import { ClientError, updateOwner, type PhrClient } from '#client/sdk';
+import { checkPatientKeys } from '../care/key-check.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The pages that somebody waits for come first. */
@@ -18,6 +19,7 @@ export function renewKeysLater({ account }: Pick<WorkerContext, 'account'>): voi
     if (['doctor', 'staff'].includes(person.role) && person.state === 'active') await renewTeamKeys(client);
     const isHolder = person.role === 'patient' || person.role === 'doctor';
     if (isHolder && person.state === 'active') await renewKeys(client, isHere);
+    if (person.role === 'doctor' && person.state === 'active') await checkPatientKeys(client, isHere);
     if (person.role === 'patient' && person.state === 'active' && isHere()) await copyCorrection(client);
   };
   setTimeout(() => void renew().catch(() => undefined), AFTER_MS);
@@ -35,9 +37,7 @@ async function copyCorrection(client: PhrClient): Promise<void> {
 
 async function renewKeys(client: PhrClient, isHere: () => boolean): Promise<void> {
   const { id } = client.keys;
-  const [wards, inCharge] = await Promise.all([client.guardians.wards(id), client.care.patients(id)]);
-  const patients = inCharge.filter(({ status, hasKeys }) => status === 'active' && hasKeys);
-  for (const patient of [id, ...wards, ...patients.map((one) => one.patient)]) {
+  for (const patient of [id, ...(await client.guardians.wards(id))]) {
     if (!isHere()) return;
     try {
       await client.care.renewKeys(patient);

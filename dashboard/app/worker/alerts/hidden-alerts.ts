@@ -1,8 +1,9 @@
 /** Urgent values that a doctor is mailed about and cannot open. Nodes mail every responder, because they cannot tell who can. */
 import { fromHex, toHex } from '#crypto';
-import { readNotices, stateKeys } from '#consensus/ledger';
-import { mapConcurrently, type CallOptions, type PhrClient } from '#client/sdk';
+import { mapConcurrently, type PhrClient } from '#client/sdk';
+import { reuse } from '../cache/reuse.ts';
 import type { ChartScan, WatchedChart } from './scan-chart.ts';
+import type { Candidate } from './watched-charts.ts';
 
 export interface HiddenAlert extends Pick<WatchedChart, 'patient' | 'person'> {
   /** When the newest of these values was written. */
@@ -10,56 +11,32 @@ export interface HiddenAlert extends Pick<WatchedChart, 'patient' | 'person'> {
   reason: 'no-keys' | 'not-shared' | 'unread';
 }
 
-interface NoticedChart {
-  chart: WatchedChart;
-  /** Hex. */
-  records: string[];
-}
-
-/** The open notices of each patient. Read them before the scans, or a value that arrives in between would count as hidden. */
-export async function readOpenNotices(
-  client: PhrClient,
-  charts: readonly WatchedChart[],
-  options: CallOptions,
-): Promise<NoticedChart[]> {
-  if (charts.length === 0) return [];
-  const distinct = [...new Map(charts.map((chart) => [chart.patient, chart])).values()];
-  const { get } = await client.read(
-    distinct.map(({ patient }) => stateKeys.notices(fromHex(patient))),
-    options,
-  );
-  return distinct
-    .map((chart) => ({
-      chart,
-      records: readNotices(get, fromHex(chart.patient)).open.map(({ record }) => toHex(record)),
-    }))
-    .filter(({ records }) => records.length > 0);
-}
-
-/** One entry for each patient with a notice whose record no scan has found. */
+/** One entry for each patient with a notice whose record no scan has found. The notices must be older than the scans. */
 export async function findHiddenAlerts(
   client: PhrClient,
-  noticed: readonly NoticedChart[],
+  candidates: readonly Candidate[],
   scans: readonly ChartScan[],
-  options: CallOptions,
 ): Promise<HiddenAlert[]> {
   const found = new Set(scans.flatMap(({ alerts }) => alerts.flatMap(({ records }) => records)));
-  const rows = await mapConcurrently(noticed, async ({ chart, records }): Promise<HiddenAlert[]> => {
-    const { patient, person } = chart;
-    const missing = records.filter((record) => !found.has(record));
+  const noticed = new Map(candidates.flatMap((one) => (one.facts.notices ? [[one.chart.patient, one]] : [])));
+  const rows = await mapConcurrently([...noticed], async ([patient, candidate]): Promise<HiddenAlert[]> => {
+    const { chart, facts } = candidate;
+    const missing = (facts.notices ?? []).map(({ record }) => record).filter((record) => !found.has(record));
     if (missing.length === 0) return [];
     // The record may have been erased, or acknowledged during the scan.
-    const { open } = await client.alerts.notices(fromHex(patient), options);
+    const { open } = await reuse(client, { name: `notices ${patient}`, mark: facts.revision }, () =>
+      client.alerts.notices(fromHex(patient)),
+    );
     const newest = open.findLast(({ record }) => missing.includes(toHex(record)));
     if (newest === undefined) return [];
     const hers = scans.filter((scan) => scan.patient === patient);
-    const named = [person, ...hers.map((scan) => scan.person)].find(({ name }) => name !== '') ?? person;
-    return [{ patient, person: named, timeMs: newest.timeMs, reason: reasonFor(chart, hers) }];
+    const person = [chart, ...hers].map((one) => one.person).find(({ name }) => name !== '') ?? chart.person;
+    return [{ patient, person, timeMs: newest.timeMs, reason: reasonFor(candidate, hers) }];
   });
   return rows.flat().toSorted((a, b) => b.timeMs - a.timeMs);
 }
 
-function reasonFor({ grant }: WatchedChart, scans: readonly ChartScan[]): HiddenAlert['reason'] {
-  if (grant === null) return scans.length === 0 ? 'no-keys' : 'unread';
+function reasonFor({ chart, isReadable }: Candidate, scans: readonly ChartScan[]): HiddenAlert['reason'] {
+  if (chart.grant === null) return isReadable ? 'unread' : 'no-keys';
   return scans.some(({ isIncomplete }) => isIncomplete) ? 'unread' : 'not-shared';
 }

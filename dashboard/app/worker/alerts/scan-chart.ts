@@ -3,7 +3,7 @@ import { fromHex, toHex, utf8 } from '#crypto';
 import { buildDisplayContext, isReplaced, type OpenedRecord } from '#client/sdk';
 import { upcomingAppointments, type Phrase } from '#client/clinical';
 import type { ChartAccess } from '../record/chart-access.ts';
-import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
 import { alertView, type AlertView } from './alert-view.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -26,7 +26,7 @@ interface ChartWork {
   silent: { record: string; lastMs: number }[];
   /** Records that are out of range or were not checked, that raised no alert and that no doctor has reviewed. */
   review: { records: string[]; categories: string[]; newestMs: number } | null;
-  /** Of today and tomorrow, and any later one of their months. */
+  /** Those of today and tomorrow, and any later one in the same months. */
   appointments: { what: Phrase; start: string }[];
   /** There may be more than was found. */
   isIncomplete: boolean;
@@ -36,8 +36,15 @@ interface ChartWork {
   untilMs: number;
 }
 
-/** `token`: the record's change token when the scan began. */
-export type ChartScan = WatchedChart & ChartWork & { token: string };
+/** A scan that found nothing. */
+export interface ChartCheck extends Pick<ChartWork, 'sinceMs'> {
+  /** The clinician's tie and the chart's newest record when the scan began; empty if the chart needs a scan. */
+  token: string;
+  untilMs?: number;
+}
+
+/** `revision` and `erasures` are the chart's when the scan was last brought up to date. */
+export type ChartScan = WatchedChart & ChartWork & ChartCheck & { revision?: string; erasures?: string };
 
 export const NO_WORK: ChartWork = {
   alerts: [],
@@ -52,27 +59,24 @@ export const NO_WORK: ChartWork = {
 export const hasWork = ({ alerts, silent, review, appointments, isIncomplete }: ChartWork): boolean =>
   alerts.length + silent.length + appointments.length > 0 || review !== null || isIncomplete;
 
-/** The first scan of a record goes through all of it, so that an alert is found however old it is. */
+/** Finds the alerts among the records written since `sinceMs`, and whatever else the worklist shows. */
 export async function scanChart(
   access: ChartAccess,
-  { grant, person, isCovering, isCarer }: WatchedChart,
-  before: ChartScan | undefined,
-): Promise<ChartWork & Pick<WatchedChart, 'person'>> {
+  { grant, isCovering, isCarer }: WatchedChart,
+  sinceMs: number,
+): Promise<ChartWork> {
   const { client, patient, options } = access;
   const nowMs = Date.now();
   const source = grant === null ? { patient } : { grant: fromHex(grant) };
-  const sinceMs = before?.sinceMs ?? 0;
   const { alerts, complete } = await client.alerts.list({ ...source, sinceMs }, options);
   const urgent = new Set(alerts.flatMap(({ hits }) => hits.map(({ recordId }) => toHex(recordId))));
-  const [{ silent, nextMs }, outside, appointments] = await Promise.all([
+  const [{ silent, nextMs }, outside, booked] = await Promise.all([
     client.alerts.silentDevices(source, options),
     client.alerts.toReview(source, options),
-    grant === null && !isCovering && !isCarer ? appointmentsAhead(access, nowMs) : [],
+    grant === null && !isCovering && !isCarer ? appointmentsAhead(access, nowMs) : undefined,
   ]);
   const review = outside.hits.filter(({ recordId }) => !urgent.has(toHex(recordId)));
-  // Appointments and results to review depend on the date, so a scan that can have them is repeated daily.
-  const lifetimeMs = isCarer && complete && review.length === 0 ? Number.POSITIVE_INFINITY : DAY_MS;
-  const work: ChartWork = {
+  return {
     alerts: alerts.map(alertView),
     // Acknowledging the silence would acknowledge the urgent value in the same record, so that comes first.
     silent: silent
@@ -86,32 +90,34 @@ export async function scanChart(
             categories: [...new Set(review.map(({ compartment }) => compartment.category))],
             newestMs: review.reduce((newest, { timeMs }) => Math.max(newest, timeMs), 0),
           },
-    appointments,
+    appointments: booked?.appointments ?? [],
     isIncomplete: !complete,
     sinceMs: complete
       ? Math.min(nowMs - OVERLAP_MS, ...alerts.map(({ hits }) => hits[0]?.timeMs ?? 0))
       : sinceMs,
-    untilMs: Math.min(nextMs ?? Number.POSITIVE_INFINITY, nowMs + lifetimeMs),
+    untilMs: Math.min(nextMs ?? Infinity, booked?.nextMs ?? Infinity, complete ? Infinity : nowMs + DAY_MS),
   };
-  const isNamed = grant === null && hasWork(work);
-  return { ...work, person: isNamed ? await tryLoadPatientIdentity(access) : person };
 }
 
 const monthOf = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 7);
 
+/** Opens only those of the present months. `nextMs` is when a later month that has one comes into view. */
 async function appointmentsAhead(
   { client, patient, options }: ChartAccess,
   nowMs: number,
-): Promise<ChartWork['appointments']> {
+): Promise<Pick<ChartWork, 'appointments'> & { nextMs: number }> {
   const months = [...new Set([nowMs - DAY_MS, nowMs + 2 * DAY_MS].map(monthOf))];
   const wanted = {
     patient,
     categories: ['encounter'],
-    months,
     keywords: 'type:Appointment',
     isByPeople: true,
   };
-  const hits = (await client.records.search(wanted, options)).hits.filter((hit) => !isReplaced(hit));
+  const all = (await client.records.search(wanted, options)).hits.filter((hit) => !isReplaced(hit));
+  const hits = all.filter(({ compartment }) => months.includes(compartment.period));
+  const later = all
+    .map(({ compartment }) => Date.parse(`${compartment.period}-01T00:00Z`) - 2 * DAY_MS)
+    .filter((timeMs) => timeMs > nowMs);
   const read = (records: readonly OpenedRecord[]): Promise<Uint8Array> => {
     const ahead = upcomingAppointments({ ...buildDisplayContext(records, undefined), nowMs: nowMs - DAY_MS });
     const booked = ahead.filter(({ isOff }) => !isOff).map(({ what, start }) => ({ what, start }));
@@ -121,5 +127,6 @@ async function appointmentsAhead(
     ...options,
     slot: `appointments/${toHex(patient)}`,
   });
-  return JSON.parse(new TextDecoder().decode(digest)) as ChartWork['appointments'];
+  const appointments = JSON.parse(new TextDecoder().decode(digest)) as ChartWork['appointments'];
+  return { appointments, nextMs: Math.min(...later) };
 }

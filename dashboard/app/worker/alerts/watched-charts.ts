@@ -1,65 +1,105 @@
-/** The patients on a clinician's worklist: her own, her teams', those she covers for, and those of her running shares. */
-import { toHex } from '#crypto';
-import { readRunningGrants, stateKeys } from '#consensus/ledger';
-import { receivedShares } from '#client/sdk';
-import { doctorAssignments } from '../record/chart-access.ts';
-import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
+/** The charts on a clinician's worklist: of her own patients, her teams', those she covers for, and those of her running shares. */
+import { fromHex, toHex } from '#crypto';
+import { listCountKey, readAuditCount, readRunningGrants, stateKeys } from '#consensus/ledger';
+import { receivedShares, type PhrClient } from '#client/sdk';
+import { reuse, stateMark } from '../cache/reuse.ts';
+import { readChartFacts, type ChartFacts } from '../care/care-facts.ts';
+import { isInCharge, type CareIndex, type CarePatient } from '../care/care-index.ts';
+import { personOf } from '../care/patient-names.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import type { WatchedChart } from './scan-chart.ts';
-import { watchedTeamPatients } from '../team/watched-patients.ts';
 
 /** A share of neither has no values to watch, and searching it would only fill the patient's audit log. */
 const WATCHED_CATEGORIES: ReadonlySet<string> = new Set(['vital-signs', 'laboratory']);
 
-/** `isReadable`: the doctor has the keys, or a share that can hold values. */
-type Candidate = WatchedChart & { isReadable: boolean };
-
-export async function watchedCharts(
-  context: WorkerContext,
-): Promise<{ watched: Candidate[]; unwatched: number }> {
-  const [assignments, shared, team] = await Promise.all([
-    doctorAssignments(context),
-    sharedCharts(context),
-    watchedTeamPatients(context),
-  ]);
-  const own = assignments
-    .filter(({ status }) => status === 'active')
-    .map(({ patient, hasKeys, isCovering = false }) => ({
-      patient: toHex(patient),
-      grant: null,
-      person: UNNAMED_PATIENT,
-      isCovering,
-      isReadable: hasKeys,
-    }));
-  const withKeys = new Set(own.filter(({ isReadable }) => isReadable).map(({ patient }) => patient));
-  const cared = team.watched
-    .filter((patient) => !withKeys.has(patient))
-    .map((patient) => ({ patient, grant: null, person: UNNAMED_PATIENT, isCarer: true, isReadable: true }));
-  for (const { patient } of cared) withKeys.add(patient);
-  const inCare = new Set([...team.unwatched, ...own.map(({ patient }) => patient)]);
-  return {
-    watched: [...own, ...cared, ...shared.filter(({ patient }) => !withKeys.has(patient))],
-    unwatched: [...inCare].filter((patient) => !withKeys.has(patient)).length,
-  };
+export interface Candidate {
+  readonly chart: WatchedChart;
+  readonly facts: ChartFacts;
+  /** The clinician has the keys, or a share that can hold values. */
+  readonly isReadable: boolean;
+  /** Undefined for a share. */
+  readonly entry?: CarePatient;
 }
 
-async function sharedCharts({ signedIn, signal }: WorkerContext): Promise<Candidate[]> {
-  const { client } = signedIn();
-  const shares = (await receivedShares(client, { signal })).filter(({ state }) => state === 'running');
+export async function watchedCharts(context: WorkerContext, index: CareIndex): Promise<Candidate[]> {
+  const inCare = index.patients.flatMap((entry): Candidate[] => {
+    const { id: patient, facts } = entry;
+    const isCarer = !isInCharge(entry) && index.fullPeriods(entry).length > 0;
+    if (facts.isErased || (!isCarer && facts.own?.status !== 'active')) return [];
+    const tie = isCarer ? { isCarer } : { isCovering: facts.own?.isCovering === true };
+    const chart = { patient, grant: null, person: personOf(entry), ...tie };
+    return [{ chart, facts, entry, isReadable: isCarer || isInCharge(entry) }];
+  });
+  const withKeys = new Set(inCare.flatMap(({ chart, isReadable }) => (isReadable ? chart.patient : [])));
+  const { client, person } = context.signedIn();
+  const shared = person.role === 'doctor' ? await sharedCharts(client, index, withKeys) : [];
+  return [...inCare, ...shared];
+}
+
+interface RunningShare extends Pick<Candidate, 'chart' | 'isReadable'> {
+  readonly expiresAtMs: number;
+}
+
+/** A delegate has no change list, so each shared chart costs two entries after every block. */
+async function sharedCharts(
+  client: PhrClient,
+  index: CareIndex,
+  withKeys: ReadonlySet<string>,
+): Promise<Candidate[]> {
+  const { shares: all } = await reuse<{ mark: string; shares: RunningShare[] }>(
+    client,
+    { name: 'running shares', mark: `${index.version}` },
+    async (last) => {
+      const { id } = client.keys;
+      const mark = await stateMark(client, [listCountKey('grants-to', id), stateKeys.keyHistory(id)]);
+      return last?.mark === mark ? last : { mark, shares: await runningShares(client) };
+    },
+  );
+  const shares = all.filter(
+    ({ chart, expiresAtMs }) => Date.now() < expiresAtMs && !withKeys.has(chart.patient),
+  );
   if (shares.length === 0) return [];
-  const patients = shares.map(({ grant }) => grant.patient);
-  const { get } = await client.read(patients.map(stateKeys.runningGrants), { signal });
-  const running = new Set(
-    patients
-      .flatMap((patient) => readRunningGrants(get, patient, Date.now()))
-      .map(({ grant }) => toHex(grant)),
+  const patients = shares.map(({ chart }) => fromHex(chart.patient));
+  const [versions, { get }] = await Promise.all([
+    client.changes.charts(patients),
+    client.read(patients.map(stateKeys.auditCount)),
+  ]);
+  const candidates = shares.map((share, i) => {
+    const patient = fromHex(share.chart.patient);
+    const mark = `${versions[i]?.records}/${readAuditCount(get, patient)}`;
+    return reuse(client, { name: `share ${share.chart.grant}`, mark }, async (): Promise<Candidate[]> => {
+      const [[facts], grants] = await Promise.all([
+        readChartFacts(client, [patient], {}),
+        runningGrants(client, [patient]),
+      ]);
+      return facts && grants.has(share.chart.grant ?? '') ? [{ ...share, facts }] : [];
+    });
+  });
+  return (await Promise.all(candidates)).flat();
+}
+
+async function runningGrants(client: PhrClient, patients: readonly Uint8Array[]): Promise<Set<string>> {
+  if (patients.length === 0) return new Set();
+  const { get } = await client.read(patients.map(stateKeys.runningGrants));
+  const running = patients.flatMap((patient) => readRunningGrants(get, patient, Date.now()));
+  return new Set(running.map(({ grant }) => toHex(grant)));
+}
+
+async function runningShares(client: PhrClient): Promise<RunningShare[]> {
+  const shares = (await receivedShares(client, {})).filter(({ state }) => state === 'running');
+  const running = await runningGrants(
+    client,
+    shares.map(({ grant }) => grant.patient),
   );
   return shares
     .filter(({ grant }) => running.has(toHex(grant.id)))
     .map(({ grant, letter, terms }) => ({
-      patient: toHex(grant.patient),
-      grant: toHex(grant.id),
-      person: { name: letter.patient, born: letter.born },
+      chart: {
+        patient: toHex(grant.patient),
+        grant: toHex(grant.id),
+        person: { name: letter.patient, born: letter.born },
+      },
+      expiresAtMs: grant.expiresAtMs,
       isReadable:
         terms?.compartments.some(({ compartment }) => WATCHED_CATEGORIES.has(compartment.name.category)) ??
         true,

@@ -1,19 +1,26 @@
 /**
- * A doctor's worklist: what needs her attention, for every patient about whom she is mailed.
- * It is refreshed after every block, so it searches only the records whose change token has moved.
+ * A clinician's worklist: what needs her attention, for every patient in her care. It is refreshed after every block, and
+ * searches only the charts that have new records. The care index remembers the charts in which nothing was found.
  */
+import { fromHex } from '#crypto';
 import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
-import { changeTokens, haveSameRecords, mayHaveErased } from '../cache/change-tokens.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
+import { careIndex, type CareIndex } from '../care/care-index.ts';
+import { loadRosterNames, personOf } from '../care/patient-names.ts';
 import { listChartAccess } from '../record/chart-access.ts';
+import { tryLoadPatientIdentity } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { findHiddenAlerts, readOpenNotices, type HiddenAlert } from './hidden-alerts.ts';
+import { finishCheck, readCheckStarts, type CheckStart } from './check-start.ts';
+import { findHiddenAlerts, type HiddenAlert } from './hidden-alerts.ts';
 import { hasWork, NO_WORK, scanChart, type ChartScan, type WatchedChart } from './scan-chart.ts';
-import { watchedCharts } from './watched-charts.ts';
+import { settleScan } from './settle-scan.ts';
+import { watchedCharts, type Candidate } from './watched-charts.ts';
 
-/** Cache key of the last scans. Increase its number when the shape of a scan changes. */
+/** Cache key of the scans that found something, and those of shares. Increase its number if a stored scan would mislead. */
 const CACHE_KEY = 'worklist 2';
 const SCANS_CONCURRENT = 24;
+/** Charts whose state is proven together, and after which progress is saved. */
+const BATCH_CHARTS = 192;
 /** A scan that failed is tried again after this long. */
 const RETRY_MS = 20_000;
 
@@ -22,78 +29,167 @@ export interface Worklist {
   charts: ChartScan[];
   /** Known only once the list is whole. */
   hidden?: HiddenAlert[];
-  /** How many patients in her care are not checked for urgent values. */
-  unwatched?: number;
+  /** The doctor's own patients whose keys she has not been given. */
+  withoutKeys?: WatchedChart[];
   /** False while charts are still being searched. */
   isWhole: boolean;
+}
+
+interface Search {
+  readonly candidate: Candidate;
+  readonly token: string;
+  readonly sinceMs: number;
 }
 
 export async function getWorklist(context: WorkerContext): Promise<Worklist> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
-  const [{ watched, unwatched }, cached = []] = await Promise.all([
-    watchedCharts(context),
+  const [index, cached] = await Promise.all([
+    careIndex(context),
     loadCachedView<ChartScan[]>(client, CACHE_KEY),
   ]);
-  const noticed = await readOpenNotices(client, watched, options);
-  const charts = watched.filter(({ isReadable }) => isReadable);
-  const known = new Map<string, KnownValue>();
-  const accesses = charts.map(({ patient }) => listChartAccess(context, patient, known));
-  const patients = accesses.map(({ patient }) => patient);
-  const tokens = await changeTokens(client, patients, options);
-  const last = new Map(cached.map((scan) => [keyOf(scan), scan]));
-  const scans = charts.map((chart) => last.get(keyOf(chart)));
-  const stale = charts.flatMap((chart, i) => (isCurrent(chart, scans[i], tokens[i]) ? [] : [i]));
-  // An outdated scan is shown until it is replaced, so it must not quote an erased record.
-  await mapConcurrently(stale, async (i) => {
-    const [scan, patient, token = ''] = [scans[i], patients[i], tokens[i]];
-    if (!scan || !patient || scan.alerts.length + scan.appointments.length === 0) return;
-    if (await mayHaveErased(client, patient, [scan.token, token], options))
-      scans[i] = { ...scan, alerts: [], appointments: [], isIncomplete: true };
-  });
-  const listOf = (isWhole: boolean): Worklist => ({
-    charts: scans.filter((scan) => scan !== undefined).filter(hasWork),
-    isWhole,
-    ...(unwatched > 0 && { unwatched }),
-  });
-  if (stale.length > SCANS_CONCURRENT) {
-    context.part(listOf(false));
-    await client.records.lookAhead(
-      stale.flatMap((i) => patients[i] ?? []),
-      { ...options, known },
-    );
-  }
-  const scanOne = async (i: number): Promise<void> => {
-    const [chart, access, token = '', before] = [charts[i], accesses[i], tokens[i], scans[i]];
-    if (chart === undefined || access === undefined) return;
-    try {
-      // A share is opened with transactions, which must see the newest state.
-      const reading = chart.grant === null ? access : listChartAccess(context, chart.patient);
-      scans[i] = { ...chart, ...(await scanChart(reading, chart, before)), token };
-    } catch (error) {
-      if (!(error instanceof ClientError) || context.signal.aborted) throw error;
-      // One patient must not hide the others, and what was urgent before stays on the list.
-      scans[i] = {
-        ...chart,
-        ...NO_WORK,
-        ...before,
-        token,
-        isIncomplete: true,
-        untilMs: Date.now() + RETRY_MS,
-      };
-    }
-    if ((scans[i]?.alerts.length ?? 0) > 0) context.part(listOf(false));
+  const checkedMs = index.timeMs;
+  const candidates = await watchedCharts(context, index);
+  const readable = candidates.filter(({ isReadable }) => isReadable);
+  const scans = new Scans(context, index);
+  const last = new Map(
+    cached?.filter((scan) => scan.grant ?? hasWork(scan)).map((scan) => [keyOf(scan), scan]),
+  );
+  // An outdated scan is shown until it is replaced, so erased records are taken out first.
+  const settle = async (candidate: Candidate): Promise<void> => {
+    const scan = last.get(keyOf(candidate.chart));
+    if (scan) scans.keep(candidate, await settleScan(client, scan, candidate.facts, options));
   };
-  await mapConcurrently(stale, scanOne, SCANS_CONCURRENT);
-  if (stale.length > 0 || scans.length !== cached.length) saveCachedView(client, CACHE_KEY, scans);
-  const done = scans.filter((scan) => scan !== undefined);
-  return { ...listOf(true), hidden: await findHiddenAlerts(client, noticed, done, options) };
-}
-
-function isCurrent({ isCarer }: WatchedChart, scan: ChartScan | undefined, token = ''): boolean {
-  if (scan === undefined || Date.now() >= scan.untilMs || scan.isCarer !== isCarer) return false;
-  // Unlocking a team's patient adds an audit line, which must not make every colleague unlock her again.
-  return isCarer && !hasWork(scan) ? haveSameRecords(scan.token, token) : scan.token === token;
+  await Promise.all(readable.filter(({ chart }) => last.has(keyOf(chart))).map(settle));
+  const startOf = await readCheckStarts(client, index);
+  const searches = readable
+    .flatMap((candidate) => scans.plan(candidate, startOf(candidate)) ?? [])
+    .toSorted((a, b) => byUrgency(a.candidate, b.candidate));
+  if (searches.length > SCANS_CONCURRENT) context.part(scans.list(false));
+  if (scans.count !== (cached?.length ?? 0) || scans.all.some((scan) => scan !== last.get(keyOf(scan))))
+    scans.save();
+  // The first batch is small, so that the newest records do not wait for the proofs of the others.
+  for (let [done, size] = [0, SCANS_CONCURRENT]; done < searches.length; done += size, size = BATCH_CHARTS) {
+    await scans.search(searches.slice(done, done + size));
+    scans.save();
+    scans.saveChecks(done + size >= searches.length);
+  }
+  scans.saveChecks(true);
+  await finishCheck(client, index, scans.all, checkedMs);
+  const withoutKeys = candidates.flatMap(({ chart, entry, isReadable }) =>
+    entry && !isReadable ? chart : [],
+  );
+  return { ...scans.list(true), withoutKeys, hidden: await findHiddenAlerts(client, candidates, scans.all) };
 }
 
 const keyOf = ({ patient, grant }: WatchedChart): string => grant ?? patient;
+
+const byUrgency = ({ facts: a }: Candidate, { facts: b }: Candidate): number =>
+  Number(b.notices !== undefined) - Number(a.notices !== undefined) || b.writtenMs - a.writtenMs;
+
+/** The scans of one refresh. */
+class Scans {
+  readonly #context: WorkerContext;
+  readonly #index: CareIndex;
+  readonly #byKey = new Map<string, ChartScan>();
+  /** Checks in the index that this refresh has changed. */
+  #checks = 0;
+
+  constructor(context: WorkerContext, index: CareIndex) {
+    this.#context = context;
+    this.#index = index;
+  }
+
+  get all(): ChartScan[] {
+    return [...this.#byKey.values()];
+  }
+
+  get count(): number {
+    return this.#byKey.size;
+  }
+
+  list(isWhole: boolean): Worklist {
+    return { charts: this.all.filter(hasWork), isWhole };
+  }
+
+  save(): void {
+    saveCachedView(this.#context.signedIn().client, CACHE_KEY, this.all);
+  }
+
+  saveChecks(isLast: boolean): void {
+    if (this.#checks > 0) this.#index.save(isLast ? this.#checks : 0);
+    if (isLast) this.#checks = 0;
+  }
+
+  /** The index never calls a chart with work checked, so a scan that gets lost is repeated. */
+  keep({ chart, entry }: Candidate, scan: ChartScan): void {
+    const { token, sinceMs, untilMs } = scan;
+    const isListed = entry === undefined || hasWork(scan);
+    if (isListed) this.#byKey.set(keyOf(chart), scan);
+    else this.#byKey.delete(keyOf(chart));
+    if (entry === undefined || (isListed && entry.check?.token === '' && entry.check.sinceMs <= sinceMs))
+      return;
+    entry.check = isListed
+      ? { token: '', sinceMs }
+      : { token, sinceMs, ...(untilMs < Infinity && { untilMs }) };
+    this.#checks += 1;
+  }
+
+  /** Undefined if the chart has nothing that was not checked. */
+  plan(candidate: Candidate, { firstMs, settledMs }: CheckStart): Search | undefined {
+    const { chart, facts, entry } = candidate;
+    const tie = chart.isCarer ? 'team/' : chart.isCovering ? 'cover/' : 'own/';
+    const token = `${tie}${facts.writtenMs}/${facts.limitsHeight ?? 0}`;
+    const scan = this.#byKey.get(keyOf(chart));
+    const last = scan ?? entry?.check;
+    if (last?.token === token && Date.now() < (last.untilMs ?? Infinity)) return undefined;
+    const isSameTie = last?.token.startsWith(tie) === true;
+    const isQuiet = scan === undefined && last?.untilMs === undefined && last?.token !== '';
+    const resumedMs = Math.min(last?.sinceMs ?? Infinity, isSameTie ? Infinity : firstMs);
+    const sinceMs = Math.min(
+      isQuiet ? Math.max(resumedMs, settledMs) : resumedMs,
+      facts.notices?.[0]?.timeMs ?? Infinity,
+    );
+    if (!entry || !isQuiet || facts.writtenMs >= Math.max(sinceMs, 1)) return { candidate, token, sinceMs };
+    entry.check = { token, sinceMs };
+    this.#checks += 1;
+    return undefined;
+  }
+
+  async search(searches: readonly Search[]): Promise<void> {
+    const context = this.#context;
+    const known = new Map<string, KnownValue>();
+    const patients = searches.flatMap(({ candidate: { entry } }) => (entry ? [fromHex(entry.id)] : []));
+    const options = {
+      signal: context.signal,
+      known,
+      sinceMs: Math.min(...searches.map((one) => one.sinceMs)),
+    };
+    if (patients.length > SCANS_CONCURRENT)
+      await context.signedIn().client.records.lookAhead(patients, options);
+    await mapConcurrently(searches, (one) => this.#searchOne(one, known), SCANS_CONCURRENT);
+  }
+
+  async #searchOne({ candidate, token, sinceMs }: Search, known: Map<string, KnownValue>): Promise<void> {
+    const context = this.#context;
+    const { chart, entry, facts } = candidate;
+    const before = this.#byKey.get(keyOf(chart));
+    // A share is opened with transactions, which must see the newest state.
+    const access = listChartAccess(context, chart.patient, entry && known);
+    const work = await scanChart(access, chart, sinceMs).catch((error: unknown) => {
+      if (!(error instanceof ClientError) || context.signal.aborted) throw error;
+      // One patient must not hide the others, and what was urgent before stays on the list.
+      return { ...NO_WORK, ...before, sinceMs, isIncomplete: true, untilMs: Date.now() + RETRY_MS };
+    });
+    let { person } = chart;
+    if (entry && hasWork(work)) {
+      await loadRosterNames(context, this.#index, [entry]);
+      const isInRoster = Object.keys(entry.rosters ?? {}).length > 0;
+      const found = isInRoster ? personOf(entry) : await tryLoadPatientIdentity(access);
+      person = [found, before?.person].find((one) => one?.name) ?? person;
+    }
+    const { revision, erasures } = facts;
+    this.keep(candidate, { ...work, ...chart, person, token, revision, erasures });
+    if (work.alerts.length > 0) context.part(this.list(false));
+  }
+}

@@ -1,7 +1,6 @@
 import { equalBytes } from '#crypto';
 import type { ChartAccess } from '../record/chart-access.ts';
 import { loadCachedView, saveCachedView } from './view-cache.ts';
-import { changeTokens, mayHaveErased } from './change-tokens.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 
 /** A part of a page that was made of a whole record. */
@@ -13,6 +12,8 @@ interface Proven {
 interface CacheEntry<T> {
   /** Of the record, the day and the program that it was made of. */
   mark: string;
+  /** The chart's `erasures` token at that time. */
+  erasures?: string;
   page: T;
 }
 
@@ -29,21 +30,21 @@ export async function cachedRecordView<T extends Proven>(
   show: (last: T | undefined) => void | Promise<void>,
 ): Promise<T> {
   if (!equalBytes(patient, client.keys.id)) return await make();
-  const tokens = changeTokens(client, [patient], options);
+  const versions = client.changes.charts([patient], options);
   const showLast = async (): Promise<CacheEntry<T> | undefined> => {
     const stored = await loadCachedView<CacheEntry<T>>(client, name);
-    const isErased =
-      stored && (await mayHaveErased(client, patient, [stored.mark, (await tokens)[0] ?? ''], options));
+    const isErased = stored && stored.erasures !== (await versions)[0]?.erasures;
     if (isErased) saveCachedView(client, name, undefined);
     await show(isErased ? undefined : stored?.page);
     return stored;
   };
-  const [[changes = ''], last] = await Promise.all([tokens, showLast()]);
-  const mark = [changes, new Date().toDateString(), program].join();
+  const [[version], last] = await Promise.all([versions, showLast()]);
+  const { records = '', erasures = '' } = version ?? {};
+  const mark = [records, new Date().toDateString(), program].join();
   if (last?.mark === mark)
     return { ...last.page, proof: await proofAtHeight(client, (await client.head(options)).height, options) };
   const page = await make();
   if (page.proof !== null && page.proof.gap === undefined)
-    saveCachedView(client, name, { mark, page } satisfies CacheEntry<T>);
+    saveCachedView(client, name, { mark, erasures, page } satisfies CacheEntry<T>);
   return page;
 }

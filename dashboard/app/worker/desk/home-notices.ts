@@ -1,9 +1,10 @@
 /** What a doctor is told about her teams' patients who have no account. Looking for it also activates approved cards. */
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import { ClientError, mapConcurrently, type HomeTeamNotice } from '#client/sdk';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
-import { mapPerTerm } from '../cache/per-client.ts';
-import { lookUpPeople, ownPerson } from '../directory.ts';
+import { reuse } from '../cache/reuse.ts';
+import { careIndex } from '../care/care-index.ts';
+import { lookUpPeople } from '../directory.ts';
 import { tryOpenEmergencyReason } from '../emergencies.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
@@ -11,20 +12,19 @@ import { callerOf, type Caller, type WorkerContext } from '../rpc/context.ts';
 import { lookUpTeams } from '../team/teams.ts';
 
 const READ_MARK = 'home team';
-/** A scan reads entries of all the teams' patients, so the count after each block reuses it for this long. */
-const SCAN_LIFETIME_MS = 60_000;
+/** A card's hold runs out without a transaction, and its patient may be waiting at the desk. */
+const CARD_CHECK_MS = 60_000;
+const RECOUNT_MS = 3_600_000;
 /** Each name needs the patient's keys. */
 const NAMES_MAX = 50;
 
-const scans = mapPerTerm<{ notices: HomeTeamNotice[]; atMs: number; pendingCards: string }, 'last'>();
-
 export async function countHomeNotices(context: WorkerContext): Promise<number> {
-  return (await unseenNotices(callerOf(context), { isFresh: false })).length;
+  return (await unseenNotices(context, { isFresh: false })).length;
 }
 
 export async function listHomeNotices(context: WorkerContext) {
   const { client, options } = callerOf(context);
-  const notices = await unseenNotices({ client, options }, { isFresh: true });
+  const notices = await unseenNotices(context, { isFresh: true });
   const patients = [...new Set(notices.map(({ patient }) => toHex(patient)))].slice(0, NAMES_MAX);
   const [names, teamOf, who] = await Promise.all([
     mapConcurrently(patients, (id) => tryLoadPatientIdentity(listChartAccess(context, id))),
@@ -66,23 +66,27 @@ export async function tryActivateCard({ client, options }: Caller, patient: Uint
   });
 }
 
-async function unseenNotices(caller: Caller, { isFresh }: { isFresh: boolean }): Promise<HomeTeamNotice[]> {
-  const { client, options } = caller;
-  const acts = await client.teams.pending((await ownPerson(client, options)).home, options);
-  // The patient may be waiting at the desk, so a card that stops being pending is looked for at once.
-  const pendingCards = acts.flatMap(({ kind, id }) => (kind === 'card.set' ? toHex(id) : [])).join();
-  let last = scans(client).get('last');
-  if (isFresh || last?.pendingCards !== pendingCards || Date.now() >= last.atMs + SCAN_LIFETIME_MS) {
-    last = { notices: await scanAndActivate(caller), atMs: Date.now(), pendingCards };
-    scans(client).set('last', last);
-  }
-  const seenHeight = (await loadReadMarks(client)).get(READ_MARK)?.height ?? 0;
-  return last.notices.filter((one) => one.kind === 'card' || one.height > seenHeight);
+async function unseenNotices(
+  context: WorkerContext,
+  { isFresh }: { isFresh: boolean },
+): Promise<HomeTeamNotice[]> {
+  const caller = callerOf(context);
+  const noticed = (await careIndex(context)).patients.filter(({ facts }) => facts.hasHomeNotice);
+  const lifetimeMs = (found: HomeTeamNotice[]): number =>
+    isFresh ? 0 : found.some(({ kind }) => kind === 'card') ? CARD_CHECK_MS : RECOUNT_MS;
+  const mark = noticed.map(({ id, facts }) => `${id}/${facts.revision}`).join();
+  const patients = noticed.map(({ id }) => fromHex(id));
+  const notices = await reuse(caller.client, { name: 'home notices', mark, lifetimeMs }, () =>
+    scanAndActivate(caller, patients),
+  );
+  const seenHeight = (await loadReadMarks(caller.client)).get(READ_MARK)?.height ?? 0;
+  return notices.filter((one) => one.kind === 'card' || one.height > seenHeight);
 }
 
-async function scanAndActivate(caller: Caller): Promise<HomeTeamNotice[]> {
+async function scanAndActivate(caller: Caller, patients: readonly Uint8Array[]): Promise<HomeTeamNotice[]> {
+  if (patients.length === 0) return [];
   const notices: HomeTeamNotice[] = [];
-  for (const one of await caller.client.cards.notices(caller.options)) {
+  for (const one of await caller.client.cards.notices({ ...caller.options, patients })) {
     const isDue = one.kind === 'card' && one.state === 'unsealed';
     const status = isDue ? await tryActivateCard(caller, one.patient) : undefined;
     if (status?.state !== 'active' && status?.state !== 'none') notices.push({ ...one, ...status });

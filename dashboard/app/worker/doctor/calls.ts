@@ -1,7 +1,6 @@
 import { countProfessionalTasks } from '../task-counts.ts';
 import * as home from './home.ts';
 import * as patients from './patients.ts';
-import * as workList from './work-list.ts';
 import * as notes from './notes.ts';
 import * as requests from './requests.ts';
 import { listShareRecipients } from '../sharing/recipients.ts';
@@ -20,7 +19,7 @@ export const doctorCalls = {
   'doctor.waiting': countProfessionalTasks,
   'doctor.home': home.getDoctorHome,
   'doctor.patients': patients.listPatients,
-  'doctor.whose': workList.getPatientBanner,
+  'doctor.whose': patients.getPatientBanner,
   'doctor.give-keys': patients.giveKeys,
   'doctor.add-note': notes.addNote,
   'doctor.requests': requests.listDoctorRequests,

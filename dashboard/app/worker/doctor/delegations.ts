@@ -1,11 +1,11 @@
-import { toHex } from '#crypto';
+import { fromHex, toHex } from '#crypto';
 import { listCountKey, readCount } from '#consensus/ledger';
 import { lookUpPeople } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { shareRow, type ShareRow } from '../sharing/share-calls.ts';
-import { chartOf, doctorAssignments, patientChartAccess, requireInCharge } from '../record/chart-access.ts';
+import { chartOf, patientChartAccess, requireInCharge } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
-import { teamPatients } from '../team/team-patients.ts';
+import { careIndex } from '../care/care-index.ts';
 
 /** A share of the record of one of this doctor's patients. */
 export interface Delegation extends ShareRow {
@@ -58,16 +58,15 @@ export async function listDelegations(
 async function patientsWithShares(
   context: WorkerContext,
 ): Promise<{ patient: Uint8Array; hasKeys: boolean }[]> {
-  const [assignments, periods] = await Promise.all([doctorAssignments(context), teamPatients(context)]);
-  const all = new Map(
-    [
-      ...assignments.filter(({ status }) => status === 'active'),
-      ...periods.map(({ patient }) => ({ patient, hasKeys: true })),
-    ].map((one) => [toHex(one.patient), one]),
-  );
+  const index = await careIndex(context);
+  const all = index.patients.flatMap((one) => {
+    const isCarer = index.fullPeriods(one).length > 0;
+    const hasKeys = isCarer || one.facts.own?.hasKeys === true;
+    return isCarer || one.facts.own?.status === 'active' ? [{ patient: fromHex(one.id), hasKeys }] : [];
+  });
   const { get } = await context.signedIn().client.read(
-    [...all.values()].map(({ patient }) => listCountKey('grants-of', patient)),
+    all.map(({ patient }) => listCountKey('grants-of', patient)),
     { signal: context.signal },
   );
-  return [...all.values()].filter(({ patient }) => readCount(get, 'grants-of', patient) > 0);
+  return all.filter(({ patient }) => readCount(get, 'grants-of', patient) > 0);
 }

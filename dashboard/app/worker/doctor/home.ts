@@ -3,18 +3,23 @@ import type { WorkerContext } from '../rpc/context.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { EMERGENCY_SCAN_LIMIT, findEmergencies } from '../emergencies.ts';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
-import { cachedWorkList, workList, type WorkListRow } from './work-list.ts';
+import { careIndex, isInCharge, savedCareIndex, type CareIndex } from '../care/care-index.ts';
+import { activityRows, updateActivity, type ActivityRow } from './recent-activity.ts';
 
 export interface DoctorHome {
-  /** Null until something of it is known. */
-  work: WorkListRow[] | null;
+  /** The patients with the newest records. Null until something of it is known. */
+  work: ActivityRow[] | null;
+  /** How many patients are in her care, her teams' included. */
+  patients: number;
+  /** Patients who have recovered their accounts and wait for their keys. */
+  sealedOut: number;
   /** The list is what it was last time, or not whole. */
   isLooking: boolean;
   /** Requests to this doctor that nobody has answered. */
   requests: number;
   /** Running grants of others to her. */
   shared: number;
-  /** Grants that she gave and that run. */
+  /** Her emergency accesses that are open or wait. */
   emergencies: number;
   /** Null until those three are counted. */
   proof: ProofView | null;
@@ -22,20 +27,37 @@ export interface DoctorHome {
 
 const UNCOUNTED = { requests: 0, shared: 0, emergencies: 0, proof: null };
 
-/** The last list and who waits for her are there first: with hundreds of patients it takes longer to say what is new of each. */
+type Activity = Pick<DoctorHome, 'work' | 'patients' | 'sealedOut'>;
+
+/** The saved list and the tasks come first, because the first visit must read every patient. */
 export async function getDoctorHome(context: WorkerContext): Promise<DoctorHome> {
-  const cached = cachedWorkList(context.signedIn().client).then((work) => {
-    if (work !== undefined) context.part({ ...UNCOUNTED, work, isLooking: true });
-    return work;
+  const saved = savedCareIndex(context.signedIn().client).then((index): Activity => {
+    const last = activityOf(index);
+    if (last.work?.length === 0) return { ...last, work: null };
+    context.part({ ...UNCOUNTED, ...last, isLooking: true });
+    return last;
   });
-  const [waiting, last] = await Promise.all([waitingFor(context), cached]);
-  const show = (work: WorkListRow[] | null): void => context.part({ ...waiting, work, isLooking: true });
-  show(last ?? null);
-  const work = await workList(context, last, show);
-  return { ...waiting, work, isLooking: false };
+  const showWaiting = async (): Promise<Awaited<ReturnType<typeof waitingFor>>> => {
+    const [waiting, last] = await Promise.all([waitingFor(context), saved]);
+    context.part({ ...waiting, ...last, isLooking: true });
+    return waiting;
+  };
+  const update = async (): Promise<CareIndex> => {
+    const index = await careIndex(context);
+    await updateActivity(context, index);
+    return index;
+  };
+  const [waiting, index] = await Promise.all([showWaiting(), update()]);
+  return { ...waiting, ...activityOf(index), isLooking: false };
 }
 
-async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, 'work' | 'isLooking'>> {
+const activityOf = (index: CareIndex): Activity => ({
+  work: activityRows(index),
+  patients: index.patients.filter((one) => isInCharge(one) || one.facts.periods.length > 0).length,
+  sealedOut: index.patients.filter(({ facts }) => facts.own?.isSealedOut).length,
+});
+
+async function waitingFor(context: WorkerContext): Promise<Omit<DoctorHome, keyof Activity | 'isLooking'>> {
   const { client } = context.signedIn();
   const options = { signal: context.signal };
   const [requests, received, emergencies, head] = await Promise.all([

@@ -4,7 +4,8 @@ import { institutionDisplayName, institutionNames, isPresentPatient, listedName 
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
 import { tryLoadPatientIdentity, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import { doctorAssignments, listChartAccess, patientsWith } from '../record/chart-access.ts';
+import { careIndex, isInCharge } from '../care/care-index.ts';
+import { listChartAccess, patientsWith } from '../record/chart-access.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
 /** Somebody whom this doctor may have to ask about, by name. */
@@ -22,12 +23,8 @@ export async function patientsByName(
   ids: readonly string[],
 ): Promise<Map<string, PatientIdentityView>> {
   const distinct = [...new Set(ids)];
-  const assignments = distinct.length > CHECKED_SINGLY_MAX ? await doctorAssignments(context) : [];
-  const ownPatients = new Set(
-    assignments
-      .filter(({ status, hasKeys }) => status === 'active' && hasKeys)
-      .map(({ patient }) => toHex(patient)),
-  );
+  const listed = distinct.length > CHECKED_SINGLY_MAX ? (await careIndex(context)).patients : [];
+  const ownPatients = new Set(listed.filter(isInCharge).map(({ id }) => id));
   const others = await patientsWith(
     context,
     'read',

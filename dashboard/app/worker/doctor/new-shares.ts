@@ -1,6 +1,8 @@
 import { toHex } from '#crypto';
-import type { Grant } from '#consensus/ledger';
+import { listCountKey, type Grant } from '#consensus/ledger';
 import { usableGrants, type PhrClient } from '#client/sdk';
+import { reuse, stateMark } from '../cache/reuse.ts';
+import { careIndex } from '../care/care-index.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadReadMarks, saveReadMarks } from '../browser-store/read-marks.ts';
 
@@ -12,14 +14,25 @@ const markOf = ({ issuer, patient, expiresAtMs }: Grant): string =>
   `share ${toHex(issuer)} ${toHex(patient)} ${expiresAtMs}`;
 
 /** Shares of the last days that this doctor has not looked at. */
-export async function newShares({ signedIn, signal }: WorkerContext): Promise<number> {
-  const { client } = signedIn();
-  const [received, marks] = await Promise.all([client.sharing.received({ signal }), loadReadMarks(client)]);
-  const nowMs = Date.now();
-  const unseen = received.filter(
-    (one) => one.timeMs > nowMs - NEW_MS && one.height > (marks.get(markOf(one))?.height ?? 0),
+export async function newShares(context: WorkerContext): Promise<number> {
+  const { client } = context.signedIn();
+  const options = { signal: context.signal };
+  const [{ version }, marks] = await Promise.all([careIndex(context), loadReadMarks(client)]);
+  const isNew = (one: Grant): boolean =>
+    one.timeMs > Date.now() - NEW_MS &&
+    Date.now() < one.expiresAtMs &&
+    one.height > (marks.get(markOf(one))?.height ?? 0);
+  const { unseen } = await reuse<{ listed: string; unseen: Grant[] }>(
+    client,
+    { name: 'new shares', mark: `${version}` },
+    async (last) => {
+      const listed = await stateMark(client, [listCountKey('grants-to', client.keys.id)]);
+      if (last?.listed === listed && !last.unseen.some(isNew)) return last;
+      const received = await client.sharing.received(options);
+      return { listed, unseen: await usableGrants(client, received.filter(isNew), options) };
+    },
   );
-  return new Set((await usableGrants(client, unseen, { signal })).map(markOf)).size;
+  return new Set(unseen.filter(isNew).map(markOf)).size;
 }
 
 /** @param parts the grants of the share that is on the screen */

@@ -50,7 +50,7 @@ export interface AuditEntryPage {
   older: number;
 }
 
-/** Where most of the newest lines are her own, so many times more are looked at: she asks what others did. */
+/** If most of the newest lines are her own or automatic checks, this many times more are read: she asks who has looked. */
 const FURTHER = 4;
 
 /** The newest `limit` lines, or more. */
@@ -60,9 +60,11 @@ export async function loadAuditEntries(
 ): Promise<AuditEntryPage & { height: number }> {
   const { client, patient, options } = chart;
   const { entries, height, older: before } = await client.audit.newest(patient, { ...options, limit });
-  const own = entries.filter(({ actor }) => equalBytes(actor, client.keys.id));
+  const routine = entries.filter(
+    ({ actor, kind }) => equalBytes(actor, client.keys.id) || kind === 'key.request',
+  );
   const more =
-    before > 0 && own.length > limit / 2
+    before > 0 && routine.length > limit / 2
       ? await client.audit.newest(patient, { ...options, limit: FURTHER * limit, before })
       : { entries: [], older: before };
   return {

@@ -12,7 +12,6 @@ import { blockTimeAt } from '../block-times.ts';
 import { ownChartAccess, patientChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { parseHexId } from '../directory.ts';
 import type { WriteTarget } from '../record/resolve-access.ts';
-import { noteNewDevice } from '../team/watched-patients.ts';
 
 export interface DeviceRow {
   id: string;
@@ -90,7 +89,6 @@ export async function completeDeviceEnrolment(
     options,
   );
   invited = undefined;
-  noteNewDevice(client, patient);
   return { device: toHex(device), height };
 }
 

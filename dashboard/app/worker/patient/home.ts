@@ -3,7 +3,7 @@ import { listCountKey, readCount } from '#consensus/ledger';
 import { proofAtHeight, type ProofView } from '../record/proof.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { loadAuditEntries, type AuditEntryView } from './audit-entries.ts';
-import { distinctRecords, groupIntoVisits } from './visits.ts';
+import { automaticChecks, distinctRecords, groupIntoVisits } from './visits.ts';
 import { countOpenRequests } from '../sharing/incoming-requests.ts';
 import { ownChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { unreadMessages } from '../messaging/unread.ts';
@@ -37,9 +37,13 @@ export async function getPatientHome(context: WorkerContext): Promise<PatientHom
   const chart = ownChartAccess(context);
   const { client, options } = chart;
   const [found, audit] = await Promise.all([waitingFor(chart), loadAuditEntries(chart, AUDIT_SCAN_LIMIT)]);
-  const visits = groupIntoVisits(
-    audit.rows.filter(({ isOwn, kind }) => !isOwn && !ROUTINE_KINDS.has(kind)),
-  ).slice(0, 5);
+  const others = audit.rows.filter(({ isOwn, kind }) => !isOwn && !ROUTINE_KINDS.has(kind));
+  // Only the newest automatic check is shown, so that checks never push a reading off the page.
+  const [, ...earlierChecks] = automaticChecks(audit.rows);
+  const visits = groupIntoVisits(others.filter(({ position }) => !earlierChecks.includes(position))).slice(
+    0,
+    5,
+  );
   return {
     proof: await proofAtHeight(client, audit.height, options),
     ...found,

@@ -4,11 +4,25 @@ import type { AuditEntryView } from './audit-entries.ts';
 const VISIT_MS = 30 * 60_000;
 const IN_STEPS = /^access\.(request|search|report(open|search))$/;
 
-/** Groups consecutive audit entries that belong to one visit, newest first. */
-export function groupIntoVisits(rows: readonly AuditEntryView[]): AuditEntryView[][] {
+/**
+ * Groups consecutive audit entries that belong to one visit, newest first. One team's `checks` form a group until another
+ * entry comes between them.
+ */
+export function groupIntoVisits(
+  rows: readonly AuditEntryView[],
+  checks: ReadonlySet<number> = new Set(),
+): AuditEntryView[][] {
   const visits: AuditEntryView[][] = [];
   const latest = new Map<string, AuditEntryView[]>();
+  const runs = new Map<string, AuditEntryView[]>();
   for (const row of rows) {
+    if (checks.has(row.position)) {
+      const run = runs.get(row.subject) ?? [];
+      if (run.push(row) === 1) visits.push(run);
+      runs.set(row.subject, run);
+      continue;
+    }
+    runs.clear();
     const act = `${row.kind}${row.action}`;
     const key = `${row.actor}/${act}/${row.grant}/${JSON.stringify(row.recipient)}`;
     const visit = latest.get(key);
@@ -21,6 +35,24 @@ export function groupIntoVisits(rows: readonly AuditEntryView[]): AuditEntryView
     }
   }
   return visits;
+}
+
+/** A member of a care team got the keys, as her worklist does by itself whenever there is a new record. */
+const isTeamKeyRequest = ({ kind, action, team }: AuditEntryView): boolean =>
+  kind === 'key.request' && action === '' && team !== null;
+
+/**
+ * The positions of the entries that look like automatic checks: a team's member got the keys, and did nothing else within a
+ * visit's time. No other kind of entry is ever among them.
+ */
+export function automaticChecks(rows: readonly AuditEntryView[]): Set<number> {
+  const acts = Map.groupBy(
+    rows.filter((row) => !isTeamKeyRequest(row)),
+    ({ actor }) => actor,
+  );
+  const isAlone = ({ actor, timeMs, position }: AuditEntryView): boolean =>
+    !acts.get(actor)?.some((act) => act.position > position && act.timeMs - timeMs < VISIT_MS);
+  return new Set(rows.filter((row) => isTeamKeyRequest(row) && isAlone(row)).map(({ position }) => position));
 }
 
 /** Each once. */

@@ -1,6 +1,6 @@
 import { toHex } from '#crypto';
 import type { ShareReader } from '../sharing/share-reader.ts';
-import { standing, type Act, type Assignment, type Ground } from '#consensus/ledger';
+import { standing, type Act, type Ground } from '#consensus/ledger';
 import {
   ClientError,
   errorFor,
@@ -57,34 +57,6 @@ export function listChartAccess(
 ): ChartAccess {
   const chart = patientChartAccess(context, patient);
   return { ...chart, options: { signal: context.signal, reports: 'openings', ...(known && { known }) } };
-}
-
-/** A doctor's tie to a patient. Cover counts as an active assignment while it lasts. */
-interface DoctorAssignment extends Pick<Assignment, 'patient' | 'doctor' | 'status' | 'changedHeight'> {
-  hasKeys: boolean;
-  isCovering?: true;
-}
-
-/** The signed-in doctor's assignments and cover, one for each patient. */
-export async function doctorAssignments(context: WorkerContext): Promise<DoctorAssignment[]> {
-  const { client } = context.signedIn();
-  const options = { signal: context.signal };
-  const [assigned, covered] = await Promise.all([
-    client.care.patients(client.keys.id, options),
-    client.guardians.covering(options),
-  ]);
-  const all = new Map<string, DoctorAssignment>(assigned.map((one) => [toHex(one.patient), one]));
-  for (const { patient, doctor, height: changedHeight, hasKeys } of covered)
-    if (all.get(toHex(patient))?.status !== 'active')
-      all.set(toHex(patient), {
-        patient,
-        doctor,
-        status: 'active',
-        changedHeight,
-        hasKeys,
-        isCovering: true,
-      });
-  return [...all.values()];
 }
 
 /** Those of these patients (hex) for whom the signed-in person may do an act. */

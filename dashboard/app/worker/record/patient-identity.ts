@@ -1,5 +1,11 @@
 import { toHex, utf8 } from '#crypto';
-import { buildDisplayContext, ClientError, OWNER_RECORD, type OpenedRecord } from '#client/sdk';
+import {
+  buildDisplayContext,
+  ClientError,
+  OWNER_RECORD,
+  patientDetailsOf,
+  type OpenedRecord,
+} from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
 import type { ChartAccess } from './chart-access.ts';
 import { findHits } from './find-and-open.ts';
@@ -12,6 +18,8 @@ export interface PatientIdentityView {
   name: string;
   /** `YYYY-MM-DD`, or less of it. */
   born: string;
+  /** Her number at the desk or in an imported record, if she has one. */
+  number?: string;
 }
 
 /** Looked up once in the life of a sign-in, by the headers of the records that say it. */
@@ -66,5 +74,7 @@ export async function tryLoadPatientIdentity(
 async function personIn(chart: ChartAccess, records: readonly OpenedRecord[]): Promise<PatientIdentityView> {
   const displayContext = buildDisplayContext(records, await patientIdentity(chart, records));
   const born = displayContext.patient?.['birthDate'];
-  return { name: buildPatientBanner(displayContext).name, born: typeof born === 'string' ? born : '' };
+  const number = displayContext.patient && patientDetailsOf(displayContext.patient).number;
+  const { name } = buildPatientBanner(displayContext);
+  return { name, born: typeof born === 'string' ? born : '', ...(number && { number }) };
 }

@@ -9,7 +9,7 @@ import { listOwnTeams, teamRow } from './teams.ts';
 
 const END_WARNING_MS = 7 * 24 * 3_600_000;
 
-export const isEndingSoon = ({ untilMs }: CarePeriod): boolean =>
+export const isEndingSoon = ({ untilMs }: Pick<CarePeriod, 'untilMs'>): boolean =>
   untilMs !== null && untilMs - Date.now() < END_WARNING_MS;
 
 export async function getCare(context: WorkerContext, input: { patient: string }) {

@@ -5,6 +5,7 @@ import {
   findMember,
   isSameId,
   JOINT_ACT_LIFETIME_MS,
+  listCountKey,
   readCare,
   readPerson,
   readTeam,
@@ -17,6 +18,7 @@ import {
   type Person,
 } from '#consensus/ledger';
 import { errorFor, followState, mapConcurrently, readableProfile, type PendingAct } from '#client/sdk';
+import { reuse, stateMark } from '../cache/reuse.ts';
 import { deskFeatures } from '../desk/consents.ts';
 import { lettersOf } from '../desk/registration.ts';
 import { listedName, lookUpPeople, lookUpPerson, ownPerson } from '../directory.ts';
@@ -25,6 +27,9 @@ import { listChartAccess } from '../record/chart-access.ts';
 import { tryLoadPatientIdentity, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { leadsOf, lookUpTeams } from './teams.ts';
+
+/** A person can become a party to an act that is already listed, for example by joining a team. */
+const RECOUNT_MS = 15 * 60_000;
 
 type ListedAct = PendingAct & { listedAt: Uint8Array };
 
@@ -39,9 +44,20 @@ export async function listPendingActs(context: WorkerContext) {
   }));
 }
 
-/** Runs after every block, so it unlocks no record and skips the lists of other institutions. */
+/**
+ * Runs after every block, so it unlocks no record and skips the lists of other institutions. An approval does not shorten a
+ * list, so the acts are read again for as long as one waits for this person.
+ */
 export async function countPendingActs(context: WorkerContext): Promise<number> {
-  return (await findActs(context, { isHomeOnly: true })).filter(({ canApprove }) => canApprove).length;
+  const { client, options } = callerOf(context);
+  const { home } = await reuse(client, { name: 'own person', mark: '' }, () => ownPerson(client, options));
+  const lists = [home, CONSORTIUM].map((owner) => listCountKey('joint-acts-at', owner));
+  const mark = await stateMark(client, lists);
+  const lifetimeMs = (count: number): number => (count > 0 ? 0 : RECOUNT_MS);
+  return await reuse(client, { name: 'pending acts', mark, lifetimeMs }, async () => {
+    const acts = await findActs(context, { isHomeOnly: true });
+    return acts.filter(({ canApprove }) => canApprove).length;
+  });
 }
 
 /** `isComplete` is false if the first person lost her right meanwhile, so that the act waits again. `card` is an approved card's state. */

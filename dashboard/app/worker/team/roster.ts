@@ -1,6 +1,7 @@
 /** A team's patients by its sealed roster. Reading it opens no record, so receptionists can. */
-import { toHex } from '#crypto';
-import type { PatientDetails } from '#client/sdk';
+import { ClientError, type PatientDetails } from '#client/sdk';
+import { careIndex } from '../care/care-index.ts';
+import { loadRosterNames } from '../care/patient-names.ts';
 import { parseHexId } from '../directory.ts';
 import { callerOf, type WorkerContext } from '../rpc/context.ts';
 import { isEndingSoon } from './care.ts';
@@ -13,19 +14,31 @@ export interface RosterRow {
   isEnding: boolean;
 }
 
-/** Every patient, by family name, followed by those without a name. The page searches them as she types. */
-export async function getRoster(context: WorkerContext, input: { team: string }): Promise<RosterRow[]> {
-  const { client, options } = callerOf(context);
-  const { entries, missing } = await client.roster.list(parseHexId(input.team), options);
-  return [...entries, ...missing].map((row) => ({
-    id: toHex(row.patient),
-    details:
-      'gap' in row
-        ? null
-        : { family: row.family, given: row.given, birthDate: row.birthDate, number: row.number },
-    untilMs: row.untilMs,
-    isEnding: isEndingSoon(row),
-  }));
+const { compare } = new Intl.Collator();
+
+const byFamilyName = ({ details: a }: RosterRow, { details: b }: RosterRow): number =>
+  a && b ? compare(a.family, b.family) || compare(a.given, b.given) : Number(a === null) - Number(b === null);
+
+/** The patients of one team, or of all her teams, by family name. Those without a name follow, newest first. */
+export async function getRoster(context: WorkerContext, { team }: { team?: string }): Promise<RosterRow[]> {
+  const index = await careIndex(context);
+  if (team !== undefined && !index.teams.some(({ id }) => id === team))
+    throw new ClientError('no-access', { what: 'not in the team' });
+  const listed = index.patients.flatMap((patient) =>
+    patient.facts.periods.flatMap((period) =>
+      period.team === (team ?? period.team) ? { patient, period } : [],
+    ),
+  );
+  await loadRosterNames(context, index, [...new Set(listed.map(({ patient }) => patient))]);
+  return listed
+    .toSorted((a, b) => b.period.sinceMs - a.period.sinceMs)
+    .map(({ patient: { id, rosters }, period }) => ({
+      id,
+      details: rosters?.[period.team]?.details ?? null,
+      untilMs: period.untilMs,
+      isEnding: isEndingSoon(period),
+    }))
+    .toSorted(byFamilyName);
 }
 
 export function fillRoster(context: WorkerContext, input: { team: string }) {

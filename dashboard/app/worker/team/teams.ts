@@ -65,6 +65,8 @@ export const byName = (a: { name: string }, b: { name: string }): number => a.na
 export interface OwnTeamRow extends TeamRow {
   isLead: boolean;
   isReceptionist: boolean;
+  /** False before version 5 of the rules. */
+  hasRoster: boolean;
   /** Staff whose job this lead has yet to choose. */
   jobsToChoose: number;
 }
@@ -77,6 +79,7 @@ export async function listOwnTeams(context: WorkerContext): Promise<OwnTeamRow[]
       ...teamRow(client, team),
       isLead: isLeadOf(client, team),
       isReceptionist: team.job === 'receptionist',
+      hasRoster: hasJobs,
       jobsToChoose: hasJobs && isLeadOf(client, team) ? countWithoutJob(team) : 0,
     }))
     .toSorted(byName);
@@ -118,7 +121,7 @@ export async function getMembers(context: WorkerContext, input: { team: string }
   members.sort(byName);
   const { renewal, earlierKeyHolders } = await pendingKeyWork(client, team, members, options);
   const isMember = team.members.some(({ person }) => equalBytes(person, client.keys.id));
-  const canFillRoster = isMember && team.receptionists.length > 0;
+  const canFillRoster = isMember && hasJobs;
   return { canManage, canRemove, canFillRoster, hasJobs, members, candidates, renewal, earlierKeyHolders };
 }
 

@@ -37,7 +37,11 @@ it.each([
 ])('says %s only when every patient was checked', (key, panel) => {
   worklist.value = { charts: [], isWhole: true };
   expect(contentOf(panel())).toContain(t(key));
-  worklist.value = { charts: [], isWhole: true, unwatched: 1 };
+  worklist.value = {
+    charts: [],
+    isWhole: true,
+    withoutKeys: [{ patient: '0a', grant: null, person: { name: '', born: '' } }],
+  };
   expect(contentOf(panel())).not.toContain(t(key));
 });
 

@@ -241,7 +241,7 @@ it('shows a duplicate’s home doctors that the surviving patient has asked to e
   expect(await alertsOf(partner)).toEqual([]);
 });
 
-it('tells home doctors of erasure requests and suspensions, without a look at every patient after each block', async () => {
+it('tells home doctors at once of erasure requests and suspensions', async () => {
   const { network, join, gp, partner, practice } = await openRegion();
   vi.setSystemTime(network.timeMs);
   const paula = await join('paula', 'patient', 0);
@@ -253,13 +253,11 @@ it('tells home doctors of erasure requests and suspensions, without a look at ev
 
   await paula.submit('erasure.request', { patient, records: null });
   expect(await alertsOf(looking)).toMatchObject([{ kind: 'erasure', person: toHex(patient) }]);
-  expect(await kinds(counting)).toEqual([]);
-  wait(network, 3_600_000);
-  vi.setSystemTime(network.timeMs);
   expect(await kinds(counting)).toEqual(['erasure']);
   await decide(counting, { act: 'cancel-erasure', person: toHex(patient) });
   expect(await kinds(counting)).toEqual([]);
 
   await administratorsAt(network, 0)[0].submit('person.suspend', { person: patient, reason: null });
   expect(await alertsOf(looking)).toMatchObject([{ kind: 'suspension', person: toHex(patient) }]);
+  expect(await kinds(counting)).toEqual(['suspension']);
 });

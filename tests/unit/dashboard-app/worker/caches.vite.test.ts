@@ -133,7 +133,7 @@ async function homeOf(network: FakeNetwork): Promise<DoctorHome[]> {
   const client = browser(network, network.person('alice'));
   const views: DoctorHome[] = [];
   const context = {
-    signedIn: () => ({ client }),
+    signedIn: () => ({ client, person: { role: 'doctor' } }),
     signal: new AbortController().signal,
     progress: () => undefined,
     part: (view: DoctorHome) => views.push(view),

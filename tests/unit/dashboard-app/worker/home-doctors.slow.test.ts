@@ -124,7 +124,7 @@ it('a home doctor connects and disconnects a wearable, and reads the reason of a
   const gp = await pagesOf(world, 'gp');
   vi.stubGlobal('location', { origin: 'http://node.test' });
   onTestFinished(() => void vi.unstubAllGlobals());
-  expect(await gp('alerts.worklist')).toMatchObject({ charts: [], unwatched: 1 });
+  expect(await gp('alerts.worklist')).toMatchObject({ charts: [], isWhole: true });
   const { code } = await gp('patient.invite', { patient });
   const keys = world.network.person('watch');
   const answer = encodeDeviceAnswer(world.network.backend, readEnrolmentCode(code), keys);

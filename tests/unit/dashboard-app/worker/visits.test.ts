@@ -1,7 +1,11 @@
 import { expect, it } from 'vitest';
 import { loadAuditEntries } from '../../../../dashboard/app/worker/patient/audit-entries.ts';
 import { patientCalls } from '../../../../dashboard/app/worker/patient/calls.ts';
-import { distinctRecords, groupIntoVisits } from '../../../../dashboard/app/worker/patient/visits.ts';
+import {
+  automaticChecks,
+  distinctRecords,
+  groupIntoVisits,
+} from '../../../../dashboard/app/worker/patient/visits.ts';
 import { ownChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { benchWorkerContext } from '../../../bench/dashboard/worker-context.ts';
 import { openClinic, selectAllRecords, wearableReadings } from '../../sdk/support/clinic.ts';
@@ -23,4 +27,25 @@ it('home and list count the records of one visit alike, each once', async () => 
   expect([visit?.length, distinctRecords(visit!).length, others]).toEqual([2, 5, []]);
   const { accesses } = await patientCalls['patient.home'](context);
   expect(accesses.filter(isOpening).map(({ records }) => records)).toEqual([distinctRecords(visit!)]);
+});
+
+it('groups a team’s automatic checks, and never a reading or the key request that led to it', () => {
+  const check = { kind: 'key.request', action: '', subject: 'ward', team: { name: 'Ward' } };
+  const reading = { kind: 'access.report', action: 'open', subject: '', team: null };
+  const rows = [
+    { ...check, actor: 'nurse' },
+    { ...check, actor: 'doctor' },
+    { ...check, actor: 'locum' },
+    { ...reading, actor: 'locum' },
+    { ...check, actor: 'rescuer', team: null },
+    { ...check, actor: 'clerk', action: 'card' },
+    { ...check, actor: 'locum' },
+    { ...check, actor: 'nurse' },
+  ]
+    .map((row, position) => ({ ...row, position, timeMs: position * 60_000 }))
+    .toReversed();
+  const checks = automaticChecks(rows);
+  expect([...checks]).toEqual([7, 6, 1, 0]);
+  const groups = groupIntoVisits(rows, checks).map((group) => group.map(({ position }) => position));
+  expect(groups).toEqual([[7, 6], [5], [4], [3], [2], [1, 0]]);
 });

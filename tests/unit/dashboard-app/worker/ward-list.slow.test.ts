@@ -4,7 +4,6 @@ import { ENGLISH_DISPLAY_MESSAGES, displayResource, renderDisplayLine } from '#c
 import { patientChartAccess } from '../../../../dashboard/app/worker/record/chart-access.ts';
 import { loadKeyInformation } from '../../../../dashboard/app/worker/record/key-information.ts';
 import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
-import { watchedTeamPatients } from '../../../../dashboard/app/worker/team/watched-patients.ts';
 import { committedTransactions } from '../../sdk/support/generations.ts';
 import { ERNA, openRegion } from '../../sdk/support/region.ts';
 import { allergyFixture, fakeWorkerContext } from './helpers.ts';
@@ -82,19 +81,6 @@ it('one refused audit line in a batch holds up no other', async () => {
   expect(new Set(reportsSince(before).map(({ body }) => toHex(body.patient)))).toEqual(
     new Set(patients.map(toHex)),
   );
-});
-
-it('the worklist checks every admission without alert consent, and counts the home patients that it does not', async () => {
-  const periods = Array.from({ length: 201 }, (_, i) => ({
-    patient: new Uint8Array(32).fill(i),
-    scope: 'full',
-    consentedAtMs: i,
-    untilMs: i === 0 ? null : network.timeMs,
-  }));
-  const context = onNewDevice();
-  context.signedIn().client.carePeriods.patients = async () => periods;
-  const { watched, unwatched } = await watchedTeamPatients(context);
-  expect([watched.length, unwatched.length]).toEqual([200, 1]);
 });
 
 it.each(['MedicationRequest', 'MedicationOrder', 'VisionPrescription'])(

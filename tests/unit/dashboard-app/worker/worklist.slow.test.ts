@@ -1,9 +1,19 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { toHex } from '#crypto';
-import { NOTICES_MAX } from '#consensus/ledger';
+import { NOTICES_MAX, readNotices, STATE } from '#consensus/ledger';
 import { HEART_RATE, measure } from '#client/clinical';
 import { alertCalls } from '../../../../dashboard/app/worker/alerts/calls.ts';
-import { administratorsAt, DAY_MS, keyHolders, openRegion, wait } from '../../sdk/support/region.ts';
+import { alertCalls as accountAlertCalls } from '../../../../dashboard/app/worker/account/alert-calls.ts';
+import { doctorCalls } from '../../../../dashboard/app/worker/doctor/calls.ts';
+import {
+  administratorsAt,
+  createTeam,
+  DAY_MS,
+  keyHolders,
+  openRegion,
+  wait,
+} from '../../sdk/support/region.ts';
+import { until } from '../../../until.ts';
 import { fakeWorkerContext } from './helpers.ts';
 
 const { 'alerts.worklist': worklist, 'alerts.acknowledge': acknowledge } = alertCalls;
@@ -54,6 +64,10 @@ const ROUTES = {
     await gp.carePeriods.open({ patient, team: ward });
     return [nightNurse, consultant];
   },
+  'an admission by card': async (owner, patient) => {
+    await nightNurse.carePeriods.admit({ card: (await owner.cards.issue(patient)).card, team: ward });
+    return [nightNurse, consultant];
+  },
   'a home team': async (owner, patient) => {
     await owner.carePeriods.setHomeTeam({ patient, team: practice });
     return [gp, partner];
@@ -89,15 +103,14 @@ async function newPatient(route) {
 }
 
 describe.each(Object.keys(ROUTES))('with %s, an urgent value stays until it is acknowledged', (route) => {
-  // A home patient who has never chosen is not checked; see the next test.
-  const consents = ['before', 'after', 'withdrawn', route === 'a home team' ? 'declined' : 'never'];
-
-  it.each(consents)('consent to alerts: %s', async (consent) => {
+  it.each(['before', 'after', 'withdrawn', 'never'])('consent to alerts: %s', async (consent) => {
     const patient = await newPatient(ROUTES[route]);
     if (['before', 'withdrawn'].includes(consent)) await patient.setConsent(true);
     const slow = await patient.writePulse(25);
     if (!['before', 'never'].includes(consent)) await patient.setConsent(consent === 'after');
     await patient.expectListed(slow);
+    const marked = readNotices((key) => network.state.get(key), patient.id).open;
+    expect(marked.length).toBe(consent === 'before' ? 1 : 0);
     const fast = await patient.writePulse(192);
     await patient.expectListed(slow, fast);
     await patient.acknowledge(fast);
@@ -109,30 +122,20 @@ describe.each(Object.keys(ROUTES))('with %s, an urgent value stays until it is a
   });
 });
 
-it.each([
-  ['a home patient who has never chosen about alerts', ROUTES['a home team']],
-  [
-    'a patient of whom the team has only the summary',
-    async (owner, patient) => {
-      await owner.carePeriods.open({ patient, team: practice, scope: 'summary' });
-      return [gp, partner];
-    },
-  ],
-  [
-    'a covered patient whose keys are missing',
-    async (owner, patient) => {
-      await putInCharge(owner, partner);
-      const untilMs = network.timeMs + DAY_MS;
-      await partner.submit('cover.create', { patient, doctors: [gp.keys.id], untilMs });
-      return [gp, partner];
-    },
-  ],
-])('counts %s as not checked, and does not unlock her record', async (_, route) => {
-  const { unwatched = 0 } = await worklist(newDevice(gp));
-  const patient = await newPatient(route);
-  await patient.writePulse(192);
-  expect((await worklist(newDevice(gp))).unwatched).toBe(unwatched + 1);
-  expect(keyHolders(network, patient.id)).toEqual([]);
+it('names a patient whose keys the doctor lacks as not checked, and leaves a summary locked', async () => {
+  const covered = await newPatient(async (owner, patient) => {
+    await putInCharge(owner, partner);
+    const untilMs = network.timeMs + DAY_MS;
+    await partner.submit('cover.create', { patient, doctors: [gp.keys.id], untilMs });
+    return [gp, partner];
+  });
+  const summarised = await newPatient(async (owner, patient) => {
+    await owner.carePeriods.open({ patient, team: practice, scope: 'summary' });
+    return [gp, partner];
+  });
+  const { withoutKeys } = await worklist(newDevice(gp));
+  expect(withoutKeys).toMatchObject([{ patient: toHex(covered.id) }]);
+  expect(keyHolders(network, summarised.id)).toEqual([]);
 });
 
 it('keeps a value whose notice was pushed out of the ledger’s full list', async () => {
@@ -155,4 +158,52 @@ it('unlocks a team’s patient with nothing to show again only after a new recor
   await patient.expectListed();
   expect(keyHolders(network, patient.id)).toHaveLength(holders.length);
   await patient.expectListed(await patient.writePulse(192));
+});
+
+function pass(days) {
+  wait(network, days * DAY_MS);
+  vi.setSystemTime(network.timeMs);
+}
+
+it('finds a value that is weeks old without a saved list, until the team has acknowledged it', async () => {
+  const doctors = [await join('rural doctor', 'doctor', 0), await join('her partner', 'doctor', 0)];
+  const team = await createTeam(network, 'Rural practice', 0, doctors);
+  const teamCheckMs = () => STATE.teamCheck.read((key) => network.state.get(key), team)?.throughMs;
+  const patient = await newPatient(async (owner, id) => {
+    await owner.carePeriods.setHomeTeam({ patient: id, team });
+    return doctors;
+  });
+  // The first check goes back only seven days, so it unlocks nobody.
+  pass(8);
+  await patient.expectListed();
+  expect(keyHolders(network, patient.id)).toEqual([]);
+  await until(() => expect(teamCheckMs()).toBeDefined());
+  const value = await patient.writePulse(192);
+  const writtenMs = network.timeMs;
+  for (const days of [40, 20]) {
+    pass(days);
+    savedViews.clear();
+    await patient.expectListed(value);
+    expect(teamCheckMs()).toBeLessThan(writtenMs);
+  }
+  await patient.acknowledge(value);
+  await patient.expectListed();
+  const unlocked = keyHolders(network, patient.id).length;
+  await until(() => expect(teamCheckMs()).toBeGreaterThan(writtenMs));
+  savedViews.clear();
+  await patient.expectListed();
+  expect(keyHolders(network, patient.id)).toHaveLength(unlocked);
+});
+
+it('after a block for somebody else, a doctor’s page makes one small state request', async () => {
+  await newPatient(ROUTES['a home team']);
+  const page = newDevice(gp);
+  const calls = [worklist, doctorCalls['doctor.waiting'], accountAlertCalls['account.alert-kinds']];
+  const refresh = () => Promise.all(calls.map((call) => call(page)));
+  const before = await refresh();
+  await join('a stranger', 'patient', 2);
+  network.requests.length = 0;
+  expect(await refresh()).toEqual(before);
+  const reads = network.requests.filter(({ path }) => path !== '/advice');
+  expect(reads.map(({ path }) => path)).toEqual(['/state']);
 });

@@ -1,0 +1,94 @@
+/**
+ * From when a chart's records are checked. A team's patient must be unlocked for that, so the check begins seven days before
+ * the team's last one. The ledger keeps that time, for a member who is new, was away, or has lost her saved list.
+ */
+import { fromHex } from '#crypto';
+import { RULES, rulesAt, STATE } from '#consensus/ledger';
+import { followState, type PhrClient } from '#client/sdk';
+import { mapPerClient } from '../cache/per-client.ts';
+import { reuse } from '../cache/reuse.ts';
+import type { CareIndex } from '../care/care-index.ts';
+import type { ChartScan } from './scan-chart.ts';
+import type { Candidate } from './watched-charts.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const WEEK_MS = 7 * DAY_MS;
+const RESEND_MS = 3_600_000;
+
+export interface CheckStart {
+  /** For a chart that this clinician has not checked. */
+  readonly firstMs: number;
+  /** Colleagues have found nothing open before this. */
+  readonly settledMs: number;
+}
+
+/** The time that each team has recorded, by team. Undefined before version 5 of the rules. */
+const recordedChecks = (client: PhrClient, { teams }: CareIndex) =>
+  reuse(client, { name: 'team checks', mark: teams.map(({ id }) => id).join() }, () =>
+    followState(client, (get, { height }) => {
+      const times = new Map(teams.map(({ id }) => [id, STATE.teamCheck.read(get, fromHex(id))?.throughMs]));
+      return teams.length > 0 && rulesAt(get, height + 1) >= RULES.teamJobs ? times : undefined;
+    }),
+  );
+
+/** A chart whose keys the clinician holds, or that is shared with her, is checked from its first record. */
+export async function readCheckStarts(
+  client: PhrClient,
+  index: CareIndex,
+): Promise<(candidate: Candidate) => CheckStart> {
+  const recorded = await recordedChecks(client, index);
+  return ({ chart, entry }) => {
+    if (entry === undefined || chart.isCarer !== true) return { firstMs: 0, settledMs: 0 };
+    const periods = index.fullPeriods(entry);
+    const starts = periods.map(
+      ({ team, sinceMs, untilMs }) =>
+        recorded?.get(team) ?? Math.min(index.checkedMs, untilMs === null ? Infinity : sinceMs) - WEEK_MS,
+    );
+    return {
+      firstMs: Math.min(...starts),
+      settledMs: Math.min(...periods.map(({ team }) => recorded?.get(team) ?? 0)),
+    };
+  };
+}
+
+const sentAtMs = mapPerClient<number>();
+
+/**
+ * Records a whole check. The team's time moves a week at once, lags by another week, and waits while anything older is open,
+ * so it points to no record.
+ */
+export async function finishCheck(
+  client: PhrClient,
+  index: CareIndex,
+  scans: readonly ChartScan[],
+  checkedMs: number,
+): Promise<void> {
+  if (index.teams.length > 0 && checkedMs - index.checkedMs >= DAY_MS) index.checkedMs = checkedMs;
+  const recorded = await recordedChecks(client, index);
+  for (const { id, job } of index.teams) {
+    const last = recorded?.get(id);
+    const isDue = checkedMs - WEEK_MS >= (last ?? 0) + WEEK_MS;
+    const mayRecord = recorded !== undefined && job !== 'receptionist' && job !== 'program';
+    if (!mayRecord || !isDue || Date.now() < (sentAtMs(client).get(id) ?? 0) + RESEND_MS) continue;
+    const patients = index.patients.filter((one) => index.fullPeriods(one).some(({ team }) => team === id));
+    if (patients.length === 0) continue;
+    const ids = new Set(patients.map((one) => one.id));
+    const openMs = Math.min(...scans.filter(({ patient }) => ids.has(patient)).map(oldestOpenMs));
+    const isHeld = openMs < checkedMs - WEEK_MS;
+    if (isHeld && last !== undefined) continue;
+    const throughMs = isHeld ? Math.floor(openMs / WEEK_MS) * WEEK_MS : checkedMs - WEEK_MS;
+    sentAtMs(client).set(id, Date.now());
+    // The list does not wait for a block, and a failure only makes colleagues look further back.
+    void client.alerts.recordTeamCheck(fromHex(id), throughMs).then(
+      () => recorded.set(id, throughMs),
+      () => undefined,
+    );
+  }
+}
+
+const oldestOpenMs = ({ alerts, silent, isIncomplete, sinceMs }: ChartScan): number =>
+  Math.min(
+    isIncomplete ? sinceMs : Infinity,
+    ...alerts.map(({ firstMs }) => firstMs),
+    ...silent.map(({ lastMs }) => lastMs),
+  );

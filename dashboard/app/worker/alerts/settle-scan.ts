@@ -1,0 +1,61 @@
+/** Brings a scan up to date without the patient's keys, so that an acknowledgement does not make every colleague unlock her. */
+import { fromHex } from '#crypto';
+import { readAcknowledgement, readRecord } from '#consensus/ledger';
+import { followState, type CallOptions, type PhrClient } from '#client/sdk';
+import type { ChartFacts } from '../care/care-facts.ts';
+import type { ChartScan } from './scan-chart.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const REVIEW_MS = 7 * DAY_MS;
+
+/** Drops what was acknowledged, erased or has passed. If only a new scan can say what remains, `untilMs` is 0. */
+export async function settleScan(
+  client: PhrClient,
+  last: ChartScan,
+  { revision, erasures, hasDevice }: ChartFacts,
+  options: CallOptions,
+): Promise<ChartScan> {
+  const scan = withoutPast(last);
+  if (scan.revision === revision) return scan;
+  const mayBeErased = scan.erasures !== erasures;
+  const reviewed = scan.review?.records ?? [];
+  const records = [...scan.alerts.flatMap((alert) => alert.records), ...reviewed];
+  const { erased, closed } = await followState(
+    client,
+    (get) => {
+      const gone = records.filter((id) => mayBeErased && readRecord(get, fromHex(id))?.erasedHeight !== null);
+      const seen = records.filter((id) => readAcknowledgement(get, fromHex(id)) !== undefined);
+      return { erased: new Set(gone), closed: new Set([...gone, ...seen]) };
+    },
+    options,
+  );
+  const isOpen = (ids: readonly string[]): boolean => ids.some((id) => !closed.has(id));
+  const isPartlyClosed = (ids: readonly string[]): boolean => isOpen(ids) && ids.some((id) => closed.has(id));
+  const open = scan.alerts.filter((alert) => isOpen(alert.records));
+  const alerts = open.filter(({ id }) => !erased.has(id));
+  const needsScan =
+    scan.isIncomplete ||
+    scan.silent.length > 0 ||
+    // An urgent value hides the silence of the device that sent it.
+    (open.length < scan.alerts.length && hasDevice === true) ||
+    (mayBeErased && scan.appointments.length > 0) ||
+    [reviewed, ...open.map((alert) => alert.records)].some(isPartlyClosed);
+  return {
+    ...scan,
+    revision,
+    erasures,
+    alerts,
+    review: isOpen(reviewed) ? scan.review : null,
+    appointments: mayBeErased ? [] : scan.appointments,
+    isIncomplete: scan.isIncomplete || alerts.length < open.length,
+    untilMs: needsScan ? 0 : scan.untilMs,
+  };
+}
+
+function withoutPast(scan: ChartScan): ChartScan {
+  const nowMs = Date.now();
+  const appointments = scan.appointments.filter(({ start }) => !(Date.parse(start) < nowMs - 2 * DAY_MS));
+  const review = scan.review && scan.review.newestMs >= nowMs - REVIEW_MS ? scan.review : null;
+  const isSame = review === scan.review && appointments.length === scan.appointments.length;
+  return isSame ? scan : { ...scan, review, appointments };
+}

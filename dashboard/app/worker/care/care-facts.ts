@@ -1,0 +1,276 @@
+/** What the ledger says about a clinician's patients. Reading it unlocks no keys and writes no audit line. Ids are hex. */
+import { equalBytes, fromHex, toHex, type Scope } from '#crypto';
+import {
+  readAuditCount,
+  readCare,
+  readCount,
+  readCovers,
+  readDismissed,
+  readGuardianships,
+  readKeyringEntries,
+  readLane,
+  readLimits,
+  readNextSequence,
+  readPerson,
+  readRecord,
+  readRecoveredHeight,
+  readRecovery,
+  readRestartHeight,
+  readWriters,
+  runningPeriods,
+  standing,
+  standingNotices,
+  STATE,
+  stateKeys,
+  type Assignment,
+  type Get,
+  type Moment,
+} from '#consensus/ledger';
+import { followState, listGuardianships, type CallOptions, type PhrClient } from '#client/sdk';
+
+/** Whether a guardian still has keys can change without an act for the patient, so it is read again this often. */
+const GUARDIAN_CHECK_MS = 7 * 86_400_000;
+
+export interface ChartFacts {
+  /** Block time of the newest record, or 0. Block times only grow, so it differs whenever a record was written. */
+  writtenMs: number;
+  /** Differs whenever a record may have been erased. */
+  erasures: string;
+  /** Differs whenever a record or an audit line was added. */
+  revision: string;
+  /** Urgent records that their writers announced to the nodes, oldest first. */
+  notices?: { record: string; timeMs: number }[];
+  hasDevice?: true;
+  /** The block that last set the limits for her devices. */
+  limitsHeight?: number;
+  isErased?: true;
+}
+
+/** A doctor's tie to a patient. Cover counts as an active assignment while it lasts. */
+interface DoctorTie {
+  status: Assignment['status'];
+  hasKeys: boolean;
+  sinceHeight: number;
+  /** The patient's institution. */
+  home: string;
+  isCovering?: true;
+  /** Administrators ended the assignment, so the doctor can still object for a while. */
+  mayObject?: true;
+  /** The patient's account was recovered, and waits for a doctor to give the keys to whoever holds it now. */
+  isSealedOut?: true;
+}
+
+/** A running period of one of the clinician's teams. */
+export interface TeamPeriod {
+  team: string;
+  scope: Scope;
+  sinceMs: number;
+  /** Null for the home team. */
+  untilMs: number | null;
+  /** Link of her entry in the team's roster. */
+  roster?: string;
+}
+
+export interface CareFacts extends ChartFacts {
+  own?: DoctorTie;
+  periods: TeamPeriod[];
+  /** Who named this doctor as cover. The cover counts only while that person is active. */
+  coverBy?: string[];
+  /** How many records the patient's side (she and her guardians) and this doctor have written. */
+  written?: [byHerSide: number, byDoctor: number];
+  /** A recovery, suspension, erasure request or guardianship may need this doctor's decision. */
+  hasSecurityNotice?: true;
+  hasHomeNotice?: true;
+  /** The record was closed. Its last home doctors can still object to its erasure. */
+  isClosed?: true;
+  /** These facts change then, even if nothing is committed. */
+  expiresMs?: number;
+}
+
+/** The facts about each chart, in order. */
+export async function readChartFacts(
+  client: PhrClient,
+  patients: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<ChartFacts[]> {
+  const versions = await client.changes.charts(patients, options);
+  const read = (get: Get, patient: Uint8Array, i: number): ChartFacts => {
+    const { records = '', erasures = '', writtenMs = newestWriteMs(get, patient) } = versions[i] ?? {};
+    const revision = `${records}/${readAuditCount(get, patient)}`;
+    if (readPerson(get, patient)?.status === 'revoked')
+      return { writtenMs: 0, erasures: 'all', revision, isErased: true };
+    const notices = standingNotices(get, patient).open.map(({ record, timeMs }) => ({
+      record: toHex(record),
+      timeMs,
+    }));
+    return {
+      writtenMs,
+      erasures,
+      revision,
+      ...(notices.length > 0 && { notices }),
+      ...(readCount(get, 'devices-of', patient) > 0 && {
+        hasDevice: true,
+        limitsHeight: readLimits(get, patient)?.height ?? 0,
+      }),
+    };
+  };
+  return await followState(client, (get) => patients.map((patient, i) => read(get, patient, i)), options);
+}
+
+/** For charts without a head, which were last written under earlier rules. */
+const newestWriteMs = (get: Get, patient: Uint8Array): number =>
+  readWriters(get, patient).reduce((newest, writer) => {
+    const last = readLane(get, patient, writer)?.lastRecord;
+    return Math.max(newest, (last && readRecord(get, last)?.timeMs) ?? 0);
+  }, 0);
+
+export interface Clinician {
+  readonly client: PhrClient;
+  readonly isDoctor: boolean;
+  readonly teams: readonly string[];
+}
+
+/** The facts about each patient, in order; undefined for one who has no tie to the clinician. */
+export async function readCareFacts(
+  clinician: Clinician,
+  ids: readonly string[],
+): Promise<(CareFacts | undefined)[]> {
+  const { client, isDoctor } = clinician;
+  const options = { known: new Map() };
+  const patients = ids.map((id) => fromHex(id));
+  const [charts, ties] = await Promise.all([
+    readChartFacts(client, patients, options),
+    followState(client, (get, block) => patients.map((one) => readTies(get, block, clinician, one)), options),
+  ]);
+  const having = (test: (tie: Ties) => boolean): Uint8Array[] =>
+    patients.filter((_, i) => ties[i] !== undefined && test(ties[i]));
+  const atHome = having(({ periods }) => isDoctor && periods.some(({ untilMs }) => untilMs === null));
+  const [sealedOut, notices] = await Promise.all([
+    findSealedOut(
+      client,
+      having(({ own }) => own?.status === 'active' && own.hasKeys),
+      options,
+    ),
+    atHome.length === 0 ? [] : client.cards.notices({ ...options, patients: atHome }),
+  ]);
+  const noticed = new Set(notices.map(({ patient }) => toHex(patient)));
+  return ids.map((id, i) => {
+    const [chart, tie] = [charts[i], ties[i]];
+    if (tie?.own && sealedOut.has(id)) tie.own.isSealedOut = true;
+    return chart && tie && { ...chart, ...tie, ...(noticed.has(id) && { hasHomeNotice: true }) };
+  });
+}
+
+type Ties = Omit<CareFacts, keyof ChartFacts>;
+
+function readTies(get: Get, block: Moment, clinician: Clinician, patient: Uint8Array): Ties | undefined {
+  const { client, isDoctor, teams } = clinician;
+  const me = client.keys.id;
+  const running = teams.length === 0 ? [] : runningPeriods(readCare(get, patient), block.timeMs);
+  const periods = running
+    .filter(({ team }) => teams.includes(toHex(team)))
+    .map(({ team, scope, sinceMs, untilMs }): TeamPeriod => {
+      const entry = STATE.rosterEntry.read(get, team, patient)?.entry;
+      return { team: toHex(team), scope, sinceMs, untilMs, ...(entry && { roster: entry.toString() }) };
+    });
+  const ends = periods.flatMap(({ untilMs }) => untilMs ?? []);
+  if (!isDoctor) return periods.length === 0 ? undefined : { periods, ...expiry(ends) };
+  // An idle network makes no blocks, so cover ends by the clock.
+  const now = { ...block, timeMs: Math.max(block.timeMs, Date.now()) };
+  const covers = readCovers(get, patient).filter(
+    ({ doctor, untilMs }) => equalBytes(doctor, me) && now.timeMs < untilMs,
+  );
+  const own = readDoctorTie(get, now, patient, me, covers[0]?.height);
+  const closed = teams.length > 0 && readCare(get, patient).closure !== null && { isClosed: true as const };
+  if (own === undefined && periods.length + covers.length === 0)
+    return closed ? { periods, ...closed } : undefined;
+  const guardians = readGuardianships(get, patient);
+  const written = (writer: Uint8Array): number => readNextSequence(get, patient, writer);
+  const isGuarded = guardians.some(({ status }) => status !== 'ended');
+  return {
+    periods,
+    ...(own && { own }),
+    ...closed,
+    ...(covers.length > 0 && { coverBy: covers.map(({ by }) => toHex(by)) }),
+    written: [guardians.reduce((sum, one) => sum + written(one.guardian), written(patient)), written(me)],
+    ...(mayNeedDecision(get, block, patient) && { hasSecurityNotice: true }),
+    ...expiry([
+      ...ends,
+      ...(own?.mayObject ? dismissalEnds(get, patient, me, now.timeMs) : []),
+      ...covers.map(({ untilMs }) => untilMs),
+      ...(isGuarded ? [(Math.floor(now.timeMs / GUARDIAN_CHECK_MS) + 1) * GUARDIAN_CHECK_MS] : []),
+    ]),
+  };
+}
+
+const dismissalEnds = (get: Get, patient: Uint8Array, me: Uint8Array, timeMs: number): number[] =>
+  readDismissed(get, patient, timeMs).flatMap(({ doctor, untilMs }) =>
+    equalBytes(doctor, me) ? untilMs : [],
+  );
+
+const expiry = (times: readonly number[]): { expiresMs?: number } =>
+  times.length === 0 ? {} : { expiresMs: Math.min(...times) };
+
+function readDoctorTie(
+  get: Get,
+  now: Moment,
+  patient: Uint8Array,
+  me: Uint8Array,
+  coverHeight: number | undefined,
+): DoctorTie | undefined {
+  const assignment = STATE.assignment.read(get, patient, me);
+  const home = toHex(readPerson(get, patient)?.home ?? new Uint8Array());
+  if (coverHeight !== undefined && assignment?.status !== 'active') {
+    const { grounds, hasKeys } = standing(get, patient, me, now);
+    if (grounds.includes('cover'))
+      return { status: 'active', hasKeys, sinceHeight: coverHeight, home, isCovering: true };
+  }
+  if (assignment === undefined) return undefined;
+  const { status, changedHeight: sinceHeight } = assignment;
+  // Boxes from before a recovery count again only when the doctor has got her former keys back.
+  const recoveredHeight = readRecoveredHeight(get, me);
+  const hasKeys =
+    status === 'active' &&
+    readKeyringEntries(get, patient, me).some(({ height }) => height > recoveredHeight);
+  const isDismissed = status !== 'active' && dismissalEnds(get, patient, me, now.timeMs).length > 0;
+  return { status, hasKeys, sinceHeight, home, ...(isDismissed && { mayObject: true }) };
+}
+
+/** True for every patient about whom `account/alerts.ts` could tell a doctor anything. */
+function mayNeedDecision(get: Get, block: Moment, patient: Uint8Array): boolean {
+  // Everything is read before anything decides, so that one request proves it.
+  const signs = [
+    readPerson(get, patient)?.status === 'suspended',
+    readRecovery(get, patient)?.status === 'open',
+    get(stateKeys.erasureRequests(patient)) !== undefined,
+    ...listGuardianships(get, patient, block.timeMs).map(
+      ({ guardian, status, renewal, untilMs }) =>
+        status !== 'ended' &&
+        block.timeMs < untilMs &&
+        (status !== 'active' || renewal !== undefined || !standing(get, patient, guardian, block).hasKeys),
+    ),
+  ];
+  return signs.includes(true);
+}
+
+/** Those who have recovered their accounts or begun a new record, and whose identity no doctor has confirmed since. */
+async function findSealedOut(
+  client: PhrClient,
+  patients: readonly Uint8Array[],
+  options: CallOptions,
+): Promise<Set<string>> {
+  if (patients.length === 0) return new Set();
+  const { get } = await client.read(
+    patients.flatMap((id) => [stateKeys.keyHistory(id), stateKeys.keyringRestart(id)]),
+    options,
+  );
+  const rekeyed = patients.filter((id) => get(stateKeys.keyHistory(id)) !== undefined);
+  const pairs = rekeyed.map((patient) => ({ patient, holder: patient }));
+  const outdated = pairs.length === 0 ? [] : await client.recoveries.outdated(pairs, options);
+  const found = rekeyed.filter((_, i) => outdated[i]);
+  for (const patient of patients.filter((id) => readRestartHeight(get, id) > 0)) {
+    const readers = await client.care.readers(patient, options);
+    if (readers.some(({ id, hasKeys }) => equalBytes(id, patient) && !hasKeys)) found.push(patient);
+  }
+  return new Set(found.map((id) => toHex(id)));
+}

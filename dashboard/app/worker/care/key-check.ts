@@ -1,0 +1,39 @@
+/**
+ * Repairs the keys of a doctor's patients after she signs in. Every person repairs them before she writes, so the check is
+ * urgent only for patients with devices, which cannot. Of the others it takes a few each time.
+ */
+import { fromHex } from '#crypto';
+import { ClientError, type PhrClient } from '#client/sdk';
+import { isInCharge, savedCareIndex, type CarePatient } from './care-index.ts';
+
+const DEVICE_CHECK_INTERVAL_MS = 24 * 3_600_000;
+const OTHERS_PER_SIGN_IN = 6;
+
+const checkedAtMs = ({ keysCheckedMs = 0 }: CarePatient): number => keysCheckedMs;
+
+/** Checks each patient with a device once a day, and then those whose charts have changed or who have waited longest. */
+export async function checkPatientKeys(client: PhrClient, isSignedIn: () => boolean): Promise<void> {
+  const index = await savedCareIndex(client);
+  await index.refresh(true);
+  const patients = index.patients
+    .filter(isInCharge)
+    .toSorted((a, b) => checkedAtMs(a) - checkedAtMs(b) || b.facts.writtenMs - a.facts.writtenMs);
+  const isDue = (one: CarePatient): boolean =>
+    one.facts.hasDevice === true && Date.now() - checkedAtMs(one) >= DEVICE_CHECK_INTERVAL_MS;
+  const others = patients.filter((one) => !isDue(one));
+  const changed = others.filter(({ needsKeyCheck }) => needsKeyCheck).slice(0, OTHERS_PER_SIGN_IN - 1);
+  const chosen = [
+    ...patients.filter(isDue),
+    ...[...new Set([...changed, ...others])].slice(0, OTHERS_PER_SIGN_IN),
+  ];
+  for (const patient of chosen) {
+    if (!isSignedIn()) return;
+    delete patient.needsKeyCheck;
+    await client.care.renewKeys(fromHex(patient.id)).catch((error: unknown) => {
+      // One patient must not hold up the others: a right may have ended, or the keys may be sealed to former ones.
+      if (!(error instanceof ClientError)) throw error;
+    });
+    patient.keysCheckedMs = Date.now();
+  }
+  if (chosen.length > 0) index.save(chosen.length);
+}

@@ -1,0 +1,40 @@
+import { toHex } from '#crypto';
+import { listCountKey, readCount, STATE } from '#consensus/ledger';
+import type { PhrClient } from '#client/sdk';
+import { stateMark } from '../cache/reuse.ts';
+
+/** The teams in which the signed-in person works now. */
+export interface OwnTeams {
+  readonly teams: readonly { readonly id: string; readonly job: string | null }[];
+  /** She may have left a team. */
+  readonly hasFormerTeams: boolean;
+  /** The state keys on which the list depends, and their values. */
+  readonly keys: readonly Uint8Array[];
+  readonly mark: string;
+}
+
+/** Returns `last` itself while it holds, which costs one entry for each team. */
+export async function readOwnTeams(client: PhrClient, last: OwnTeams | undefined): Promise<OwnTeams> {
+  if (last && (await stateMark(client, last.keys)) === last.mark) return last;
+  const { id } = client.keys;
+  const once = { known: new Map() };
+  const mine = await client.teams.mine(once);
+  const teams = [...new Map(mine.map((team) => [toHex(team.id), team])).values()];
+  const isDoctorIn = ({ members }: (typeof teams)[number]): boolean =>
+    members.some(({ person, role }) => role === 'doctor' && toHex(person) === toHex(id));
+  const joined = listCountKey('teams-of', id);
+  const keys = [
+    joined,
+    ...teams.flatMap((team) => [
+      STATE.team.key(team.id),
+      ...(isDoctorIn(team) ? [] : [STATE.teamStaff.key(team.id)]),
+    ]),
+  ];
+  const { get } = await client.read([joined], once);
+  return {
+    teams: teams.map((team) => ({ id: toHex(team.id), job: team.job })),
+    hasFormerTeams: readCount(get, 'teams-of', id) > teams.length,
+    keys,
+    mark: await stateMark(client, keys, once),
+  };
+}

@@ -1,0 +1,124 @@
+/** Names for the care index. A team's roster gives them without unlocking anybody; a doctor's own patients have them in their records. */
+import { fromHex } from '#crypto';
+import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
+import { listedName } from '../directory.ts';
+import { listChartAccess } from '../record/chart-access.ts';
+import {
+  loadPatientIdentity,
+  UNNAMED_PATIENT,
+  type PatientIdentityView,
+} from '../record/patient-identity.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+import { isInCharge, type CareIndex, type CarePatient } from './care-index.ts';
+
+/** The first names are shown before the others are asked for. Each later batch is twice as large. */
+const FIRST_BATCH_PATIENTS = 12;
+const BATCH_PATIENTS_MAX = 384;
+/** Records that are opened concurrently, so that their state reads share requests. */
+const OPENED_CONCURRENT = 48;
+
+/** Differs whenever something that was read from her record may be outdated. */
+export const recordVersion = ({ facts }: CarePatient): string => `${facts.writtenMs}/${facts.erasures}`;
+
+/** Her name as far as the index has it. */
+export function personOf({ named, rosters = {} }: CarePatient): PatientIdentityView {
+  const details = Object.values(rosters)[0]?.details;
+  if (details === undefined) return named?.person ?? UNNAMED_PATIENT;
+  const { family, given, birthDate: born, number } = details;
+  const name = family && given ? listedName(details) : family.toUpperCase() || given;
+  return { name, born, ...(number !== '' && { number }) };
+}
+
+const { compare } = new Intl.Collator();
+
+/** Name order, with the unnamed last. */
+export const byPersonName = (a: PatientIdentityView, b: PatientIdentityView): number =>
+  Number(a.name === '') - Number(b.name === '') || compare(a.name, b.name);
+
+/** Reads the roster entries that the index lacks. This opens no record. */
+export async function loadRosterNames(
+  context: WorkerContext,
+  index: CareIndex,
+  patients: readonly CarePatient[],
+  onProgress: () => void = () => undefined,
+): Promise<void> {
+  const { client } = context.signedIn();
+  const missing = patients.flatMap((patient) =>
+    patient.facts.periods.flatMap(({ team, roster: link }) =>
+      link === undefined || patient.rosters?.[team]?.link === link ? [] : { patient, team, link },
+    ),
+  );
+  for (const [team, all] of Map.groupBy(missing, (one) => one.team)) {
+    await inBatches(index, all, BATCH_PATIENTS_MAX, onProgress, async (batch) => {
+      const ids = batch.map(({ patient }) => fromHex(patient.id));
+      const found = await client.roster
+        .details(fromHex(team), ids, { signal: context.signal })
+        .catch(skipUnreadable(context));
+      for (const [i, { patient, link }] of batch.entries()) {
+        const details = found?.[i];
+        if (typeof details === 'object') patient.rosters = { ...patient.rosters, [team]: { link, details } };
+      }
+    });
+  }
+}
+
+/** As `loadRosterNames`, and opens the names of the doctor's own patients who are in no roster, with an audit line for each. */
+export async function loadNames(
+  context: WorkerContext,
+  index: CareIndex,
+  patients: readonly CarePatient[],
+  onProgress: () => void = () => undefined,
+): Promise<void> {
+  await loadRosterNames(context, index, patients, onProgress);
+  const { client } = context.signedIn();
+  const outdated = patients.filter(
+    (one) =>
+      isInCharge(one) &&
+      Object.keys(one.rosters ?? {}).length === 0 &&
+      one.named?.version !== recordVersion(one),
+  );
+  await inBatches(index, outdated, FIRST_BATCH_PATIENTS, onProgress, async (batch) => {
+    const known = new Map<string, KnownValue>();
+    if (batch.length > FIRST_BATCH_PATIENTS)
+      await client.records.lookAhead(
+        batch.map(({ id }) => fromHex(id)),
+        { signal: context.signal, known },
+      );
+    const open = async (patient: CarePatient): Promise<void> => {
+      const version = recordVersion(patient);
+      const chart = listChartAccess(context, patient.id, known);
+      const person = await loadPatientIdentity(chart).catch(skipUnreadable(context));
+      if (person) patient.named = { version, person };
+    };
+    await mapConcurrently(batch, open, OPENED_CONCURRENT);
+  });
+}
+
+/** One patient who cannot be read must not hide the others. */
+const skipUnreadable =
+  ({ signal }: WorkerContext) =>
+  (error: unknown): undefined => {
+    if (error instanceof ClientError && !signal.aborted) return undefined;
+    throw error;
+  };
+
+/** Saves after each batch, so that a visit that ends early is not in vain. */
+async function inBatches<T>(
+  index: CareIndex,
+  items: readonly T[],
+  firstSize: number,
+  onProgress: () => void,
+  run: (batch: readonly T[]) => Promise<void>,
+): Promise<void> {
+  for (
+    let [done, size] = [0, firstSize];
+    done < items.length;
+    size = Math.min(2 * size, BATCH_PATIENTS_MAX)
+  ) {
+    const batch = items.slice(done, done + size);
+    await run(batch);
+    done += batch.length;
+    index.save(done < items.length ? 0 : done);
+    if (done < items.length) onProgress();
+  }
+}

@@ -1,0 +1,95 @@
+/** The patients with the newest records, for a doctor's home. It is made of searches, so nothing but names is opened. */
+import { ClientError, isReplaced, mapConcurrently, type KnownValue } from '#client/sdk';
+import { CATEGORIES } from '#client/clinical';
+import { isInCharge, type CareIndex, type CarePatient } from '../care/care-index.ts';
+import { loadNames, personOf, recordVersion } from '../care/patient-names.ts';
+import { listChartAccess, type ChartAccess } from '../record/chart-access.ts';
+import { recentMonths } from '../record/find-and-open.ts';
+import type { PatientIdentityView } from '../record/patient-identity.ts';
+import type { WorkerContext } from '../rpc/context.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const NEW_MS = 7 * DAY_MS;
+const LISTED_MS = 62 * DAY_MS;
+const ROWS_MAX = 20;
+
+export interface News {
+  /** Records of the last seven days. */
+  fresh: number;
+  newestMs: number | null;
+  /** Sharing categories of the new ones. */
+  categories: string[];
+  /** When the oldest of them stops being new. */
+  untilMs: number | null;
+  /** There may be more than was counted. */
+  isIncomplete: boolean;
+}
+
+export type ActivityRow = News & { id: string; person: PatientIdentityView };
+
+const NO_NEWS: News = { fresh: 0, newestMs: null, categories: [], untilMs: null, isIncomplete: false };
+
+/** Counting a team patient's records would unlock them, so her row has only the time, and only if the roster names her. */
+function newestPatients({ patients }: CareIndex): CarePatient[] {
+  const isTeamNews = ({ facts: { periods, writtenMs } }: CarePatient): boolean =>
+    writtenMs > Date.now() - NEW_MS && periods.some(({ scope, roster }) => scope === 'full' && roster);
+  return patients
+    .filter((one) => isInCharge(one) || isTeamNews(one))
+    .toSorted((a, b) => b.facts.writtenMs - a.facts.writtenMs)
+    .slice(0, ROWS_MAX);
+}
+
+/** The rows as far as the index has them. */
+export const activityRows = (index: CareIndex): ActivityRow[] =>
+  newestPatients(index).flatMap((patient) => {
+    const { id, news, facts } = patient;
+    const known = isInCharge(patient) ? news : { ...NO_NEWS, newestMs: facts.writtenMs };
+    return known ? { ...known, id, person: personOf(patient) } : [];
+  });
+
+/** Searches the listed charts that have changed. */
+export async function updateActivity(context: WorkerContext, index: CareIndex): Promise<void> {
+  const patients = newestPatients(index);
+  const isCurrent = (one: CarePatient): boolean =>
+    one.news?.version === versionOf(one) && Date.now() < (one.news.untilMs ?? Number.POSITIVE_INFINITY);
+  const outdated = patients.filter((one) => isInCharge(one) && !isCurrent(one));
+  const known = new Map<string, KnownValue>();
+  const search = async (patient: CarePatient): Promise<void> => {
+    const { facts } = patient;
+    const news = await newsOf(listChartAccess(context, patient.id, known));
+    patient.news = { ...news, version: versionOf({ ...patient, facts, news: { ...news, version: '' } }) };
+  };
+  await Promise.all([mapConcurrently(outdated, search, ROWS_MAX), loadNames(context, index, patients)]);
+  if (outdated.length > 0) index.save(outdated.length);
+}
+
+/** Keys that were missing can arrive without a new record. */
+const versionOf = (patient: CarePatient): string =>
+  patient.news?.isIncomplete === true ? patient.facts.revision : recordVersion(patient);
+
+async function newsOf({ client, patient, options }: ChartAccess): Promise<News> {
+  const nowMs = Date.now();
+  const months = recentMonths(2, nowMs);
+  // No record of these months was anchored before them, so the newest part of the log is enough.
+  const query = { patient, categories: CATEGORIES, keywords: '*', sinceMs: nowMs - LISTED_MS } as const;
+  try {
+    const { hits, complete } = await client.records.search(query, options);
+    const all = hits.filter(({ compartment }) => months.includes(compartment.period));
+    const fresh = all.filter((hit) => hit.timeMs >= nowMs - NEW_MS && !isReplaced(hit));
+    return {
+      isIncomplete: !complete,
+      fresh: fresh.length,
+      newestMs: all.reduce<number | null>((max, { timeMs }) => Math.max(max ?? 0, timeMs), null),
+      categories: [...new Set(fresh.map(({ compartment }) => compartment.category))],
+      untilMs: fresh.reduce<number | null>(
+        (least, { timeMs }) => Math.min(least ?? timeMs + NEW_MS, timeMs + NEW_MS),
+        null,
+      ),
+    };
+  } catch (error) {
+    // `record-invalid`: the keys are sealed to this doctor's former keys. One patient must not hide the others.
+    const isClosed = error instanceof ClientError && ['no-access', 'record-invalid'].includes(error.code);
+    if (!isClosed) throw error;
+    return { ...NO_NEWS, isIncomplete: true };
+  }
+}
