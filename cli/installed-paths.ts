@@ -11,3 +11,6 @@ export const devnetProgram: string = fileURLToPath(
 export const pagesManifest: string = fileURLToPath(
   new URL('../dashboard/dist/manifest.json', import.meta.url),
 );
+
+/** The manual, with the runbook, and in `monitoring/` the alert rules and the Grafana dashboard. */
+export const manualDirectory: string = fileURLToPath(new URL('../docs', import.meta.url));

@@ -3,6 +3,7 @@ import process from 'node:process';
 import { createProcessIo, EXIT, runCli, type StartNode } from './index.ts';
 import { readClientSecret } from '#node/client-secret.ts';
 import { dataLayout } from '#node/config';
+import { HEAP_FLAGS } from './heap-flags.ts';
 
 /** Earlier versions can corrupt a database that one thread writes while another checkpoints it (storage/checkpoints.ts). */
 const SQLITE_VERSION_MIN = '3.51.3';
@@ -104,12 +105,14 @@ function restart(...nodeFlags: string[]): void {
 }
 
 /**
- * On a large machine V8 lets the heap reach four times its live size, and gives new objects another 128 MB. Its flags are
- * safe to set only when a process starts. An operator who sets the size is not overruled.
+ * The generated service passes the flags itself, and an operator who sets the size is not overruled. `execve` keeps only the
+ * standard descriptors, so a process that was handed a file as a descriptor goes on without the flags.
  */
 function restartWithHeapLimits(): void {
   const flags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ');
-  if (!/max.semi.space.size/.test(flags)) restart('--max-semi-space-size=16', '--heap-growing-percent=50');
+  const inputs = [...process.argv, process.env['PHR_CONFIG'] ?? ''];
+  const hasDescriptor = inputs.some((word) => /(?:^|=)\/(?:dev|proc\/self)\/fd\//.test(word));
+  if (!/max.semi.space.size/.test(flags) && !hasDescriptor) restart(...HEAP_FLAGS);
 }
 
 /** The launchers choose a suitable Node, but a service unit may start this file directly. */

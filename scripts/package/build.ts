@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -17,7 +18,7 @@ import { builtinModules } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FHIR_FIXTURES } from '../devnet/entry-points.ts';
-import { hashInputs, hasStamp, writeStamp } from './stamp.ts';
+import { hashInputs, hasStamp, MANUAL_FILES, writeStamp } from './stamp.ts';
 import { listComponents, writeThirdPartyFiles } from './third-party.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -174,6 +175,7 @@ async function writePackage(): Promise<void> {
   });
   for (const name of readdirSync(FHIR_FIXTURES).filter((file) => file !== 'hl7'))
     cpSync(join(FHIR_FIXTURES, name), join(STAGED, 'tests/fixtures/fhir', name));
+  for (const file of globSync(MANUAL_FILES, { cwd: ROOT })) cpSync(join(ROOT, file), join(STAGED, file));
   for (const name of ['phr.cjs', 'supported-runtime.cjs'])
     cpSync(join(import.meta.dirname, name), join(STAGED, 'node', name));
 }

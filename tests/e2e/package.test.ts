@@ -1,4 +1,4 @@
-import { globSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { expectDemoPassed, installCommands, ROOT, UserShell } from './support/installed-package.ts';
@@ -26,6 +26,13 @@ describe('the installed package', () => {
   it('is packed without rebuilding an up-to-date lib/, and without the build stamp', () => {
     expect(libIdentity()).toBe(libBeforePacking);
     expect(globSync('lib/**/inputs.sha256', { cwd: installed })).toEqual([]);
+  });
+
+  it('ships the runbook and the monitoring files that its setup names', async () => {
+    await shell.run('phr init --name north --dir north --announce phr.north.example');
+    const output = await shell.run('phr setup --config north/config.json && cat north/phr-prometheus.yml');
+    const named = output.match(/\/[^\s"]+(?:alerts.yml|grafana.json|RECOVERY.md)/g) ?? [];
+    expect(named.map((file) => file.includes('/phr-mesh/lib/docs/') && existsSync(file))).toEqual([true, true, true]);
   });
 
   it('passes all steps of the demo', async () => {

@@ -1,25 +1,28 @@
 import assert from 'node:assert';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
-import { join, resolve } from 'node:path';
-import process from 'node:process';
-import { EXIT, UsageError, type CliIo, type Command } from '../../command.ts';
+import { dirname, join } from 'node:path';
+import { loadConfig } from '#node/config';
+import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from '../../command.ts';
 import { API_PORT_DEFAULT, initNode, PEER_PORT_DEFAULT } from '../init.ts';
 import { createKeys } from '../keys.ts';
-import { promptForSetup, type SetupAnswers } from './prompts.ts';
-import { nginxSite, systemdUnit } from './service-files.ts';
+import { manualDirectory } from '../../installed-paths.ts';
+import { BACKUP_DIRECTORY_DEFAULT, promptForBackupDirectory, promptForSetup, type SetupAnswers } from './prompts.ts';
+import { NGINX_SITE, PROMETHEUS_CONFIG, serviceFiles, type ServiceOptions } from './service-files.ts';
+import { ENABLED_UNITS, NODE_UNIT } from './systemd-units.ts';
 import { Options, type OptionValues } from '../../options.ts';
 
-const UNIT = 'phr-node.service';
-const SITE = 'phr-nginx.conf';
+/** These describe the node itself, which `--config` already does. */
+const NEW_NODE_OPTIONS = ['name', 'dir', 'announce', 'public-origin', 'administrator', 'passphrase-file', 'port', 'api-port', 'tls'];
 
 export const setupCommand: Command = {
   name: 'setup',
   summary: 'set up a new node step by step',
   description: `
-Prompts for any missing settings, then creates the administrators' keys, the node's key and configuration, a
-systemd unit and, for a public dashboard, an nginx site. It overwrites nothing and ends with the next steps. Without a
-terminal, you must give --name, --announce and two administrators.
+Prompts for any missing settings, then creates the administrators' keys, the node's key and configuration,
+systemd units for the node and its backups, a Prometheus configuration and, for a public dashboard, an nginx site. It
+overwrites nothing and ends with the next steps. Without a terminal, you must give --name, --announce and two
+administrators. With --config, it only writes the service files that an existing node lacks.
 
 Founding a network takes at least four institutions, each with two administrators. We advise a third.`,
   options: {
@@ -40,13 +43,17 @@ Founding a network takes at least four institutions, each with two administrator
     '--tls': 'serve the dashboard on port 443 without a proxy',
     '--certificate <file>': 'certificate for nginx or --tls (default: /etc/ssl/phr/fullchain.pem)',
     '--certificate-key <file>': 'its key (default: /etc/ssl/private/phr.pem)',
+    '--backup <directory>': `where the backup disk is mounted (default: ${BACKUP_DIRECTORY_DEFAULT})`,
+    '--config <file>': 'the configuration of an existing node',
     '--user <name>': 'user of the service (default: you, or phr if you are root)',
   },
   async run({ options, io }) {
     const plan = setupPlan(options);
+    const configFile = options.path('config');
+    if (configFile !== undefined) return await completeExistingNode(io, options, { ...plan, configFile });
     const answers = await promptForSetup(io, options);
     const { directory } = answers;
-    const taken = [UNIT, SITE, 'config.json', 'node.key', 'institution.json', ...keyFiles(answers).flat()]
+    const taken = [NODE_UNIT, NGINX_SITE, 'config.json', 'node.key', 'institution.json', ...keyFiles(answers).flat()]
       .map((name) => join(directory, name))
       .find(existsSync);
     if (taken !== undefined) throw new UsageError(`${taken} already exists: choose another folder`);
@@ -54,8 +61,9 @@ Founding a network takes at least four institutions, each with two administrator
     const made = await makeAdministrators(io, answers);
     const forInit = initArguments(answers, plan, [...answers.administrators, ...made]);
     await initNode({ options: new Options(forInit, io.cwd), io });
-    writeServiceFiles(answers, plan);
-    io.out(nextSteps(answers, plan));
+    const services = { ...plan, ...answers, configFile: join(directory, 'config.json') };
+    const names = writeServiceFiles(io, services);
+    io.out(numbered([...foundingSteps(answers, plan), ...serviceSteps(services, names)]));
     return EXIT.ok;
   },
 };
@@ -123,35 +131,67 @@ function initArguments(answers: SetupAnswers, plan: Plan, administrator: string[
   };
 }
 
-function writeServiceFiles({ directory, publicOrigin }: SetupAnswers, plan: Plan): void {
-  const program = [process.execPath, resolve(process.argv[1] ?? 'phr')];
-  const configFile = join(directory, 'config.json');
-  const unit = systemdUnit({ program, configFile, directory, ...plan });
-  writeFileSync(join(directory, UNIT), unit, { flag: 'wx' });
-  if (publicOrigin !== undefined && !plan.isTls)
-    writeFileSync(join(directory, SITE), nginxSite({ publicOrigin, ...plan }), { flag: 'wx' });
+async function completeExistingNode(
+  io: CliIo,
+  options: Options,
+  known: Omit<ServiceOptions, 'backupDirectory'>,
+): Promise<ExitCode> {
+  const given = NEW_NODE_OPTIONS.find((name) => options.text(name) !== undefined || options.list(name).length > 0 || options.flag(name));
+  if (given !== undefined) throw new UsageError(`--${given} is for a new node, and cannot go with --config`);
+  // A wrong file is reported before any question.
+  loadConfig(known.configFile);
+  const backupDirectory = await promptForBackupDirectory(io, options, dirname(known.configFile));
+  const services = { ...known, backupDirectory };
+  io.out(numbered(serviceSteps(services, writeServiceFiles(io, services))));
+  return EXIT.ok;
 }
 
-function nextSteps(answers: SetupAnswers, { port, user, isTls, certificateKey }: Plan): string {
-  const { directory, publicOrigin, passphrases } = answers;
+/** @returns the names of the node's service files, including those that it had before */
+function writeServiceFiles(io: CliIo, options: ServiceOptions): string[] {
+  const files = serviceFiles(loadConfig(options.configFile), options);
+  for (const [name, text] of Object.entries(files)) {
+    const file = join(dirname(options.configFile), name);
+    if (!existsSync(file)) {
+      writeFileSync(file, text, { flag: 'wx' });
+      io.out(`${file}\n`);
+    } else if (readFileSync(file, 'utf8') !== text)
+      io.out(`${file} was kept, but differs from what this command writes; to renew it, move it away first\n`);
+  }
+  return Object.keys(files);
+}
+
+function foundingSteps(answers: SetupAnswers, { port, user, isTls, certificateKey }: Plan): string[] {
+  const { directory, passphrases } = answers;
   const owner =
     user === userInfo().username
       ? []
       : [`Give the folder to the service's user: useradd --system ${user}; chown -R ${user}: ${directory}`];
-  const steps = [
+  return [
     ...(passphrases.length > 0
       ? [`Give each administrator their keystore and recovery code, and delete the keystore here.`]
       : []),
     `Send ${join(directory, 'institution.json')} to the other institutions, and take theirs.`,
     `Found the network: "phr genesis --network <name> --time <agreed> --out ${join(directory, 'genesis.cbor')} <entries>", then compare fingerprints and chain id by telephone. To join one that runs: "phr member apply".`,
+    `Copy the node's key to an encrypted removable drive: "phr backup key --config ${join(directory, 'config.json')} --backup <drive>".`,
     ...owner,
     `Let the other institutions in on port ${port}.`,
     ...(isTls ? [`See that ${user} can read ${certificateKey}, and let users in on port 443.`] : []),
-    ...(publicOrigin === undefined || isTls
-      ? []
-      : [`Give ${join(directory, SITE)} to nginx: it serves ${publicOrigin}.`]),
-    `Check the setup: "phr doctor --config ${join(directory, 'config.json')}".`,
-    `Start: copy ${join(directory, UNIT)} to /etc/systemd/system/, then "systemctl enable --now phr-node".`,
   ];
-  return `\nNext:\n${steps.map((step, index) => `  ${index + 1}. ${step}\n`).join('')}`;
 }
+
+function serviceSteps({ configFile, backupDirectory, user }: ServiceOptions, names: readonly string[]): string[] {
+  const directory = dirname(configFile);
+  return [
+    ...(names.includes(NGINX_SITE) ? [`Copy ${join(directory, NGINX_SITE)} to /etc/nginx/conf.d/, and reload nginx.`] : []),
+    `Mount another machine's disk at ${backupDirectory}, and let ${user} write to it.`,
+    `Check the setup: "phr doctor --config ${configFile}".`,
+    `As root, copy phr-*.service and phr-*.timer from ${directory} to /etc/systemd/system/, then "systemctl enable --now ${ENABLED_UNITS.join(' ')}".`,
+    names.includes(PROMETHEUS_CONFIG)
+      ? `Give ${join(directory, PROMETHEUS_CONFIG)} to Prometheus, and import ${join(manualDirectory, 'monitoring', 'grafana.json')} into Grafana.`
+      : `This node serves no metrics. To monitor it, set monitor.port in ${configFile}, and run this command again.`,
+    `Keep the runbook where you can read it during an outage: ${join(manualDirectory, 'RECOVERY.md')}.`,
+  ];
+}
+
+const numbered = (steps: readonly string[]): string =>
+  `\nNext:\n${steps.map((step, index) => `  ${index + 1}. ${step}\n`).join('')}`;

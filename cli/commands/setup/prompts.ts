@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { resolve, sep } from 'node:path';
 import { ConfigError, parseConfig } from '#node/config';
 import { UsageError, type CliIo } from '../../command.ts';
 import { announceAddress } from '../../membership/announce-address.ts';
@@ -16,6 +16,8 @@ export interface SetupAnswers {
   announce: string;
   /** What people type to reach the pages; undefined: from this machine only. */
   publicOrigin: string | undefined;
+  /** Where the backup disk is mounted. */
+  backupDirectory: string;
   /** Files with the public keys of administrators. */
   administrators: string[];
   /** One for each administrator whose keys are made here. */
@@ -32,6 +34,7 @@ interface Question {
   faultOf(answer: string): string | undefined;
 }
 
+export const BACKUP_DIRECTORY_DEFAULT = '/backup';
 const ADMINISTRATORS_MIN = 2;
 
 /** Takes what the flags say and asks for the rest; where nobody can be asked, a missing flag is an error. */
@@ -67,8 +70,24 @@ export async function promptForSetup(io: CliIo, options: Options): Promise<Setup
     directory: resolve(io.cwd, directory),
     announce,
     publicOrigin: publicOrigin === '' ? undefined : publicOrigin,
+    backupDirectory: await promptForBackupDirectory(io, options, resolve(io.cwd, directory)),
     ...(await administratorsOf(io, options)),
   };
+}
+
+export async function promptForBackupDirectory(io: CliIo, options: Options, nodeDirectory: string): Promise<string> {
+  const faultOf = (text: string): string | undefined => {
+    if (/\p{Cc}/u.test(text)) return 'the path contains a control character';
+    const isInside = `${resolve(io.cwd, text)}${sep}`.startsWith(`${nodeDirectory}${sep}`);
+    return isInside ? "backups must be outside the node's folder, on another disk" : undefined;
+  };
+  const question = {
+    option: 'backup',
+    text: "Where the disk for backups is mounted; it should be another machine's",
+    otherwise: BACKUP_DIRECTORY_DEFAULT,
+    faultOf,
+  };
+  return resolve(io.cwd, await answerTo(io, question, options.text('backup')));
 }
 
 async function administratorsOf(

@@ -1,89 +1,56 @@
-import { TLS_1_2_CIPHERS } from '#node/services/tls-certificate.ts';
+/** The files that run a node in production. They follow from its configuration, so none needs editing. */
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import process from 'node:process';
+import type { Config } from '#node/config';
+import { manualDirectory } from '../../installed-paths.ts';
+import { nginxSite } from './nginx-site.ts';
+import { systemdUnits } from './systemd-units.ts';
 
-/** What runs a node as a service of the machine. */
-export interface SystemdUnitOptions {
-  /** The words that start `phr`, as full paths. */
-  program: readonly string[];
-  configFile: string;
-  /** The one folder that the node writes to. */
-  directory: string;
-  user: string;
-  /** It listens on port 443. */
-  isTls: boolean;
+export const NGINX_SITE = 'phr-nginx.conf';
+export const PROMETHEUS_CONFIG = 'phr-prometheus.yml';
+
+export interface ServiceOptions {
+  readonly configFile: string;
+  readonly backupDirectory: string;
+  readonly user: string;
+  /** For the nginx site. */
+  readonly certificate: string;
+  readonly certificateKey: string;
 }
 
-/** A systemd unit that gives the node its own folder and nothing else. */
-export function systemdUnit({ program, configFile, directory, user, isTls }: SystemdUnitOptions): string {
-  // Below these the unit would find neither program nor data.
-  const isAtHome = [...program, directory].some((path) => /^\/(?:home|root)\b/.test(path));
-  return `[Unit]
-Description=PHR Mesh node
-Wants=network-online.target
-After=network-online.target time-sync.target
-
-[Service]
-User=${user}
-ExecStart=${[...program, 'start', '--config', configFile].map((word) => quoted(word.replaceAll('$', '$$$$'))).join(' ')}
-ReadWritePaths=${quoted(directory)}
-UMask=0077
-NoNewPrivileges=yes
-ProtectSystem=strict
-ProtectHome=${isAtHome ? 'read-only' : 'yes'}
-PrivateTmp=yes
-PrivateDevices=yes
-CapabilityBoundingSet=${isTls ? 'CAP_NET_BIND_SERVICE\nAmbientCapabilities=CAP_NET_BIND_SERVICE' : ''}
-RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
-SystemCallFilter=@system-service
-Restart=on-failure
-RestartSec=10
-
-[Install]
-WantedBy=multi-user.target
-`;
+/** The text of each file, by name. */
+export function serviceFiles(config: Config, options: ServiceOptions): Record<string, string> {
+  const { api, monitor, dataDir } = config;
+  const directory = dirname(options.configFile);
+  const toData = relative(directory, dataDir);
+  const directories = toData.startsWith('..') || isAbsolute(toData) ? [directory, dataDir] : [directory];
+  const program = [process.execPath, resolve(process.argv[1] ?? 'phr')] as const;
+  const { publicOrigin } = api;
+  return {
+    ...systemdUnits({ ...options, program, directories, isTls: api.tls !== undefined }),
+    ...(publicOrigin !== undefined &&
+      api.behindProxy && { [NGINX_SITE]: nginxSite({ ...options, publicOrigin, apiPort: api.port }) }),
+    ...(monitor && { [PROMETHEUS_CONFIG]: prometheusConfig(config.name, monitor) }),
+  };
 }
 
-/** As systemd reads words: `%` begins a specifier. */
-function quoted(word: string): string {
-  const text = word.replaceAll('%', '%%');
-  return /^[\w./@%:=$-]+$/.test(text) ? text : `"${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`;
-}
-
-interface NginxSiteOptions {
-  publicOrigin: string;
-  apiPort: number;
-  certificate: string;
-  certificateKey: string;
-}
-
-/**
- * A site for nginx. Only the start page redirects to HTTPS: a program that sends its token in the clear has to fail, so
- * that somebody notices.
- */
-export function nginxSite({ publicOrigin, apiPort, certificate, certificateKey }: NginxSiteOptions): string {
-  const { hostname, port } = new URL(publicOrigin);
-  return `server {
-  listen ${port || '443'} ssl http2;
-  server_name ${hostname};
-  ssl_certificate     ${certificate};
-  ssl_certificate_key ${certificateKey};
-  ssl_protocols TLSv1.2 TLSv1.3;
-  ssl_ciphers ${TLS_1_2_CIPHERS};
-  client_max_body_size 8m;
-  location / {
-    proxy_pass http://127.0.0.1:${apiPort};
-    proxy_http_version 1.1;
-    proxy_set_header Host $host${port && `:${port}`};
-    proxy_set_header X-Forwarded-For $remote_addr;
-    proxy_set_header Connection "";
-    proxy_buffering off;
-    proxy_read_timeout 1h;
-  }
-}
-server {
-  listen 80;
-  server_name ${hostname};
-  location = / { return 301 ${publicOrigin}/; }
-  location / { return 426; }
-}
+/** The rules are read from the installed package, so that an update brings those for its own metrics. */
+function prometheusConfig(name: string, { host, port }: NonNullable<Config['monitor']>): string {
+  const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[host] ?? host;
+  const target = `${address.includes(':') ? `[${address}]` : address}:${port}`;
+  return `global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+rule_files:
+  - ${JSON.stringify(join(manualDirectory, 'monitoring', 'alerts.yml'))}
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ["localhost:9093"]
+scrape_configs:
+  - job_name: phr
+    static_configs:
+      - targets: ["${target}"]
+        labels: { member: "${name}" }
 `;
 }

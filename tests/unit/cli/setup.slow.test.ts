@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { loadConfig } from '#node/config';
 import { readNodeKeyFile } from '../../../node/node-key.ts';
-import { nginxSite, systemdUnit } from '../../../cli/commands/setup/service-files.ts';
+import { nginxSite } from '../../../cli/commands/setup/nginx-site.ts';
+import { systemdUnits } from '../../../cli/commands/setup/systemd-units.ts';
 import { tlsFiles } from '../tls-files.ts';
 import { phr } from './run-phr.ts';
 
@@ -92,6 +93,8 @@ describe('phr setup', () => {
       '203.0.113.7',
       'phr.example',
       '',
+      'node/copies',
+      '',
       'absent.json',
       'anna.json',
       '',
@@ -111,7 +114,7 @@ describe('phr setup', () => {
     expect(code).toBe(0);
     expect(answers).toEqual([]);
     expect(asked.every((question) => !question.includes('\n'))).toBe(true);
-    expect(err).toMatch(/DNS label.*https:\/\/host.*entry-unreadable: \S+absent\.json/s);
+    expect(err).toMatch(/DNS label.*https:\/\/host.*another disk.*entry-unreadable: \S+absent\.json/s);
     expect(out + err + asked.join()).not.toContain(PASSPHRASE);
     expect(readFileSync(join(cwd, 'node', 'institution.json'), 'utf8')).toContain(
       '/ip4/203.0.113.7/tcp/7400',
@@ -119,7 +122,23 @@ describe('phr setup', () => {
     expect(existsSync(join(cwd, 'node', 'phr-nginx.conf'))).toBe(false);
   });
 
+  it('adds the services that an existing node lacks, and keeps a unit that its operator edited', async () => {
+    await phr(['init', '--name', 'north', '--dir', 'node', '--announce', 'phr.north.example', '--api-port', '7411'], { cwd });
+    const read = (name: string): string => readFileSync(join(cwd, 'node', name), 'utf8');
+    writeFileSync(join(cwd, 'node', 'phr-node.service'), 'edited');
+    const words = ['setup', '--config', 'node/config.json', '--backup', '/mnt/safe'];
+    expect(await phr([...words, '--name', 'east'], { cwd })).toMatchObject({ code: 2, out: '' });
+    const { code, out } = await phr(words, { cwd });
+    expect([code, read('phr-node.service')]).toEqual([0, 'edited']);
+    expect(out).toMatch(/phr-node.service was kept.*Mount .* at \/mnt\/safe.*phr-backup-rotate.timer/s);
+    expect(read('phr-backup.service')).toContain(`follow --backup /mnt/safe/continuous --config ${cwd}/node/config.json`);
+    expect(read('phr-prometheus.yml')).toContain('127.0.0.1:7412');
+    const named = [...`${out}${read('phr-prometheus.yml')}`.matchAll(/\/[^\s"]+(?:alerts.yml|grafana.json|RECOVERY.md)/g)];
+    expect(named.map(([file]) => existsSync(file))).toEqual([true, true, true]);
+  });
+
   it.each([
+    ['backups in the folder of the node', [...FLAGS, '--backup', 'node/backup'], /--backup: .*another disk/],
     ['no name', FLAGS.filter((word) => word !== '--name' && word !== 'north'), /--name is missing/],
     ['one administrator', FLAGS.slice(0, -2), /two administrators/],
     ['one administrator twice', [...FLAGS.slice(0, -2), '--administrator', 'anna.json'], /named twice/],
@@ -138,17 +157,19 @@ describe('the service files', () => {
     const init = {
       program: ['/usr/bin/node', '/opt/phr'],
       configFile: `${directory}/config.json`,
-      directory,
+      directories: [directory],
+      backupDirectory: '/mnt/our backups',
       user: 'phr',
       isTls: false,
     };
-    const unit = systemdUnit(init);
+    const { 'phr-node.service': unit, 'phr-backup.service': backup } = systemdUnits(init);
+    expect(backup).toContain('ReadWritePaths="/srv/our node 100%%" "-/mnt/our backups"\n');
     expect(unit).toContain(
-      'ExecStart=/usr/bin/node /opt/phr start --config "/srv/our node 100%%/config.json"\n',
+      ' /opt/phr start --config "/srv/our node 100%%/config.json"\n',
     );
     expect(unit).toContain('ReadWritePaths="/srv/our node 100%%"\n');
     expect(unit).toContain('ProtectHome=yes');
-    expect(systemdUnit({ ...init, directory: ['', 'home', 'phr'].join('/') })).toContain(
+    expect(systemdUnits({ ...init, directories: [['', 'home', 'phr'].join('/')] })['phr-node.service']).toContain(
       'ProtectHome=read-only',
     );
   });
