@@ -43,6 +43,7 @@ import { Rotation } from './key-rotation/rotation.ts';
 import { Sharing } from './sharing/sharing.ts';
 import { Cards } from './teams/cards.ts';
 import { CarePeriods } from './teams/care-periods.ts';
+import { Arrivals } from './teams/arrivals.ts';
 import { Roster } from './teams/roster.ts';
 import { RosterEntries } from './teams/roster-entries.ts';
 import { Teams } from './teams/teams.ts';
@@ -153,6 +154,8 @@ export interface PhrClient {
   readonly carePeriods: Methods<CarePeriods>;
   /** The names of a team's patients, for its members and receptionists. */
   readonly roster: Methods<Roster>;
+  /** The people whom the hospital's systems have put on a team's ward, and who wait to be enrolled or admitted. */
+  readonly arrivals: Methods<Arrivals>;
   /** Care teams and their members. */
   readonly teams: Methods<Teams>;
   /** Certified blocks, one by one. */
@@ -274,6 +277,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     care: bindMethods(new Care(connection, keyrings, writeName, limits)),
     cards: bindMethods(new Cards(connection, keyrings, records, files, () => client, rosterEntries)),
     carePeriods: bindMethods(carePeriods),
+    arrivals: bindMethods(new Arrivals(connection, rosterEntries)),
     roster: bindMethods(new Roster(connection, rosterEntries, carePeriods, records)),
     teams: bindMethods(new Teams(connection, keyrings.teamKeyKeeper)),
     chain: bindMethods(new Chain(connection)),

@@ -181,6 +181,7 @@ export { purposeCommitment } from './sharing/sealed-note.ts';
 export type { CallOptions, KnownValue, Progress } from './transport/call-options.ts';
 export { mapConcurrently, SerialQueue } from './transport/concurrency.ts';
 export { isLoopback, isSecureOrigin } from './transport/secure-origin.ts';
+export type { Arrival, ArrivalConfirmation, ArrivalList } from './teams/arrivals.ts';
 export type { AwaitedConsent, CardStatus } from './teams/card-status.ts';
 export type { HomeTeamNotice } from './teams/home-team-notices.ts';
 export { detailsOf as patientDetailsOf, type PatientDetails } from './teams/patient-details.ts';

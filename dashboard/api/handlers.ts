@@ -11,6 +11,7 @@ import {
   verifyTagged,
 } from '#crypto';
 import { accountHandlers, type AccountHandlerDeps } from '../accounts/handlers.ts';
+import { arrivalHandlers } from './arrival-handlers.ts';
 import { consultHandlers } from './consult-handlers.ts';
 import { summarizeUserAgent } from '../accounts/user-agent.ts';
 import {
@@ -70,6 +71,7 @@ export function createHandlers(deps: HandlerDeps): RouteHandlers {
     ...identityHandlers(deps),
     ...accountHandlers(deps),
     ...consultHandlers(deps.services),
+    ...arrivalHandlers(deps.services),
     ...mailHandlers(deps.notifier),
     ...openIdHandlers(deps),
   };

@@ -35,6 +35,8 @@ export const ROUTE_SUMMARIES: Readonly<Record<RouteKey, string>> = {
   'GET /advice': 'List the grants that have messages for you, with unread counts.',
   'POST /advice': 'Send an encrypted message between the issuer and the delegate of an active grant.',
   'POST /advice/read': 'Get your encrypted messages under a grant, and mark them as read.',
+  'POST /arrivals': 'Post an encrypted list of arrivals, or a confirmation, for one of your care teams.',
+  'POST /arrivals/read': 'Get the encrypted lists of arrivals, or the confirmations, of your care teams.',
   'GET /mail': 'Get your email notification settings.',
   'POST /mail': 'Change your notification settings. A new address receives a confirmation code.',
   'POST /mail/confirmation': 'Confirm an email address with its code.',

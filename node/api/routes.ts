@@ -77,6 +77,15 @@ export const ROUTES = [
     request: 'adviceReadRequestSchema',
     response: 'adviceNotesSchema',
   },
+  /** Sealed notes between an HL7 server and a team's desk. */
+  { method: 'POST', path: '/arrivals', access: 'active', request: 'arrivalNoteSchema', response: 'none' },
+  {
+    method: 'POST',
+    path: '/arrivals/read',
+    access: 'active',
+    request: 'arrivalQuerySchema',
+    response: 'arrivalNotesSchema',
+  },
   /** What the institution mails to a person, and where. */
   { method: 'GET', path: '/mail', access: 'active', response: 'mailSchema' },
   {

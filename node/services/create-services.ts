@@ -35,6 +35,7 @@ import type { PendingUploads } from '../retention/pending-uploads.ts';
 import type { RecordLog } from '../indexes/record-log.ts';
 import type { TransactionRelay } from '../mempool/transaction-relay.ts';
 import { absentIfUnreadable, StorageError, type DiskSpace, type LedgerStore } from '#storage';
+import { ArrivalRelay } from './arrival-relay.ts';
 import { notificationTargets } from './notification-targets.ts';
 import { readOpenAlert, signMailReport } from './open-alerts.ts';
 import {
@@ -115,6 +116,7 @@ export function createNodeServices(init: NodeServicesInit): NodeServices {
     nodeId: init.nodeId,
     chainId: init.chainId,
     status: () => init.status(),
+    arrivals: new ArrivalRelay(get, () => init.now()),
     genesis: () => init.genesis,
     head: () => application.certifiedHead(),
     changes: () => application.changes(),

@@ -9,6 +9,7 @@ export {
   StorageError,
   type DamageListener,
 } from '#storage';
+export { ArrivalRelay } from './arrival-relay.ts';
 export { ConsultRelay } from './consult-relay.ts';
 export {
   CERTIFICATE_ERROR_CODES,

@@ -12,6 +12,7 @@ import type {
 } from '#node/api';
 import type { IdentityLog } from './identity-log.ts';
 import type { RecordedRefusal } from '../proxy/refusal-log.ts';
+import type { ArrivalRelay } from './arrival-relay.ts';
 import type { ConsultRelay } from './consult-relay.ts';
 import type { NotificationTarget } from './notification-targets.ts';
 import type { OpenAlert } from './open-alerts.ts';
@@ -135,6 +136,7 @@ export interface NodeServices {
   refusals(reader: { id: Uint8Array; role: string }): RecordedRefusal[];
   /** What was backed up of this node. @throws ServiceError `forbidden` unless an administrator of its institution asks */
   backups(reader: { id: Uint8Array; role: string; home: Uint8Array }): BackupLogEntry[];
+  readonly arrivals: Pick<ArrivalRelay, 'post' | 'read'>;
   /** Sealed notes between the two people of a grant. */
   readonly consults: Pick<ConsultRelay, 'threads' | 'read' | 'send'>;
   /** Seals what this node alone is to read again, and opens it; `context` is where the box lies. */

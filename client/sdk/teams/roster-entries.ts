@@ -119,6 +119,13 @@ export class RosterEntries {
     });
   }
 
+  /** Undefined if this person cannot get that key. */
+  async readingKey(team: Uint8Array, number: number, options: CallOptions): Promise<Uint8Array | undefined> {
+    const { keys, state } = this.#connection;
+    const receptionist = await followState(state, (get) => findReceptionist(get, team, keys.id), options);
+    return (await this.#keys.open(team, [number], receptionist, options)).get(number);
+  }
+
   /** @throws ClientError as `write` does */
   async writingKey(team: Uint8Array, options: CallOptions): Promise<{ number: number; key: Uint8Array }> {
     const { keys, state } = this.#connection;

@@ -273,6 +273,14 @@ export class FakeServices implements NodeServices {
     this.#note('recoveredAccount', keys);
   }
 
+  readonly arrivals: NodeServices['arrivals'] = {
+    post: (writer) => this.#note('arrivals', writer),
+    read: (reader) => {
+      this.#note('arrivals', reader);
+      return [];
+    },
+  };
+
   readonly consults: NodeServices['consults'] = {
     threads: (reader) => {
       this.#note('advice', reader);

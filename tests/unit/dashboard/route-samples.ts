@@ -35,6 +35,8 @@ const BODIES: Record<string, unknown> = {
   '/views': { view: hexOf('view'), box: 'AAAA' },
   '/advice': { grant: hexOf('grant'), note: hexOf('note'), box: 'AAAA', copy: 'AAAA' },
   '/advice/read': { grant: hexOf('grant') },
+  '/arrivals': { kind: 'list', team: hexOf('team'), keyNumber: 1, box: 'AAAA' },
+  '/arrivals/read': { kind: 'list', teams: [hexOf('team')] },
   '/mail': { address: 'maria@mail.example', topics: ['emergency'], language: 'en' },
   '/mail/confirmation': { code: '123456' },
   '/openid/callback': { query: '?code=a&state=b' },

@@ -120,6 +120,8 @@ const TABLE: Record<Exclude<RouteKey, 'GET /events'>, Row> = {
   // Whose it is is said by the session: there is no way to name another's.
   'GET /views/:view': nobodys('GET /views/:view'),
   'POST /views': nobodys('POST /views', 204),
+  'POST /arrivals': { ...nobodys('POST /arrivals', 204), isByAsker: true },
+  'POST /arrivals/read': { ...nobodys('POST /arrivals/read'), isByAsker: true },
   'GET /advice': { ...nobodys('GET /advice'), isByAsker: true },
   'POST /advice': { ...nobodys('POST /advice', 204), isByAsker: true },
   'POST /advice/read': { ...nobodys('POST /advice/read'), isByAsker: true },

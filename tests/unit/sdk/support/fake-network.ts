@@ -60,6 +60,8 @@ import {
 import { STATE_KEYS_MAX } from '#node/api';
 import { readValidatorSetChanges } from '../../../../node/ledger/validator-set-changes.ts';
 import { TagIndex } from '../../../../node/indexes/tag-index.ts';
+import { ArrivalRelay } from '#node/services';
+import { arrivalsAnswer } from './fake-arrivals.ts';
 import { FakeCredentials } from './fake-credentials.ts';
 import { FakeDirectory } from './fake-directory.ts';
 import { FakeIdentities } from './fake-identities.ts';
@@ -124,6 +126,7 @@ export class FakeNetwork {
   /** What the nodes say of a fork. */
   alarm: NodeStatus['fork'];
   readonly #proxies: FakeProxies;
+  readonly arrivals = new ArrivalRelay((key) => this.state.get(key), Date.now);
   readonly #sessions = new Map<string, Uint8Array>();
   readonly #challenges = new Map<string, Uint8Array>();
   /** The heights of the reports of a refused batch: a node answers a committed transaction with its block. */
@@ -421,6 +424,7 @@ export class FakeNetwork {
     if (path === '/store') return this.#store(bytes ?? new Uint8Array());
     if (path === '/store/read') return blocksAnswer(this, json);
     if (path.startsWith('/store/')) return this.#block(path.slice('/store/'.length));
+    if (path.startsWith('/arrivals')) return arrivalsAnswer(this.arrivals, path, json, person);
     if (path === '/receipts') return this.#receipts(json);
     if (path === '/conversions') return await this.#proxies.conversions(json, person);
     if (path === '/identity/key') return this.identity.key(node);
