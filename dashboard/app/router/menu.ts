@@ -31,6 +31,7 @@ const ACCOUNT: MenuSection = {
 
 const TEAM_PAGES = [
   page('/doctor/ward', 'team.list.title'),
+  page('/doctor/arrivals', 'desk.arrivals.title'),
   page('/doctor/admit', 'team.admit.title'),
   page('/doctor/enrol', 'desk.enrol.title'),
   page('/doctor/lost-card', 'desk.lost.title'),

@@ -40,7 +40,7 @@ export function EnrolForm({
   onSubmit,
 }: {
   teams: readonly TeamRow[];
-  initial: Enrolment | undefined;
+  initial: Partial<Enrolment> | undefined;
   onSubmit: (enrolment: Enrolment) => void;
 }) {
   const likely = teams.length === 1 ? teams : teams.filter(({ isMine }) => isMine);

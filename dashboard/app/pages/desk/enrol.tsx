@@ -58,7 +58,13 @@ export function Page() {
 }
 
 /** Sends the enrolment, which is safe to repeat, and shows the card until the patient has it. */
-function HandOver({ enrolment, onLeave }: { enrolment: Enrolment; onLeave: (hasFailed: boolean) => void }) {
+export function HandOver({
+  enrolment,
+  onLeave,
+}: {
+  enrolment: Enrolment;
+  onLeave: (hasFailed: boolean) => void;
+}) {
   const enrol = useAction('desk.enrol');
   const forget = useAction('desk.forget');
   const [done, setDone] = useState<OutputOf<'desk.enrol'>>();
@@ -109,7 +115,7 @@ function HandOver({ enrolment, onLeave }: { enrolment: Enrolment; onLeave: (hasF
   );
 }
 
-function KeptEnrolments({ onOpen }: { onOpen: (enrolment: Enrolment) => void }) {
+export function KeptEnrolments({ onOpen }: { onOpen: (enrolment: Enrolment) => void }) {
   const kept = useCall('desk.kept', undefined);
   if (kept.kind !== 'ready' || kept.value.length === 0) return null;
   return (

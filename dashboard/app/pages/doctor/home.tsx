@@ -76,6 +76,7 @@ const jobsToChoose = (teams: readonly OwnTeamRow[]): number =>
 
 const DESK_PAGES = [
   { to: '/doctor/ward', icon: 'search', title: 'team.list.title' },
+  { to: '/doctor/arrivals', icon: 'people', title: 'desk.arrivals.title' },
   { to: '/doctor/admit', icon: 'people', title: 'team.admit.title' },
   { to: '/doctor/enrol', icon: 'add', title: 'desk.enrol.title' },
   { to: '/doctor/lost-card', icon: 'key', title: 'desk.lost.title' },

@@ -20,6 +20,7 @@ const clinicianRoutes = [
   page('/patients/:patient/records/:id/node', 'doctor.node.title', loadEncryptedViewPage),
   page('/patients/:patient/series/:code', 'doctor.series.title', loadSeriesPage),
   page('/ward', 'team.list.title', () => import('../team/ward-list.tsx')),
+  page('/arrivals', 'desk.arrivals.title', () => import('../desk/arrivals.tsx')),
   page('/enrol', 'desk.enrol.title', () => import('../desk/enrol.tsx')),
   page('/lost-card', 'desk.lost.title', () => import('../desk/lost-card.tsx')),
   page('/confirm', 'desk.confirm.title', () => import('../desk/confirm.tsx')),

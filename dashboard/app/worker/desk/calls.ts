@@ -1,6 +1,7 @@
 import { toHex } from '#crypto';
 import { parseHexId } from '../directory.ts';
 import { callerOf, transaction, type WorkerContext } from '../rpc/context.ts';
+import { admitArrival, listArrivals } from './arrivals.ts';
 import { deskFeatures, listAwaitedConsents } from './consents.ts';
 import { listHomeNotices, markHomeNoticesSeen } from './home-notices.ts';
 import { enrol, findDuplicates, forgetEnrolment, listHomeTeams, listKeptEnrolments } from './enrolment.ts';
@@ -13,6 +14,8 @@ interface PatientInput {
 /** Enrolment, cards, claims and closed records. */
 export const deskCalls = {
   'desk.features': (context: WorkerContext) => deskFeatures(callerOf(context)),
+  'desk.arrivals': listArrivals,
+  'desk.admit-arrival': admitArrival,
   'desk.teams': listHomeTeams,
   'desk.duplicates': findDuplicates,
   'desk.enrol': enrol,

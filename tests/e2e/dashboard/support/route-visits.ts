@@ -130,7 +130,7 @@ export function routeVisits(fixture: ClinicFixture, found: RouteParameters): Rea
       { who: DOCTOR, path: `${ward}/records/${found.record}/node` },
     ],
     ['/doctor/patients/:patient/series/:code', { who: DOCTOR, path: `${ward}/series/8867-4` }],
-    ...by(DOCTOR, '/doctor/ward', '/doctor/admit', '/doctor/team'),
+    ...by(DOCTOR, '/doctor/ward', '/doctor/arrivals', '/doctor/admit', '/doctor/team'),
     ['/doctor/patients/:patient/refer', { who: DOCTOR, path: `${ward}/refer` }],
     ...by(DELEGATE, '/doctor/shared'),
     ['/doctor/shared/:grant', { who: DELEGATE, path: found.grant }],
