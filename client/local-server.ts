@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 
 interface LocalServerInit {
+  /** By default 127.0.0.1. */
+  readonly host?: string | undefined;
   /** 0 for any. */
   readonly port: number;
   readonly connectionsMax: number;
@@ -10,10 +12,12 @@ interface LocalServerInit {
 
 /** HTTP for this machine alone: whoever comes from another one comes through a proxy with TLS. */
 export abstract class LocalServer {
+  readonly #host: string;
   readonly #port: number;
   readonly #server = createServer();
 
-  constructor({ port, connectionsMax, requestTimeoutMs }: LocalServerInit) {
+  constructor({ host = '127.0.0.1', port, connectionsMax, requestTimeoutMs }: LocalServerInit) {
+    this.#host = host;
     this.#port = port;
     this.#server.requestTimeout = requestTimeoutMs;
     this.#server.headersTimeout = Math.min(requestTimeoutMs, this.#server.headersTimeout);
@@ -26,7 +30,7 @@ export abstract class LocalServer {
 
   /** @returns the port */
   async start(): Promise<number> {
-    this.#server.listen(this.#port, '127.0.0.1');
+    this.#server.listen(this.#port, this.#host);
     await once(this.#server, 'listening');
     const address = this.#server.address();
     return typeof address === 'object' && address !== null ? address.port : this.#port;

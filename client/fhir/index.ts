@@ -24,6 +24,7 @@ export { FhirServer } from './server.ts';
 export type { StaffPage, StaffVisit } from './auth/staff-page.ts';
 export { RecordSet, type FhirRepository } from './account/record-set.ts';
 export type { FhirRequest, FhirResponse } from './request-response.ts';
-export { PatientDrafts } from './write/patient-drafts.ts';
+export { PatientNumbers } from './account/patient-matching.ts';
+export { MetricsServer, type Monitored } from './metrics-server.ts';
 export { ATOMIC_RESOURCES_MAX } from './write/atomicity.ts';
 export { isReceptionistLogin } from './auth/receptionists.ts';

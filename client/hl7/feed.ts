@@ -1,71 +1,55 @@
 /**
- * Takes messages into the inbox, and files them from there. A message leaves the inbox only after the ledger has its
- * records. After a crash between the two it is filed again, which changes nothing.
+ * Files the messages in the inbox. A message leaves the inbox only after the ledger has its records. After a crash between
+ * the two it is filed again, which changes nothing.
  */
 import { setTimeout } from 'node:timers/promises';
-import { CryptoError } from '#crypto';
-import {
-  createRecordContext,
-  screenRecord,
-  textOf,
-  withLocalCodes,
-  type LocalCodes,
-  type RecordScreening,
-  type Resource,
-} from '#client/clinical';
-import {
-  Hl7Conflict,
-  Hl7Error,
-  parseMessage,
-  peekHeader,
-  type Hl7Settings,
-  type PatientMessage,
-} from '#client/clinical/hl7';
-import { FhirError, toFhirError } from '#client/fhir';
-import { ClientError, readEndedRecords, SerialQueue } from '#client/sdk';
-import { acknowledgement } from './acknowledgement.ts';
-import { Filing, type Decision, type FhirBackend } from './filing.ts';
+import type { JsonObject } from '#client/clinical';
+import { Hl7Conflict, parseMessage, type Hl7Error, type PatientMessage } from '#client/clinical/hl7';
+import { toFhirError } from '#client/fhir';
+import { SerialQueue } from '#client/sdk';
+import { Census } from './census.ts';
+import { ErasedPatients } from './erased-patients.ts';
+import { codeOf, type Hl7FeedInit } from './feed-init.ts';
+import { Filing, type Decision } from './filing.ts';
 import { Hold, type HoldReason } from './hold.ts';
-import { identitiesOf } from './identities.ts';
-import type { Inbox, InboxEntry } from './inbox.ts';
+import { identitiesOf, labelsOf, numberLabels } from './identities.ts';
+import { DUE_AT_RESTART, DUE_NEVER, type InboxEntry, type Placement } from './inbox.ts';
+import { asHl7Error, Intake } from './intake.ts';
+import { originOf, skimPatients } from './skim.ts';
+import { hasRoomFor, isCertain, triage, withPriorNumbers, type Reading } from './triage.ts';
 
 const IDLE_MS = 250;
 const ROUND_MESSAGES_MAX = 256;
 const ROUND_BYTES_MAX = 8 * 1024 * 1024;
 /** A held message is tried again after a hundredth of its age, within these bounds. */
 const RETRY_MS = { min: 2_000, max: 600_000, urgentMax: 10_000 };
+/** How often an idle feed looks for patients who have entered care. Without an index, that takes a request for each. */
+const CENSUS_MS = { indexed: 2_000, unindexed: 30_000 };
+const UPKEEP_MS = 600_000;
+const DAY_MS = 86_400_000;
 
-const REMARKS = {
-  new: 'queued',
-  repeated: 'already received',
-  'control-id-reused': 'queued as a new message: this control id was used for other content before',
-} as const;
-
-export interface Hl7FeedInit extends FhirBackend {
-  readonly inbox: Inbox;
-  readonly settings: Hl7Settings;
-  /** The same that the server's client writes with, so that a held message is judged as it will be when it is filed. */
-  readonly localCodes?: LocalCodes | undefined;
-  /** Changes when the network restarts from backups. A repeated message may then be the only copy. */
-  networkTerm(): number | undefined;
-  /** Events hold nothing from a message. */
-  onEvent(event: { readonly event: string; readonly [fact: string]: unknown }): void;
-}
-
-interface Pending {
-  readonly entry: InboxEntry;
-  readonly message: PatientMessage;
-}
+type Pending = Reading & { readonly message: PatientMessage };
+type Outcome = readonly [Reading, HoldReason | null];
 
 export class Hl7Feed {
+  readonly intake: Intake;
+  readonly census: Census;
+  /** Messages since the start. */
+  readonly counts = { filed: 0, expired: 0, evicted: 0 };
   readonly #init: Hl7FeedInit;
+  readonly #erased: ErasedPatients;
   /** Staff and the background loop take turns, so that no message is filed for two patients. */
   readonly #turns = new SerialQueue();
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
+  #censusDueMs = 0;
+  #inCareDueMs = 0;
 
   constructor(init: Hl7FeedInit) {
     this.#init = init;
+    this.intake = new Intake(init);
+    this.census = new Census(init.repository.numberSystems);
+    this.#erased = new ErasedPatients(init, (entry) => this.read(entry), this.#stopped.signal);
   }
 
   start(): void {
@@ -79,198 +63,248 @@ export class Hl7Feed {
     await this.#turns.drained();
   }
 
-  /** @returns the acknowledgement, which is positive only if the message is on disk */
-  receive(bytes: Uint8Array): Uint8Array | undefined {
-    const { inbox, settings, localCodes, networkTerm, onEvent } = this.#init;
-    const header = peekHeader(bytes);
+  read(entry: InboxEntry): Reading & { readonly error?: Hl7Error } {
+    const { inbox, settings } = this.#init;
+    const bytes = inbox.read(entry.id);
+    if (bytes === undefined) return { entry, bytes, message: undefined, people: [] };
+    const skimmed = () => ({ entry, bytes, message: undefined, people: skimPatients(bytes, settings) });
+    if (entry.reason === 'too-large') return skimmed();
     try {
-      const messages = parseMessage(bytes, settings);
-      const screenings = messages.map((message) => screenMessage(message, localCodes));
-      const outcome = inbox.add(
-        messages.map((message, i) => ({
-          digest: `${networkTerm()} ${message.digest}`,
-          control: JSON.stringify([networkTerm(), message.sender, message.controlId]),
-          original: message.original,
-          isUrgent: screenings[i]?.some(({ findings }) => findings.length > 0) === true,
-        })),
-      );
-      if (outcome === 'control-id-reused') onEvent({ event: 'hl7-control-id-reused' });
-      const reasons = screenings.flat().flatMap(({ unchecked }) => unchecked);
-      if (outcome !== 'repeated' && reasons.length > 0)
-        onEvent({ event: 'hl7-not-checked', results: reasons.length, reasons: [...new Set(reasons)] });
-      return acknowledgement(header, REMARKS[outcome]);
+      const [message, ...others] = parseMessage(bytes, settings);
+      // Only the intake splits a message by patient, and checks it for urgent results.
+      if (message === undefined || others.length > 0 || inbox.isUnparsed(entry.id)) return skimmed();
+      return { entry, bytes, message, people: [withPriorNumbers(message)] };
     } catch (error) {
-      const refusal =
-        error instanceof Hl7Error
-          ? error
-          : new Hl7Error('internal', 'the message was not saved: send it again');
-      onEvent({ event: 'hl7-refused', code: codeOf(error), text: refusal.message });
-      return acknowledgement(header, refusal);
+      return { ...skimmed(), error: asHl7Error(error) };
     }
   }
 
-  /** Undefined if the message cannot be read any more. */
-  read({ id }: InboxEntry): PatientMessage | undefined {
-    try {
-      return parseMessage(this.#init.inbox.read(id), this.#init.settings)[0];
-    } catch (error) {
-      if (error instanceof Hl7Error || error instanceof CryptoError) return undefined;
-      throw error;
-    }
-  }
-
-  /** Tries the messages that are due. @returns whether there were any */
-  fileDue(): Promise<boolean> {
+  /** Releases the messages of patients who have entered care, and tries those that are due. @returns how many it tried */
+  fileDue(): Promise<number> {
     return this.#turns.run(async () => {
-      let bytes = 0;
-      const due = this.#init.inbox
-        .due(ROUND_MESSAGES_MAX)
-        .filter((entry) => (bytes += entry.bytes) <= ROUND_BYTES_MAX);
-      if (due.length === 0) {
-        this.#init.inbox.scrub();
-        return false;
-      }
-      const filing = new Filing(this.#init, this.#stopped.signal);
-      const byPatient = await this.#match(
-        filing,
-        due.toSorted((a, b) => a.id - b.id),
+      const { inbox } = this.#init;
+      const filing = new Filing(this.#init, this.census, this.#stopped.signal);
+      const failure = await this.#refreshCensus(filing).then(
+        () => undefined,
+        (error: unknown) => this.#reasonFor(error),
       );
-      const urgency = (group: readonly Pending[]): number =>
-        Math.max(...group.map(({ entry }) => entry.urgent));
-      for (const [patient, group] of [...byPatient].toSorted(([, a], [, b]) => urgency(b) - urgency(a)))
-        await this.#fileGroup(filing, patient, group);
-      await this.#discardErased(due);
-      return true;
+      for (const { id } of this.#due()) {
+        const bytes = inbox.isUnparsed(id) ? inbox.read(id) : undefined;
+        if (bytes !== undefined) this.intake.interpret(id, bytes);
+      }
+      const readings = this.#due().map((entry) => this.read(entry));
+      if (failure !== undefined)
+        this.#place(readings.map((one) => [one, this.#reasonInOutage(one, failure)]));
+      else await this.#fileAll(filing, readings);
+      for (let evicted = inbox.evictParked(); evicted.length > 0; evicted = inbox.evictParked())
+        this.#reportRemoval(evicted, 'evicted');
+      return readings.length;
     });
   }
 
-  /** Files a held message for the patient whom a member of staff has chosen. */
+  /** Removes what has expired, and the messages of patients who have erased their accounts. */
+  upkeep(): Promise<void> {
+    return this.#turns.run(async () => {
+      const { inbox, parkDays } = this.#init;
+      // Without a current census, a message could expire although its patient has entered care.
+      await this.#refreshCensus(new Filing(this.#init, this.census, this.#stopped.signal));
+      const beforeMs = Date.now() - parkDays * DAY_MS;
+      for (
+        let expired = inbox.expireParked(beforeMs);
+        expired.length > 0;
+        expired = inbox.expireParked(beforeMs)
+      ) {
+        this.#reportRemoval(expired, 'expired');
+        await setTimeout(0);
+      }
+      inbox.expireNotices(beforeMs);
+      inbox.visits.expire();
+      await this.#erased.sweep();
+      inbox.scrub();
+    });
+  }
+
+  /** Files a held or parked message for the patient whom a member of staff has chosen. */
   fileFor(id: number, patient: string, decision: Decision): Promise<'filed' | 'gone' | HoldReason> {
     const { inbox } = this.#init;
     return this.#turns.run(async () => {
-      const entry = inbox.findHeld(id);
+      const entry = inbox.find(id);
       if (entry === undefined) return 'gone';
-      const message = this.read(entry);
+      if (entry.reason === 'too-large' || entry.reason === 'partly-read') return entry.reason;
+      const { message } = this.read(entry);
       if (message === undefined) return 'unreadable';
-      try {
-        await new Filing(this.#init, this.#stopped.signal).write(patient, [message], decision);
-      } catch (error) {
-        return this.#reasonFor(error);
-      }
+      const failure = await this.#attempt((filing) => filing.write(patient, [message], decision));
+      if (failure !== undefined) return failure;
       inbox.finish([id]);
       inbox.retryAll();
+      this.counts.filed += 1;
       return 'filed';
     });
   }
 
+  /** Adds an arrival's numbers to the record whose card the desk has scanned. @returns the reason if it could not */
+  addNumbers(patient: string, sent: JsonObject): Promise<HoldReason | undefined> {
+    return this.#turns.run(() => this.#attempt((filing) => filing.addNumbers(patient, sent)));
+  }
+
   discard(id: number): Promise<'discarded' | 'gone'> {
     return this.#turns.run(async () => {
-      if (this.#init.inbox.findHeld(id) === undefined) return 'gone';
-      this.#init.inbox.discard(id);
+      if (this.#init.inbox.find(id) === undefined) return 'gone';
+      this.#init.inbox.discard([id]);
       return 'discarded';
     });
   }
 
   async #run(): Promise<void> {
+    const { inbox, onEvent } = this.#init;
     const { signal } = this.#stopped;
+    let upkeepDueMs = 0;
     while (!signal.aborted) {
-      let pauseMs = RETRY_MS.min;
+      let pauseMs = IDLE_MS;
       try {
-        pauseMs = (await this.fileDue()) ? 0 : IDLE_MS;
+        if (inbox.due(1).length === 0 && performance.now() < this.#censusDueMs) inbox.scrub();
+        else if ((await this.fileDue()) === ROUND_MESSAGES_MAX) pauseMs = 0;
+        if (performance.now() >= upkeepDueMs) {
+          upkeepDueMs = performance.now() + UPKEEP_MS;
+          await this.upkeep();
+        }
       } catch (error) {
-        if (!signal.aborted) this.#init.onEvent({ event: 'hl7-failure', code: codeOf(error) });
+        pauseMs = RETRY_MS.min;
+        if (!signal.aborted) onEvent({ event: 'hl7-failure', code: codeOf(error) });
       }
       await setTimeout(pauseMs, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  async #match(filing: Filing, entries: readonly InboxEntry[]): Promise<Map<string, Pending[]>> {
-    const byPatient = new Map<string, Pending[]>();
-    const held: [InboxEntry, HoldReason][] = [];
-    for (const entry of entries) {
-      try {
-        const message = this.read(entry);
-        if (message === undefined) throw new Hold('unreadable');
-        const patient = await filing.match(message);
-        byPatient.set(patient, [...(byPatient.get(patient) ?? []), { entry, message }]);
-      } catch (error) {
-        const reason = this.#reasonFor(error);
-        held.push([entry, reason]);
-        if (reason !== 'network') continue;
-        // Each further look-up could wait for a timeout of its own. Urgent messages are held now, which raises the alarm.
-        for (const later of entries.slice(entries.indexOf(entry) + 1))
-          if (later.urgent === 1 && later.reason === null) held.push([later, reason]);
-        break;
-      }
-    }
-    this.#hold(held);
-    const matches = [...byPatient].flatMap(([patient, group]) =>
-      group.flatMap(({ message }) => identitiesOf(message).map((identity) => [identity, patient] as const)),
-    );
-    this.#init.inbox.remember(new Map(matches));
-    return byPatient;
+  #due(): InboxEntry[] {
+    let bytes = 0;
+    return this.#init.inbox
+      .due(ROUND_MESSAGES_MAX)
+      .filter((entry) => (bytes += entry.bytes) <= ROUND_BYTES_MAX)
+      .toSorted((a, b) => a.id - b.id);
   }
 
-  /**
-   * Discards the held messages whose patient has erased her account since they were first held. A message that comes after
-   * the erasure stays, because she may have registered again.
-   */
-  async #discardErased(entries: readonly InboxEntry[]): Promise<void> {
-    const { inbox, repository, onEvent } = this.#init;
-    const held = entries.flatMap(({ id }) => {
-      const entry = inbox.findHeld(id);
-      if (entry === undefined || entry.reason === 'network') return [];
-      const known = inbox.subjectOf(id);
-      const message = known === undefined ? this.read(entry) : undefined;
-      const patient = known ?? (message && inbox.patientWith(identitiesOf(message)));
-      return patient === undefined ? [] : [{ id, patient, isKnown: known !== undefined }];
+  async #refreshCensus(filing: Filing): Promise<void> {
+    const { inbox } = this.#init;
+    this.#censusDueMs = performance.now() + CENSUS_MS[filing.records.isInstitution ? 'indexed' : 'unindexed'];
+    const isDaily = Date.now() >= this.#inCareDueMs;
+    await this.census.refresh(filing.records, (changed, everybody) => {
+      if (changed.length > 0) inbox.release(changed.flatMap(labelsOf));
+      if (changed.length > 0 || isDaily)
+        inbox.patients.noteInCare((isDaily ? everybody() : changed).flatMap(numberLabels));
     });
-    if (held.length === 0) return;
-    const patients = [...new Set(held.map(({ patient }) => patient))];
-    const { signal } = this.#stopped;
-    const ended = await readEndedRecords(repository.account.clientFor(''), patients, { signal });
-    const erased = patients.filter((patient) => ended.get(patient) === 'erased');
-    for (const { id, patient, isKnown } of held) {
-      if (!isKnown && !erased.includes(patient)) inbox.setSubject(id, patient);
-      if (!isKnown || !erased.includes(patient)) continue;
-      inbox.discard(id);
-      onEvent({ event: 'hl7-discarded', id, reason: 'patient-erased' });
+    if (isDaily) this.#inCareDueMs = Date.now() + DAY_MS;
+  }
+
+  /** Runs a write that a person has asked for. @returns the reason if it failed */
+  async #attempt(write: (filing: Filing) => Promise<unknown>): Promise<HoldReason | undefined> {
+    try {
+      const filing = new Filing(this.#init, this.census, this.#stopped.signal);
+      await this.#refreshCensus(filing);
+      await write(filing);
+      this.#censusDueMs = 0;
+      return undefined;
+    } catch (error) {
+      return this.#reasonFor(error);
     }
-    for (const patient of erased) inbox.forgetPatient(patient);
+  }
+
+  /** Parking by the last census is safe, because the next one releases whoever has entered care. The pager cannot wait for it. */
+  #reasonInOutage(reading: Reading, failure: HoldReason): HoldReason {
+    const { entry } = reading;
+    if (entry.urgent === 1) return entry.reason ?? failure;
+    const verdict = this.census.isRead ? triage(reading, this.census, this.#init) : undefined;
+    return verdict && 'reason' in verdict && verdict.reason === 'parked'
+      ? 'parked'
+      : (entry.reason ?? failure);
+  }
+
+  async #fileAll(filing: Filing, readings: readonly Reading[]): Promise<void> {
+    const { inbox } = this.#init;
+    const byPatient = new Map<string, Pending[]>();
+    const [matches, waiting] = [new Map<string, string>(), [] as Outcome[]];
+    /** Numbers that this round's messages may add to a record, such as the new one of a merge. */
+    const coming = new Set<string>();
+    for (const reading of readings) {
+      const { message, people } = reading;
+      for (const sent of people)
+        for (const patient of this.census.holders(sent))
+          if (isCertain(sent, this.census.person(patient) ?? {}, this.census))
+            for (const identity of identitiesOf(sent)) matches.set(identity, patient);
+      const verdict = triage(reading, this.census, this.#init);
+      const labels = people.flatMap(numberLabels);
+      if ('patient' in verdict && message !== undefined) {
+        byPatient.set(verdict.patient, [...(byPatient.get(verdict.patient) ?? []), { ...reading, message }]);
+        for (const label of labels) coming.add(label);
+      } else if (
+        'reason' in verdict &&
+        !(verdict.reason === 'unknown-patient' && labels.some((one) => coming.has(one)))
+      )
+        waiting.push([reading, verdict.reason]);
+    }
+    this.#place(waiting);
+    inbox.patients.remember(matches);
+    const urgency = (group: readonly Pending[]): number =>
+      Math.max(...group.map(({ entry }) => entry.urgent));
+    for (const [patient, group] of [...byPatient].toSorted(([, a], [, b]) => urgency(b) - urgency(a)))
+      await this.#fileGroup(filing, patient, group);
+    await this.#erased.check(waiting.map(([reading]) => reading));
   }
 
   async #fileGroup(filing: Filing, patient: string, group: Pending[]): Promise<void> {
+    const { inbox } = this.#init;
     for (let size = group.length; group.length > 0;) {
       try {
         const count = await filing.write(
           patient,
           group.slice(0, size).map(({ message }) => message),
         );
-        this.#init.inbox.finish(group.splice(0, count).map(({ entry }) => entry.id));
+        this.#finish(group.splice(0, count), patient);
       } catch (error) {
         const reason = this.#reasonFor(error);
         // Writing the messages one by one shows which of them the server refuses.
         if (size > 1 && (reason === 'failed' || reason === 'erased')) size = 1;
         else {
           const concernsAll = reason === 'network' || reason === 'record-incomplete';
-          this.#hold(group.splice(0, concernsAll ? group.length : 1).map(({ entry }) => [entry, reason]));
+          const held = group.splice(0, concernsAll ? group.length : 1);
+          this.#place(held.map((one) => [one, reason]));
+          for (const { entry } of held) inbox.patients.setSubject(entry.id, patient);
         }
       }
     }
   }
 
-  #hold(held: readonly (readonly [InboxEntry, HoldReason])[]): void {
-    const nowMs = Date.now();
-    const delayMs = ({ receivedMs, urgent }: InboxEntry): number =>
-      Math.min(
-        Math.max(Math.round((nowMs - receivedMs) / 100), RETRY_MS.min),
-        urgent ? RETRY_MS.urgentMax : RETRY_MS.max,
-      );
-    this.#init.inbox.hold(
-      held.map(([entry, reason]) => ({ id: entry.id, reason, dueMs: nowMs + delayMs(entry) })),
-    );
-    for (const [{ id, urgent, reason: before }, reason] of held)
-      if (reason !== before) this.#init.onEvent({ event: 'hl7-held', id, reason, urgent: urgent === 1 });
+  /** A message with a part that could not be read stays in the queue as a notice. */
+  #finish(filed: readonly Pending[], patient: string): void {
+    const { inbox, onEvent } = this.#init;
+    const faulty = filed.filter(({ message }) => message.problems.length > 0);
+    for (const { message } of faulty)
+      onEvent({ event: 'hl7-partly-read', ...originOf(message.original), problems: message.problems });
+    const kept = hasRoomFor('partly-read', this.#init) ? faulty : [];
+    inbox.place(kept.map(({ entry: { id } }) => ({ id, reason: 'partly-read', dueMs: DUE_NEVER })));
+    for (const { entry } of kept) inbox.patients.setSubject(entry.id, patient);
+    inbox.finish(filed.filter((one) => !kept.includes(one)).map(({ entry }) => entry.id));
+    this.counts.filed += filed.length;
+  }
+
+  #place(outcomes: readonly Outcome[]): void {
+    const { inbox, onEvent } = this.#init;
+    if (outcomes.length > 0) inbox.place(outcomes.map((outcome) => placementOf(outcome)));
+    for (const [{ entry, bytes }, reason] of outcomes)
+      if (reason !== entry.reason && reason !== 'parked' && reason !== null)
+        onEvent({
+          event: 'hl7-held',
+          id: entry.id,
+          ...(bytes && originOf(bytes)),
+          reason,
+          urgent: entry.urgent === 1,
+        });
+  }
+
+  #reportRemoval(entries: readonly InboxEntry[], reason: 'expired' | 'evicted'): void {
+    this.counts[reason] += entries.length;
+    const urgent = entries.filter((entry) => entry.urgent === 1).length;
+    this.#init.onEvent({ event: 'hl7-parked-removed', reason, messages: entries.length, urgent });
   }
 
   #reasonFor(error: unknown): HoldReason {
@@ -284,39 +318,13 @@ export class Hl7Feed {
   }
 }
 
-/** The results as they were sent, with plain numbers. */
-export const sentResults = ({ orders }: PatientMessage): Resource[] =>
-  orders.flatMap(({ results, collected, issued }) =>
-    results.map(({ status, elements }) => {
-      const observation = {
-        resourceType: 'Observation',
-        status,
-        effectiveDateTime: collected,
-        issued,
-        ...elements,
-      };
-      return JSON.parse(JSON.stringify(observation)) as Resource;
-    }),
+function placementOf([{ entry, people }, reason]: Outcome): Placement {
+  const { id, receivedMs, urgent } = entry;
+  const nowMs = Date.now();
+  const delayMs = Math.min(
+    Math.max(Math.round((nowMs - receivedMs) / 100), RETRY_MS.min),
+    urgent ? RETRY_MS.urgentMax : RETRY_MS.max,
   );
-
-/** Each order is screened as a report, whose name may say what the specimen is. */
-function screenMessage(message: PatientMessage, local: LocalCodes | undefined): RecordScreening[] {
-  const birthDate = textOf(message.patient['birthDate']);
-  return message.orders.flatMap((order) => {
-    const results = sentResults({ ...message, orders: [order] }).map((result, i) =>
-      withLocalCodes({ ...result, id: String(i) }, local),
-    );
-    const result = results.map((_, i) => ({ reference: `Observation/${i}` }));
-    const report = { resourceType: 'DiagnosticReport', code: order.elements['code'], result };
-    const context = { ...createRecordContext([report, ...results], { nowMs: Date.now() }), birthDate };
-    return context.resources.map((resource) => screenRecord(resource, context));
-  });
-}
-
-/** An error's text could quote a message, so only its code is logged. */
-function codeOf(error: unknown): string {
-  if (error instanceof FhirError)
-    return [error.status, error.issues[0]?.code, error.issues[0]?.expression].join(' ').trim();
-  if (error instanceof ClientError) return error.api?.code ?? error.code;
-  return error instanceof Error && 'code' in error ? String(error.code) : 'internal';
+  const dueMs = reason === 'parked' ? nowMs : reason === 'unreadable' ? DUE_AT_RESTART : nowMs + delayMs;
+  return { id, reason, dueMs, labels: reason === entry.reason ? [] : people.flatMap(labelsOf) };
 }

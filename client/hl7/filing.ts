@@ -1,4 +1,4 @@
-/** Finds the patient of a message and writes it to her record, through the FHIR server's own checks. It never opens care. */
+/** Writes a message to its patient's record, through the FHIR server's own checks. It never opens care. */
 import { utf8 } from '#crypto';
 import { at, objectsOf, textOf, type JsonObject, type Resource } from '#client/clinical';
 import {
@@ -11,25 +11,21 @@ import {
 import {
   AccessScopes,
   ATOMIC_RESOURCES_MAX,
-  PatientDrafts,
   RecordSet,
-  type FhirRepository,
   type FhirRequest,
   type FhirRouter,
 } from '#client/fhir';
+import type { Census } from './census.ts';
+import type { Hl7FeedInit } from './feed-init.ts';
 import { Hold } from './hold.ts';
+import { isCertain, withPriorNumbers } from './triage.ts';
 
 const BASE = 'http://hl7.invalid/fhir';
-const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
+export const FEED_ACCESS = new AccessScopes('system/*.cruds', undefined, {
   kind: 'system',
   id: 'hl7 feed',
   client: 'hl7',
 });
-
-export interface FhirBackend {
-  readonly router: FhirRouter;
-  readonly repository: FhirRepository;
-}
 
 /** A member of staff has chosen the patient. */
 export interface Decision {
@@ -37,36 +33,18 @@ export interface Decision {
   readonly overrule: boolean;
 }
 
-/** One round of filing. It caches look-ups, so make a new one for each round. */
+/** One round of filing. It caches records, so make a new one for each round. */
 export class Filing {
+  readonly records: RecordSet;
   readonly #router: FhirRouter;
   readonly #caller: Pick<FhirRequest, 'access' | 'base' | 'publicBase' | 'signal'>;
-  readonly #records: RecordSet;
-  readonly #people: PatientDrafts;
+  readonly #census: Census;
 
-  constructor({ router, repository }: FhirBackend, signal: AbortSignal) {
+  constructor({ router, repository }: Hl7FeedInit, census: Census, signal: AbortSignal) {
     this.#router = router;
     this.#caller = { access: FEED_ACCESS, base: BASE, publicBase: BASE, signal };
-    this.#records = new RecordSet(repository, this.#caller);
-    this.#people = new PatientDrafts(this.#records);
-  }
-
-  /** The accounts that have one of the message's numbers. */
-  async holders(message: PatientMessage): Promise<string[]> {
-    return [...new Set(await this.#people.byNumbers(allNumbers(message)))];
-  }
-
-  /** @throws Hold */
-  async match(message: PatientMessage): Promise<string> {
-    if (this.#people.numbers.of(message.patient).length === 0) throw new Hold('no-number');
-    const [patient, ...others] = await this.holders(message);
-    if (others.length > 0)
-      throw new Hold(message.priorIdentifiers.length > 0 ? 'merge-of-records' : 'several-patients');
-    if (patient === undefined) throw new Hold('unknown-patient');
-    // Checked before the rest of the record is opened, because the message may not be about her.
-    const [person] = await this.#records.people([patient]);
-    this.#requireSamePerson(message, person?.resource ?? {});
-    return patient;
+    this.records = new RecordSet(repository, this.#caller);
+    this.#census = census;
   }
 
   /**
@@ -75,17 +53,14 @@ export class Filing {
    * @throws Hold or Hl7Conflict for the first message; FhirError, ClientError
    */
   async write(patient: string, messages: readonly PatientMessage[], decision?: Decision): Promise<number> {
-    this.#records.reload(patient);
-    const chart = await this.#records.chart(patient);
-    // Without the earlier versions, a late result could replace its own correction.
-    if (!chart?.isComplete) throw new Hold('record-incomplete');
-    const resources = new Map([...chart.byKey].map(([key, { resource }]) => [key, resource]));
+    const stored = await this.#open(patient);
+    const resources = new Map(stored);
     const changes = new Map<string, Resource>();
     let count = 0;
     for (const message of messages) {
       const draft = new ChartDraft(`Patient/${patient}`, resources);
       try {
-        await this.#identify(draft, message, decision);
+        this.#identify(draft, message, decision);
         applyMessage(draft, message, decision?.overrule);
       } catch (error) {
         if (count > 0 && (error instanceof Hold || error instanceof Hl7Conflict)) break;
@@ -100,8 +75,40 @@ export class Filing {
         for (const map of [resources, changes]) map.set(key, resource);
       count += 1;
     }
+    await this.#commit(changes, stored);
+    return count;
+  }
+
+  /**
+   * Adds a sender's numbers to a record that a person has identified by its card.
+   * @throws Hold if the details differ, or a number is somebody else's; FhirError, ClientError
+   */
+  async addNumbers(patient: string, sent: JsonObject): Promise<void> {
+    const stored = await this.#open(patient);
+    const draft = new ChartDraft(`Patient/${patient}`, stored);
+    const person = draft.get(draft.subject) ?? { resourceType: 'Patient' };
+    const isComparable = sent['birthDate'] !== undefined && person['birthDate'] !== undefined;
+    if (!isComparable || contradicts(sent, person) || this.#census.numbers.differ(sent, person))
+      throw new Hold('details-differ');
+    if (this.#census.holders(sent).some((holder) => holder !== patient)) throw new Hold('several-patients');
+    this.#renumber(draft, person, sent, []);
+    await this.#commit(draft.changes, stored);
+  }
+
+  async #open(patient: string): Promise<Map<string, Resource>> {
+    this.records.reload(patient);
+    const chart = await this.records.chart(patient);
+    // Without the earlier versions, a late result could replace its own correction.
+    if (!chart?.isComplete) throw new Hold('record-incomplete');
+    return new Map([...chart.byKey].map(([key, { resource }]) => [key, resource]));
+  }
+
+  async #commit(
+    changes: ReadonlyMap<string, Resource>,
+    stored: ReadonlyMap<string, Resource>,
+  ): Promise<void> {
     const entry = [...changes].map(([url, resource]) => {
-      const version = textOf(at(chart.byKey.get(url)?.resource, 'meta', 'versionId'));
+      const version = textOf(at(stored.get(url), 'meta', 'versionId'));
       const condition = version === undefined ? { ifNoneMatch: '*' } : { ifMatch: `W/"${version}"` };
       return { resource, request: { method: 'PUT', url, ...condition } };
     });
@@ -115,34 +122,31 @@ export class Filing {
         // A message that is too large for one commit stays in the inbox until all of it is stored.
         header: (name) => (name === 'prefer' ? 'return=minimal, handling=lenient' : undefined),
       });
-    return count;
   }
 
-  /** Both the number and the details must agree. For a member of staff, either is enough. */
-  #requireSamePerson(message: PatientMessage, stored: JsonObject, decision?: Decision): void {
-    const { numbers } = this.#people;
-    const sent = allNumbers(message);
-    const [hasNumber, hasDetails] = [numbers.share(sent, stored), !contradicts(message.patient, stored)];
+  /** Checks the patient against her current record. For a member of staff, either the number or the details are enough. */
+  #identify(draft: ChartDraft, message: PatientMessage, decision?: Decision): void {
+    const census = this.#census;
+    const [sent, stored] = [
+      withPriorNumbers(message),
+      draft.get(draft.subject) ?? { resourceType: 'Patient' },
+    ];
     const isSame = decision
-      ? hasNumber || hasDetails
-      : hasNumber && hasDetails && !numbers.differ(sent, stored);
+      ? census.hasNumber(sent, stored) || !contradicts(sent, stored)
+      : isCertain(sent, stored, census);
     if (!isSame) throw new Hold('details-differ');
+    // A result changes no numbers, except that it gives the desk's number its system.
+    if (message.type !== 'ADT' && decision === undefined && census.numbers.share(sent, stored)) return;
+    if (census.holders(sent).every((holder) => `Patient/${holder}` === draft.subject))
+      this.#renumber(draft, stored, message.patient, message.priorIdentifiers);
+    else if (message.priorIdentifiers.length > 0) throw new Hold('merge-of-records');
   }
 
-  /** Checks the patient, retires merged numbers, and adds a number in a system where she has none. */
-  async #identify(draft: ChartDraft, message: PatientMessage, decision?: Decision): Promise<void> {
-    const { numbers } = this.#people;
-    const stored = draft.get(draft.subject) ?? { resourceType: 'Patient' };
-    this.#requireSamePerson(message, stored, decision);
-    if (message.type !== 'ADT' && decision === undefined) return;
-    if ((await this.holders(message)).some((holder) => `Patient/${holder}` !== draft.subject)) {
-      if (message.priorIdentifiers.length > 0) throw new Hold('merge-of-records');
-      return;
-    }
-    const current = numbers.of(message.patient);
-    const retired = numbers
-      .of({ identifier: message.priorIdentifiers })
-      .filter((one) => !includes(current, one));
+  /** Retires merged numbers, and adds a number in a system where she has none. */
+  #renumber(draft: ChartDraft, stored: Resource, sent: JsonObject, prior: readonly JsonObject[]): void {
+    const { numbers } = this.#census;
+    const current = numbers.of(sent);
+    const retired = numbers.of({ identifier: prior }).filter((one) => !includes(current, one));
     const known = objectsOf(stored['identifier']);
     const kept = [...known, ...retired.filter((one) => !includes(known, one))].map((one) =>
       includes(retired, one) ? { ...one, use: 'old' } : one,
@@ -154,10 +158,6 @@ export class Filing {
       draft.put({ ...stored, identifier: [...kept.filter((one) => !includes(added, one)), ...added] });
   }
 }
-
-const allNumbers = ({ patient, priorIdentifiers }: PatientMessage): JsonObject => ({
-  identifier: [...objectsOf(patient['identifier']), ...priorIdentifiers],
-});
 
 const includes = (identifiers: readonly JsonObject[], { system, value }: JsonObject): boolean =>
   identifiers.some((one) => one['system'] === system && one['value'] === value);

@@ -2,7 +2,10 @@ import { CONFLICT_TEXTS } from '#client/clinical/hl7';
 
 /** Each text completes the sentence "The message is held because …". */
 export const HOLD_TEXTS = {
-  'unknown-patient': 'no patient in your care has this number',
+  parked: 'its patient is not in your care',
+  'not-in-care': 'its patient is not in your care, but is on a live ward or has recently left your care',
+  'unknown-patient': 'no patient in your care has this number, but one has the same name and date of birth',
+  'patients-unreadable': 'it may be about a patient in your care whose details the server cannot read',
   'no-number': 'it has no number from a system that is declared unique',
   'several-patients': 'its numbers belong to more than one patient',
   'details-differ': 'the name, sex, date of birth or another number differs from the patient’s record',
@@ -12,7 +15,9 @@ export const HOLD_TEXTS = {
   erased: 'the patient has erased an entry that it would bring back',
   network: 'the network is not answering',
   failed: 'storing it failed; the server’s log has the code',
-  unreadable: 'it is damaged on disk, or does not fit the server’s current settings',
+  unreadable: 'the server cannot read it',
+  'too-large': 'it is larger than 4 MiB, so only its beginning was saved',
+  'partly-read': 'only a part of it could be added to the patient’s record',
   ...CONFLICT_TEXTS,
 } as const;
 

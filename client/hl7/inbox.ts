@@ -1,22 +1,43 @@
-/** Acknowledged messages that are not in a record yet, encrypted in one SQLite file. Each change is synced before it returns. */
-import { randomBytes } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { CryptoError, draftKeys, draftSlot, fromHex, toHex, type DraftKeys, type PersonKeys } from '#crypto';
+/**
+ * Received messages that are not in a record yet. Each is queued, held for staff, or parked until its patient enters care.
+ * Parked messages have a quota of their own, so they never take the room of the others.
+ */
+import { randomUUID } from 'node:crypto';
+import type { PersonKeys } from '#crypto';
 import { Hl7Error } from '#client/clinical/hl7';
-import { sealFile, unsealFile } from '#client/fhir';
-import { SqliteFile } from '../sqlite-file.ts';
 import type { HoldReason } from './hold.ts';
+import { InboxFile } from './inbox-file.ts';
+import { KnownPatients } from './known-patients.ts';
+import { Senders } from './senders.ts';
+import { Visits } from './visits.ts';
 
-const LIMITS = { messagesMax: 50_000, bytesMax: 512 * 1024 * 1024 };
+const LIMITS = {
+  messagesMax: 50_000,
+  bytesMax: 512 * 1024 * 1024,
+  parkedMessagesMax: 500_000,
+  parkedBytesMax: 2 * 1024 * 1024 * 1024,
+};
 /** Recent messages that are recognised without opening a record. An older repeat is filed again and changes nothing. */
 const SEEN_MAX = 1_000_000;
-const SECRET_NAME = 'hl7 inbox';
-const PATIENT_NAME = 'patient';
+/** Parked messages that are removed in one transaction. */
+const REMOVAL_MESSAGES_MAX = 1_000;
 
+/** The due time of a held message that only staff can resolve. */
+export const DUE_NEVER = Number.MAX_SAFE_INTEGER;
+/** The due time of a held message that only other settings can resolve, so `retryAll` reaches it. */
+export const DUE_AT_RESTART = DUE_NEVER - 1;
+
+const UNPARKED = "waiting INDEXED BY unparked WHERE reason IS NOT 'parked'";
+const PARKED = "waiting INDEXED BY parked WHERE reason = 'parked'";
+const IN_LIST = 'IN (SELECT value FROM json_each(?))';
+
+const tally = (row: 'new' | 'old', sign: 1 | -1): string => `
+  INSERT INTO totals VALUES (coalesce(${row}.reason, 'queued'), ${sign}, ${sign} * ${row}.urgent, ${sign} * ${row}.bytes)
+  ON CONFLICT DO UPDATE SET
+    messages = messages + excluded.messages, urgent = urgent + excluded.urgent, bytes = bytes + excluded.bytes;`;
+
+// The tables of release 0.3.0 (seen, waiting and bodies) must keep their columns.
 const SCHEMA = `
-  PRAGMA secure_delete = ON;
-  CREATE TABLE IF NOT EXISTS secret (id INTEGER PRIMARY KEY, box BLOB NOT NULL) STRICT;
   CREATE TABLE IF NOT EXISTS seen (
     id INTEGER PRIMARY KEY AUTOINCREMENT,
     digest TEXT NOT NULL UNIQUE,
@@ -25,19 +46,33 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS waiting (
     id INTEGER PRIMARY KEY,
     receivedMs INTEGER NOT NULL,
-    dueMs INTEGER NOT NULL,
+    dueMs INTEGER NOT NULL, -- of a parked message: when it was parked
     urgent INTEGER NOT NULL,
     bytes INTEGER NOT NULL,
     reason TEXT
   ) STRICT;
   CREATE TABLE IF NOT EXISTS bodies (id INTEGER PRIMARY KEY REFERENCES waiting ON DELETE CASCADE, box BLOB NOT NULL) STRICT;
-  CREATE TABLE IF NOT EXISTS identities (identity TEXT PRIMARY KEY, slot TEXT NOT NULL, patient BLOB NOT NULL) STRICT;
-  CREATE TABLE IF NOT EXISTS subjects (id INTEGER PRIMARY KEY REFERENCES waiting ON DELETE CASCADE, patient BLOB NOT NULL) STRICT;
+  CREATE TABLE IF NOT EXISTS unparsed (id INTEGER PRIMARY KEY REFERENCES waiting ON DELETE CASCADE) STRICT;
+  CREATE TABLE IF NOT EXISTS labels (
+    id INTEGER NOT NULL REFERENCES waiting ON DELETE CASCADE,
+    label TEXT NOT NULL,
+    PRIMARY KEY (id, label)
+  ) STRICT, WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS seen_by_control ON seen (control);
-  CREATE INDEX IF NOT EXISTS waiting_by_due ON waiting (dueMs, id);
+  CREATE INDEX IF NOT EXISTS labels_by_label ON labels (label);
+  CREATE INDEX IF NOT EXISTS unparked ON waiting (dueMs, id) WHERE reason IS NOT 'parked';
+  CREATE INDEX IF NOT EXISTS parked ON waiting (dueMs, id) WHERE reason = 'parked';
+  DROP INDEX IF EXISTS waiting_by_due;
+
+  CREATE TEMP TABLE totals (state TEXT PRIMARY KEY, messages INTEGER, urgent INTEGER, bytes INTEGER);
+  INSERT INTO totals SELECT coalesce(reason, 'queued'), count(*), sum(urgent), sum(bytes) FROM waiting GROUP BY reason;
+  CREATE TEMP TRIGGER added AFTER INSERT ON waiting BEGIN ${tally('new', 1)} END;
+  CREATE TEMP TRIGGER changed AFTER UPDATE ON waiting BEGIN ${tally('old', -1)} ${tally('new', 1)} END;
+  CREATE TEMP TRIGGER removed AFTER DELETE ON waiting BEGIN ${tally('old', -1)} END;
 `;
 
-export interface Arrival {
+/** What reading a saved message has shown about it, or about one patient's part of it. */
+export interface MessagePart {
   /** Identifies the content. */
   readonly digest: string;
   /** The sender and the control id. */
@@ -51,8 +86,16 @@ export interface InboxEntry {
   readonly receivedMs: number;
   readonly urgent: 0 | 1;
   readonly bytes: number;
-  /** Null until the first attempt to file it. */
+  /** Null while it is queued. */
   readonly reason: HoldReason | null;
+}
+
+export interface Placement {
+  readonly id: number;
+  readonly reason: HoldReason | null;
+  readonly dueMs: number;
+  /** By which `release` and `labelled` find it. */
+  readonly labels?: readonly string[];
 }
 
 export interface InboxCounts {
@@ -60,86 +103,115 @@ export interface InboxCounts {
   readonly held: number;
   /** Held messages with an urgent result. */
   readonly urgent: number;
+  /** Of the queued and held messages. */
+  readonly bytes: number;
+  readonly parked: number;
+}
+
+interface Total {
+  readonly state: HoldReason | 'queued';
+  readonly messages: number;
+  readonly urgent: number;
   readonly bytes: number;
 }
 
 export class Inbox {
-  readonly #database: SqliteFile;
-  readonly #keys: DraftKeys;
-  readonly #limits: typeof LIMITS;
-  /** Whether the log may hold a finished message, as it can after a crash. */
-  #hasFinished = true;
+  readonly limits: typeof LIMITS;
+  readonly patients: KnownPatients;
+  readonly senders: Senders;
+  readonly visits: Visits;
+  readonly #file: InboxFile;
 
   /** @throws CryptoError if the inbox is another account's, and SQLite's error if another process has it open */
-  constructor(directory: string, person: PersonKeys, limits = LIMITS) {
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
-    this.#limits = limits;
-    this.#database = new SqliteFile(join(directory, 'inbox.sqlite'), SCHEMA);
+  constructor(directory: string, person: PersonKeys, limits: Partial<typeof LIMITS> = {}) {
+    this.limits = { ...LIMITS, ...limits };
+    this.#file = new InboxFile(directory, person);
     try {
-      // The inbox has a secret of its own, so replacing the account's keys means sealing only that again.
-      const candidates = [person, ...(person.former ?? [])].map(({ root, id }) => draftKeys(root, id));
-      const [row] = this.#database.all<{ box: Uint8Array }>('SELECT box FROM secret');
-      const secret = row === undefined ? randomBytes(32) : unsealFile(candidates, SECRET_NAME, row.box);
-      this.#database.run(
-        'INSERT OR REPLACE INTO secret VALUES (1, ?)',
-        sealFile(draftKeys(person.root, person.id), SECRET_NAME, secret),
-      );
-      this.#keys = draftKeys(secret, person.id);
+      this.#file.exec(SCHEMA);
+      this.patients = new KnownPatients(this.#file);
+      this.senders = new Senders(this.#file);
+      this.visits = new Visits(this.#file);
     } catch (error) {
-      this.#database.close();
+      this.#file.close();
       throw error;
     }
   }
 
   close(): void {
-    this.#database.close();
+    this.#file.close();
   }
 
-  /** Stores all parts of one message, or none. @throws Hl7Error if the inbox is full */
-  add(arrivals: readonly Arrival[]): 'new' | 'repeated' | 'control-id-reused' {
-    const isSeen = (column: 'digest' | 'control', text: string): boolean =>
-      this.#database.all(`SELECT 1 FROM seen WHERE ${column} = ? LIMIT 1`, this.#blind(text)).length > 0;
-    if (arrivals.every(({ digest }) => isSeen('digest', digest))) return 'repeated';
-    const isReused = arrivals.some(({ control }) => isSeen('control', control));
-    this.#database.transaction(() => {
-      for (const { digest, control, original, isUrgent } of arrivals) {
-        const [row] = this.#database.all<{ id: number }>(
-          'INSERT OR IGNORE INTO seen VALUES (NULL, ?, ?) RETURNING id',
-          this.#blind(digest),
-          this.#blind(control),
-        );
-        if (row === undefined) continue;
-        this.#database.run(
-          'INSERT INTO waiting VALUES (?, ?, 0, ?, ?, NULL)',
-          row.id,
-          Date.now(),
-          Number(isUrgent),
-          original.length,
-        );
-        this.#database.run(
-          'INSERT INTO bodies VALUES (?, ?)',
-          row.id,
-          sealFile(this.#keys, String(row.id), original),
-        );
-        this.#database.run('DELETE FROM seen WHERE id <= ?', row.id - SEEN_MAX);
-      }
-      const { queued, held, bytes } = this.counts();
-      if (queued + held > this.#limits.messagesMax || bytes > this.#limits.bytesMax)
-        throw new Hl7Error('internal', 'the inbox is full: resolve held messages, then send this one again');
+  /**
+   * Writes a message to the disk as it came, and queues it.
+   * @param placement holds it instead
+   * @returns its id
+   * @throws Hl7Error if the inbox is full
+   */
+  save(bytes: Uint8Array, placement?: { readonly reason: HoldReason; readonly isUrgent: boolean }): number {
+    const { queued, held, bytes: used } = this.counts();
+    if (queued + held >= this.limits.messagesMax || used + bytes.length > this.limits.bytesMax)
+      throw new Hl7Error('internal', 'the inbox is full: resolve held messages, then send this one again');
+    return this.#file.transaction(() => {
+      const id = this.#insert(bytes, randomUUID(), '', placement?.isUrgent ?? false);
+      if (placement === undefined) this.#file.run('INSERT INTO unparsed VALUES (?)', id);
+      else this.place([{ id, reason: placement.reason, dueMs: DUE_NEVER }]);
+      return id;
     });
-    return isReused ? 'control-id-reused' : 'new';
   }
 
-  /** @throws CryptoError if the message is damaged */
-  read(id: number): Uint8Array {
-    const [row] = this.#database.all<{ box: Uint8Array }>('SELECT box FROM bodies WHERE id = ?', id);
-    return unsealFile([this.#keys], String(id), row?.box ?? new Uint8Array());
+  /** Whether no attempt to parse this message has succeeded yet. */
+  isUnparsed(id: number): boolean {
+    return this.#file.get('SELECT 1 FROM unparsed WHERE id = ?', id) !== undefined;
   }
 
-  /** New messages in the order of arrival, then the held ones whose next attempt is due. */
+  /** Replaces a saved message with those of its parts that have not been received before. */
+  describe(
+    id: number,
+    parts: readonly MessagePart[],
+    isParsed: boolean,
+  ): 'new' | 'repeated' | 'control-id-reused' {
+    const file = this.#file;
+    const isSeen = (column: 'digest' | 'control', hash: string): boolean =>
+      file.get(`SELECT 1 FROM seen WHERE ${column} = ? AND id != ? LIMIT 1`, hash, id) !== undefined;
+    const hashed = parts.map((part) => ({
+      ...part,
+      digest: file.blind(part.digest),
+      control: file.blind(part.control),
+    }));
+    const fresh = new Map(
+      hashed.filter(({ digest }) => !isSeen('digest', digest)).map((one) => [one.digest, one]),
+    );
+    const isReused = hashed.some(({ control }) => isSeen('control', control));
+    file.unsynced(() => {
+      const [first] = fresh.values();
+      if (first === undefined || parts.length > 1) {
+        this.discard([id]);
+        for (const part of fresh.values())
+          this.#insert(part.original, part.digest, part.control, part.isUrgent);
+        return;
+      }
+      file.run('INSERT OR REPLACE INTO seen VALUES (?, ?, ?)', id, first.digest, first.control);
+      file.run('UPDATE waiting SET urgent = ? WHERE id = ?', Number(first.isUrgent), id);
+      if (isParsed) file.run('DELETE FROM unparsed WHERE id = ?', id);
+    });
+    return fresh.size === 0 ? 'repeated' : isReused ? 'control-id-reused' : 'new';
+  }
+
+  /** Runs several changes as one, without waiting for the disk. */
+  together<T>(work: () => T): T {
+    return this.#file.unsynced(work);
+  }
+
+  /** Undefined if the message is damaged. */
+  read(id: number): Uint8Array | undefined {
+    const [row] = this.#file.all<{ box: Uint8Array }>('SELECT box FROM bodies WHERE id = ?', id);
+    return this.#file.unseal(String(id), row?.box);
+  }
+
+  /** New messages in the order of arrival, then the others whose next attempt is due. */
   due(limit: number): InboxEntry[] {
-    return this.#database.all(
-      'SELECT * FROM waiting WHERE dueMs <= ? ORDER BY dueMs, id LIMIT ?',
+    return this.#file.all(
+      `SELECT * FROM ${UNPARKED} AND dueMs <= ? ORDER BY dueMs, id LIMIT ?`,
       Date.now(),
       limit,
     );
@@ -147,117 +219,160 @@ export class Inbox {
 
   /** Urgent messages first, then the newest. */
   held(offset: number, limit: number): InboxEntry[] {
-    return this.#database.all(
-      'SELECT * FROM waiting WHERE reason NOT NULL ORDER BY urgent DESC, id DESC LIMIT ? OFFSET ?',
+    return this.#file.all(
+      `SELECT * FROM ${UNPARKED} AND reason NOT NULL ORDER BY urgent DESC, id DESC LIMIT ? OFFSET ?`,
       limit,
       offset,
     );
   }
 
-  /** The ids of the held messages that have an urgent result. */
-  heldUrgent(): number[] {
-    return this.#database
-      .all<InboxEntry>('SELECT id FROM waiting WHERE urgent AND reason NOT NULL')
+  /** The parked and held messages with this label, in the same order. */
+  labelled(label: string, offset: number, limit: number): InboxEntry[] {
+    return this.#file.all(
+      `SELECT waiting.* FROM labels JOIN waiting USING (id) WHERE label = ? AND reason NOT NULL
+        ORDER BY urgent DESC, id DESC LIMIT ? OFFSET ?`,
+      this.#file.blind(label),
+      limit,
+      offset,
+    );
+  }
+
+  /** The ids of the urgent messages that are held, or have been queued since `stuckSinceMs` or longer. */
+  heldUrgent(stuckSinceMs = 0): number[] {
+    if (this.totals().every(({ state, urgent }) => state === 'parked' || urgent === 0)) return [];
+    return this.#file
+      .all<InboxEntry>(
+        `SELECT id FROM ${UNPARKED} AND urgent AND (reason NOT NULL OR max(receivedMs, dueMs) <= ?)`,
+        stuckSinceMs,
+      )
       .map(({ id }) => id);
   }
 
-  findHeld(id: number): InboxEntry | undefined {
-    return this.#database.all<InboxEntry>('SELECT * FROM waiting WHERE id = ? AND reason NOT NULL', id)[0];
+  /** A held or parked message. */
+  find(id: number): InboxEntry | undefined {
+    return this.#file.all<InboxEntry>('SELECT * FROM waiting WHERE id = ? AND reason NOT NULL', id)[0];
+  }
+
+  totals(): Total[] {
+    return this.#file.all('SELECT * FROM totals WHERE messages > 0');
   }
 
   counts(): InboxCounts {
-    const sql = `SELECT count(*) - count(reason) AS queued, count(reason) AS held,
-      total(urgent AND reason NOT NULL) AS urgent, total(bytes) AS bytes FROM waiting`;
-    return { ...this.#database.all<InboxCounts>(sql)[0] } as InboxCounts;
+    const counts = { queued: 0, held: 0, urgent: 0, bytes: 0, parked: 0 };
+    for (const { state, messages, urgent, bytes } of this.totals()) {
+      const kind = state === 'queued' || state === 'parked' ? state : 'held';
+      counts[kind] += messages;
+      if (kind === 'held') counts.urgent += urgent;
+      if (kind !== 'parked') counts.bytes += bytes;
+    }
+    return counts;
   }
 
-  hold(entries: readonly { id: number; reason: HoldReason; dueMs: number }[]): void {
-    this.#database.transaction(() => {
-      for (const { id, reason, dueMs } of entries)
-        this.#database.run('UPDATE waiting SET reason = ?, dueMs = ? WHERE id = ?', reason, dueMs, id);
+  /** Since when the oldest queued message has been queued, and when the oldest held one that is in no record came. */
+  oldest(): Record<'queuedMs' | 'heldMs', number | null> {
+    const [row] = this.#file.all<Record<'queuedMs' | 'heldMs', number | null>>(
+      `SELECT min(max(receivedMs, dueMs)) FILTER (WHERE reason IS NULL) AS queuedMs,
+        min(receivedMs) FILTER (WHERE reason != 'partly-read') AS heldMs FROM ${UNPARKED}`,
+    );
+    return { queuedMs: null, heldMs: null, ...row };
+  }
+
+  place(placements: readonly Placement[]): void {
+    const file = this.#file;
+    file.transaction(() => {
+      for (const { id, reason, dueMs, labels = [] } of placements) {
+        // The results of a partly read message are on the worklist.
+        file.run(
+          "UPDATE waiting SET reason = ?1, dueMs = ?2, urgent = urgent AND ?1 IS NOT 'partly-read' WHERE id = ?3",
+          reason,
+          dueMs,
+          id,
+        );
+        for (const label of labels)
+          file.run('INSERT OR IGNORE INTO labels VALUES (?, ?)', id, file.blind(label));
+      }
     });
+  }
+
+  /** Queues the parked messages that have one of these labels, and makes the held ones due. */
+  release(labels: Iterable<string>, { isUrgentOnly = false } = {}): void {
+    this.#file.run(
+      `UPDATE waiting SET reason = nullif(reason, 'parked'), dueMs = ?
+        WHERE id IN (SELECT id FROM labels WHERE label ${IN_LIST}) AND reason NOT NULL AND urgent >= ? AND dueMs < ?`,
+      Date.now(),
+      this.#file.blindAll(labels),
+      Number(isUrgentOnly),
+      DUE_NEVER,
+    );
   }
 
   /** Makes every held message due, behind the new ones. */
   retryAll(): void {
-    this.#database.run('UPDATE waiting SET dueMs = 1 WHERE dueMs > 1');
+    this.#file.run(
+      `UPDATE waiting SET dueMs = 1 WHERE id IN (SELECT id FROM ${UNPARKED} AND dueMs > 1 AND dueMs < ?)`,
+      DUE_NEVER,
+    );
   }
 
   /** Removes messages that are in a record now. */
   finish(ids: readonly number[]): void {
-    this.#hasFinished = true;
-    this.#database.run(
-      'DELETE FROM waiting WHERE id IN (SELECT value FROM json_each(?))',
-      JSON.stringify(ids),
+    this.#file.erase(`DELETE FROM waiting WHERE id ${IN_LIST}`, JSON.stringify(ids));
+  }
+
+  /** Also forgets the messages, so that a mistake can be undone by sending them again. */
+  discard(ids: readonly number[]): void {
+    this.#file.transaction(() => {
+      this.finish(ids);
+      this.#file.run(`DELETE FROM seen WHERE id ${IN_LIST}`, JSON.stringify(ids));
+    });
+  }
+
+  /** Discards one batch of the messages that were parked before this time. @returns them */
+  expireParked(beforeMs: number): InboxEntry[] {
+    return this.#discardParked(beforeMs, REMOVAL_MESSAGES_MAX);
+  }
+
+  /** Discards one batch of the oldest parked messages if they exceed their quota. @returns them */
+  evictParked(): InboxEntry[] {
+    const { messages = 0, bytes = 0 } = this.totals().find(({ state }) => state === 'parked') ?? {};
+    if (messages <= this.limits.parkedMessagesMax && bytes <= this.limits.parkedBytesMax) return [];
+    return this.#discardParked(DUE_NEVER, Math.min(Math.ceil(messages / 100), REMOVAL_MESSAGES_MAX));
+  }
+
+  /** Removes the notices of partly read messages that came before this time. Their originals are in the records. */
+  expireNotices(beforeMs: number): void {
+    this.#file.erase(
+      `DELETE FROM waiting WHERE id IN (SELECT id FROM ${UNPARKED} AND reason = 'partly-read' AND receivedMs < ?)`,
+      beforeMs,
     );
   }
 
-  /** Removes finished messages from the write-ahead log too, where a later erasure would not reach them. */
   scrub(): void {
-    if (!this.#hasFinished) return;
-    this.#database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
-    this.#hasFinished = false;
+    this.#file.scrub();
   }
 
-  /** Also forgets the message, so that a mistake can be undone by sending it again. */
-  discard(id: number): void {
-    this.#database.transaction(() => {
-      this.finish([id]);
-      this.#database.run('DELETE FROM seen WHERE id = ?', id);
-    });
+  #discardParked(beforeMs: number, limit: number): InboxEntry[] {
+    const entries = this.#file.all<InboxEntry>(
+      `SELECT * FROM ${PARKED} AND dueMs < ? ORDER BY dueMs, id LIMIT ?`,
+      beforeMs,
+      limit,
+    );
+    if (entries.length > 0) this.discard(entries.map(({ id }) => id));
+    return entries;
   }
 
-  /** Remembers the patients, by hex id, whom identities have matched. See `identitiesOf`. */
-  remember(matches: ReadonlyMap<string, string>): void {
-    const changed = [...matches].filter(([identity, patient]) => this.patientWith([identity]) !== patient);
-    if (changed.length === 0) return;
-    this.#database.transaction(() => {
-      for (const [identity, patient] of changed)
-        this.#database.run(
-          'INSERT OR REPLACE INTO identities VALUES (?, ?, ?)',
-          this.#blind(identity),
-          this.#blind(patient),
-          this.#sealPatient(patient),
-        );
-    });
-  }
-
-  /** The patient whom one of these identities has matched before. */
-  patientWith(identities: readonly string[]): string | undefined {
-    const sql = 'SELECT patient FROM identities WHERE identity IN (SELECT value FROM json_each(?))';
-    return this.#readPatient(sql, JSON.stringify(identities.map((one) => this.#blind(one))));
-  }
-
-  /** The patient whom a waiting message is known to be about. */
-  subjectOf(id: number): string | undefined {
-    return this.#readPatient('SELECT patient FROM subjects WHERE id = ?', id);
-  }
-
-  setSubject(id: number, patient: string): void {
-    this.#database.run('INSERT OR REPLACE INTO subjects VALUES (?, ?)', id, this.#sealPatient(patient));
-  }
-
-  forgetPatient(patient: string): void {
-    this.#hasFinished = true;
-    this.#database.run('DELETE FROM identities WHERE slot = ?', this.#blind(patient));
-  }
-
-  #blind(text: string): string {
-    return toHex(draftSlot(this.#keys, text)).slice(0, 32);
-  }
-
-  #sealPatient(patient: string): Uint8Array {
-    return sealFile(this.#keys, PATIENT_NAME, fromHex(patient));
-  }
-
-  /** Undefined for a damaged row too, which must not stop the feed. */
-  #readPatient(sql: string, value: string | number): string | undefined {
-    const [row] = this.#database.all<{ patient: Uint8Array }>(sql, value);
-    try {
-      return row && toHex(unsealFile([this.#keys], PATIENT_NAME, row.patient));
-    } catch (error) {
-      if (error instanceof CryptoError) return undefined;
-      throw error;
-    }
+  #insert(bytes: Uint8Array, digest: string, control: string, isUrgent: boolean): number {
+    const file = this.#file;
+    const id = Number(file.run('INSERT INTO seen VALUES (NULL, ?, ?)', digest, control).lastInsertRowid);
+    file.run(
+      'INSERT INTO waiting VALUES (?, ?, 0, ?, ?, NULL)',
+      id,
+      Date.now(),
+      Number(isUrgent),
+      bytes.length,
+    );
+    file.run('INSERT INTO bodies VALUES (?, ?)', id, file.seal(String(id), bytes));
+    file.run('DELETE FROM seen WHERE id <= ?', id - SEEN_MAX);
+    return id;
   }
 }

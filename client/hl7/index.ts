@@ -1,7 +1,10 @@
 /** Receives HL7 v2 messages inside the FHIR server. `#client/clinical/hl7` converts them. */
-export { Hl7Feed, type Hl7FeedInit } from './feed.ts';
+export { ArrivalLists } from './arrival-lists.ts';
+export type { Hl7FeedInit, Wards } from './feed-init.ts';
+export { Hl7Feed } from './feed.ts';
 export { Inbox } from './inbox.ts';
-export { MllpServer } from './mllp.ts';
+export { MllpServer, type MllpServerInit } from './mllp.ts';
+export { Hl7Monitor } from './monitor.ts';
 export { QueuePage } from './queue-page.ts';
 export type { HeldDetail, HeldList, HeldMessage } from './queue-views.ts';
 export { UrgentAlarm } from './urgent-alarm.ts';

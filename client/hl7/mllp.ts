@@ -1,15 +1,17 @@
 /** The Minimal Lower Layer Protocol, release 1: each message is framed as 0x0B, its bytes, 0x1C, 0x0D. */
 import { once } from 'node:events';
-import { createServer, type AddressInfo, type BlockList, type Socket } from 'node:net';
+import { createServer, type AddressInfo, type BlockList, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
+import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
 import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
 
 const [START, END, CR] = [0x0b, 0x1c, 0x0d];
 const CONNECTIONS_MAX = 32;
 /** Senders keep a connection open for days, so only an unfinished frame has a deadline. */
 const FRAME_MS_MAX = 120_000;
-const KEEP_ALIVE_MS = 60_000;
+const HANDSHAKE_MS_MAX = 10_000;
+const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
 
 /** Cuts a byte stream into frames. An oversized frame is cut to one byte over the limit, so that it can be refused. */
 export class FrameReader {
@@ -48,32 +50,37 @@ export class FrameReader {
   }
 }
 
+export const DROP_REASONS = ['not-allowed', 'too-many', 'not-mllp', 'timed-out', 'tls'] as const;
+export type DropReason = (typeof DROP_REASONS)[number];
+
 export interface MllpServerInit {
   readonly host: string;
   /** 0 for any. */
   readonly port: number;
   /** The addresses that may connect; by default all that can reach the host. */
   readonly senders?: BlockList | undefined;
+  /** With `ca`, a sender needs a client certificate from that authority. */
+  readonly tls?: Pick<TlsOptions, 'cert' | 'key' | 'ca' | 'ciphers'> | undefined;
   /** @returns the acknowledgement, if the sender wants one */
   receive(message: Uint8Array): Uint8Array | undefined;
-  onDropped(address: string | undefined, reason: 'not-allowed' | 'too-many' | 'not-mllp' | 'timed-out'): void;
+  onDropped(address: string | undefined, reason: DropReason): void;
 }
 
 export class MllpServer {
   readonly #init: MllpServerInit;
   readonly #sockets = new Set<Socket>();
-  readonly #server = createServer({
-    allowHalfOpen: true,
-    noDelay: true,
-    keepAlive: true,
-    keepAliveInitialDelay: KEEP_ALIVE_MS,
-  });
+  readonly #server: Server;
 
   constructor(init: MllpServerInit) {
     this.#init = init;
+    const serve = (socket: Socket): void => void this.#serve(socket);
+    this.#server = init.tls ? secureServer(init, serve) : createServer(SOCKET_OPTIONS, serve);
     this.#server.maxConnections = CONNECTIONS_MAX;
     this.#server.on('drop', (peer) => init.onDropped(peer?.remoteAddress, 'too-many'));
-    this.#server.on('connection', (socket) => void this.#serve(socket));
+    this.#server.on('connection', (socket) => {
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+    });
   }
 
   /** @returns the port */
@@ -92,7 +99,7 @@ export class MllpServer {
   async #serve(socket: Socket): Promise<void> {
     const { senders, receive, onDropped } = this.#init;
     const { remoteAddress = '', remoteFamily } = socket;
-    const drop = (reason: Parameters<typeof onDropped>[1]): void => {
+    const drop = (reason: DropReason): void => {
       onDropped(remoteAddress, reason);
       socket.destroy();
     };
@@ -114,7 +121,6 @@ export class MllpServer {
         }
       }
     }
-    this.#sockets.add(socket);
     try {
       await pipeline(answers, socket);
     } catch (error) {
@@ -122,8 +128,19 @@ export class MllpServer {
       if (error instanceof RangeError) drop('not-mllp');
     } finally {
       clearTimeout(deadline);
-      this.#sockets.delete(socket);
       socket.destroy();
     }
   }
+}
+
+function secureServer({ tls, onDropped }: MllpServerInit, serve: (socket: Socket) => void): Server {
+  const requestCert = tls?.ca !== undefined;
+  const options = { ...SOCKET_OPTIONS, ...tls, requestCert, handshakeTimeout: HANDSHAKE_MS_MAX };
+  return createTlsServer({ ...options, minVersion: 'TLSv1.2', rejectUnauthorized: true }, serve).on(
+    'tlsClientError',
+    (_, socket) => {
+      onDropped(socket.remoteAddress, 'tls');
+      socket.destroy();
+    },
+  );
 }

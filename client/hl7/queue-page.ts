@@ -8,7 +8,7 @@ import {
   textOf,
   type JsonObject,
 } from '#client/clinical';
-import { decodeSegments, type PatientMessage } from '#client/clinical/hl7';
+import { decodeSegments, peekHeader } from '#client/clinical/hl7';
 import {
   FhirError,
   type FhirRequest,
@@ -16,10 +16,12 @@ import {
   type StaffPage,
   type StaffVisit,
 } from '#client/fhir';
-import { sentResults, type Hl7Feed, type Hl7FeedInit } from './feed.ts';
-import { Filing } from './filing.ts';
+import type { Hl7FeedInit } from './feed-init.ts';
+import type { Hl7Feed } from './feed.ts';
 import { HOLD_TEXTS, type HoldReason } from './hold.ts';
+import { numberLabel } from './identities.ts';
 import type { InboxEntry } from './inbox.ts';
+import { sentResults } from './intake.ts';
 import {
   detailHtml,
   listHtml,
@@ -29,9 +31,12 @@ import {
   type HeldMessage,
   type PersonSummary,
 } from './queue-views.ts';
+import { originOf, rawLines } from './skim.ts';
 
 const PAGE_SIZE = 50;
 const SEGMENT_LENGTH_MAX = 2_000;
+const SEGMENTS_MAX = 5_000;
+const NUMBER_LENGTH_MAX = 256;
 const GONE = 'This message is not in the queue. It may have been filed or discarded already.';
 
 export class QueuePage implements StaffPage {
@@ -48,38 +53,52 @@ export class QueuePage implements StaffPage {
   async answer(visit: StaffVisit): Promise<FhirResponse> {
     const { path, form, request } = visit;
     if (path === '') {
-      const list = this.#list(Number(/^\d{1,9}$/.exec(request.query.get('offset') ?? '')?.[0] ?? 0));
-      this.#log('listed', request);
-      return wantsJson(visit) ? json(200, list) : visit.render(this.title, listHtml(list, visit));
+      // A search is posted, so that no patient's number is in an address.
+      const number = form?.get('number')?.trim().slice(0, NUMBER_LENGTH_MAX) ?? '';
+      const offset = /^\d{1,9}$/.exec(form?.get('offset') ?? request.query.get('offset') ?? '')?.[0] ?? 0;
+      const list = this.#list(Number(offset), number);
+      this.#log(number === '' ? 'listed' : 'searched', request);
+      return wantsJson(visit) ? json(200, list) : visit.render(this.title, listHtml(list, number, visit));
     }
-    const entry = /^\d{1,15}$/.test(path) ? this.#init.inbox.findHeld(Number(path)) : undefined;
+    const entry = /^\d{1,15}$/.test(path) ? this.#init.inbox.find(Number(path)) : undefined;
     if (entry === undefined) return this.#notice(visit, 404, GONE);
     return await (form === undefined ? this.#show(visit, entry) : this.#resolve(visit, entry, form));
   }
 
-  #list(offset: number): HeldList {
-    const { inbox } = this.#init;
-    const counts = inbox.counts();
-    const messages = inbox.held(offset, PAGE_SIZE).map((entry) => summaryOf(entry, this.#feed.read(entry)));
-    return { ...counts, messages, next: offset + PAGE_SIZE < counts.held ? offset + PAGE_SIZE : null };
+  /** The held messages, or the held and parked ones with a patient number. */
+  #list(offset: number, number: string): HeldList {
+    const { inbox, parkDays } = this.#init;
+    const entries =
+      number === ''
+        ? inbox.held(offset, PAGE_SIZE + 1)
+        : inbox.labelled(numberLabel(number), offset, PAGE_SIZE + 1);
+    const messages = entries.slice(0, PAGE_SIZE).map((entry) => summaryOf(this.#feed.read(entry)));
+    return {
+      ...inbox.counts(),
+      parkDays,
+      messages,
+      next: entries.length > PAGE_SIZE ? offset + PAGE_SIZE : null,
+    };
   }
 
   async #show(visit: StaffVisit, entry: InboxEntry, refusal?: HoldReason): Promise<FhirResponse> {
-    const message = this.#feed.read(entry);
-    const segments = message === undefined ? [] : decodeSegments(message.original).map(String);
+    const reading = this.#feed.read(entry);
+    const { bytes = new Uint8Array(), message, people } = reading;
+    const canBeFiled = message !== undefined && entry.reason !== 'partly-read';
     const detail: HeldDetail = {
-      ...summaryOf({ ...entry, reason: refusal ?? entry.reason }, message),
+      ...summaryOf(reading, refusal),
       results: (message === undefined ? [] : sentResults(message)).map((result) =>
         renderDisplayLine(displayResource(result), ENGLISH_DISPLAY_MESSAGES),
       ),
-      segments: segments.map((text) =>
-        text.length > SEGMENT_LENGTH_MAX ? `${text.slice(0, SEGMENT_LENGTH_MAX)}…` : text,
-      ),
+      segments: segmentsOf(bytes)
+        .slice(0, SEGMENTS_MAX)
+        .map((text) => (text.length > SEGMENT_LENGTH_MAX ? `${text.slice(0, SEGMENT_LENGTH_MAX)}…` : text)),
+      canBeFiled,
       // The message must stay readable while the network is away.
       candidates:
-        message === undefined || entry.reason === 'network'
+        !canBeFiled || entry.reason === 'network'
           ? null
-          : await this.#candidates(message, visit.request).catch(() => null),
+          : await this.#candidates(people[0] ?? {}, visit.request).catch(() => null),
     };
     this.#log('viewed', visit.request, entry);
     if (wantsJson(visit)) return json(200, detail);
@@ -109,16 +128,13 @@ export class QueuePage implements StaffPage {
   }
 
   /** Read with the user's own access, so that each patient who is shown gets an audit line. */
-  async #candidates(
-    message: PatientMessage,
-    request: FhirRequest,
-  ): Promise<NonNullable<HeldDetail['candidates']>> {
+  async #candidates(sent: JsonObject, request: FhirRequest): Promise<NonNullable<HeldDetail['candidates']>> {
     const found: JsonObject[] = [];
-    for (const holder of await new Filing(this.#init, request.signal).holders(message))
+    for (const holder of this.#feed.census.holders(sent))
       found.push(...objectsOf(await this.#readPatient(holder, request)));
     // A looser match would disclose patients for whom the message cannot be filed anyway.
-    const given = textOf([at(message.patient, 'name', 'given')].flat()[0])?.match(/\p{L}+/u)?.[0];
-    const birthdate = textOf(message.patient['birthDate']);
+    const given = textOf([at(sent, 'name', 'given')].flat()[0])?.match(/\p{L}+/u)?.[0];
+    const birthdate = textOf(sent['birthDate']);
     if (given !== undefined && birthdate !== undefined) {
       const matches = await this.#get(request, 'Patient', { given, birthdate });
       found.push(...objectsOf(at(matches, 'entry')).flatMap((entry) => objectsOf(entry['resource'])));
@@ -169,20 +185,36 @@ const json = (status: number, value: object): FhirResponse => ({
   text: { mediaType: 'application/json', content: JSON.stringify(value) },
 });
 
-function summaryOf(entry: InboxEntry, message: PatientMessage | undefined): HeldMessage {
-  const reason = entry.reason ?? 'failed';
+function summaryOf(
+  { entry, bytes, message, people, error }: ReturnType<Hl7Feed['read']>,
+  refusal?: HoldReason,
+): HeldMessage {
+  const reason = refusal ?? entry.reason ?? 'failed';
+  const header = bytes && peekHeader(bytes);
+  const { sender, controlId } = originOf(bytes ?? new Uint8Array());
+  const type = message
+    ? `${message.type} ${message.event}`
+    : `${header?.at(9) ?? ''} ${header?.at(9, 2) ?? ''}`.trim();
+  const faults =
+    bytes === undefined ? ['it is damaged on disk'] : error ? [error.message] : (message?.problems ?? []);
   return {
     id: entry.id,
     received: new Date(entry.receivedMs).toISOString(),
     isUrgent: entry.urgent === 1,
     reason,
-    explanation: HOLD_TEXTS[reason],
-    title:
-      message === undefined
-        ? 'Unreadable message'
-        : `${message.type} ${message.event}${message.sender && ` from ${message.sender}`}`,
-    patient: personOf(message?.patient ?? {}),
+    explanation: `${HOLD_TEXTS[reason]}${faults.length === 0 ? '' : ` (${faults.join('; ')})`}`,
+    title: `${type.slice(0, 16) || 'Unreadable message'}${sender && ` from ${message?.sender ?? sender}`}`,
+    controlId,
+    patient: personOf(message?.patient ?? people[0] ?? {}),
   };
+}
+
+function segmentsOf(bytes: Uint8Array): string[] {
+  try {
+    return decodeSegments(bytes).map(String);
+  } catch {
+    return rawLines(bytes).map((line) => Buffer.from(line, 'latin1').toString());
+  }
 }
 
 function personOf({ name, birthDate, gender, identifier }: JsonObject): PersonSummary {

@@ -16,10 +16,12 @@ export interface HeldMessage {
   readonly reason: HoldReason;
   readonly explanation: string;
   readonly title: string;
+  readonly controlId: string;
   readonly patient: PersonSummary;
 }
 
 export interface HeldList extends InboxCounts {
+  readonly parkDays: number;
   readonly messages: readonly HeldMessage[];
   /** The offset of the next page. */
   readonly next: number | null;
@@ -28,6 +30,7 @@ export interface HeldList extends InboxCounts {
 export interface HeldDetail extends HeldMessage {
   readonly results: readonly string[];
   readonly segments: readonly string[];
+  readonly canBeFiled: boolean;
   /** Patients in care who have the number, or the given name and date of birth; null if they could not be looked up. */
   readonly candidates: readonly (PersonSummary & { readonly id: string })[] | null;
 }
@@ -51,18 +54,33 @@ const checkbox = (name: string, label: string): string =>
 export const noticeHtml = (text: string, isDone: boolean, visit: StaffVisit): string =>
   `<p role="${isDone ? 'status' : 'alert'}">${escapeMarkup(text)}</p>${backLink(visit)}`;
 
-export function listHtml({ messages, held, queued, urgent, next }: HeldList, { url }: StaffVisit): string {
-  const backlog = queued === 0 ? '' : `<p>New messages that are still being filed: ${queued}</p>`;
-  if (held === 0) return `<p>No messages are held.</p>${backlog}`;
+/** @param number the patient number that was searched for, if any */
+export function listHtml(list: HeldList, number: string, visit: StaffVisit): string {
+  const { messages, held, queued, urgent, parked, parkDays, next } = list;
+  const { url, csrfField } = visit;
   const rows = messages.map(
     (one) => `<tr>
 <td>${one.isUrgent ? '<mark><strong>Urgent</strong></mark> ' : ''}${link(`${url}/${one.id}`, `${one.id}: ${one.title}`)}<br>${time(one.received)}</td>
-<td>${person(one.patient)}<br>Held because ${escapeMarkup(one.explanation)}.</td></tr>`,
+<td>${person(one.patient)}<br>${one.reason === 'parked' ? 'Parked' : 'Held'} because ${escapeMarkup(one.explanation)}.</td></tr>`,
   );
+  const table =
+    rows.length === 0 ? '' : `<table><tr><th>Message</th><th>Patient</th></tr>${rows.join('')}</table>`;
+  const value = `value="${escapeMarkup(number)}"`;
+  const search = `<form method="post">${csrfField}<p><label>Patient number<br><input name="number" ${value} autocomplete="off" required></label></p><button>Find messages</button></form>`;
+  if (number !== '') {
+    const more = `<form method="post">${csrfField}<input type="hidden" name="number" ${value}><input type="hidden" name="offset" value="${next}"><p><button>Next page</button></p></form>`;
+    return `${backLink(visit)}${search}${table || '<p role="status">No held or parked message has this number.</p>'}${next === null ? '' : more}`;
+  }
+  const summary =
+    held === 0
+      ? 'No messages are held.'
+      : `${held === 1 ? '1 message is' : `${held} messages are`} held. A message is filed automatically once the reason for holding it is gone.`;
   return `${urgent === 0 ? '' : `<p role="alert">Messages with an urgent result that is on no worklist: ${urgent}</p>`}
-<p>${held === 1 ? '1 message is' : `${held} messages are`} not in a record yet. A message is filed automatically once the reason for holding it is gone.</p>
-${backlog}<table><tr><th>Message</th><th>Patient</th></tr>${rows.join('')}</table>
-${next === null ? '' : `<p>${link(`${url}?offset=${next}`, 'Next page')}</p>`}`;
+<p>${summary}</p>${queued === 0 ? '' : `<p>New messages that are still being filed: ${queued}</p>`}
+${table}${next === null ? '' : `<p>${link(`${url}?offset=${next}`, 'Next page')}</p>`}
+<h2>Parked messages</h2>
+<p>Messages about people who are not in your care: ${parked}. Each is filed if its patient enters care within ${parkDays === 1 ? 'a day' : `${parkDays} days`}, and deleted otherwise.</p>
+${search}`;
 }
 
 export function detailHtml(detail: HeldDetail, visit: StaffVisit, wasRefused: boolean): string {
@@ -81,16 +99,26 @@ export function detailHtml(detail: HeldDetail, visit: StaffVisit, wasRefused: bo
       : 'No matching patient was found in your care. Admit the patient by card or referral, then reload this page.';
   const byAccount =
     '<p><label>Account number<br><input name="patient" size="40" autocomplete="off" required></label></p>';
-  return `${backLink(visit)}
-${detail.isUrgent ? '<p role="alert">This message has an urgent result that is on no worklist. Phone the care team now.</p>' : ''}
-<p role="${wasRefused ? 'alert' : 'status'}">The message is ${wasRefused ? 'still ' : ''}held because ${escapeMarkup(detail.explanation)}.</p>
-<p>${person(detail.patient)}<br>${escapeMarkup(detail.title)}, received ${time(detail.received)}</p>
-${results.length === 0 ? '' : `<ul>${results.map((line) => `<li>${escapeMarkup(line)}</li>`).join('')}</ul>`}
-<details><summary>Show the original</summary><pre tabindex="0">${segments.map((line) => escapeMarkup(line)).join('\n')}</pre></details>
-<h2>File it in a record</h2>
+  const filing = `<h2>File it in a record</h2>
 <p>Check the patient’s identity first. If the record lacks this patient number, filing adds it, and other messages with that number follow. An ADT message also updates the patient’s details.</p>
 ${choices.length === 0 ? `<p>${nobody}</p>` : form(choices.join('') + overrule, 'File for this patient')}
-<br><details><summary>Enter an account number instead</summary>${form(byAccount + overrule, 'File for this account')}</details>
+<br><details><summary>Enter an account number instead</summary>${form(byAccount + overrule, 'File for this account')}</details>`;
+  const advice = `<h2>What to do</h2>
+<p>Read the original, and tell the care team what is missing from the record. Ask the sender to correct the message and send it again. Then discard this one.</p>`;
+  const warning = detail.canBeFiled
+    ? 'This message has an urgent result that is on no worklist. Phone the care team now.'
+    : 'This message may have an urgent result, and is on no worklist. Read it now, and phone the care team if it has.';
+  const discarding =
+    detail.reason === 'partly-read'
+      ? 'Remove this message from the queue. What was filed stays in the record.'
+      : 'Delete this message without filing it. The sender is not told.';
+  return `${backLink(visit)}
+${detail.isUrgent ? `<p role="alert">${warning}</p>` : ''}
+<p role="${wasRefused ? 'alert' : 'status'}">The message is ${wasRefused ? 'still ' : ''}${detail.reason === 'parked' ? 'parked' : 'held'} because ${escapeMarkup(detail.explanation)}.</p>
+<p>${person(detail.patient)}<br>${escapeMarkup(detail.title)}, received ${time(detail.received)}${detail.controlId && `, control id ${escapeMarkup(detail.controlId)}`}</p>
+${results.length === 0 ? '' : `<ul>${results.map((line) => `<li>${escapeMarkup(line)}</li>`).join('')}</ul>`}
+<details${detail.canBeFiled ? '' : ' open'}><summary>Show the original</summary><pre tabindex="0">${segments.map((line) => escapeMarkup(line)).join('\n')}</pre></details>
+${detail.canBeFiled ? filing : advice}
 <h2>Discard it</h2>
-${form(checkbox('discard', 'Delete this message without filing it. The sender is not told.'), 'Discard message')}`;
+${form(checkbox('discard', discarding), 'Discard message')}`;
 }

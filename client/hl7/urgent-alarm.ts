@@ -1,32 +1,41 @@
 /** A held urgent result is on no worklist, so the server calls the hospital's pager or chat until staff resolve it. */
 import { setTimeout } from 'node:timers/promises';
-import type { Hl7FeedInit } from './feed.ts';
+import type { Hl7FeedInit } from './feed-init.ts';
 
 const CHECK_MS = 2_000;
 const REPEAT_MS = 300_000;
 const RETRY_MS = 30_000;
 const ANSWER_MS_MAX = 10_000;
+/** An urgent message that is still queued after this time counts as held. */
+const QUEUED_MS_MAX = 120_000;
 
 interface UrgentAlarmInit extends Pick<Hl7FeedInit, 'inbox' | 'onEvent'> {
   /** Without one, the alarm is only logged. */
   readonly webhook: string | undefined;
-  /** The address of the queue's page. */
-  readonly page: string;
 }
 
 export class UrgentAlarm {
   readonly #init: UrgentAlarmInit;
   #announced: ReadonlySet<number> = new Set();
   #dueMs = 0;
+  #isFailing = false;
 
   constructor(init: UrgentAlarmInit) {
     this.#init = init;
   }
 
-  /** Runs apart from filing, which may be stuck on the very outage that holds a result. */
-  async run(signal: AbortSignal): Promise<void> {
+  /** Whether an urgent message waits, and the last call about it failed. */
+  get isFailing(): boolean {
+    return this.#isFailing;
+  }
+
+  /**
+   * Runs apart from filing, which may be stuck on the very outage that holds a result.
+   * @param page the address of the queue's page
+   */
+  async run(page: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await this.check(performance.now(), signal).catch(() =>
+      await this.check(page, performance.now(), signal).catch(() =>
         this.#init.onEvent({ event: 'hl7-failure', code: 'alarm' }),
       );
       await setTimeout(CHECK_MS, undefined, { signal }).catch(() => undefined);
@@ -34,18 +43,20 @@ export class UrgentAlarm {
   }
 
   /** Raises the alarm if another urgent message is held, or a reminder is due. */
-  async check(nowMs: number, signal: AbortSignal): Promise<void> {
-    const ids = this.#init.inbox.heldUrgent();
+  async check(page: string, nowMs: number, signal: AbortSignal): Promise<void> {
+    const ids = this.#init.inbox.heldUrgent(Date.now() - QUEUED_MS_MAX);
+    this.#isFailing &&= ids.length > 0;
     if (ids.length === 0 || (nowMs < this.#dueMs && ids.every((id) => this.#announced.has(id)))) return;
     this.#announced = new Set(ids);
-    const webhook = await this.#send(ids.length, signal);
+    const webhook = await this.#send(page, ids.length, signal);
+    this.#isFailing = webhook === 'failed';
     this.#dueMs = nowMs + (webhook === 'failed' ? RETRY_MS : REPEAT_MS);
     this.#init.onEvent({ event: 'hl7-urgent-held', urgent: ids.length, webhook });
   }
 
   /** Sends nothing about a patient, because the receiver is often an outside service. */
-  async #send(urgent: number, signal: AbortSignal): Promise<'sent' | 'failed' | 'none'> {
-    const { webhook, page } = this.#init;
+  async #send(page: string, urgent: number, signal: AbortSignal): Promise<'sent' | 'failed' | 'none'> {
+    const { webhook } = this.#init;
     if (webhook === undefined) return 'none';
     const text = `Held HL7 messages with an urgent result that is on no worklist: ${urgent}. Review them now: ${page}`;
     try {

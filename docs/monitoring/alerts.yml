@@ -212,3 +212,104 @@ groups:
         annotations:
           summary: One answer in twenty takes more than five seconds.
           action: Look at processor and disk of this machine; phr status says whether the network is slow too.
+  # For "phr fhir --metrics-port", scraped as the job "phr-fhir". docs/HL7.md explains the terms.
+  - name: phr-fhir
+    rules:
+      - alert: PhrFhirDown
+        expr: up{job="phr-fhir"} == 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The FHIR server does not answer. No HL7 message is received, and it cannot call the pager.
+          action: Read its last log lines and start it again. Have the laboratory phone urgent results until then.
+      - alert: PhrFhirNotReady
+        expr: phr_fhir_ready == 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: The FHIR server cannot reach its node, save HL7 messages or keep up with them.
+          action: Open /readyz on its metrics port, which names the problem.
+      - alert: PhrHl7SenderSilent
+        # Set the time for each sender, for example with {sender="LAB NORTH"}, if some are quiet at night.
+        expr: time() - phr_hl7_last_message_time_seconds > 2 * 3600
+        labels: { severity: page }
+        annotations:
+          summary: '{{ $labels.sender }} has sent nothing for two hours. Its results may be missing from the worklists.'
+          action: Check the sender's outbound queue, the connection and the certificates. A retired sender is forgotten after seven days.
+      - alert: PhrHl7NoSender
+        expr: phr_hl7_queued unless on (instance) phr_hl7_last_message_time_seconds
+        for: 2h
+        labels: { severity: ticket }
+        annotations:
+          summary: The HL7 listener has heard from no sender, ever or in the last seven days.
+          action: Check the address and port that the senders use, --hl7-allow and the certificates.
+      - alert: PhrHl7Refusing
+        expr: increase(phr_hl7_messages_total{outcome="refused"}[15m]) > 0
+        labels: { severity: page }
+        annotations:
+          summary: HL7 messages were not saved, because they were too large or the inbox or its disk is full.
+          action: Find their senders and control ids under hl7-refused in the log. Make room, then have them sent again.
+      - alert: PhrHl7Unreadable
+        expr: increase(phr_hl7_messages_total{outcome="unreadable"}[1h]) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: HL7 messages were saved but could not be read.
+          action: The log names the sender and the field under hl7-refused. Have the sender correct it, or stop sending that type.
+      - alert: PhrHl7ConnectionsDropped
+        expr: increase(phr_hl7_connections_dropped_total[15m]) > 3
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The HL7 listener keeps cutting connections off ({{ $labels.reason }}).'
+          action: See hl7-connection-dropped in the log. Check the sender's address, certificate and MLLP framing.
+      - alert: PhrHl7UrgentHeld
+        expr: phr_hl7_held_urgent > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: A held HL7 message has an urgent result that is on no worklist.
+          action: Run phr hl7 list or open the queue's page, and phone the care team. Then file or discard the message.
+      - alert: PhrHl7PagerFails
+        expr: phr_hl7_pager_failing == 1
+        labels: { severity: page }
+        annotations:
+          summary: An urgent result is held, and the pager's webhook does not answer.
+          action: Run phr hl7 list and phone the care team. Then check --hl7-alert-url and the pager service.
+      - alert: PhrHl7Backlog
+        expr: phr_hl7_queued_age_seconds > 300 or phr_hl7_held{reason="network"} > 0
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: HL7 messages are saved, but are not reaching the records.
+          action: Run phr status at the node, and look for hl7-failure in the log. They are filed by themselves once the cause is gone.
+      - alert: PhrHl7HeldTooLong
+        expr: phr_hl7_held_age_seconds > 24 * 3600
+        labels: { severity: ticket }
+        annotations:
+          summary: An HL7 message has waited for staff for more than a day.
+          action: Run phr hl7 list or open the queue's page, and file or discard each message.
+      - alert: PhrHl7InboxFilling
+        expr: phr_hl7_inbox_fill_ratio > 0.5
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: The HL7 inbox is more than half full. When it is full, every new message is refused.
+          action: See in phr_hl7_held why messages are held, and remove that cause.
+      - alert: PhrHl7ParkedEvicted
+        expr: increase(phr_hl7_parked_removed_total{reason="evicted"}[1h]) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: Parked HL7 messages exceed their quota, so the oldest are deleted early. Patients in care are not affected.
+          action: Lower --hl7-park-days, or have senders leave out wards that are not live.
+      - alert: PhrHl7ArrivalsFail
+        expr: phr_hl7_arrivals_failing == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: A desk is not getting its list of arrivals.
+          action: Open /readyz on the metrics port. Correct --hl7-ward, or have the team's lead open a team page to renew its key.
+      - alert: PhrHl7CertificateEnds
+        expr: phr_hl7_certificate_end_seconds - time() < 14 * 86400
+        labels: { severity: ticket }
+        annotations:
+          summary: The HL7 listener's certificate expires in less than two weeks.
+          action: Renew the files of --hl7-tls-cert and --hl7-tls-key, and restart the FHIR server.

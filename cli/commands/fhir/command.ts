@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { CryptoError, toHex } from '#crypto';
 import type { SharedStore } from '#client/fhir';
@@ -52,6 +53,8 @@ machines must connect through a TLS proxy. docs/FHIR.md describes the server.`,
     },
     '--shared <directory>':
       "keeps staff, places, drugs and files, encrypted, that no patient's record refers to yet (default: inside --index, or else PHR_STATE_DIR)",
+    '--metrics-port <n>': 'serve /healthz, /readyz and /metrics on this port, without authentication',
+    '--metrics-host <address>': 'IP address of that port (default: 127.0.0.1)',
     ...REGISTRAR_OPTIONS,
     ...HL7_OPTIONS,
     ...LOCAL_CODES_OPTION,
@@ -77,8 +80,10 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     if (index !== undefined && options.text(other) !== undefined)
       throw new UsageError(`--index serves care teams, so it cannot be used with --${other}`);
   const hl7Options = readHl7Options(args);
+  const metricsAddress = readMetricsAddress(args);
   const { token, isNew } = tokenOf(args);
-  const { FhirServer, PersonAccount, FhirRouter, isReceptionistLogin } = await import('#client/fhir');
+  const { FhirServer, PersonAccount, FhirRouter, MetricsServer, isReceptionistLogin } =
+    await import('#client/fhir');
   const authorization = await readAuthorization(args);
   const onFailure = (error: unknown): void =>
     io.err(jsonLine({ event: 'failure', code: loggableErrorCode(error) }));
@@ -117,6 +122,9 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     ...(url === undefined ? {} : { url }),
     onFailure,
   });
+  const parts = hl7 ? [hl7.monitor] : [];
+  const metrics =
+    metricsAddress && new MetricsServer({ ...metricsAddress, client: served.account.clientFor(''), parts });
   const opened = await server.start();
   const address = url ?? `http://127.0.0.1:${opened}/fhir`;
   try {
@@ -125,6 +133,7 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
         event: 'started',
         url: address,
         hl7: await hl7?.start(address),
+        metricsPort: await metrics?.start(),
         ...(isNew ? { token } : {}),
       }),
     );
@@ -132,9 +141,24 @@ async function serve(args: CommandArgs): Promise<ExitCode> {
     return EXIT.ok;
   } finally {
     await server.stop();
+    await metrics?.stop();
     await hl7?.stop();
     await router.close();
   }
+}
+
+function readMetricsAddress({
+  options,
+}: CommandArgs): { host: string | undefined; port: number } | undefined {
+  const [host, port] = [
+    options.text('metrics-host'),
+    options.integer('metrics-port', { min: 0, max: 65_535 }),
+  ];
+  if (host !== undefined && (port === undefined || isIP(host) === 0))
+    throw new UsageError('--metrics-host takes an IP address, and needs --metrics-port');
+  if (port !== undefined && options.text('data') !== undefined)
+    throw new UsageError('--metrics-port needs an account, so it cannot be used with --data');
+  return port === undefined ? undefined : { host, port };
 }
 
 async function openSharedStore(

@@ -1,20 +1,25 @@
 /** The `--hl7-*` options of `phr fhir`. */
+import { X509Certificate } from 'node:crypto';
 import { BlockList, isIP } from 'node:net';
 import { CryptoError } from '#crypto';
 import { resolveTimeZoneInput, type LocalCodes } from '#client/clinical';
 import type { Hl7Settings } from '#client/clinical/hl7';
-import type { FhirRepository, FhirRouter, StaffPage } from '#client/fhir';
-import type { Inbox } from '#client/hl7';
+import type { FhirRepository, FhirRouter, Monitored, StaffPage } from '#client/fhir';
+import type { Inbox, MllpServerInit, Wards } from '#client/hl7';
 import { isSecureOrigin, type PhrClient } from '#client/sdk';
+import { readCertificate, TLS_1_2_CIPHERS } from '#node/services/tls-certificate.ts';
 import { jsonLine, UsageError, type CliIo, type CommandArgs, type OptionSpec } from '../../command.ts';
+import { readSmallFile } from '../../files/small-file.ts';
 import { localCodesOption } from '../../local-codes.ts';
 
 const group = 'HL7 v2 (see docs/HL7.md):';
+const PARK_DAYS_DEFAULT = 14;
+const PEM_BYTES_MAX = 1024 * 1024;
 
 export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
   '--hl7-port <n>': {
     group,
-    description: 'receive ADT and ORU messages over MLLP on this port, usually 2575',
+    description: 'receive HL7 v2 messages over MLLP on this port, usually 2575',
   },
   '--hl7-inbox <directory>': { group, description: 'keeps messages, encrypted, until they are in a record' },
   '--hl7-zone <zone>': {
@@ -26,6 +31,16 @@ export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
     description: 'the --number-system that an assigning authority in PID-3 stands for',
     repeatable: true,
   },
+  '--hl7-ward <ward=team>': {
+    group,
+    description:
+      "declare a ward in PV1-3 live, or all with *: the team's desk sees its arrivals, and its urgent results call the pager even before enrolment",
+    repeatable: true,
+  },
+  '--hl7-park-days <n>': {
+    group,
+    description: `how long messages about people who are not in care are kept (default: ${PARK_DAYS_DEFAULT})`,
+  },
   '--hl7-alert-url <url>': {
     group,
     description: 'webhook of a pager or chat, called while an urgent result is held',
@@ -34,8 +49,14 @@ export const HL7_OPTIONS: Readonly<Record<string, OptionSpec>> = {
   '--hl7-host <address>': { group, description: 'IP address to listen on (default: 127.0.0.1)' },
   '--hl7-allow <address>': {
     group,
-    description: 'IP address or subnet that may send; required unless the host is loopback',
+    description: 'IP address or subnet that may send; a host other than loopback needs this or --hl7-tls-ca',
     repeatable: true,
+  },
+  '--hl7-tls-cert <file>': { group, description: 'PEM certificate with which the listener speaks TLS' },
+  '--hl7-tls-key <file>': { group, description: 'PEM key of that certificate' },
+  '--hl7-tls-ca <file>': {
+    group,
+    description: 'accept only senders with a client certificate from this authority',
   },
   '--hl7-processing <id>': {
     group,
@@ -48,6 +69,9 @@ interface Hl7Options {
   readonly host: string;
   readonly port: number;
   readonly senders: BlockList | undefined;
+  readonly tls: (NonNullable<MllpServerInit['tls']> & { readonly expiresAtMs: number }) | undefined;
+  readonly wards: Wards | undefined;
+  readonly parkDays: number;
   readonly directory: string;
   readonly webhook: string | undefined;
   readonly settings: Hl7Settings;
@@ -56,6 +80,7 @@ interface Hl7Options {
 
 interface Hl7Listener {
   readonly page: StaffPage;
+  readonly monitor: Monitored;
   /** @param base the FHIR server's address @returns the listener's */
   start(base: string): Promise<string>;
   stop(): Promise<void>;
@@ -67,11 +92,12 @@ export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
   const port = options.integer('hl7-port', { min: 0, max: 65_535 });
   const [allowed, systems] = [options.list('hl7-allow'), options.list('number-system')];
   const authorities = parseAuthorities(options.list('hl7-authority'), systems);
+  const wards = parseWards(options.list('hl7-ward'));
   if (port === undefined) {
-    const isSet = ['inbox', 'zone', 'host', 'processing'].some(
+    const isSet = ['inbox', 'zone', 'host', 'processing', 'park-days', 'tls-cert', 'tls-key', 'tls-ca'].some(
       (name) => options.text(`hl7-${name}`) !== undefined,
     );
-    if (isSet || allowed.length + authorities.size > 0)
+    if (isSet || wards || allowed.length + authorities.size > 0)
       throw new UsageError('the --hl7 options need --hl7-port');
     return undefined;
   }
@@ -79,19 +105,25 @@ export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
     throw new UsageError('--hl7-port needs an account, so it cannot be used with --data');
   if (systems.length === 0)
     throw new UsageError('--hl7-port needs a --number-system by which to find patients');
+  if (wards && options.text('index') === undefined)
+    throw new UsageError('--hl7-ward names care teams, so it needs --index');
   const zone = resolveTimeZoneInput(options.requiredText('hl7-zone'));
   if (zone === undefined)
     throw new UsageError('--hl7-zone takes a time zone such as Europe/Berlin or +01:00');
   const host = options.text('hl7-host') ?? '127.0.0.1';
   if (isIP(host) === 0) throw new UsageError('--hl7-host takes an IP address');
-  if (allowed.length === 0 && !/^127\.|^::1$/.test(host))
+  const tls = readTls(args);
+  if (allowed.length === 0 && tls?.ca === undefined && !/^127\.|^::1$/.test(host))
     throw new UsageError(
-      'MLLP has no authentication, so --hl7-host needs --hl7-allow with the addresses of your senders',
+      'MLLP has no authentication, so --hl7-host needs --hl7-allow with the addresses of your senders, or --hl7-tls-ca',
     );
   return {
     host,
     port,
     senders: allowed.length === 0 ? undefined : parseSenders(allowed),
+    tls,
+    wards,
+    parkDays: options.integer('hl7-park-days', { min: 1, max: 366 }) ?? PARK_DAYS_DEFAULT,
     webhook: parseWebhook(options.text('hl7-alert-url')),
     directory: options.requiredPath('hl7-inbox'),
     localCodes: localCodesOption(args),
@@ -102,6 +134,38 @@ export function readHl7Options(args: CommandArgs): Hl7Options | undefined {
       localCodes: localCodesOption(args),
     },
   };
+}
+
+function readTls({ options }: CommandArgs): Hl7Options['tls'] {
+  const [certificate, key, authority] = ['cert', 'key', 'ca'].map((name) => options.path(`hl7-tls-${name}`));
+  if ((certificate ?? key ?? authority) === undefined) return undefined;
+  if (certificate === undefined || key === undefined)
+    throw new UsageError('TLS needs both --hl7-tls-cert and --hl7-tls-key');
+  const ca = authority && new TextDecoder().decode(readSmallFile(authority, PEM_BYTES_MAX, '--hl7-tls-ca'));
+  // Given no usable certificate, TLS would trust the public authorities instead.
+  if (ca !== undefined && !isCertificate(ca))
+    throw new UsageError('--hl7-tls-ca takes a file of PEM certificates');
+  const { expiresAtMs, cert, key: secret } = readCertificate({ certificate, key });
+  return { cert, key: secret, ca, ciphers: TLS_1_2_CIPHERS, expiresAtMs };
+}
+
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0;
+  } catch {
+    return false;
+  }
+}
+
+function parseWards(pairs: readonly string[]): Wards | undefined {
+  const wards = new Map<string, string>();
+  for (const pair of pairs) {
+    const [, ward, team] = /^([^=]+)=(.+)$/.exec(pair) ?? [];
+    if (ward === undefined || team === undefined || wards.has(ward))
+      throw new UsageError("--hl7-ward takes WARD=TEAM, once for each ward, with the team's name or id");
+    wards.set(ward, team);
+  }
+  return wards.size === 0 ? undefined : wards;
 }
 
 function parseWebhook(text: string | undefined): string | undefined {
@@ -140,39 +204,65 @@ function parseSenders(allowed: readonly string[]): BlockList {
 }
 
 export async function openHl7Listener(
-  { directory, settings, localCodes, webhook, ...address }: Hl7Options,
+  { directory, settings, localCodes, webhook, wards, parkDays, ...address }: Hl7Options,
   backend: { readonly router: FhirRouter; readonly repository: FhirRepository },
   io: CliIo,
 ): Promise<Hl7Listener> {
-  const { Hl7Feed, MllpServer, QueuePage, UrgentAlarm } = await import('#client/hl7');
+  const { ArrivalLists, Hl7Feed, Hl7Monitor, MllpServer, QueuePage, UrgentAlarm } =
+    await import('#client/hl7');
   // An account uses one client for all its patients.
   const client = backend.repository.account.clientFor('');
   const inbox = await openInbox(directory, client);
   const onEvent = (event: object): void => io.err(jsonLine(event));
-  const init = { ...backend, inbox, settings, localCodes, networkTerm: () => client.vault.term, onEvent };
+  const init = {
+    ...backend,
+    inbox,
+    settings,
+    localCodes,
+    wards,
+    parkDays,
+    networkTerm: () => client.vault.term,
+    onEvent,
+  };
   const feed = new Hl7Feed(init);
+  const [arrivals, alarm] = [new ArrivalLists(feed, init), new UrgentAlarm({ inbox, onEvent, webhook })];
+  const monitor = new Hl7Monitor({
+    feed,
+    inbox,
+    arrivals,
+    alarm,
+    certificateExpiresAtMs: address.tls?.expiresAtMs,
+  });
   const server = new MllpServer({
     ...address,
-    receive: (message) => feed.receive(message),
-    onDropped: (peer, reason) => onEvent({ event: 'hl7-connection-dropped', peer, reason }),
+    receive: (message) => feed.intake.receive(message),
+    onDropped: (peer, reason) => {
+      monitor.noteDropped(reason);
+      onEvent({ event: 'hl7-connection-dropped', peer, reason });
+    },
   });
   const stopped = new AbortController();
-  let alarm: Promise<void> | undefined;
+  const loops: Promise<void>[] = [];
   return {
     page: new QueuePage(feed, init),
+    monitor,
     async start(base) {
       const port = await server.start();
       feed.start();
-      alarm = new UrgentAlarm({ inbox, onEvent, webhook, page: `${base}/staff/hl7` }).run(stopped.signal);
+      loops.push(alarm.run(`${base}/staff/hl7`, stopped.signal));
+      if (wards !== undefined) loops.push(arrivals.run(stopped.signal));
+      else
+        io.err(
+          'Warning: without --hl7-ward, no desk sees arrivals, and urgent results of people who are not in care are parked without a call.\n',
+        );
       if (webhook === undefined)
         io.err('Warning: without --hl7-alert-url, nobody is called when an urgent result is held.\n');
       return `${isIP(address.host) === 6 ? `[${address.host}]` : address.host}:${port}`;
     },
     async stop() {
       stopped.abort();
-      await alarm;
       await server.stop();
-      await feed.stop();
+      await Promise.all([feed.stop(), ...loops]);
       inbox.close();
     },
   };

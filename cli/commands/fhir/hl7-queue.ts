@@ -31,7 +31,10 @@ docs/HL7.md explains the reasons.`,
     {
       name: 'list',
       summary: 'list held messages, urgent ones first; exits with 3 if any is urgent',
-      options: OPTIONS,
+      options: {
+        '--number <number>': 'list the held and parked messages with this patient number instead',
+        ...OPTIONS,
+      },
       run: list,
     },
     {
@@ -67,15 +70,18 @@ docs/HL7.md explains the reasons.`,
 };
 
 async function list(args: CommandArgs): Promise<ExitCode> {
-  let page = await request<HeldList>(args, '');
+  const number = args.options.text('number');
+  const pageAt = (offset: number): Promise<HeldList> =>
+    request<HeldList>(args, `?offset=${offset}`, number === undefined ? undefined : { number });
+  let page = await pageAt(0);
   const messages = [...page.messages];
   while (page.next !== null) {
-    page = await request<HeldList>(args, `?offset=${page.next}`);
+    page = await pageAt(page.next);
     messages.push(...page.messages);
   }
-  const { held, urgent, queued } = page;
-  const total = `${held} held, ${urgent} of them urgent; ${queued} still being filed`;
-  print(args, { held, urgent, queued, messages }, [...messages.flatMap(summaryLines), total]);
+  const { held, urgent, queued, parked } = page;
+  const total = `${held} held, ${urgent} of them urgent; ${queued} still being filed; ${parked} parked`;
+  print(args, { held, urgent, queued, parked, messages }, [...messages.flatMap(summaryLines), total]);
   return urgent > 0 ? EXIT.degraded : EXIT.ok;
 }
 
@@ -93,7 +99,7 @@ async function show(args: CommandArgs): Promise<ExitCode> {
     '',
     ...segments,
     '',
-    ...(people.length > 0 ? people : [nobody]),
+    ...(people.length > 0 || !detail.canBeFiled ? people : [nobody]),
   ]);
 }
 
@@ -110,10 +116,18 @@ function pathOf(id: string): string {
   return `/${id}`;
 }
 
-const summaryLines = ({ id, isUrgent, title, received, patient, explanation }: HeldMessage): string[] => [
+const summaryLines = ({
+  id,
+  isUrgent,
+  title,
+  received,
+  patient,
+  reason,
+  explanation,
+}: HeldMessage): string[] => [
   `${id}  ${isUrgent ? 'URGENT  ' : ''}${title}, received ${received}`,
   `  ${patient.name}, ${patient.details}`,
-  `  held because ${explanation}`,
+  `  ${reason === 'parked' ? 'parked' : 'held'} because ${explanation}`,
 ];
 
 const print = (args: CommandArgs, result: unknown, lines: readonly string[]): ExitCode =>

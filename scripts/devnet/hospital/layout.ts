@@ -6,6 +6,8 @@ export const HOME = 'north';
 export const NUMBER_SYSTEM = 'urn:phr-mesh:clinic';
 export const WARD = {
   name: 'Cardiology Ward',
+  /** Its point of care in PV1-3. */
+  code: 'CARD',
   lead: 'farid-rahman',
   group: 'cardiology',
   patients: ['ove-lindqvist', 'amal-haddad'],

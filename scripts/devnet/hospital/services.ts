@@ -87,6 +87,7 @@ export async function startFhirServers(devnet: Devnet): Promise<void> {
     'hl7-port': String(portOf(plan, 'mllp')),
     'hl7-inbox': join(directory, 'inbox'),
     'hl7-zone': 'UTC',
+    'hl7-ward': `${WARD.code}=${WARD.name}`,
     'hl7-authority': `CLINIC=${NUMBER_SYSTEM}`,
   });
   io.out(`hospital systems of ${HOME}, for the ${WARD.name} (docs/INTEGRATION.md):

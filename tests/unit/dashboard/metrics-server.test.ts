@@ -131,7 +131,8 @@ describe('figures', () => {
     const told = new Set((await linesAt('/metrics')).map((line) => /^\w+/.exec(line)?.[0]));
     for (const file of ['alerts.yml', 'grafana.json']) {
       const text = readFileSync(new URL(`../../../docs/monitoring/${file}`, import.meta.url), 'utf8');
-      const asked = text.match(/\b(?:phr|process|nodejs)_\w+/g) ?? [];
+      // tests/unit/hl7/first-day.slow.test.ts checks the FHIR server's metrics.
+      const asked = text.match(/\b(?:phr(?!_hl7|_fhir)|process|nodejs)_\w+/g) ?? [];
       expect(asked.length).toBeGreaterThan(8);
       expect(asked.filter((name) => !told.has(name))).toEqual([]);
     }

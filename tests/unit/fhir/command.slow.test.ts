@@ -1,9 +1,11 @@
+import { exec, execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { runCli } from '#cli';
 import { toHex, wrapRoot } from '#crypto';
@@ -55,10 +57,14 @@ async function serve(flags = '') {
   const ended = runCli(line.trim().split(' '), io, () =>
     Promise.reject(new Error('no node in this test')),
   ).finally(() => started.reject(new Error(log.join(''))));
-  const { url, token, hl7 } = JSON.parse(await started.promise) as Record<'url' | 'token' | 'hl7', string>;
+  const { url, token, hl7, metricsPort } = JSON.parse(await started.promise) as Record<
+    'url' | 'token' | 'hl7' | 'metricsPort',
+    string
+  >;
   return {
     url,
     hl7,
+    metricsPort,
     call: async (path: string, init: RequestInit = {}): Promise<unknown> =>
       (await fetch(`${url}/${path}`, { ...init, headers: { authorization: `Bearer ${token}` } })).json(),
     async [Symbol.asyncDispose]() {
@@ -113,12 +119,12 @@ it("pulls a Group's export as a registered client of our server", async () => {
   expect((await pull('--group ward-5 --to-client-id puller')).err).toContain('another pull');
 });
 
-it("files a result that follows a discharge, and pages staff for a stranger's without naming her", async () => {
+it("files a result that follows a discharge, and pages staff for a stranger's on a live ward without naming her", async () => {
   const pager = await startMockSource();
   const paged = Promise.withResolvers<unknown>();
   pager.faults.set('/page', [(response) => paged.resolve(json(response.req).finally(() => response.end()))]);
   await using server = await serve(
-    `--index fed --hl7-port 0 --hl7-inbox inbox --hl7-zone UTC --hl7-authority EAST=${DESK_SYSTEM} --hl7-alert-url ${pager.origin}/page`,
+    `--index fed --hl7-port 0 --hl7-inbox inbox --hl7-zone UTC --hl7-authority EAST=${DESK_SYSTEM} --hl7-ward *=${toHex(region.practice)} --hl7-alert-url ${pager.origin}/page`,
   );
   const send = async (message: string): Promise<void> => {
     const socket = connect(Number(server.hl7.split(':')[1]), '127.0.0.1');
@@ -137,3 +143,34 @@ it("files a result that follows a discharge, and pages staff for a stranger's wi
     text: `Held HL7 messages with an urgent result that is on no worklist: 1. Review them now: ${server.url}/staff/hl7`,
   });
 });
+
+it.skipIf(spawnSync('openssl', ['version']).status !== 0)(
+  'takes MLLP over TLS from the command in HL7.md, and only with a certificate from the named authority',
+  async () => {
+    const issue = (name: string, more = ''): void => {
+      const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${name}.key`;
+      const line = `req -x509 ${key} -out ${name}.pem -days 1 -subj /CN=${name} ${more}`;
+      execFileSync('openssl', line.trim().split(' '), { cwd, stdio: 'ignore' });
+    };
+    for (const name of ['server-ca', 'senders-ca', 'outsider']) issue(name);
+    issue('server', '-CA server-ca.pem -CAkey server-ca.key');
+    issue('sender', '-CA senders-ca.pem -CAkey senders-ca.key');
+    const listener = '--hl7-port 0 --hl7-inbox tls-inbox --hl7-zone UTC --metrics-port 0';
+    const tls = '--hl7-tls-cert server.pem --hl7-tls-key server.key --hl7-tls-ca';
+    await expect(serve(`${listener} ${tls} passphrase`)).rejects.toThrow('PEM certificates');
+    await using server = await serve(`${listener} ${tls} senders-ca.pem`);
+
+    const root = join(import.meta.dirname, '../../..');
+    const [shown = ''] = /^\(printf[^`]+/m.exec(readFileSync(join(root, 'docs/HL7.md'), 'utf8')) ?? [];
+    const command = shown.replace('examples/', `${root}/examples/`).replace(/records\.\S+/, server.hl7);
+    const answers = await Promise.all(
+      [command, command.replaceAll('sender.', 'outsider.'), command.replace(/-cert \S+ -key \S+/, '')].map(
+        async (line) => (await promisify(exec)(line, { cwd })).stdout.includes('MSA|AA'),
+      ),
+    );
+    expect(answers).toEqual([true, false, false]);
+    const metrics = await (await fetch(`http://127.0.0.1:${server.metricsPort}/metrics`)).text();
+    expect(metrics).toContain('phr_hl7_messages_total{outcome="accepted"} 1\n');
+    expect(metrics).toContain('phr_hl7_connections_dropped_total{reason="tls"} 2\n');
+  },
+);

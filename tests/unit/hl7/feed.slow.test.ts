@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vite
 import { derivePersonKeys, fromHex, rootFromRecoveryCode } from '#crypto';
 import { at, numberOf } from '#client/clinical';
 import { FhirRouter, FhirServer, PersonAccount } from '#client/fhir';
-import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type Hl7FeedInit } from '#client/hl7';
+import { Hl7Feed, Inbox, QueuePage, UrgentAlarm, type HeldList, type Hl7FeedInit } from '#client/hl7';
 import { ClientError } from '#client/sdk';
 import { phr } from '../cli/run-phr.ts';
 import { sampleCodes } from '../clinical/results.ts';
@@ -40,6 +40,7 @@ async function start(): Promise<void> {
     router: new FhirRouter({ ...repository, version: '1', onFailure }),
     inbox: new Inbox(directory, ward.alice.keys, { messagesMax: 8, bytesMax: 1e6 }),
     settings: { zone: 0, authorities: new Map([['EAST', 'urn:mrn']]) },
+    parkDays: 14,
     networkTerm: () => undefined,
     onEvent: (event) => void events.push(event),
   };
@@ -66,7 +67,7 @@ beforeEach(async () => {
 });
 afterEach(stop);
 
-const receive = (text: string): string => String(feed.receive(Buffer.from(text)));
+const receive = (text: string): string => String(feed.intake.receive(Buffer.from(text)));
 const account = (name: string): string => people.get(name)?.replace('Patient/', '') ?? '';
 const command = (...words: string[]) =>
   phr(['hl7', ...words, '--url', url, '--token-file', join(scratch, 'token')]);
@@ -138,8 +139,8 @@ it('raises one alert for a critical value that a later message repeats', async (
     { hits: [{}] },
   ]);
   expect(events).toEqual([
-    { event: 'hl7-control-id-reused' },
-    { event: 'hl7-not-checked', results: 1, reasons: ['test'] },
+    { event: 'hl7-control-id-reused', sender: 'LAB EAST', controlId: '1' },
+    { event: 'hl7-not-checked', sender: 'LAB EAST', controlId: '1', results: 1, reasons: ['test'] },
   ]);
 });
 
@@ -159,9 +160,10 @@ it('holds every message whose patient is not certain, and reveals nobody on disk
   expect(await ward.total('DiagnosticReport?identifier=C')).toBe(0);
   const disk = readdirSync(directory).map((file) => readFileSync(join(directory, file), 'latin1'));
   expect(disk.join() + JSON.stringify(events)).not.toMatch(/Lind\^|Potassium|20200202/);
-  // The inbox has room for one more part, and this message has two.
-  expect(receive(message(msh(), pid(), obr(), pid('Ben'), obr()))).toContain('MSA|AR|1|the inbox is full');
-  expect(init.inbox.counts()).toMatchObject({ queued: 0, held: 7 });
+  // The inbox has room for one more message.
+  expect(receive(potassium(10, 'F', '4'))).toContain('MSA|AA');
+  expect(receive(potassium(11, 'F', '4'))).toContain('MSA|AR|R11|the inbox is full');
+  expect(init.inbox.counts()).toMatchObject({ queued: 1, held: 7 });
   expect(() => new Inbox(directory, ward.alice.keys)).toThrow('is locked');
 });
 
@@ -207,7 +209,7 @@ it('replaces a final result with a doubtful one only when staff overrule', async
 });
 
 it('shows the queue as text and only after sign-in, and takes a discarded message again', async () => {
-  const sent = adt(1, 'A01', pid('<i>Zed'));
+  const sent = adt(1, 'A01', pid('<i>Zed', { 3: 'Ann^^^EAST' }));
   await deliver(sent);
   for (const page of [`${url}/staff/hl7`, `${url}/staff/hl7/1`]) {
     expect(await (await fetch(page)).text()).not.toContain('Zed');
@@ -217,7 +219,7 @@ it('shows the queue as text and only after sign-in, and takes a discarded messag
   expect(receive(sent)).toContain('already received');
   expect((await command('discard', '1')).code).toBe(0);
   expect(await deliver()).toEqual([]);
-  expect(await deliver(sent)).toEqual(['unknown-patient']);
+  expect(await deliver(sent)).toEqual(['details-differ']);
 });
 
 it('stores an allergy, and brings back a withdrawn one only for a new reaction', async () => {
@@ -235,12 +237,13 @@ it('raises the alarm for each held urgent result, and repeats it until they are 
   const pager = await startMockSource();
   pager.files.set('/page', '');
   pager.faults.set('/page', [(response) => response.writeHead(503).end()]);
-  const alarm = new UrgentAlarm({ ...init, webhook: `${pager.origin}/page`, page: url });
+  const alarm = new UrgentAlarm({ ...init, webhook: `${pager.origin}/page` });
   const callsAt = async (seconds: number): Promise<number> => {
-    await alarm.check(seconds * 1000, new AbortController().signal);
+    await alarm.check(url, seconds * 1000, new AbortController().signal);
     return pager.requests.splice(0).length;
   };
-  const hold = (value: string) => deliver(potassium(9, 'F', value, { 7: hl7Time(Date.now()) }, pid('Zed')));
+  const hold = (value: string) =>
+    deliver(potassium(9, 'F', value, { 7: hl7Time(Date.now()) }, pid('Zed', { 3: 'Ann^^^EAST' })));
   await hold('4');
   expect(await callsAt(0)).toBe(0);
   await hold('7');
@@ -269,15 +272,19 @@ it("judges a message by the institution's codes, and tells the operator what it 
     Buffer.from(
       message(msh({ 4: 'NORTH', 10: id }), pid('Nobody'), obr({ 7: hl7Time(Date.now()) }), obx(fields)),
     );
-  const add = vi.spyOn(init.inbox, 'add');
-  new Hl7Feed({ ...init, localCodes: sampleCodes() }).receive(result('1', { 3: 'KS^Pot.^L', 5: '7.6 !' }));
+  const add = vi.spyOn(init.inbox, 'describe');
+  new Hl7Feed({ ...init, localCodes: sampleCodes() }).intake.receive(
+    result('1', { 3: 'KS^Pot.^L', 5: '7.6 !' }),
+  );
   expect(events).toEqual([]);
-  feed.receive(result('2', { 3: 'KS^Pot.^L', 5: '7.6 !' }));
-  expect(events).toEqual([{ event: 'hl7-not-checked', results: 1, reasons: ['test'] }]);
-  expect(add.mock.calls.map(([[queued]]) => queued?.isUrgent)).toEqual([true, false]);
+  feed.intake.receive(result('2', { 3: 'KS^Pot.^L', 5: '7.6 !' }));
+  expect(events).toEqual([
+    { event: 'hl7-not-checked', sender: 'LAB NORTH', controlId: '2', results: 1, reasons: ['test'] },
+  ]);
+  expect(add.mock.calls.map(([, [queued]]) => queued?.isUrgent)).toEqual([true, false]);
 });
 
-it('discards the held messages of a patient who erases her account, and nobody else’s', async () => {
+it('discards the held and parked messages of a patient who erases her account, and nobody else’s', async () => {
   const { network, letters } = ward;
   await ward.create(person('Fay'));
   const fay = network.client(
@@ -293,14 +300,16 @@ it('discards the held messages of a patient who erases her account, and nobody e
   await start();
   const late = potassium(11, 'F', '6', { 3: 'F2' }, pid('Fay'));
   const ofSomebodyElse = potassium(12, 'F', '4', { 3: 'F3' }, pid('Fay', { 7: '19510101' }));
-  expect(await deliver(late, ofSomebodyElse)).toEqual(['unknown-patient', 'unknown-patient']);
+  const critical = potassium(14, 'F', '7', { 3: 'F5', 7: hl7Time(Date.now()) }, pid('Fay'));
+  expect(await deliver(late, ofSomebodyElse, critical)).toEqual(['not-in-care']);
+  expect(init.inbox.counts().parked).toBe(2);
 
   await fay.erasure.erasePerson(fay.keys.id);
   const afterwards = potassium(13, 'F', '3', { 3: 'F4' }, pid('Fay'));
   await deliver(afterwards);
   await deliver();
-  const held = init.inbox.held(0, 10).map((entry) => feed.read(entry)?.controlId);
-  expect(held).toEqual(['R13', 'R12']);
+  const { messages } = JSON.parse((await command('list', '--number', 'Fay', '--json')).out) as HeldList;
+  expect(messages.map(({ controlId }) => controlId)).toEqual(['R13', 'R12']);
   expect(events).toContainEqual(
     expect.objectContaining({ event: 'hl7-discarded', reason: 'patient-erased' }),
   );

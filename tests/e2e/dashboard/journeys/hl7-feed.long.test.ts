@@ -18,10 +18,13 @@ import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { byTier, WAIT_MS } from '../../../tier.ts';
 import { phr } from '../../../unit/cli/run-phr.ts';
-import { adt, hl7Time, message, msh, obr, obx, pid } from '../../../unit/hl7/messages.ts';
+import { adt, hl7Time, message, msh, obr, obx, pid, segment } from '../../../unit/hl7/messages.ts';
+import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
-import { signInToHome } from '../support/journey-steps.ts';
+import { click, scan, see } from '../support/desk-steps.ts';
+import { navigateAndWait, signInToHome } from '../support/journey-steps.ts';
 import { axeViolations } from '../support/page-checks.ts';
+import { uiText } from '../support/ui-text.ts';
 
 const PYTHON = '/usr/bin/python3';
 const HAS_SENDER = spawnSync(PYTHON, ['-c', 'import hl7']).status === 0;
@@ -66,6 +69,7 @@ async function startServer(): Promise<void> {
     'hl7-port': 0,
     'hl7-inbox': file('inbox'),
     'hl7-zone': 'UTC',
+    'hl7-ward': 'W4=Ward 4',
     'hl7-authority': `EAST=${SYSTEM}`,
   };
   const words = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
@@ -105,8 +109,10 @@ async function queue(): Promise<HeldList> {
   return (await (await fetch(`${started.url}/staff/hl7`, { headers })).json()) as HeldList;
 }
 
-const settled = async (held: number) =>
-  await expect.poll(queue, { timeout: FILING_MS, interval: 1_000 }).toMatchObject({ queued: 0, held });
+const settled = async (held: number, parked = 0) =>
+  await expect
+    .poll(queue, { timeout: FILING_MS, interval: 1_000 })
+    .toMatchObject({ queued: 0, held, parked });
 
 async function inspect(page: Page, name: string): Promise<void> {
   expect.soft(await axeViolations(page), name).toEqual([]);
@@ -137,6 +143,12 @@ beforeAll(async () => {
     patients.set(given, await gp.cards.enrol({ profile, team, emergency: false }));
     if (given !== 'Eve') await admit(given);
   }
+  const unnumbered = { family: 'Lind', given: 'Gus', birthDate: '2020-02-02' };
+  patients.set('Gus', await gp.cards.enrol({ profile: unnumbered, team, emergency: false }));
+  const rosa = await fixture.admit('rosa', { role: 'staff', given: 'Rosa', family: 'Ek', at: 'east' });
+  await consultant.teams.addMembers(ward, [rosa.keys.id], { job: 'receptionist' });
+  for (const { name } of nodes.plan.nodes)
+    await nodes.administrators(name as NodeName)[0].identities.ensureKey();
   writeFileSync(file('code'), recoveryCodeOf(program.keys.root), { mode: 0o600 });
   writeFileSync(file('token'), TOKEN, { mode: 0o600 });
   await startServer();
@@ -165,12 +177,12 @@ it('has every acknowledged message after it is killed while filing', { timeout: 
   expect(answers.findIndex((answer) => !answer.endsWith('already received'))).toBeGreaterThanOrEqual(
     acknowledged,
   );
-  await settled(MESSAGES / NAMES.length);
+  await settled(0, MESSAGES / NAMES.length);
 });
 
-it('holds an admission and its results until the ward scans the card', { timeout: FILING_MS }, async () => {
+it('parks an admission and its results until the ward scans the card', { timeout: FILING_MS }, async () => {
   await sendAll([adt(1, 'A01', pid('Eve'))]);
-  await settled(MESSAGES / NAMES.length + 1);
+  await settled(0, MESSAGES / NAMES.length + 1);
   expect(await nurse.carePeriods.patients(ward)).toHaveLength(NAMES.length - 1);
   await admit('Eve');
   await settled(0);
@@ -180,7 +192,7 @@ it(
   'has stored each result once, for the right patient, with its report and original',
   { timeout: FILING_MS },
   async () => {
-    for (const [name, { patient }] of patients) {
+    for (const [name, { patient }] of [...patients].filter(([one]) => NAMES.includes(one))) {
       // The search lists every version, so it would also show a result that was written twice.
       const { hits, complete } = await nurse.records.search({
         patient,
@@ -213,7 +225,7 @@ it('lets staff file a message with a mistyped date of birth on the queue page', 
     message(msh(), pid('Ben', { 7: '20200220' }), obr({ 7: NOW }), obx({ 5: '6.90', 8: 'HH' })),
     adt(2, 'A01', pid('Zed')),
   ]);
-  await settled(2);
+  await settled(1, 1);
   const page = await fixture.browser.newPage();
   await page.goto(`${started.url}/staff/hl7`);
   await page.getByLabel('Token').fill(TOKEN);
@@ -226,7 +238,48 @@ it('lets staff file a message with a mistyped date of birth on the queue page', 
   await inspect(page, 'message');
   await page.getByRole('button', { name: 'File for this patient' }).click();
   await page.getByText('was filed').waitFor();
-  await settled(1);
+  await settled(0, 1);
+  await page.goto(`${started.url}/staff/hl7`);
+  await page.getByLabel('Patient number').fill('Zed');
+  await page.getByRole('button', { name: 'Find messages' }).click();
+  await page.getByText('Parked because').waitFor();
+  await inspect(page, 'parked');
+});
+
+it('lets a receptionist enrol one arrival and scan the card of another', { timeout: FILING_MS }, async () => {
+  const arrival = (given: string): string =>
+    message(
+      msh({ 7: NOW, 9: 'ADT^A01', 10: given }),
+      pid(given),
+      segment('PV1', { 2: 'I', 3: 'W4^7^A', 19: given }),
+    );
+  await sendAll([
+    arrival('Fay'),
+    arrival('Gus'),
+    message(msh(), pid('Gus'), obr({ 7: NOW }), obx({ 5: '7.3' })),
+  ]);
+  await settled(1, 3);
+  const page = await fixture.window('east');
+  await signInToHome(page, 'rosa', 'doctor');
+  await navigateAndWait(page, '/doctor/arrivals');
+  await see(page, 'Lind, Gus');
+  await inspect(page, 'arrivals');
+
+  await click(page, `${uiText('desk.arrivals.enrol')}: Lind, Fay`);
+  await page.getByRole('radio', { name: uiText('desk.emergency.yes') }).check();
+  await inspect(page, 'arrival-enrol');
+  await click(page, uiText('desk.enrol.action'));
+  await click(page, uiText('desk.enrol.handed'));
+
+  await click(page, `${uiText('desk.arrivals.scan')}: Lind, Gus`);
+  await inspect(page, 'arrival-scan');
+  await scan(page, patients.get('Gus')?.card ?? '');
+  await see(page, uiText('desk.arrivals.recorded.text'));
+  await see(page, uiText('desk.arrivals.none'));
+  await inspect(page, 'arrival-admitted');
+  await settled(0, 1);
+  expect((await nurse.alerts.list({ patient: patients.get('Gus')!.patient })).alerts).toHaveLength(1);
+  await page.close();
 });
 
 it('imports a file once, and only for the patient whom it is about', async () => {

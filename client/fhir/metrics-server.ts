@@ -1,0 +1,83 @@
+/** Health and metrics of a FHIR server, on a port of their own and with the paths that a node uses. They name no patient. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { readAccountHead, type PhrClient } from '#client/sdk';
+import { LocalServer } from '../local-server.ts';
+
+const CONNECTIONS_MAX = 16;
+const REQUEST_TIMEOUT_MS = 10_000;
+/** Below Prometheus's default timeout for a scrape. */
+const NODE_ANSWER_MS_MAX = 5_000;
+
+/** A part of the server that reports on itself. */
+export interface Monitored {
+  register(registry: Registry): void;
+  /** A failure makes the server not ready. */
+  problems(): { readonly state: 'failed' | 'warning'; readonly text: string }[];
+}
+
+interface MetricsServerInit {
+  readonly host: string | undefined;
+  readonly port: number;
+  readonly client: PhrClient;
+  readonly parts: readonly Monitored[];
+}
+
+export class MetricsServer extends LocalServer {
+  readonly #init: MetricsServerInit;
+  readonly #registry = new Registry();
+  readonly #ready: Gauge;
+  /** Requests that overlap share one question to the node. */
+  #asking: Promise<string | undefined> | undefined;
+
+  constructor(init: MetricsServerInit) {
+    super({ ...init, connectionsMax: CONNECTIONS_MAX, requestTimeoutMs: REQUEST_TIMEOUT_MS });
+    this.#init = init;
+    const register = this.#registry;
+    collectDefaultMetrics({ register });
+    // Prometheus reserves this suffix for counters.
+    for (const kind of ['handles', 'requests', 'resources'])
+      register.removeSingleMetric(`nodejs_active_${kind}_total`);
+    this.#ready = new Gauge({
+      name: 'phr_fhir_ready',
+      help: '1 while /readyz answers 200',
+      registers: [register],
+    });
+    for (const part of init.parts) part.register(register);
+  }
+
+  protected async serve({ method, url }: IncomingMessage, response: ServerResponse): Promise<void> {
+    const isRead = method === 'GET' || method === 'HEAD';
+    const [status, type, body] = isRead
+      ? await this.#answer(url).catch(() => [500, 'text/plain', 'the state could not be read\n'] as const)
+      : [405, 'text/plain', 'GET only\n'];
+    response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
+  }
+
+  async #answer(url: string | undefined): Promise<readonly [number, string, string]> {
+    if (url === '/healthz') return [200, 'text/plain', 'alive\n'];
+    if (url !== '/readyz' && url !== '/metrics')
+      return [404, 'text/plain', 'try /healthz, /readyz or /metrics\n'];
+    const text = await (this.#asking ??= this.#nodeProblem().finally(() => (this.#asking = undefined)));
+    const problems = [
+      ...(text === undefined ? [] : [{ state: 'failed', text }]),
+      ...this.#init.parts.flatMap((part) => part.problems()),
+    ];
+    const isReady = problems.every(({ state }) => state !== 'failed');
+    if (url === '/readyz')
+      return [isReady ? 200 : 503, 'application/json', `${JSON.stringify({ problems })}\n`];
+    this.#ready.set(Number(isReady));
+    return [200, this.#registry.contentType, await this.#registry.metrics()];
+  }
+
+  async #nodeProblem(): Promise<string | undefined> {
+    try {
+      const { isActive } = await readAccountHead(this.#init.client, {
+        signal: AbortSignal.timeout(NODE_ANSWER_MS_MAX),
+      });
+      return isActive ? undefined : "The server's account is not active. Ask an administrator.";
+    } catch {
+      return 'The node does not answer, or refuses the account. Run "phr status" there.';
+    }
+  }
+}

@@ -1,0 +1,135 @@
+/** The patients in the server's care, in memory, so that a message about anybody else costs no look-up. */
+import { objectsOf, PERSON_SYSTEM, textOf, type JsonObject } from '#client/clinical';
+import { contradicts } from '#client/clinical/hl7';
+import { PatientNumbers, type RecordSet } from '#client/fhir';
+import { DESK_SYSTEM } from '#client/sdk';
+import { nameWords } from './identities.ts';
+
+interface Entry {
+  readonly id: string;
+  /** As the server holds it. A new object may have the same details. */
+  readonly resource: JsonObject;
+  /** The numbers, names, date of birth and sex. */
+  readonly person: JsonObject;
+}
+
+export class Census {
+  readonly numbers: PatientNumbers;
+  #entries = new Map<string, Entry>();
+  #byNumber = new Map<unknown, Entry[]>();
+  #byBirthDate = new Map<unknown, Entry[]>();
+  #isRead = false;
+  #isComplete = true;
+
+  constructor(numberSystems: readonly string[] | undefined) {
+    this.numbers = new PatientNumbers(numberSystems);
+  }
+
+  get isRead(): boolean {
+    return this.#isRead;
+  }
+
+  /** False while the details of some patient in care cannot be read. */
+  get isComplete(): boolean {
+    return this.#isComplete;
+  }
+
+  /** @param onRead gets the patients who have entered care or whose details have changed; the same again if it throws */
+  async refresh(
+    records: RecordSet,
+    onRead: (changed: JsonObject[], everybody: () => JsonObject[]) => void,
+  ): Promise<void> {
+    const charts = await records.charts(await records.patients(), 'person');
+    const [entries, changed] = [new Map<string, Entry>(), [] as JsonObject[]];
+    for (const [id, { byKey }] of charts) {
+      const [known, resource] = [this.#entries.get(id), byKey.get(`Patient/${id}`)?.resource];
+      if (resource === undefined) continue;
+      const entry = known?.resource === resource ? known : { id, resource, person: personOf(id, resource) };
+      entries.set(id, entry);
+      if (entry !== known && JSON.stringify(entry.person) !== JSON.stringify(known?.person))
+        changed.push(entry.person);
+    }
+    onRead(changed, () => Array.from(entries.values(), ({ person }) => person));
+    this.#isComplete =
+      records.repository.account.directory?.coverage('person').isComplete ??
+      [...charts.values()].every(({ isComplete }) => isComplete);
+    const isSame = changed.length === 0 && entries.size === this.#entries.size;
+    this.#entries = entries;
+    this.#isRead = true;
+    if (isSame) return;
+    this.#byBirthDate = Map.groupBy(entries.values(), ({ person }) => person['birthDate']);
+    this.#byNumber = new Map();
+    for (const entry of entries.values())
+      for (const value of new Set(identifiersOf(entry.person).map((one) => one['value'])))
+        this.#byNumber.set(value, [...(this.#byNumber.get(value) ?? []), entry]);
+  }
+
+  person(id: string): JsonObject | undefined {
+    return this.#entries.get(id)?.person;
+  }
+
+  /** The patients who have one of the sent numbers. For each number, only the best claims count. */
+  holders(sent: JsonObject): string[] {
+    const ids = this.numbers.of(sent).flatMap((number) => {
+      const claims = (this.#byNumber.get(number['value']) ?? []).map(({ id, person }) => ({
+        id,
+        claim: claimTo(number, sent, person),
+      }));
+      const best = CLAIMS.find((kind) => claims.some(({ claim }) => claim === kind));
+      return claims.filter(({ claim }) => best !== undefined && claim === best).map(({ id }) => id);
+    });
+    return [...new Set(ids)];
+  }
+
+  /** Whether this stored Patient has one of the sent numbers. */
+  hasNumber(sent: JsonObject, stored: JsonObject): boolean {
+    return this.numbers.of(sent).some((number) => claimTo(number, sent, stored) !== undefined);
+  }
+
+  /** Whether somebody without a known number may still be a patient in care, so that a person must decide. */
+  resembles(sent: JsonObject): boolean {
+    const birthDate = textOf(sent['birthDate']);
+    const isKnownValue = identifiersOf(sent).some(({ value }) => this.#byNumber.has(value));
+    if (this.numbers.of(sent).length === 0 && (birthDate === undefined || isKnownValue)) return true;
+    if (birthDate === undefined) return false;
+    // Under another number of the same system, she was registered twice only if the family name agrees too.
+    const sharesFamily = (person: JsonObject): boolean =>
+      nameWords(person, 'family').some((word) => nameWords(sent, 'family').includes(word));
+    return (this.#byBirthDate.get(birthDate) ?? []).some(
+      ({ person }) =>
+        !contradicts(sent, person) && (!this.numbers.differ(sent, person) || sharesFamily(person)),
+    );
+  }
+}
+
+/** From the best to the weakest. */
+const CLAIMS = ['current', 'merged', 'desk'] as const;
+
+/**
+ * How a record has a number. The institution's desk enters numbers without a system, so such a number stands in until the
+ * record has one from the sender's system, or the same value under any system.
+ */
+function claimTo(
+  { system, value }: JsonObject,
+  sent: JsonObject,
+  stored: JsonObject,
+): (typeof CLAIMS)[number] | undefined {
+  const identifiers = identifiersOf(stored);
+  const ofSystem = identifiers.filter((one) => one['system'] === system);
+  const same = ofSystem.filter((one) => one['value'] === value);
+  if (same.length > 0) return same.some(({ use }) => use !== 'old') ? 'current' : 'merged';
+  const withValue = identifiers.filter((one) => one['value'] === value);
+  const isDeskNumber = withValue.length > 0 && withValue.every((one) => one['system'] === DESK_SYSTEM);
+  // The desk may number its patients differently, so the details must be able to contradict.
+  const isCheckable = sent['birthDate'] !== undefined && stored['birthDate'] !== undefined;
+  return isDeskNumber && isCheckable && ofSystem.length === 0 ? 'desk' : undefined;
+}
+
+const identifiersOf = (person: JsonObject): JsonObject[] => objectsOf(person['identifier']);
+
+function personOf(id: string, resource: JsonObject): JsonObject {
+  const { name, birthDate, gender } = resource;
+  // A record cannot claim another account's id.
+  const own = identifiersOf(resource).filter(({ system }) => system !== PERSON_SYSTEM);
+  return { identifier: [...own, { system: PERSON_SYSTEM, value: id }], name, birthDate, gender };
+}

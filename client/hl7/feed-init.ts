@@ -1,0 +1,36 @@
+/** What the parts of the feed are given. */
+import type { LocalCodes } from '#client/clinical';
+import type { Hl7Settings } from '#client/clinical/hl7';
+import { FhirError, type FhirRepository, type FhirRouter } from '#client/fhir';
+import { ClientError } from '#client/sdk';
+import type { Inbox } from './inbox.ts';
+
+/** The live wards: for each point of care in PV1-3, the name or id of its care team. `*` stands for all others. */
+export type Wards = ReadonlyMap<string, string>;
+
+export interface Hl7FeedInit {
+  readonly router: FhirRouter;
+  readonly repository: FhirRepository;
+  readonly inbox: Inbox;
+  readonly settings: Hl7Settings;
+  /** The same that the server's client writes with, so that a held message is judged as it will be when it is filed. */
+  readonly localCodes?: LocalCodes | undefined;
+  readonly wards?: Wards | undefined;
+  /** How long a message stays parked. */
+  readonly parkDays: number;
+  /** Changes when the network restarts from backups. A repeated message may then be the only copy. */
+  networkTerm(): number | undefined;
+  /** Events may name a message's sender and control id, and hold nothing else from it. */
+  onEvent(event: { readonly event: string; readonly [fact: string]: unknown }): void;
+}
+
+export const teamOfWard = (wards: Wards | undefined, ward: string): string | undefined =>
+  wards?.get(ward) ?? wards?.get('*');
+
+/** An error's text could quote a message, so only its code is logged. */
+export function codeOf(error: unknown): string {
+  if (error instanceof FhirError)
+    return [error.status, error.issues[0]?.code, error.issues[0]?.expression].join(' ').trim();
+  if (error instanceof ClientError) return error.api?.code ?? error.code;
+  return error instanceof Error && 'code' in error ? String(error.code) : 'internal';
+}

@@ -1,0 +1,92 @@
+/** The inbox's SQLite file and its keys. Content is encrypted, and whatever is looked up is a keyed hash. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { CryptoError, draftKeys, draftSlot, toHex, type DraftKeys, type PersonKeys } from '#crypto';
+import { sealFile, unsealFile } from '#client/fhir';
+import { SqliteFile } from '../sqlite-file.ts';
+
+const SECRET_NAME = 'hl7 inbox';
+
+const SCHEMA = `
+  PRAGMA secure_delete = ON;
+  PRAGMA temp_store = MEMORY;
+  CREATE TABLE IF NOT EXISTS secret (id INTEGER PRIMARY KEY, box BLOB NOT NULL) STRICT;
+`;
+
+export class InboxFile extends SqliteFile {
+  readonly #keys: DraftKeys;
+  /** Whether the write-ahead log may hold deleted content, as it can after a crash. */
+  #hasDeleted = true;
+
+  /** @throws CryptoError if the file is another account's, and SQLite's error if another process has it open */
+  constructor(directory: string, person: PersonKeys) {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    super(join(directory, 'inbox.sqlite'), SCHEMA);
+    try {
+      // The inbox has a secret of its own, so replacing the account's keys means sealing only that again.
+      const candidates = [person, ...(person.former ?? [])].map(({ root, id }) => draftKeys(root, id));
+      const [row] = this.all<{ box: Uint8Array }>('SELECT box FROM secret');
+      const secret = row === undefined ? randomBytes(32) : unsealFile(candidates, SECRET_NAME, row.box);
+      this.run(
+        'INSERT OR REPLACE INTO secret VALUES (1, ?)',
+        sealFile(draftKeys(person.root, person.id), SECRET_NAME, secret),
+      );
+      this.#keys = draftKeys(secret, person.id);
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  /** Joins a running transaction. */
+  override transaction<T>(work: () => T): T {
+    return this.isTransaction ? work() : super.transaction(work);
+  }
+
+  /** A transaction that does not wait for the disk, for work that is simply done again if a power cut undoes it. */
+  unsynced<T>(work: () => T): T {
+    if (this.isTransaction) return work();
+    this.exec('PRAGMA synchronous = NORMAL');
+    try {
+      return this.transaction(work);
+    } finally {
+      this.exec('PRAGMA synchronous = FULL');
+    }
+  }
+
+  /** Runs a statement that deletes personal data. See `scrub`. */
+  erase(...statement: Parameters<SqliteFile['run']>): void {
+    if (this.run(...statement).changes > 0) this.#hasDeleted = true;
+  }
+
+  /** Removes deleted content from the write-ahead log too. */
+  scrub(): void {
+    if (!this.#hasDeleted) return;
+    this.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+    this.#hasDeleted = false;
+  }
+
+  blind(text: string): string {
+    return toHex(draftSlot(this.#keys, text)).slice(0, 32);
+  }
+
+  /** The keyed hashes as a JSON array, for `json_each`. */
+  blindAll(texts: Iterable<string>): string {
+    return JSON.stringify(Array.from(new Set(texts), (text) => this.blind(text)));
+  }
+
+  seal(name: string, content: Uint8Array): Uint8Array {
+    return sealFile(this.#keys, name, content);
+  }
+
+  /** Undefined for a missing or damaged row, which must not stop the feed. */
+  unseal(name: string, box: Uint8Array | undefined): Uint8Array | undefined {
+    try {
+      return box && unsealFile([this.#keys], name, box);
+    } catch (error) {
+      if (error instanceof CryptoError) return undefined;
+      throw error;
+    }
+  }
+}

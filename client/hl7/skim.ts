@@ -1,0 +1,118 @@
+/** Picks out of a message what the server needs to route it, even if the message as a whole cannot be read. */
+import { createHash } from 'node:crypto';
+import type { JsonObject } from '#client/clinical';
+import { decodeSegments, parseMessage, peekHeader, type Hl7Settings } from '#client/clinical/hl7';
+
+const LABEL_LENGTH_MAX = 64;
+const PATIENTS_MAX = 100;
+const RESULT_TYPES = new Set(['ORU', 'OUL', 'MDM']);
+const CRITICAL_FLAG = /\b(?:HH|LL|AA)\b/i;
+
+export interface Origin {
+  /** MSH-3 and MSH-4. */
+  readonly sender: string;
+  readonly controlId: string;
+}
+
+/** From PV1. What the message does not say is empty. */
+export interface Place {
+  /** The point of care in PV1-3. */
+  readonly ward: string;
+  /** The ward, room and bed. */
+  readonly text: string;
+  readonly visit: string;
+  readonly isInpatient: boolean;
+}
+
+const label = (text: string): string =>
+  text
+    .replaceAll(/[^ -~]/g, '?')
+    .trim()
+    .slice(0, LABEL_LENGTH_MAX);
+
+export function originOf(bytes: Uint8Array): Origin {
+  const header = peekHeader(bytes);
+  const name = (position: number): string => header?.at(position) || (header?.at(position, 2) ?? '');
+  // A header that has lost its end runs on into the PID, whose fields must not reach a log.
+  const isWhole =
+    header !== undefined && /^[A-Z][A-Z\d]{2}(?:_|$)/.test(header.at(9)) && header.at(11).length <= 1;
+  return { sender: label(`${name(3)} ${name(4)}`), controlId: isWhole ? label(header.at(10)) : '' };
+}
+
+/** One character for each byte, so that the lines can be put together again in any character set. */
+export const rawLines = (bytes: Uint8Array): string[] =>
+  Buffer.from(bytes)
+    .toString('latin1')
+    .split(/[\r\n]+/)
+    .map((line) => line.trim())
+    .filter(Boolean);
+
+/** Equal for a message and its retransmission, even with a new MSH-7. */
+export function rawDigest(bytes: Uint8Array): string {
+  const header = peekHeader(bytes);
+  const lines = rawLines(bytes).map((line, i) =>
+    i === 0 && header ? line.replace(header.raw(7), '') : line,
+  );
+  return createHash('sha256').update(lines.join('\r')).digest('hex');
+}
+
+/** Results that cannot be read cannot be checked either, so they count as urgent. In any other message, a flag must say so. */
+export function mayBeUrgent(bytes: Uint8Array, { processingId = 'P' }: Hl7Settings): boolean {
+  const header = peekHeader(bytes);
+  const results = rawLines(bytes).filter((line) => line.startsWith('OBX'));
+  const isReport = header === undefined || (RESULT_TYPES.has(header.at(9)) && header.at(11) === processingId);
+  return results.some((line) => isReport || CRITICAL_FLAG.test(line.split(line.charAt(3), 9)[8] ?? ''));
+}
+
+/** The numbers, names, date of birth and sex in each PID. Empty unless all of them can be read. */
+export function skimPatients(bytes: Uint8Array, settings: Hl7Settings): JsonObject[] {
+  const people = rawLines(bytes).filter((line) => line.startsWith('PID'));
+  if (people.length > PATIENTS_MAX) return [];
+  try {
+    return people.flatMap((line) => {
+      const identity = line.split(line.charAt(3), 9).join(line.charAt(3));
+      return parseMessage(withPlainHeader(bytes, identity, settings), settings).map(({ patient }) => patient);
+    });
+  } catch {
+    return [];
+  }
+}
+
+/** The place in the first PV1. */
+export function placeOf(bytes: Uint8Array, settings: Hl7Settings): Place {
+  const line = rawLines(bytes).find((one) => one.startsWith('PV1')) ?? '';
+  try {
+    const [, pv1] = decodeSegments(withPlainHeader(bytes, line, settings), settings.charset);
+    const parts = [1, 2, 3].map((part) => (pv1?.field(3).at(part, 1) ?? '').slice(0, LABEL_LENGTH_MAX));
+    return {
+      ward: parts[0] ?? '',
+      text: parts.filter(Boolean).join(', '),
+      visit: (pv1?.at(19) ?? '').slice(0, LABEL_LENGTH_MAX),
+      isInpatient: pv1?.at(2) === 'I',
+    };
+  } catch {
+    return { ward: '', text: '', visit: '', isInpatient: false };
+  }
+}
+
+/** One segment under a valid header that keeps only the message's delimiters, sender and character set. */
+function withPlainHeader(bytes: Uint8Array, line: string, { processingId = 'P' }: Hl7Settings): Uint8Array {
+  const header = peekHeader(bytes);
+  const raw = (position: number): string => header?.raw(position) ?? '';
+  const type = `ADT${raw(2).charAt(0)}A31`;
+  const fields = [
+    'MSH',
+    raw(2),
+    raw(3),
+    raw(4),
+    '',
+    '',
+    '200001010000+0000',
+    '',
+    type,
+    '1',
+    processingId,
+    '2.5.1',
+  ];
+  return Buffer.from(`${[...fields, '', '', '', '', '', raw(18)].join(raw(1))}\r${line}`, 'latin1');
+}

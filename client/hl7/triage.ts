@@ -1,0 +1,90 @@
+/** Decides whether a message is filed, held for staff, or parked because it is about somebody who is not in care. */
+import { objectsOf, type JsonObject } from '#client/clinical';
+import { contradicts, type PatientMessage } from '#client/clinical/hl7';
+import type { Census } from './census.ts';
+import { teamOfWard, type Hl7FeedInit } from './feed-init.ts';
+import type { HoldReason } from './hold.ts';
+import { numberLabels } from './identities.ts';
+import type { InboxEntry } from './inbox.ts';
+import { placeOf } from './skim.ts';
+
+/** A team gets a patient's keys a few blocks after her admission, which is no reason to call anybody. */
+const ADMISSION_MS_MAX = 60_000;
+/** The share of the inbox that messages without an urgent result may take for being unreadable, and again for being partly read. */
+const UNREADABLE_SHARE_MAX = 0.2;
+
+/** A message as far as it can be read. */
+export interface Reading {
+  readonly entry: InboxEntry;
+  /** Undefined if it is damaged on disk. */
+  readonly bytes: Uint8Array | undefined;
+  readonly message: PatientMessage | undefined;
+  /** Whom it is about, with the numbers that it retires. Empty if even that is unknown. */
+  readonly people: readonly JsonObject[];
+}
+
+/** A null reason leaves the message queued for a moment. */
+type Verdict = { readonly patient: string } | { readonly reason: HoldReason | null };
+
+export const withPriorNumbers = ({ patient, priorIdentifiers }: PatientMessage): JsonObject => ({
+  ...patient,
+  identifier: [...objectsOf(patient['identifier']), ...priorIdentifiers],
+});
+
+export function triage(reading: Reading, census: Census, init: Hl7FeedInit): Verdict {
+  const { entry, message, people } = reading;
+  const [sent] = people;
+  if (message === undefined || sent === undefined) {
+    const isKnown = people.some((one) => census.holders(one).length > 0 || census.resembles(one));
+    if (people.length > 0 && !isKnown) {
+      const reason = strangerReason(reading, census, init);
+      return { reason: reason === 'parked' || reason === null ? reason : 'unreadable' };
+    }
+    return {
+      reason:
+        entry.urgent || entry.reason !== null || hasRoomFor('unreadable', init) ? 'unreadable' : 'parked',
+    };
+  }
+  const [patient, ...others] = census.holders(sent);
+  if (others.length > 0)
+    return { reason: message.priorIdentifiers.length > 0 ? 'merge-of-records' : 'several-patients' };
+  const hasNumber = census.numbers.of(message.patient).length > 0;
+  if (patient !== undefined && hasNumber)
+    return isCertain(sent, census.person(patient) ?? {}, census) ? { patient } : { reason: 'details-differ' };
+  if (patient !== undefined || census.resembles(sent))
+    return { reason: hasNumber ? 'unknown-patient' : 'no-number' };
+  return { reason: strangerReason(reading, census, init) };
+}
+
+/** Both the number and the details agree. */
+export const isCertain = (sent: JsonObject, stored: JsonObject, census: Census): boolean =>
+  census.hasNumber(sent, stored) && !contradicts(sent, stored) && !census.numbers.differ(sent, stored);
+
+/** A sender's habit must not fill the inbox, which would stop the results of patients in care. */
+export function hasRoomFor(reason: 'unreadable' | 'partly-read', { inbox }: Hl7FeedInit): boolean {
+  const { messages = 0, bytes = 0 } = inbox.totals().find(({ state }) => state === reason) ?? {};
+  return Math.max(messages / inbox.limits.messagesMax, bytes / inbox.limits.bytesMax) < UNREADABLE_SHARE_MAX;
+}
+
+/** An urgent result is held, which calls the pager, if somebody may be relying on this server for it. */
+function strangerReason(
+  { entry, bytes, people }: Reading,
+  census: Census,
+  { inbox, settings, wards }: Hl7FeedInit,
+): HoldReason | null {
+  if (entry.urgent === 0) return 'parked';
+  // Staff have been called about it, and must find it.
+  if (entry.reason !== null && entry.reason !== 'network' && entry.reason !== 'patients-unreadable')
+    return 'not-in-care';
+  const isOnLiveWard = (ward: string | undefined): boolean =>
+    ward !== undefined && teamOfWard(wards, ward) !== undefined;
+  const isExpected =
+    inbox.patients.wasInCare(people.flatMap(numberLabels)) ||
+    people.some((one) => isOnLiveWard(inbox.visits.find(objectsOf(one['identifier']))?.place.ward)) ||
+    (wards !== undefined && isOnLiveWard(bytes && placeOf(bytes, settings).ward));
+  if (isExpected) return 'not-in-care';
+  if (census.isComplete) return 'parked';
+  return entry.reason === null && Date.now() - entry.receivedMs < ADMISSION_MS_MAX
+    ? null
+    : 'patients-unreadable';
+}

@@ -1,0 +1,127 @@
+/** Who is on a live ward now, according to ADT messages. */
+import { utf8 } from '#crypto';
+import { objectsOf, type JsonObject } from '#client/clinical';
+import type { PatientMessage } from '#client/clinical/hl7';
+import type { InboxFile } from './inbox-file.ts';
+import type { Place } from './skim.ts';
+
+const VISITS_MAX = 10_000;
+const DAY_MS = 86_400_000;
+/** How long a visit is remembered after its last event. Senders often report no end of an outpatient's visit. */
+const KEPT_MS = { inpatient: 92 * DAY_MS, other: DAY_MS };
+
+/** Events after which the patient is at the place in PV1-3. */
+const MOVES = new Set(['A01', 'A02', 'A04', 'A06', 'A07', 'A12', 'A13', 'A17']);
+const ENDS = new Set(['A03', 'A11']);
+
+export interface WardVisit {
+  /** A keyed hash of the patient's number. */
+  readonly id: string;
+  /** Her declared numbers, names, date of birth and sex. */
+  readonly patient: JsonObject;
+  readonly place: Place;
+  /** When she came to this ward, or left it. */
+  readonly sinceMs: number;
+  /** An ended visit is kept for a day, so that a late message does not bring it back. */
+  readonly hasEnded: boolean;
+  /** The sender's time of the last event that moved her. */
+  readonly recordedMs: number;
+  readonly expiresMs: number;
+}
+
+export class Visits {
+  readonly #file: InboxFile;
+  /** The visit that changed longest ago comes first. */
+  readonly #visits = new Map<string, WardVisit>();
+
+  constructor(file: InboxFile) {
+    this.#file = file;
+    file.exec('CREATE TABLE IF NOT EXISTS visits (id TEXT NOT NULL UNIQUE, box BLOB NOT NULL) STRICT');
+    for (const { id, box } of file.all<{ id: string; box: Uint8Array }>(
+      'SELECT * FROM visits ORDER BY rowid',
+    )) {
+      const content = file.unseal(`visit ${id}`, box);
+      if (content) this.#visits.set(id, JSON.parse(new TextDecoder().decode(content)) as WardVisit);
+    }
+  }
+
+  running(): WardVisit[] {
+    return [...this.#visits.values()].filter(isRunning);
+  }
+
+  /** The running visit of the patient with these identifiers. */
+  find(identifiers: readonly JsonObject[]): WardVisit | undefined {
+    const visit = this.#stored(identifiers);
+    return visit && isRunning(visit) ? visit : undefined;
+  }
+
+  /**
+   * Follows an ADT message.
+   * @param numbers the message's numbers from declared systems
+   * @returns whether it has brought her to a live ward
+   */
+  apply(message: PatientMessage, numbers: readonly JsonObject[], place: Place, isLive: boolean): boolean {
+    const { event, recorded, priorIdentifiers } = message;
+    const [number] = numbers;
+    if (number === undefined) return false;
+    const [nowMs, recordedMs] = [Date.now(), Date.parse(recorded)];
+    const id = this.#idOf(number);
+    const stored = this.#stored([...numbers, ...priorIdentifiers]);
+    const sent = { ...stored?.patient, ...message.patient, identifier: numbers };
+    const isOutdated = stored !== undefined && recordedMs < stored.recordedMs;
+    if (!MOVES.has(event) && !ENDS.has(event)) {
+      // A correction or a merge. Only a merge's numbers count when it is late.
+      const patient = isOutdated ? { ...stored.patient, identifier: numbers } : sent;
+      if (stored) this.#put({ ...stored, id, patient }, stored);
+      return false;
+    }
+    const arrives = MOVES.has(event) && isLive;
+    // An inpatient can have an outpatient visit elsewhere, which does not take her off the ward.
+    const isOtherVisit = Boolean(stored?.place.visit && place.visit && stored.place.visit !== place.visit);
+    const isStay = stored !== undefined && isRunning(stored) && stored.place.isInpatient;
+    if (isOutdated || (stored === undefined && !isLive)) return false;
+    if (isOtherVisit && (!arrives || (isStay && !place.isInpatient))) return false;
+    const staysOnWard = arrives && stored?.hasEnded === false && stored.place.ward === place.ward;
+    const keptMs = arrives && place.isInpatient ? KEPT_MS.inpatient : KEPT_MS.other;
+    const sinceMs = staysOnWard ? stored.sinceMs : nowMs;
+    const visit = { id, patient: sent, place, sinceMs, hasEnded: !arrives, recordedMs };
+    this.#put({ ...visit, expiresMs: nowMs + keptMs }, stored);
+    return arrives;
+  }
+
+  forget(patient: JsonObject): void {
+    for (const identifier of objectsOf(patient['identifier'])) this.#delete(this.#idOf(identifier));
+  }
+
+  expire(): void {
+    const expired = [...this.#visits.values()].filter(({ expiresMs }) => expiresMs <= Date.now());
+    this.#file.unsynced(() => {
+      for (const { id } of expired) this.#delete(id);
+    });
+  }
+
+  #stored(identifiers: readonly JsonObject[]): WardVisit | undefined {
+    if (this.#visits.size === 0) return undefined;
+    return identifiers.flatMap((one) => this.#visits.get(this.#idOf(one)) ?? [])[0];
+  }
+
+  #idOf({ system, value }: JsonObject): string {
+    return this.#file.blind(JSON.stringify(['visit', system, value]));
+  }
+
+  #put(visit: WardVisit, replaced: WardVisit | undefined): void {
+    if (replaced) this.#delete(replaced.id);
+    const box = this.#file.seal(`visit ${visit.id}`, utf8(JSON.stringify(visit)));
+    this.#file.run('INSERT OR REPLACE INTO visits VALUES (?, ?)', visit.id, box);
+    this.#visits.set(visit.id, visit);
+    const [oldest] = this.#visits.keys();
+    if (this.#visits.size > VISITS_MAX && oldest !== undefined) this.#delete(oldest);
+  }
+
+  #delete(id: string): void {
+    this.#file.erase('DELETE FROM visits WHERE id = ?', id);
+    this.#visits.delete(id);
+  }
+}
+
+const isRunning = ({ hasEnded, expiresMs }: WardVisit): boolean => !hasEnded && expiresMs > Date.now();

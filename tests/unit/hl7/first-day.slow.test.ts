@@ -1,0 +1,376 @@
+/** An institution's feed with a live ward, among messages about people who are not in care. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { draftKeys, toHex, utf8 } from '#crypto';
+import { MESSAGE_BYTES_MAX } from '#client/clinical/hl7';
+import { MetricsServer, sealFile } from '#client/fhir';
+import { ArrivalLists, Hl7Feed, Hl7Monitor, Inbox, type Hl7FeedInit } from '#client/hl7';
+import { ClientError, type PhrClient } from '#client/sdk';
+import { openHospital, type Hospital } from '../fhir/hospital.ts';
+import { createTeam } from '../sdk/support/region.ts';
+import { messagesOf } from './filed-chart.ts';
+import { hl7Time, message, msh, obr, obx, pid, segment, type Fields } from './messages.ts';
+
+const DAY_MS = 86_400_000;
+const scratch = mkdtempSync(join(tmpdir(), 'phr-first-day-'));
+const { signal } = new AbortController();
+let hospital: Hospital, server: Awaited<ReturnType<Hospital['start']>>;
+let desk: PhrClient, icu: Uint8Array;
+let init: Hl7FeedInit, feed: Hl7Feed, lists: ArrivalLists;
+let directory: string, events: { event: string }[];
+let serial = 0;
+
+beforeAll(async () => {
+  hospital = await openHospital();
+  const { network, consultant, nightNurse, program, ward } = hospital;
+  network.timeMs = Math.max(network.timeMs, Date.now());
+  desk = await hospital.join('reception', 'staff', 1);
+  await consultant.teams.addMembers(ward, [desk.keys.id], { job: 'receptionist' });
+  icu = await createTeam(network, 'Intensive Care', 1, [consultant, nightNurse, program]);
+  server = await hospital.start();
+});
+afterAll(async () => {
+  await server.router.close();
+  rmSync(scratch, { recursive: true });
+});
+
+function start(more: Partial<Hl7FeedInit> = {}, limits: Partial<Inbox['limits']> = {}): void {
+  init?.inbox.close();
+  init = {
+    router: server.router,
+    repository: { ...server.repository, numberSystems: ['urn:mrn'] },
+    inbox: new Inbox(directory, server.client.keys, limits),
+    settings: { zone: 0, authorities: new Map([['EAST', 'urn:mrn']]) },
+    wards: new Map([
+      ['W4', 'Ward 4'],
+      ['ICU', toHex(icu)],
+    ]),
+    parkDays: 14,
+    networkTerm: () => undefined,
+    onEvent: (event) => void events.push(event),
+    ...more,
+  };
+  feed = new Hl7Feed(init);
+  lists = new ArrivalLists(feed, init);
+}
+
+beforeEach(() => {
+  [directory, events] = [mkdtempSync(join(scratch, 'inbox-')), []];
+  start();
+});
+afterEach(() => {
+  init.inbox.close();
+  vi.useRealTimers();
+});
+
+/** Each message is sent a second after the last. */
+const header = (fields: Fields = {}): string =>
+  msh({ 7: hl7Time(Date.now() - 3_600_000 + ++serial * 1000), 10: `M${serial}`, ...fields });
+const result = (patient: string, value = '7.8', ...more: string[]): string =>
+  message(header(), patient, ...more, obr({ 3: `L${serial}`, 7: hl7Time(Date.now()) }), obx({ 5: value }));
+const place = (ward: string, fields: Fields = {}): string =>
+  segment('PV1', { 2: 'I', 3: `${ward}^2^B`, 19: 'V1', ...fields });
+const movement = (event: string, patient: string, ...more: string[]): string =>
+  message(header({ 9: `ADT^${event}` }), patient, ...more);
+const receive = (text: string): string => String(feed.intake.receive(Buffer.from(text)));
+
+/** @returns the reasons for what is held afterwards, oldest first */
+async function deliver(...messages: string[]): Promise<unknown[]> {
+  for (const text of messages) receive(text);
+  while ((await feed.fileDue()) > 0);
+  await lists.sync(signal);
+  return init.inbox
+    .held(0, 50)
+    .toSorted((a, b) => a.id - b.id)
+    .map(({ reason, urgent }) => (urgent ? `${reason}!` : reason));
+}
+
+const enrol = (given: string, number = given) =>
+  desk.cards.enrol({
+    profile: { family: 'Lind', given, birthDate: '2020-02-02', number },
+    team: hospital.ward,
+    stay: true,
+    emergency: false,
+  });
+const enrolAtPractice = (given: string) =>
+  hospital.gp.cards.enrol({
+    profile: { family: 'Lind', given, birthDate: '2020-02-02', number: `P-${given}` },
+    team: hospital.practice,
+    emergency: false,
+  });
+const arrivals = async (team = hospital.ward, reader = desk): Promise<string[]> =>
+  (await reader.arrivals.list(team)).arrivals.map(
+    ({ given, number, status }) => `${given} ${number} ${status}`,
+  );
+const alertsOf = async (patient: Uint8Array): Promise<number> =>
+  (await hospital.consultant.alerts.list({ patient })).alerts.flatMap(({ hits }) => hits).length;
+
+it('lists an arrival for the desk, opens nothing, and files her messages once she is enrolled', async () => {
+  const { network, ward, consultant } = hospital;
+  await deliver();
+  const [height, posts] = [network.height, vi.spyOn(network.arrivals, 'post')];
+  expect(await deliver(result(pid('Ada'), '4.2'), movement('A01', pid('Ada'), place('W4')))).toEqual([]);
+  expect(await deliver(movement('A01', pid('Other'), place('ELSEWHERE')))).toEqual([]);
+  expect((await desk.arrivals.list(ward)).arrivals).toMatchObject([
+    {
+      family: 'Lind',
+      given: 'Ada',
+      birthDate: '2020-02-02',
+      number: 'Ada',
+      place: 'W4, 2, B',
+      status: 'new',
+    },
+  ]);
+  expect([network.height, init.inbox.counts().parked]).toEqual([height, 3]);
+  const seenByNode = posts.mock.calls.map(([, , { box }]) => Buffer.from(box).toString('latin1'));
+  const onDisk = readdirSync(directory).map((file) => readFileSync(join(directory, file), 'latin1'));
+  expect(seenByNode).toHaveLength(1);
+  expect([...seenByNode, ...onDisk, JSON.stringify(events)].join()).not.toMatch(/Lind|2020-?02-?02/);
+
+  start();
+  const { patient } = await enrol('Ada');
+  expect(await deliver(result(pid('Ada')))).toEqual([]);
+  expect(await server.total('Observation?patient.identifier=urn:mrn|Ada')).toBe(2);
+  expect([await arrivals(), init.inbox.counts().parked, await alertsOf(patient)]).toEqual([[], 1, 1]);
+
+  // A late urgent result of a discharged patient has no worklist, so it calls the pager.
+  await deliver(movement('A03', pid('Ada'), place('W4')));
+  await consultant.carePeriods.end(patient, ward);
+  expect(await deliver(result(pid('Ada'), '4'), result(pid('Ada')))).toEqual(['not-in-care!']);
+  expect(await arrivals()).toEqual([]);
+});
+
+it('gives the list only to the team, and takes none from a receptionist', async () => {
+  await deliver(movement('A01', pid('Bea'), place('W4')));
+  expect(await arrivals()).toEqual(['Bea Bea new']);
+  expect(await hospital.network.client(hospital.gp.keys).arrivals.list(hospital.ward)).toMatchObject({
+    postedMs: null,
+  });
+  await expect(desk.arrivals.post(hospital.ward, [])).rejects.toMatchObject({ api: { code: 'forbidden' } });
+});
+
+it('records the number of an arrival whose card the desk scans, unless the card is somebody else’s', async () => {
+  const { ward } = hospital;
+  const [cai, twin] = [await enrolAtPractice('Cai'), await enrolAtPractice('Twin')];
+  await deliver(movement('A01', pid('Cai'), place('W4')));
+  const arrival = (await desk.arrivals.list(ward)).arrivals[0]?.id ?? '';
+  const scan = async ({ card, patient }: typeof cai): Promise<string[]> => {
+    await desk.carePeriods.admit({ card, team: ward });
+    await desk.arrivals.confirm({ team: ward, arrival, patient });
+    await deliver();
+    await deliver();
+    return await arrivals();
+  };
+  expect(await scan(twin)).toEqual(['Cai Cai mismatch']);
+  expect(await server.total('Patient?identifier=urn:mrn|Cai')).toBe(0);
+  expect(await scan(cai)).toEqual([]);
+  expect(await server.total(`Encounter?patient=${toHex(cai.patient)}`)).toBe(1);
+  expect(init.inbox.counts()).toMatchObject({ held: 0, parked: 0 });
+});
+
+it('holds an urgent result of a patient who was admitted without her number, even if it came first', async () => {
+  expect(await deliver(result(pid('Dov')))).toEqual([]);
+  await desk.carePeriods.admit({ card: (await enrolAtPractice('Dov')).card, team: hospital.ward });
+  expect(await deliver()).toEqual(['unknown-patient!']);
+});
+
+it('calls the pager for strangers only on a live ward, also for a result from before the transfer', async () => {
+  expect(await deliver(result(pid('Eli'), '7.8', place('ED')), result(pid('Flo')))).toEqual([]);
+  expect(await deliver(result(pid('Gus'), '7.8', place('W4')))).toEqual(['not-in-care!']);
+  expect(await deliver(movement('A02', pid('Eli'), place('W4')), result(pid('Eli')))).toEqual(
+    Array(3).fill('not-in-care!'),
+  );
+  // Parked messages are not tried again.
+  const reads = vi.spyOn(init.inbox, 'read');
+  init.inbox.retryAll();
+  await feed.fileDue();
+  expect([reads.mock.calls.length, init.inbox.counts().parked]).toEqual([3, 2]);
+});
+
+it('follows transfers, merges and discharges in the list, whatever their order', async () => {
+  const [admission, clinic] = [
+    movement('A01', pid('Hal'), place('W4')),
+    place('CLINIC', { 2: 'O', 19: 'V2' }),
+  ];
+  await deliver(movement('A03', pid('Hal'), place('W4')), admission);
+  await deliver(
+    movement('A01', pid('Ida'), place('W4')),
+    movement('A04', pid('Ida'), clinic),
+    movement('A03', pid('Ida'), clinic),
+  );
+  await deliver(movement('A40', pid('Ida', { 3: '41^^^EAST' }), 'MRG|Ida^^^EAST'));
+  expect(await arrivals()).toEqual(['Ida 41 new']);
+
+  const { patient } = await enrol('Ida', '41');
+  await deliver(movement('A02', pid('Ida', { 3: '41^^^EAST' }), place('ICU')));
+  expect([await arrivals(), await arrivals(icu, hospital.nightNurse)]).toEqual([[], ['Ida 41 has-record']]);
+  expect(await deliver(result(pid('Ida')))).toEqual([]);
+  expect([await alertsOf(patient), init.inbox.counts().parked]).toEqual([1, 2]);
+});
+
+it('files a late result under a merged number only if the details agree', async () => {
+  const { patient } = await enrol('Jon');
+  const renumbered = pid('Jon', { 3: '52^^^EAST' });
+  expect(
+    await deliver(movement('A40', renumbered, 'MRG|Jon^^^EAST'), result(renumbered, '4'), result(pid('Jon'))),
+  ).toEqual([]);
+  expect([await alertsOf(patient), events]).toEqual([1, []]);
+  expect(await deliver(result(pid('Jon', { 7: '19510101' })))).toEqual(['details-differ!']);
+});
+
+it('keeps what it cannot read, tells staff if it may concern a patient in care, and reads it once it can', async () => {
+  const { patient } = await enrol('Kim');
+  const silent = (fields: Fields, person: string): string =>
+    message(
+      header({ 15: 'NE', 16: 'NE', ...fields }),
+      person,
+      obr({ 7: hl7Time(Date.now()) }),
+      obx({ 5: '7.8', 8: 'HH' }),
+    );
+  const training = silent({ 10: 'T1', 11: 'T' }, pid('Kim'));
+  expect([receive(training), receive(training)]).toEqual(['undefined', 'undefined']);
+  expect(receive(message(header({ 9: 'SIU^S12' }), pid('Kim')))).toMatch(/MSA\|AR\|[^]*MSH-9.*saved/);
+  const oversized = `${silent({}, pid('Kim'))}\rNTE|1||${'x'.repeat(MESSAGE_BYTES_MAX)}`;
+  expect(await deliver('not HL7', silent({ 9: 'XYZ' }, pid('Stranger')), oversized)).toEqual([
+    'unreadable!',
+    'unreadable',
+    'unreadable',
+    'too-large!',
+  ]);
+  expect(init.inbox.counts().parked).toBe(1);
+  expect(events[0]).toMatchObject({
+    event: 'hl7-refused',
+    sender: 'LAB EAST',
+    controlId: 'T1',
+    isSaved: true,
+  });
+  expect(JSON.stringify(events)).not.toMatch(/Kim|Lind|7\.8/);
+
+  start({ settings: { ...init.settings, processingId: 'T' } });
+  init.inbox.retryAll();
+  expect([await deliver(), await alertsOf(patient)]).toEqual([['unreadable', 'unreadable', 'too-large!'], 1]);
+});
+
+it('files the given messages about a patient whose number the desk entered, and lists the faulty one', async () => {
+  start({ settings: { zone: 0, authorities: new Map([['CLINIC', 'urn:mrn']]) } });
+  const profile = { family: 'Lindqvist', given: 'Ove', birthDate: '1951-03-14', number: 'MRN-954322' };
+  await desk.cards.enrol({ profile, team: hospital.ward, stay: true, emergency: false });
+  expect(await deliver(...messagesOf('after-merge'))).toEqual([]);
+  expect(await deliver(...messagesOf('no-answer'), ...messagesOf('damaged-file'))).toEqual(['partly-read']);
+  expect(await server.total('DiagnosticReport?patient.identifier=MRN-954322')).toBe(3);
+  expect(receive(header({ 9: 'ADT^A20' }))).toMatch(/MSA\|AA.*no patient/);
+  vi.setSystemTime(Date.now() + 15 * DAY_MS);
+  await feed.upkeep();
+  expect(init.inbox.counts()).toMatchObject({ queued: 0, held: 0, parked: 0 });
+});
+
+it('logs nothing from the PID of a message whose header runs on into it', () => {
+  for (let fields = 4; fields < 10; fields += 1)
+    receive(header().split('|', fields).join('|') + pid('Uma', { 1: '1' }));
+  expect(events).toHaveLength(6);
+  expect(JSON.stringify(events)).not.toMatch(/Uma|Lind|20200202/);
+});
+
+it('files a message that was saved just before a crash, for each of its patients', async () => {
+  const [lea, max] = [await enrol('Lea'), await enrol('Max')];
+  init.inbox.save(
+    utf8(message(result(pid('Lea')), pid('Max'), obr({ 7: hl7Time(Date.now()) }), obx({ 5: '7.9' }))),
+  );
+  start();
+  expect([await deliver(), await alertsOf(lea.patient), await alertsOf(max.patient)]).toEqual([[], 1, 1]);
+});
+
+it('never lets strangers or unreadable messages fill the inbox, and reports what it removes', async () => {
+  const { patient } = await enrol('Ned');
+  start({}, { messagesMax: 5, parkedMessagesMax: 6 });
+  for (let i = 0; i < 5; i += 1)
+    await deliver(result(pid(`Stranger${i}`)), message(header({ 9: 'SIU^S12' }), pid('Ned')));
+  expect([await deliver(result(pid('Ned'))), await alertsOf(patient)]).toEqual([['unreadable'], 1]);
+  expect([init.inbox.counts().parked, feed.counts.evicted]).toEqual([6, 3]);
+
+  await feed.upkeep();
+  expect(init.inbox.counts().parked).toBe(6);
+  vi.setSystemTime(Date.now() + 15 * DAY_MS);
+  await feed.upkeep();
+  expect(init.inbox.counts()).toMatchObject({ parked: 0, held: 1 });
+  expect(events.at(-1)).toEqual({ event: 'hl7-parked-removed', reason: 'expired', messages: 6, urgent: 3 });
+});
+
+it('parks routine messages during an outage, and holds urgent ones for the pager', async () => {
+  await deliver();
+  const outage = vi
+    .spyOn(init.repository.account, 'patients')
+    .mockRejectedValue(new ClientError('unreachable'));
+  onTestFinished(() => outage.mockRestore());
+  for (const value of ['4', '7.8']) receive(result(pid('Oli'), value));
+  await feed.fileDue();
+  expect(init.inbox.counts()).toMatchObject({ parked: 1, held: 1, urgent: 1 });
+});
+
+it('opens an inbox of release 0.3.0, and keeps holding what its staff were called about', async () => {
+  const { patient } = await enrol('Pia');
+  directory = mkdtempSync(join(scratch, 'released-'));
+  const [{ root, id }, secret] = [server.client.keys, new Uint8Array(32).fill(7)];
+  const old = new DatabaseSync(join(directory, 'inbox.sqlite'));
+  old.exec(readFileSync(new URL('../../fixtures/hl7/inbox-0.3.0.sql', import.meta.url), 'utf8'));
+  old.prepare('INSERT INTO secret VALUES (1, ?)').run(sealFile(draftKeys(root, id), 'hl7 inbox', secret));
+  for (const [i, text] of [result(pid('Pia')), result(pid('Quinn')), result(pid('Quinn'), '4')].entries()) {
+    old.prepare("INSERT INTO seen VALUES (NULL, ?, '')").run(String(i));
+    old
+      .prepare("INSERT INTO waiting VALUES (?, ?, 5, ?, ?, 'unknown-patient')")
+      .run(i + 1, Date.now() - 100 * DAY_MS, Number(i < 2), text.length);
+    old
+      .prepare('INSERT INTO bodies VALUES (?, ?)')
+      .run(i + 1, sealFile(draftKeys(secret, id), String(i + 1), utf8(text)));
+  }
+  old.close();
+  start();
+  expect(init.inbox.counts()).toMatchObject({ held: 3, urgent: 2 });
+  expect([await deliver(), await alertsOf(patient)]).toEqual([['not-in-care!'], 1]);
+  await feed.upkeep();
+  expect(init.inbox.counts().parked).toBe(1);
+});
+
+it('reports a silent sender across a restart, refusals and the backlog, with every metric that the rules use', async () => {
+  await deliver(result(pid('Ray'), '7.8', place('W4')));
+  start({ wards: new Map([['W4', 'Ward 5']]) }, { messagesMax: 2 });
+  await deliver('not HL7', 'no room for this one');
+  const monitor = new Hl7Monitor({
+    feed,
+    inbox: init.inbox,
+    arrivals: lists,
+    alarm: { isFailing: false },
+    certificateExpiresAtMs: 1000,
+  });
+  const metrics = new MetricsServer({ host: undefined, port: 0, client: server.client, parts: [monitor] });
+  const base = `http://127.0.0.1:${await metrics.start()}`;
+  onTestFinished(() => metrics.stop());
+  const text = await (await fetch(`${base}/metrics`)).text();
+  expect(text.split('\n')).toEqual(
+    expect.arrayContaining([
+      'phr_fhir_ready 0',
+      expect.stringMatching(/^phr_hl7_last_message_time_seconds\{sender="LAB EAST"\} \d{10}/),
+      'phr_hl7_messages_total{outcome="unreadable"} 1',
+      'phr_hl7_messages_total{outcome="refused"} 1',
+      'phr_hl7_held{reason="not-in-care"} 1',
+      'phr_hl7_held_urgent 1',
+      expect.stringMatching(/^phr_hl7_held_age_seconds \d+\.\d*[1-9]/),
+      'phr_hl7_inbox_fill_ratio 1',
+      'phr_hl7_arrivals_failing 1',
+    ]),
+  );
+  const rules = readFileSync(new URL('../../../docs/monitoring/alerts.yml', import.meta.url), 'utf8');
+  const used = rules.match(/\bphr_(?:hl7|fhir)_\w+/g) ?? [];
+  expect(used.length).toBeGreaterThan(8);
+  expect(used.filter((name) => !text.includes(`# TYPE ${name} `))).toEqual([]);
+
+  const ready = await fetch(`${base}/readyz`);
+  expect([ready.status, await ready.text()]).toEqual([503, expect.stringMatching(/inbox is full.*Ward 5/)]);
+  await feed.discard(2);
+  receive(result(pid('Ray'), '4'));
+  await feed.fileDue();
+  expect((await fetch(`${base}/readyz`)).status).toBe(200);
+});
