@@ -30,6 +30,7 @@ import { NETWORK_KEY_RULES } from './rules/network-key.ts';
 import { RESTART_RULES } from './rules/network-restart.ts';
 import { PERSON_RULES } from './rules/person.ts';
 import { RECORD_RULES } from './rules/record.ts';
+import { CHECKPOINT_RULES } from './rules/checkpoint.ts';
 import { RECOVERY_DEPOSIT_RULES } from './rules/recovery-deposit.ts';
 import { RESHARING_RULES } from './rules/resharing.ts';
 import { VERSION_RULES } from './rules/rule-versions.ts';
@@ -92,6 +93,7 @@ const RULE_OF: { readonly [K in TransactionKind]: Rule<K> } = {
   ...NETWORK_KEY_RULES,
   ...PERSON_RULES,
   ...RECORD_RULES,
+  ...CHECKPOINT_RULES,
   ...RECOVERY_DEPOSIT_RULES,
   ...RESHARING_RULES,
   ...RESTART_RULES,

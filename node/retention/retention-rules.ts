@@ -68,7 +68,12 @@ export function retentionEffects(
     }
     case 'record.erase': {
       const { patient, records } = transaction.body;
-      return records.map((owner) => ({ kind: 'release', owner, person: patient }));
+      const released = records.map((owner): RetentionEffect => ({ kind: 'release', owner, person: patient }));
+      return [...released, newestCheckpoint(patient, null)];
+    }
+    case 'checkpoint.set': {
+      const { patient: person, block } = transaction.body;
+      return [{ kind: 'keep', owner: hash, person, cids: [block] }, newestCheckpoint(person, hash)];
     }
     case 'person.erase':
       return [transaction.body.patient, ...readEndedWith(get, hash).patients].map((person) => ({
@@ -123,12 +128,7 @@ export function retentionEffects(
     case 'emergency.allow': {
       const person = transaction.body.patient;
       return [
-        {
-          kind: 'keep',
-          owner: hash,
-          person,
-          cids: attachmentsOf(transaction),
-        },
+        { kind: 'keep', owner: hash, person, cids: attachmentsOf(transaction) },
         ...newestOf('emergency.share', person, { boxes: null, sealed: null }),
       ];
     }
@@ -153,6 +153,13 @@ function revocationOf(grantId: Uint8Array, state: LedgerState): RetentionEffect[
   const owners = readGrantIds(get, grantId).flatMap((id) => [id, ...listResharingDeals(id, state)]);
   return owners.map((owner) => ({ kind: 'release', owner, person: grant.patient }));
 }
+
+const newestCheckpoint = (person: Uint8Array, owner: Uint8Array | null): RetentionEffect => ({
+  kind: 'newest',
+  slot: 'checkpoint',
+  person,
+  owner,
+});
 
 function newestOf(
   kind: 'emergency.share' | 'recovery.share',

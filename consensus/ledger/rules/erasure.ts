@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '#crypto';
 import { ERASURE_REQUESTS_MAX, OBJECTION_WINDOW_MS, UNCLAIMED_ERASURE_WINDOW_MS } from '../bounds.ts';
 import { duplicatesErasedWith, survivorsOf } from '../duplicates.ts';
 import {
+  readCheckpoint,
   readCare,
   readErasureRequests,
   readPerson,
@@ -43,6 +44,7 @@ const eraseRecords: Rule<'record.erase'> = (run, { body }) => {
     STATE.record.write(state, record.id, { ...record, erasedHeight: context.height });
   // The emergency summary may quote what was erased, or be among it.
   if (readSummaryCoverage(state.get, patient) !== undefined) state.remove(STATE.summaryCoverage.key(patient));
+  if (readCheckpoint(state.get, patient) !== undefined) state.remove(STATE.checkpoint.key(patient));
   return { patient, persons: found.map(({ writer }) => writer), audit: { records } };
 };
 

@@ -17,6 +17,7 @@ import {
 } from '../schema/index.ts';
 import { isInCharge, lacksKeysFor } from '../standing.ts';
 import { openNotices } from './alert.ts';
+import { countRecords } from './checkpoint.ts';
 import { settleProvisional } from './provisional.ts';
 import { isReaderOf, standingOf } from './rights.ts';
 import { includesId, refuse, require, requirePatient, type Rule, type Run } from './rule.ts';
@@ -38,6 +39,7 @@ const anchorRecords: Rule<'record.anchor'> = (run, transaction) => {
   }
   requireKits(run, body);
   noteShortTags(run, body);
+  countRecords(run, body.patient, body.records.length);
   const first = readNextSequence(run.state.get, body.patient, sender.id);
   if (first === 0) addWriter(run, body.patient);
   settleProvisional(run, body, first);

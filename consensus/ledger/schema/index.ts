@@ -9,6 +9,7 @@ export * from './assignment.ts';
 export * from './audit.ts';
 export * from './care.ts';
 export * from './changes.ts';
+export * from './checkpoint.ts';
 export * from './deposit.ts';
 export * from './emergency.ts';
 export * from './erasure.ts';

@@ -2,6 +2,7 @@ import { ACCOUNT_KINDS } from './account.ts';
 import { ALERT_KINDS } from './alert.ts';
 import { ASSIGNMENT_KINDS } from './assignment.ts';
 import { CARE_KINDS } from './care.ts';
+import { CHECKPOINT_KINDS } from './checkpoint.ts';
 import { DEPOSIT_KINDS } from './deposit.ts';
 import { EMERGENCY_KINDS } from './emergency.ts';
 import { ERASURE_KINDS } from './erasure.ts';
@@ -47,6 +48,7 @@ const DECLARED = {
   ...NETWORK_KEY_KINDS,
   ...RULES_KINDS,
   ...RESTART_KINDS,
+  ...CHECKPOINT_KINDS,
 };
 
 export type TransactionKind = keyof typeof DECLARED;

@@ -67,6 +67,8 @@ export const RULES = {
   singleStays: 5,
   /** A head for each chart, and a list of changed patients for each doctor and team. */
   changeLists: 5,
+  /** A sealed table of contents for each chart (`checkpoint.set`), and counts of its records. */
+  checkpoints: 5,
   /** More writers of one patient, extensions of a running grant and teams of one institution. */
   lifetimeBounds: 5,
 } as const;

@@ -4,6 +4,7 @@ import { ASSIGNMENT_STATE } from './assignment.ts';
 import { AUDIT_STATE } from './audit.ts';
 import { CARE_STATE } from './care.ts';
 import { CHANGES_STATE } from './changes.ts';
+import { CHECKPOINT_STATE } from './checkpoint.ts';
 import { DEPOSIT_STATE } from './deposit.ts';
 import { EMERGENCY_STATE } from './emergency.ts';
 import { ERASURE_STATE } from './erasure.ts';
@@ -35,6 +36,7 @@ export const STATE = {
   ...CARE_STATE,
   ...RECORD_STATE,
   ...CHANGES_STATE,
+  ...CHECKPOINT_STATE,
   ...GRANT_STATE,
   ...ACCOUNT_STATE,
   ...STAND_IN_STATE,

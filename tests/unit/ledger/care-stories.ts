@@ -336,6 +336,25 @@ export const CARE_STORIES = {
     arrival.stands('clerk', 'enrolment');
   },
 
+  'only a reader of the whole chart sets its checkpoint, and an erasure removes it'(s) {
+    const { chain, patient, name, teams } = s;
+    s.register();
+    s.ok(name, 'care.open', s.referral(teams.ward));
+    s.ok(name, 'care.open', s.referral(teams.clinic, 30, { scope: 'summary' }));
+    for (const by of [name, 'day nurse']) s.ok(by, 'record.anchor', s.note(by, 'first'));
+    deepStrictEqual(STATE.recordCounts.read(chain.get, patient), { byPeople: 2, byDevices: 0 });
+    const body = { patient, kitSerial: 0, erasures: 0, block: link('contents') };
+    for (const by of ['surgeon', 'specialist']) s.step('not-permitted', by, 'checkpoint.set', body);
+    s.step('kit-serial-wrong', 'day nurse', 'checkpoint.set', { ...body, kitSerial: 1 });
+    s.ok('day nurse', 'checkpoint.set', body);
+    const { author, byPeople } = STATE.checkpoint.read(chain.get, patient);
+    deepStrictEqual([author, byPeople], [idOf('day nurse'), 2]);
+    s.ok(name, 'record.erase', { patient, records: [recordId('first', name, name)] });
+    deepStrictEqual(STATE.checkpoint.read(chain.get, patient), undefined);
+    s.step('record-erased', 'gp', 'checkpoint.set', body);
+    s.ok('gp', 'checkpoint.set', { ...body, erasures: 1 });
+  },
+
   'each member keeps her own link to an earlier team key'(s) {
     const { chain } = s;
     const names = ['link lead', 'link nurse', 'leaver'];

@@ -86,24 +86,24 @@ const RECORDED: Readonly<Record<string, Summary>> = {
     refusals: 0,
   },
   'rules-5.chain': {
-    root: 'edc9c64b62f2c160b6ea22392e97b151eb3486b8cf4e9d380a5d43020587144b',
-    versions: { 4: { from: 1, kinds: 33 }, 5: { from: 148, kinds: 97 } },
+    root: 'fec332c0b12cb52b3af901f0796d779aa01bb2a68839ee1b4d2d972e876af17f',
+    versions: { 4: { from: 1, kinds: 33 }, 5: { from: 148, kinds: 98 } },
     refusals: 93,
   },
   'rules-5-genesis.chain': {
-    root: 'cb58a09cc8a87ce168d2a513e3158a82668c8c9e08b580bb919ed763fa2d5f27',
+    root: '723c1a38c44f4b6ced54e29edfa0116578ef70216bfd774720e97ab0ddfa4b7c',
     versions: { 5: { from: 1, kinds: 33 } },
     refusals: 43,
   },
   'rules-5-disclosures.chain': {
-    root: '619328ff717121895a2e450384dea0b0310443f5947814a06b94f87f4eb38d92',
+    root: 'a88ffbdd7d1437413728feeb0398e5aa90b791cfbe44c5e2e9a6e6cc43f3d508',
     versions: { 5: { from: 1, kinds: 10 } },
     refusals: 2,
   },
   'rules-5-care.chain': {
-    root: '9c9f837fed12e6628344b38f57860bc7143f4e07126f9949241ebe28c03cc934',
-    versions: { 5: { from: 1, kinds: 53 } },
-    refusals: 69,
+    root: '13df96c12a8aeb2fdf9d0126ada6247f754c174a673c227f4c25bffd43ec78dd',
+    versions: { 5: { from: 1, kinds: 55 } },
+    refusals: 73,
   },
 };
 

@@ -78,6 +78,7 @@ test('whatever a transaction links is kept by all and goes with its patient, hea
       "emergency.request: 1 of maria",
       "emergency.review: 1 of maria",
       "reshare.deal: 4 of maria",
+      "checkpoint.set: 1 of maria",
     ]
   `);
 });

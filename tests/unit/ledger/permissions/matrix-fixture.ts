@@ -264,6 +264,12 @@ export function bodyOf(
       byPeople: 0,
       byDevices: 0,
     }),
+    'checkpoint.set': () => ({
+      patient: id,
+      kitSerial: readKitSerial(chain.get, id),
+      erasures: 0,
+      block: link('checkpoint'),
+    }),
     'alert.consent': () => ({ patient: id, isOn: true }),
     'alert.limits': () => ({ patient: id, record: null, silenceHours: null, boxes: [] }),
     'alert.mailed': () => ({ patient: id, doctors: [person(CUSTODIAN[patient]).id] }),

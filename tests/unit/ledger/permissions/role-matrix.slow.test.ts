@@ -167,6 +167,7 @@ test('who may do what under version 1: towards the own patient / towards another
     key.confirm           unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
     network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          later         inactive
+    checkpoint.set        unknown       inactive      later         later         role          later         later         later         later         role          role          role          inactive
     "
   `);
 });
@@ -272,6 +273,7 @@ test('who may do what under the newest rules: towards the own patient / towards 
     key.confirm           unknown       inactive      role          role          role          role          role          role          role          role          role          role          inactive
     rules.propose         unknown       inactive      role          role          role          role          role          role          role          role          role          settled       inactive
     network.restart       unknown       inactive      role          role          role          role          role          role          role          role          role          +             inactive
+    checkpoint.set        unknown       inactive      + / no        no            role          + / no        no            no            no            role          role          role          inactive
     "
   `);
 });

@@ -126,6 +126,7 @@ function bodyOf(chain: Consortium, kind: TransactionKind, sender: string) {
     'identity.publish': () => ({ publicKey: id32('no element'), signature: new Uint8Array(64) }),
     'dashboard.declare': () => ({ release: id32('release') }),
     'emergency.share': () => chain.deposit('nobody at all'),
+    'checkpoint.set': () => ({ patient: nobody, kitSerial: 0, erasures: 0, block: link('checkpoint') }),
     'emergency.confirm': () => ({ patient: nobody, sharing: id32('none'), byPeople: 0, byDevices: 0 }),
     'alert.consent': () => ({ patient: nobody, isOn: true }),
     'alert.limits': () => ({ patient: nobody, record: null, silenceHours: null, boxes: [] }),
@@ -337,6 +338,7 @@ test('who may do what towards nobody: each kind has one answer, and changes noth
     key.confirm
     rules.propose         rules-settled
     network.restart       rules-not-in-force
+    checkpoint.set        rules-not-in-force
     "
   `);
 });
@@ -391,6 +393,7 @@ test('the answers towards nobody that differ under the newest rules', () => {
     membership.object     proposal-unknown
     membership.finish     proposal-unknown
     network.restart       ok
+    checkpoint.set        person-unknown
     "
   `);
 });

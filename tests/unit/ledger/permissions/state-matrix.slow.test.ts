@@ -194,6 +194,7 @@ test('who may do what towards a patient under version 1, in every state of hers'
     key.confirm |  |  |  | - | -
     rules.propose | administrator | administrator | administrator | - | -
     network.restart |  |  |  | - | -
+    checkpoint.set |  |  |  |  |
     "
   `);
 });
@@ -299,6 +300,7 @@ test('who may do what towards a patient under the newest rules, in every state o
     key.confirm |  |  |  | - | -
     rules.propose |  |  |  | - | -
     network.restart | administrator | administrator | administrator | - | -
+    checkpoint.set | patient custodian | custodian |  |  |
     "
   `);
 });

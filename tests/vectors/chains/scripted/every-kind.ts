@@ -85,6 +85,7 @@ function useVersion5Kinds(chain: Recorder): void {
   const stay = { ...enrolment(team, 'card for a stay'), untilMs: chain.timeMs + MOVE_WINDOW_MS };
   chain.must('triage nurse', 'person.enrol-stay', stay);
   chain.must('triage nurse', 'roster.set', { team, patient: stay.patient, keyNumber: 1, entry: link('entry') });
+  chain.must('registrar', 'checkpoint.set', { patient: stay.patient, kitSerial: 0, erasures: 0, block: link('contents') });
   chain.must('registrar', 'team.assign', jobs(chain, team, { 'triage nurse': 'clinician' }));
   chain.must('registrar', 'team.change', teamChange(chain, team, ['registrar', 'triage nurse']));
   chain.must('registrar', 'team.link', { team, number: 1, keyNumber: 2, box: link('earlier key') });
