@@ -32,6 +32,14 @@ export type { ExportSpool } from './sdk/chart/export/spool.ts';
 export type { RecordContent } from './sdk/chart/versions.ts';
 export type { ChartGap, Completeness } from './sdk/chart/gaps.ts';
 export type { KeyInformation, KeyInformationSection } from './sdk/chart/key-information.ts';
+export type { Checkpoint, CheckpointState } from './sdk/checkpoint/checkpoints.ts';
+export type {
+  CheckpointContents,
+  CheckpointEntry,
+  CheckpointHistory,
+  CheckpointList,
+} from './sdk/checkpoint/format.ts';
+export type { KeyInformationOptions } from './sdk/checkpoint/upkeep.ts';
 export type { ChartQuery } from './sdk/chart/read-current.ts';
 
 // Errors

@@ -55,6 +55,7 @@ export const DOMAIN = {
   generationBack: tag('generation-back'),
   disclosureRecipient: tag('disclosure-recipient'),
   generationSupplement: tag('generation-supplement'),
+  generationCheckpoint: tag('generation-checkpoint'),
   lockLabel: tag('lock-label'),
   lockCoins: tag('lock-coins'),
   lockInner: tag('lock-inner'),

@@ -115,7 +115,7 @@ export {
 export { boxLabel, openKeyBox, sealKeyBox, verifyKeyBox } from './generation/key-box.ts';
 export { markedOwner } from './generation/owner-mark.ts';
 export { openRecipient, RECIPIENT_BOX_BYTES, sealRecipient } from './generation/recipient.ts';
-export { openSupplement, sealSupplement } from './generation/supplement.ts';
+export { openCheckpoint, openSupplement, sealCheckpoint, sealSupplement } from './generation/supplement.ts';
 export { openCondition, sealCondition, type ConditionKey, type GrantCondition } from './grant/condition.ts';
 export { createGrant, type CreateGrantInit, type GrantDraft } from './grant/create-grant.ts';
 export { checkRekey, grantIdOf, type Rekey } from './grant/delegation.ts';

@@ -53,6 +53,7 @@ import type { UploadedRecord } from './records/seal-and-upload.ts';
 import { writeOwnerOnce } from './people/owner-resource.ts';
 import { Chart } from './chart/chart.ts';
 import { createChartContext, type ChartTarget } from './chart/context.ts';
+import { Checkpoints } from './checkpoint/checkpoints.ts';
 import { searchResources, type ResourceQuery, type ResourceSearchResult } from './chart/search-resources.ts';
 
 /**
@@ -162,6 +163,8 @@ export interface PhrClient {
   readonly chain: Methods<Chain>;
   /** What changed in a chart, and for which patients of a doctor or a team. */
   readonly changes: Methods<Changes>;
+  /** The sealed tables of contents of long charts. `chart` uses them by itself. */
+  readonly checkpoints: Methods<Checkpoints>;
   /** The institutions of the network, and votes on joining and leaving. */
   readonly consortium: Methods<Consortium>;
   /** Emergency access: opting in, requesting, opening and reviewing. */
@@ -227,6 +230,7 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
   const rosterEntries = new RosterEntries(connection, keyrings.unlocker.teamKeys);
   const { records, upkeep, limits } = recordsWithUpkeep(connection, keyrings, rosterEntries, () => client);
   const carePeriods = new CarePeriods(connection, keyrings, upkeep, rosterEntries, records);
+  const checkpoints = new Checkpoints(connection, keyrings);
   const sharing = new Sharing(connection, keyrings, records);
   const files = new Files({ connection, keyrings, records, sharing });
   const writeName = (options: CallOptions): Promise<void> => writeOwnerOnce(client, client.keys.id, options);
@@ -265,7 +269,14 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     get: (cid, options) => blocks.get(cid, options),
     receipts: (args, options) => blocks.receipts(args, options),
     chart: (target = {}) =>
-      new Chart(createChartContext(lasting?.() ?? client, target, () => connection.clock.now())),
+      new Chart(
+        createChartContext(
+          lasting?.() ?? client,
+          target,
+          () => connection.clock.now(),
+          (patient, chart) => upkeep.borrow(patient, chart),
+        ),
+      ),
     createResource: (resource, options) => createResource(client, resource, options),
     searchResources: (query, options) => searchResources(client, query, options),
     account: new Account(connection),
@@ -282,8 +293,9 @@ function createCore(init: ConnectionInit, previous?: Connection, lasting?: () =>
     teams: bindMethods(new Teams(connection, keyrings.teamKeyKeeper)),
     chain: bindMethods(new Chain(connection)),
     changes: bindMethods(new Changes(connection)),
+    checkpoints: bindMethods(checkpoints),
     consortium: bindMethods(new Consortium(connection)),
-    emergencies: bindMethods(new Emergencies(connection, records, upkeep)),
+    emergencies: bindMethods(new Emergencies(connection, records, upkeep, checkpoints)),
     erasure: bindMethods(new Erasure(connection, upkeep, () => client)),
     files: bindMethods(files),
     guardians: bindMethods(new Guardians(connection, keyrings)),
@@ -346,6 +358,7 @@ function recordsWithUpkeep(
     connection,
     keyrings,
     records,
+    chart: (patient) => client().chart({ patient }).records,
     uploader,
   });
   keyrings.afterRenewal((patient, options) => upkeep.afterRenewal(patient, options));

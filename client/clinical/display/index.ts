@@ -15,8 +15,17 @@ export {
   ALLERGY_KEYWORDS,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
+  KEY_INFORMATION_SECTIONS,
   type KeyInformationSectionId,
 } from './summary/sections.ts';
+export {
+  affectsHistory,
+  HISTORY_REASONS,
+  ownNamesOf,
+  referredNamesOf,
+  splitHistory,
+  type HistoryCount,
+} from './summary/history.ts';
 export { summaryQuotes, xmlOriginalsOf } from './summary/document-sections.ts';
 export {
   headPhrase,

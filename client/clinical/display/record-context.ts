@@ -6,6 +6,7 @@ import { Subjects, type SubjectsInit } from '../identity/subjects.ts';
 import { findVersions } from '../identity/versions.ts';
 import { resourceTypeOf, textOf, type JsonObject, type Resource } from '../resource.ts';
 import { patientLimitsIn, type PatientLimits } from '../vitals/urgent-limits.ts';
+import type { HistoryCount } from './summary/history.ts';
 
 export { isSamePerson } from '../identity/people.ts';
 export { resourceSubject } from '../identity/reference.ts';
@@ -26,6 +27,8 @@ export interface RecordContext {
   /** Whose record it is; null when no Patient in it says so. */
   readonly patient: Resource | null;
   readonly resources: readonly Resource[];
+  /** Counts of further entries that are not among `resources`, because the key information only counts them. */
+  readonly history?: readonly HistoryCount[] | undefined;
   /** The patient's own urgent limits. */
   readonly limits: PatientLimits;
   /** The patient's date of birth, as a FHIR date. A reader may know it without having her Patient resource. */
@@ -49,7 +52,7 @@ export interface RecordContext {
   doubtsAbout(resource: JsonObject): IdentityDoubts;
 }
 
-export interface RecordContextInit extends SubjectsInit {
+export interface RecordContextInit extends SubjectsInit, Pick<RecordContext, 'history'> {
   readonly nowMs: number;
   readonly language?: string;
   /** Resources by the full URL that a document gives them, beside the one in their origin. */
@@ -75,6 +78,7 @@ export function createRecordContext(resources: readonly unknown[], init: RecordC
   return {
     patient: subjects.patient,
     resources: all,
+    history: init.history,
     limits: patientLimitsIn(all),
     birthDate: textOf(subjects.patient?.['birthDate']),
     language: init.language ?? 'en',

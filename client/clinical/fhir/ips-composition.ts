@@ -3,6 +3,7 @@ import {
   createRecordContext,
   ENGLISH_DISPLAY_MESSAGES,
   patientSummarySections,
+  type HistoryCount,
   type SummarySection,
 } from '../display/index.ts';
 import { CODED_ENTRIES, SUMMARY_NOTE_CLASSES } from '../display/summary/document-sections.ts';
@@ -131,6 +132,8 @@ export interface SummaryInit {
   readonly entries: readonly SummaryEntry[];
   /** How many findings the whole record has, if `entries` holds only the newest. */
   readonly findings?: FindingCounts;
+  /** Counts of older entries that `entries` leaves out. */
+  readonly history?: readonly HistoryCount[] | undefined;
 }
 
 /**
@@ -148,6 +151,7 @@ export function composeSummary(init: SummaryInit): {
     nowMs: init.timeMs,
     urls,
     known: init.patient.resource,
+    history: init.history,
   });
   const sections = patientSummarySections(context, ENGLISH_DISPLAY_MESSAGES, init.findings).map(
     (section) => ({

@@ -29,6 +29,19 @@ export interface Disclosure {
   readonly isExport?: boolean;
 }
 
+/** A symbol survives the copying of options, and stays out of their public type. */
+const OWN_RECORDS = Symbol('own records');
+type OwnRecordOptions = CallOptions & { readonly [OWN_RECORDS]?: ReadonlySet<string> };
+
+/** For upkeep that shows nothing to anybody: reading back what this client wrote needs no audit line. */
+export function withOwnRecords(options: CallOptions, written: readonly Pick<Hit, 'recordId'>[]): CallOptions {
+  const extended: OwnRecordOptions = {
+    ...options,
+    [OWN_RECORDS]: new Set(written.map(({ recordId }) => toHex(recordId))),
+  };
+  return extended;
+}
+
 /**
  * The audit lines for reading somebody else's record with one's own keys. A caller releases nothing before the method has
  * resolved: then the line is committed or, while the network cannot commit, in the durable `ReportQueue`.
@@ -53,7 +66,10 @@ export class AccessReports {
   /** @throws ClientError */
   async opened(records: readonly ReportedRecord[], options: CallOptions): Promise<void> {
     if (options.reports === 'on-disclosure') return;
-    const foreign = records.filter(({ patient }) => !this.#isOwn(patient));
+    const written = (options as OwnRecordOptions)[OWN_RECORDS];
+    const foreign = records.filter(
+      ({ patient, recordId }) => !this.#isOwn(patient) && !written?.has(toHex(recordId)),
+    );
     const nowMs = this.#connection.clock.now();
     await this.#secure(reportsOf(foreign, 'open'), options);
     this.#remember(

@@ -2,6 +2,7 @@
 import { equalBytes, toHex } from '#crypto';
 import { readRecord, stateKeys } from '#consensus/ledger';
 import { ClientError } from '#node/api';
+import type { Checkpoint, Checkpoints, CheckpointState } from '../checkpoint/checkpoints.ts';
 import type { PhrClient } from '../client.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { withTextMatches } from '../search/document-text.ts';
@@ -13,6 +14,9 @@ import { ShareSource } from './share-source.ts';
 import type { ChartSource, FoundRecords, OpenedRecords, RecordQuery } from './source.ts';
 import { correctionChains, isReplaced, successorOf } from './versions.ts';
 
+/** Tells the upkeep of the emergency summary which chart has a patient's key information open. */
+export type ChartBorrower = (patient: Uint8Array, chart: ChartRecords) => void;
+
 /** Finds and opens records of all versions, for programs that page through a long chart or show its history. */
 export class ChartRecords {
   readonly source: ChartSource;
@@ -21,9 +25,14 @@ export class ChartRecords {
   readonly #client: PhrClient;
   readonly #opened = new Map<string, OpenedRecord>();
   readonly #sharedOpenings = new SerialQueue();
+  readonly #borrower: ChartBorrower | undefined;
   #term: number | undefined;
+  /** The height of a checkpoint that the whole chart contradicted. */
+  #distrustedHeight: number | undefined;
+  #hasWholeLog = false;
 
-  constructor(client: PhrClient, source: ChartSource) {
+  constructor(client: PhrClient, source: ChartSource, borrower?: ChartBorrower) {
+    this.#borrower = borrower;
     this.#client = client;
     this.source = source;
     this.share = source instanceof ShareSource ? source : undefined;
@@ -64,8 +73,46 @@ export class ChartRecords {
 
   async #search(query: RecordQuery, options: CallOptions): Promise<FoundRecords> {
     const found = await this.source.search(query, options);
+    this.#hasWholeLog ||= query.sinceMs === undefined && query.isFirstLook !== true;
     for (const { previous, recordId } of found.hits) if (previous) this.noteCorrection(previous, recordId);
     return found;
+  }
+
+  /** Returns the chart's checkpoint and what the ledger says about it. A delegate never gets one. */
+  async checkpointState(options: CallOptions = {}): Promise<CheckpointState | undefined> {
+    if (this.share) return undefined;
+    try {
+      const state = await this.#client.checkpoints.load(await this.source.patient(options), options);
+      return state.checkpoint?.height === this.#distrustedHeight
+        ? { ...state, checkpoint: undefined }
+        : state;
+    } catch (error) {
+      if (error instanceof ClientError && error.code === 'no-access') return undefined;
+      throw error;
+    }
+  }
+
+  /** See `Checkpoints.hits`. */
+  async listed(...args: Parameters<Checkpoints['hits']>): Promise<Hit[] | undefined> {
+    return await this.#client.checkpoints.hits(...args);
+  }
+
+  /** See `Checkpoints.save`. */
+  async saveCheckpoint(
+    contents: Parameters<Checkpoints['save']>[1],
+    options: CallOptions = {},
+  ): Promise<void> {
+    await this.#client.checkpoints.save(await this.source.patient(options), contents, options);
+  }
+
+  /** Makes this chart treat a checkpoint as absent. */
+  distrust({ height }: Checkpoint): void {
+    this.#distrustedHeight = height;
+  }
+
+  /** Lets the emergency summary be written from this cache, instead of opening the same records again. */
+  async lend(options: CallOptions = {}): Promise<void> {
+    if (!this.share) this.#borrower?.(await this.source.patient(options), this);
   }
 
   /** Adds long documents that have the words only in their text. A delegate's are not opened, because each costs an access. */
@@ -145,8 +192,11 @@ export class ChartRecords {
   async #locate(id: Uint8Array, options: CallOptions): Promise<Hit[]> {
     const known = this.opened.get(toHex(id));
     // The ledger does not know a record's compartment, so only a search can tell it.
-    if (!known) return (await this.find({}, options)).hits.filter(({ recordId }) => equalBytes(recordId, id));
+    const search = async (query: RecordQuery): Promise<Hit[]> =>
+      (await this.find(query, options)).hits.filter(({ recordId }) => equalBytes(recordId, id));
+    if (!known && (this.share || this.#hasWholeLog)) return await search({});
     const entry = readRecord((await this.#client.read([stateKeys.record(id)], options)).get, id);
+    if (!known) return await search({ ...(entry && { sinceMs: entry.timeMs }) });
     if (entry?.erasedHeight === null) return [{ ...known.hit, amendedBy: entry.amendedBy }];
     this.#opened.delete(toHex(id));
     return [];

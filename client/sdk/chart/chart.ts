@@ -1,5 +1,6 @@
 import { at, type ImportOverview } from '#client/clinical';
 import { ClientError } from '#node/api';
+import { updateCheckpoint, type KeyInformationOptions } from '../checkpoint/upkeep.ts';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { createResource, isId, type FilingOptions, type ResourceInput } from '../records/resources.ts';
@@ -71,15 +72,26 @@ export class Chart {
   }
 
   /**
-   * Returns the allergies, medicines, conditions, directives and other key information that hold today.
+   * Returns the allergies, medicines, conditions, directives and other key information that hold today. For a long chart it
+   * opens only the records that the checkpoint lists, and those written since; see `updateCheckpoint`.
    *
    * @example
    * const { sections, complete } = await chart.keyInformation();
    * for (const { id, lines } of sections) console.log(id, lines);
    */
-  async keyInformation(options: CallOptions = {}): Promise<KeyInformation> {
+  async keyInformation(options: KeyInformationOptions = {}): Promise<KeyInformation> {
     await checkShare(this.#context, options);
     return await readKeyInformation(this.#context, options);
+  }
+
+  /**
+   * Writes the chart's checkpoint, a sealed table of contents that spares later readers its history, if the chart is long
+   * and that is missing or behind. The pages and the upkeep of the emergency summary do this by themselves. It does nothing
+   * for a reader who lacks any key, or before version 5 of the ledger's rules. `isForced` writes one for a short chart too.
+   * @returns whether it wrote one
+   */
+  async updateCheckpoint(options: CallOptions & { readonly isForced?: boolean } = {}): Promise<boolean> {
+    return await updateCheckpoint(this.records, options);
   }
 
   /**

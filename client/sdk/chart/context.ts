@@ -4,7 +4,7 @@ import type { PhrClient } from '../client.ts';
 import { isId, resolvePatient } from '../records/resources.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { ChartRecords } from './chart-records.ts';
+import { ChartRecords, type ChartBorrower } from './chart-records.ts';
 import { ShareSource } from './share-source.ts';
 import { keyHolderSource, type ChartSource } from './source.ts';
 
@@ -29,14 +29,19 @@ export interface ChartContext {
 const invalid = (what: string): ClientError => new ClientError('input-invalid', { what });
 
 /** @throws ClientError `input-invalid` */
-export function createChartContext(client: PhrClient, target: ChartTarget, now: () => number): ChartContext {
+export function createChartContext(
+  client: PhrClient,
+  target: ChartTarget,
+  now: () => number,
+  borrower?: ChartBorrower,
+): ChartContext {
   const given = Object.entries(target).filter(([, id]) => id !== undefined);
   if (given.length > 1 || given.some(([name]) => !['patient', 'grant', 'emergency'].includes(name)))
     throw invalid('give one of { patient }, { grant } or { emergency }');
   for (const [name, id] of given) if (!isId(id)) throw invalid(`${name} must be an id of 32 bytes`);
   return {
     client,
-    records: new ChartRecords(client, sourceOf(client, target, now)),
+    records: new ChartRecords(client, sourceOf(client, target, now), target.emergency ? undefined : borrower),
     emergency: target.emergency,
     now,
   };

@@ -8,13 +8,13 @@ import {
   monthAt,
   PERIOD_ALL,
 } from '#client/clinical';
+import { KEY_INFORMATION_QUERY } from '../checkpoint/key-records.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { monthsUntil } from '../sharing/grant-issuer.ts';
 import { scopeOf } from '../sharing/scope.ts';
 import type { GrantInit } from '../sharing/sharing.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartContext } from './context.ts';
-import { KEY_INFORMATION_QUERY } from './key-information.ts';
 import type { ShareInit } from './share.ts';
 import { buildDisplayContext, currentRecords, isReplaced, parseRecordResource } from './versions.ts';
 

@@ -6,7 +6,10 @@ import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 
 /** A search by tags. Without `categories` or `months` it covers all that the reader can open. */
-export interface RecordQuery extends Pick<SearchInit, 'anyOf' | 'isByPeople' | 'sinceMs' | 'isFirstLook'> {
+export interface RecordQuery extends Pick<
+  SearchInit,
+  'anyOf' | 'isByPeople' | 'sinceMs' | 'isFirstLook' | 'completeFromHeight'
+> {
   readonly categories?: readonly string[];
   readonly months?: readonly string[];
   /** Keywords that must all match. */

@@ -69,7 +69,10 @@ export function currentRecords<T extends RecordContent>(
 export function buildDisplayContext(
   records: readonly OpenedRecord[],
   known: Resource | undefined,
-  init: { readonly nowMs?: number; readonly urls?: ReadonlyMap<string, Resource> } = {},
+  init: { readonly nowMs?: number; readonly urls?: ReadonlyMap<string, Resource> } & Pick<
+    RecordContext,
+    'history'
+  > = {},
 ): RecordContext {
   return createRecordContext(unreplacedResources(records), {
     nowMs: Date.now(),

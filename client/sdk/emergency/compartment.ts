@@ -1,4 +1,5 @@
 /** The compartment that holds a patient's emergency summary, and what a doctor gets from opening it. */
+import type { ChartRecords } from '../chart/chart-records.ts';
 import type { Connection } from '../connection.ts';
 import type { Keyrings } from '../keyring/keyring.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
@@ -29,6 +30,7 @@ export interface EmergencyDependencies {
   readonly connection: Connection;
   readonly keyrings: Keyrings;
   readonly records: Pick<Records, 'search' | 'openAll'>;
+  readonly chart: (patient: Uint8Array) => ChartRecords;
   /** Writes under the keys that are loaded, and sets off no further steps. */
   readonly uploader: Pick<Uploader, 'upload'>;
 }

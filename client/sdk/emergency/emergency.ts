@@ -12,6 +12,7 @@ import {
   type EmergencyVerdict,
 } from '#consensus/ledger';
 import { ClientError } from '#node/api';
+import type { Checkpoints } from '../checkpoint/checkpoints.ts';
 import type { Connection } from '../connection.ts';
 import { readCountedList, type NewestItems } from '../ledger/counted-list.ts';
 import type { Records } from '../records/records.ts';
@@ -33,11 +34,18 @@ import { unusualEmergencies, type UnusualEmergencyReport } from './unusual.ts';
 export class Emergencies {
   readonly #connection: Connection;
   readonly #records: Records;
+  readonly #checkpoints: Checkpoints;
   readonly #upkeep: EmergencySummaryUpdater;
   /** Reasons that were opened, by emergency: each is read once. */
   readonly #reasons = new Map<string, EmergencyReasonText>();
 
-  constructor(connection: Connection, records: Records, upkeep: EmergencySummaryUpdater) {
+  constructor(
+    connection: Connection,
+    records: Records,
+    upkeep: EmergencySummaryUpdater,
+    checkpoints: Checkpoints,
+  ) {
+    this.#checkpoints = checkpoints;
     this.#records = records;
     this.#connection = connection;
     this.#upkeep = upkeep;
@@ -135,7 +143,8 @@ export class Emergencies {
     if (!isSameId(care?.emergency, found.sharing))
       return await openDeposit(this.#connection, found, keywords, options);
     if (found.phase !== 'open') throw new ClientError('no-access', { what: 'emergency not open' });
-    return await openSummaryScope(this.#connection, this.#records, { patient, keywords }, options);
+    const parts = { connection: this.#connection, records: this.#records, checkpoints: this.#checkpoints };
+    return await openSummaryScope(parts, { patient, keywords }, options);
   }
 
   /** Lists the emergencies that the caller must know about or act on, newest first. */

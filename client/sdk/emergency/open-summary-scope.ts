@@ -1,22 +1,32 @@
 /** Opens an emergency under the network key, where the doctor reads the summary scope like any other reader. */
+import type { Checkpoints } from '../checkpoint/checkpoints.ts';
+import { withStateCache } from '../checkpoint/lists.ts';
 import type { Connection } from '../connection.ts';
 import type { Records } from '../records/records.ts';
+import type { SearchResult } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyOpening } from './compartment.ts';
 import { SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
-import { readSummaryState } from './summary-audience.ts';
+import { readSummaryState, type SummaryState } from './summary-audience.ts';
 import { readSummaryStatus } from './summary-status.ts';
+
+interface Parts {
+  readonly connection: Connection;
+  readonly records: Records;
+  readonly checkpoints: Checkpoints;
+}
 
 /**
  * The stored summary still matters, because it quotes what lies outside the scope, such as a blood group or an implant. Where
  * it is behind, the allergies, medicines and conditions that were written since come with it.
  */
 export async function openSummaryScope(
-  connection: Connection,
-  records: Records,
+  parts: Parts,
   { patient, keywords }: { readonly patient: Uint8Array; readonly keywords: string | readonly string[] },
-  options: CallOptions,
+  given: CallOptions,
 ): Promise<EmergencyOpening> {
+  const { connection, records } = parts;
+  const options = withStateCache(given);
   const [summary, access] = await Promise.all([
     readSummaryStatus(connection, patient, options),
     readSummaryState(connection, patient, 0, options),
@@ -24,7 +34,10 @@ export async function openSummaryScope(
   const { category } = EMERGENCY_COMPARTMENT;
   const categories =
     summary === 'current' ? [category] : [category, 'demographics', ...SUMMARY_SOURCE_CATEGORIES];
-  const found = await records.search({ patient, categories, keywords }, options);
+  const isAll = [keywords].flat().every((one) => one === '*');
+  const found =
+    (isAll && access && (await searchSinceCheckpoint(parts, access, categories, options))) ||
+    (await records.search({ patient, categories, keywords }, options));
   const coveredHeight = access?.coverage?.height ?? 0;
   const hits = found.hits.filter(
     ({ amendedBy, compartment, height }) =>
@@ -32,10 +45,34 @@ export async function openSummaryScope(
   );
   return {
     records: await records.openAll(hits, options),
-    complete: summary === 'current' && found.complete && [keywords].flat().every((one) => one === '*'),
+    complete: summary === 'current' && found.complete && isAll,
     summary,
     receipts: [],
     liars: [],
     refusals: [],
   };
+}
+
+/** Undefined unless the summary was confirmed for all that came before the checkpoint, and the checkpoint leads to it. */
+async function searchSinceCheckpoint(
+  { records, checkpoints }: Parts,
+  { patient, coverage }: SummaryState,
+  categories: readonly string[],
+  options: CallOptions,
+): Promise<Pick<SearchResult, 'hits' | 'complete'> | undefined> {
+  const { checkpoint } = await checkpoints.load(patient, options);
+  if (checkpoint === undefined || coverage === undefined || coverage.byPeople < checkpoint.byPeople)
+    return undefined;
+  // An allergy can be filed under any month, unlike a summary or an emergency note.
+  const window = { sinceMs: checkpoint.timeMs + 1, isFiledNow: categories.length === 1 };
+  const found = await records.search({ patient, categories, keywords: '*', ...window }, options);
+  const listed = await checkpoints.hits(checkpoint, { list: 'emergency', since: found.hits }, options);
+  const hits = [...found.hits, ...(listed ?? [])];
+  const hasSummary = hits.some(
+    ({ compartment: { category, period }, amendedBy }) =>
+      category === EMERGENCY_COMPARTMENT.category &&
+      period === EMERGENCY_COMPARTMENT.period &&
+      amendedBy === null,
+  );
+  return listed && hasSummary ? { hits, complete: found.complete } : undefined;
 }

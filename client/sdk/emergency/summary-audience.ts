@@ -2,15 +2,17 @@
 import {
   isSameId,
   readCare,
+  readCheckpoint,
   readKitSerial,
   readSharing,
   readSummaryCoverage,
-  readWriters,
+  readRecordCounts,
   runningPeriods,
   stateKeys,
   type Get,
   type SummaryCoverage,
 } from '#consensus/ledger';
+import { checkpointKeys, isCheckpointBehind } from '../checkpoint/checkpoints.ts';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import type { EmergencyDependencies } from './compartment.ts';
@@ -42,7 +44,10 @@ export interface SummaryState {
   readonly audience: SummaryAudience;
   /** Undefined unless it was confirmed for the present emergency access. */
   readonly coverage: SummaryCoverage | undefined;
-  readonly writers: readonly Uint8Array[];
+  /** Undefined until her first record under version 5 of the rules. */
+  readonly counts: Pick<SummaryCoverage, 'byPeople' | 'byDevices'> | undefined;
+  readonly hasCheckpoint: boolean;
+  readonly isCheckpointBehind: boolean;
 }
 
 export const summaryStateKeys = (patient: Uint8Array, knownSerial: number): Uint8Array[] => [
@@ -52,7 +57,7 @@ export const summaryStateKeys = (patient: Uint8Array, knownSerial: number): Uint
   stateKeys.kitSince(patient, knownSerial),
   stateKeys.rules(),
   stateKeys.summaryCoverage(patient),
-  stateKeys.writers(patient),
+  ...checkpointKeys(patient),
 ];
 
 /** Undefined if nobody needs a summary. One request, unless a deposit exists and `knownSerial` is not the newest. */
@@ -77,7 +82,9 @@ export async function readSummaryState(
     patient,
     audience,
     coverage: isCovered ? coverage : undefined,
-    writers: readWriters(get, patient),
+    counts: readRecordCounts(get, patient),
+    hasCheckpoint: readCheckpoint(get, patient) !== undefined,
+    isCheckpointBehind: isCheckpointBehind(get, patient),
   };
 }
 

@@ -9,6 +9,7 @@ import {
   summaryQuotes,
   textOf,
   withOrigin,
+  type HistoryCount,
   type JsonObject,
   type Resource,
   type SummaryEntry,
@@ -16,6 +17,7 @@ import {
 import { isOwner } from '../people/owner-resource.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { QueuedRecord, UploadRecord } from '../records/seal-and-upload.ts';
+import type { Hit } from '../search/search.ts';
 import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 
 /** A search takes a word with a colon as one. */
@@ -66,6 +68,8 @@ export interface SummaryInit {
   readonly patient: Uint8Array;
   /** The newest versions of the records with key information. */
   readonly sources: readonly OpenedRecord[];
+  /** Counts of the sources that a checkpoint leaves out. */
+  readonly history?: readonly HistoryCount[] | undefined;
   /** False when there may be others that this client cannot find. */
   readonly isComplete: boolean;
   readonly before: OpenedRecord | undefined;
@@ -88,8 +92,12 @@ export function nextSummary(init: SummaryInit): UploadRecord | undefined {
   // Counts and "none known" are only in the text, and only a client that sees the whole record can tell them.
   const isReworded = before !== undefined && textsOf(before.resource) !== textsOf(resource);
   if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
-  return summaryRecord(resource, before);
+  return summaryRecord(resource, before?.hit);
 }
+
+/** The summary that replaces one which is known to be outdated. @throws RecordsError `profile-violated` */
+export const replacingSummary = (init: Omit<SummaryInit, 'before'>, outdated: Hit): UploadRecord =>
+  summaryRecord(compose({ ...init, before: undefined }), outdated);
 
 /**
  * The summary without the records that have these hex ids. Undefined if `before` has an entry from a record that this
@@ -109,20 +117,20 @@ export function summaryWithout(init: SummaryInit, ids: ReadonlySet<string>): Upl
   const hasOwner = erased
     .flatMap((one) => entryOf(one) ?? [])
     .some(({ resource }) => isOwner(resource, init.patient));
-  return summaryRecord(compose({ ...init, sources, before: hasOwner ? undefined : before }), before);
+  return summaryRecord(compose({ ...init, sources, before: hasOwner ? undefined : before }), before?.hit);
 }
 
-function summaryRecord(resource: Uint8Array, before: OpenedRecord | undefined): UploadRecord {
+function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRecord {
   return {
     resource,
     category: EMERGENCY_COMPARTMENT.category,
     month: EMERGENCY_COMPARTMENT.period,
     keywords: ['type:bundle', SUMMARY_KEYWORD],
-    ...(before && { amends: { recordId: before.hit.recordId, header: before.hit.header } }),
+    ...(before && { amends: { recordId: before.recordId, header: before.header } }),
   };
 }
 
-function compose({ patient, sources, before, timeMs }: SummaryInit): Uint8Array {
+function compose({ patient, sources, history, before, timeMs }: SummaryInit): Uint8Array {
   const entries = sources.flatMap((record) => entryOf(record) ?? []);
   const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
   const owner = entries.find(({ resource }) => isOwner(resource, patient)) ?? {
@@ -135,6 +143,7 @@ function compose({ patient, sources, before, timeMs }: SummaryInit): Uint8Array 
     patient: owner,
     author: owner.fullUrl,
     timeMs,
+    history,
     entries: entries.filter((entry) => entry !== owner),
   });
 }

@@ -1,5 +1,11 @@
 /** Whether a patient's emergency summary has kept up with her record. Everything here is proven state; it takes no keys. */
-import { readNextSequence, readPerson, stateKeys, type SummaryCoverage } from '#consensus/ledger';
+import {
+  readNextSequence,
+  readPerson,
+  readWriters,
+  stateKeys,
+  type SummaryCoverage,
+} from '#consensus/ledger';
 import type { Connection } from '../connection.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { readSummaryState, type SummaryState } from './summary-audience.ts';
@@ -19,9 +25,11 @@ export type RecordCounts = Pick<SummaryCoverage, 'byPeople' | 'byDevices'>;
 /** How many records were ever anchored for the patient. */
 export async function countRecords(
   { state }: Connection,
-  { patient, writers }: SummaryState,
+  { patient, counts: known }: SummaryState,
   options: CallOptions,
 ): Promise<RecordCounts> {
+  if (known !== undefined) return known;
+  const writers = readWriters((await state.read([stateKeys.writers(patient)], options)).get, patient);
   const counts = { byPeople: 0, byDevices: 0 };
   if (writers.length === 0) return counts;
   const keys = writers.flatMap((writer) => [stateKeys.lane(patient, writer), stateKeys.person(writer)]);

@@ -7,6 +7,8 @@
 import { toHex } from '#crypto';
 import { EMERGENCY_READER } from '#consensus/ledger';
 import { RecordsError } from '#client/clinical';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import { updateCheckpoint } from '../checkpoint/upkeep.ts';
 import type { QueuedRecord, UploadedRecord, UploadInit } from '../records/seal-and-upload.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
@@ -22,6 +24,15 @@ import { SummaryWriter } from './summary-writer.ts';
 const ROUNDS_MAX = 6;
 /** What the ledger says when another reader was faster. */
 const CONFLICT_CODES = ['previous-amended', 'kit-serial-wrong', 'sharing-off'] as const;
+
+/** What one update knows and finds out. */
+interface Update {
+  /** The records that the caller has just written. */
+  readonly uploaded: readonly UploadedRecord[];
+  /** Those of them that count as written although they cannot change the summary: all or none. */
+  readonly unrelated: readonly UploadedRecord[];
+  isCheckpointDue: boolean;
+}
 
 type DeferredStep = (options: CallOptions) => Promise<void>;
 
@@ -41,6 +52,11 @@ export class EmergencySummaryUpdater {
     this.#writer = new SummaryWriter(parts);
   }
 
+  /** See `ChartRecords.lend`. */
+  borrow(patient: Uint8Array, chart: ChartRecords): void {
+    this.#writer.use(patient, chart);
+  }
+
   /** Runs a task that replaces a patient's emergency access, which an automatic renewal would only duplicate. */
   async withoutRenewals<T>(patient: Uint8Array, task: () => Promise<T>): Promise<T> {
     this.#off.delete(toHex(patient));
@@ -54,7 +70,7 @@ export class EmergencySummaryUpdater {
 
   /** Writes the summary for somebody who has just been given access to it. The patient's keys must be loaded. */
   async afterNewAudience(patient: Uint8Array, options: CallOptions): Promise<void> {
-    await bestEffort(this.#update(patient, [], options));
+    await bestEffort(this.#update(patient, options));
   }
 
   /** See `Emergencies.allow`. */
@@ -77,7 +93,7 @@ export class EmergencySummaryUpdater {
     await step?.(options);
     if ((await this.#read(patient, options)) === undefined) return;
     await this.parts.keyrings.loadToSeal(patient, options);
-    await this.#update(patient, [], options);
+    await this.#update(patient, options);
   }
 
   /** Follow-up step of `Keyrings`: renews emergency access that a new generation has outdated. */
@@ -87,7 +103,7 @@ export class EmergencySummaryUpdater {
     this.#off.delete(name);
     const state = await this.#read(patient, options);
     if (state === undefined) this.#off.add(name);
-    else if (state.audience.isOutdated) await bestEffort(this.#update(patient, [], options));
+    else if (state.audience.isOutdated) await bestEffort(this.#update(patient, options));
   }
 
   async afterUpload(
@@ -97,7 +113,8 @@ export class EmergencySummaryUpdater {
   ): Promise<void> {
     const { patient, records } = init;
     if (options.summary === 'later' || this.#off.has(toHex(patient)) || records.every(isFilePart)) return;
-    await bestEffort(this.#update(patient, records.some(mayChangeSummary) ? [] : uploaded, options));
+    const unrelated = records.some(mayChangeSummary) ? [] : uploaded;
+    await bestEffort(this.#update(patient, options, { uploaded, unrelated }));
   }
 
   /** Leaves the last step of a run of erasures to the next `refresh`. */
@@ -123,21 +140,28 @@ export class EmergencySummaryUpdater {
     }
   }
 
-  /** @param unrelated records just written that cannot change the summary */
-  #update(patient: Uint8Array, unrelated: readonly UploadedRecord[], given: CallOptions): Promise<void> {
+  #update(
+    patient: Uint8Array,
+    given: CallOptions,
+    written?: Pick<Update, 'uploaded' | 'unrelated'>,
+  ): Promise<void> {
     // The caller's progress is about its own records, and what it has cached of the state is too old here.
     const { onProgress: _progress, known: _known, ...options } = given;
     return this.inTurn(patient, async () => {
       const { keyrings } = this.parts;
       if (keyrings.remembered(patient).seeds.length === 0 || keyrings.status(patient).cannotRenew) return;
+      const update: Update = { uploaded: [], unrelated: [], ...written, isCheckpointDue: false };
       for (let round = 1; round <= ROUNDS_MAX; round += 1) {
         try {
           const state = await this.#read(patient, options);
           if (state === undefined) return;
           const isChanged = state.audience.isOutdated
             ? await this.#renew(state, options)
-            : await this.#updateSummary(state, unrelated, options);
-          if (!isChanged) return;
+            : await this.#updateSummary(state, update, options);
+          if (isChanged) continue;
+          if (state.isCheckpointBehind || (update.isCheckpointDue && state.hasCheckpoint))
+            await updateCheckpoint(this.#writer.chartOf(patient), options);
+          return;
         } catch (error) {
           if (!isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
         }
@@ -154,11 +178,8 @@ export class EmergencySummaryUpdater {
   }
 
   /** True when it confirmed the summary, and somebody else may have written meanwhile. */
-  async #updateSummary(
-    state: SummaryState,
-    unrelated: readonly UploadedRecord[],
-    options: CallOptions,
-  ): Promise<boolean> {
+  async #updateSummary(state: SummaryState, update: Update, options: CallOptions): Promise<boolean> {
+    const { uploaded, unrelated } = update;
     const { patient, audience, coverage } = state;
     const sharing = audience.isConfirmable ? audience.emergencyAccess : undefined;
     if (sharing === undefined && unrelated.length > 0) return false;
@@ -175,7 +196,8 @@ export class EmergencySummaryUpdater {
       }
     }
     const prepared = await audience.prepare(this.parts, options);
-    const { written, isComplete } = await this.#writer.write(patient, options);
+    const { written, isComplete, isCheckpointDue } = await this.#writer.write(patient, uploaded, options);
+    update.isCheckpointDue = isCheckpointDue;
     if (sharing === undefined || !isComplete) return false;
     await this.#confirm({ patient, sharing }, counts, prepared + written, options);
     return status === 'behind';

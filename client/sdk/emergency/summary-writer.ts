@@ -1,38 +1,57 @@
 import { toHex } from '#crypto';
 import { readRestartHeight, stateKeys } from '#consensus/ledger';
-import { CATEGORIES, KEY_INFORMATION_CATEGORIES, KEY_INFORMATION_KEYWORDS } from '#client/clinical';
+import { withOwnRecords } from '../audit/access-reports.ts';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import { isReplaced, parseRecordResource } from '../chart/versions.ts';
+import { findSources, readThroughCheckpoint, resourcesOf } from '../checkpoint/key-records.ts';
+import { findListed, withStateCache } from '../checkpoint/lists.ts';
+import { uniqueBy } from '../collections.ts';
+import { isOwner } from '../people/owner-resource.ts';
 import { findDocumentOriginals } from '../records/document-originals.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
-import type { UploadRecord } from '../records/seal-and-upload.ts';
-import type { Hit, SearchInit, SearchResult } from '../search/search.ts';
+import type { UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
+import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from './compartment.ts';
 import {
   isOmittedFromSummary,
   newestSummary,
   nextSummary,
+  replacingSummary,
   SUMMARY_KEYWORD,
   SUMMARY_SOURCE_CATEGORIES,
   summaryWithout,
   type SummaryInit,
 } from './summary-document.ts';
 
-/** A hospital stay leaves thousands of these, and a summary shows none. */
-const SINGLE_DOSES = ['type:medicationadministration'];
+const OWN_RECORDS_MAX = 1_000;
 
-type SourceQuery = Pick<SearchInit, 'anyOf' | 'completeFromHeight'> & {
-  categories: readonly string[];
-  keywords?: string;
-};
+/** What a summary is made from, and the summaries that it may replace. */
+interface SummarySources extends Omit<SummaryInit, 'before'> {
+  readonly summaries: readonly Hit[];
+  readonly isCheckpointDue: boolean;
+}
 
 /** Reads a patient's key information and writes her emergency summary anew when that has changed. */
 export class SummaryWriter {
   readonly #parts: EmergencyDependencies;
-  /** The records behind the last summary, by id, so that the next change opens only what is new. */
-  #opened = new Map<string, OpenedRecord>();
+  /** The chart whose key information was read last. Its cache lets the next change open only what is new. */
+  #last: { readonly patient: string; readonly chart: ChartRecords } | undefined;
+  /** The newest sources that this client wrote itself. */
+  #own: readonly UploadedRecord[] = [];
 
   constructor(parts: EmergencyDependencies) {
     this.#parts = parts;
+  }
+
+  use(patient: Uint8Array, chart: ChartRecords): void {
+    this.#last = { patient: toHex(patient), chart };
+  }
+
+  chartOf(patient: Uint8Array): ChartRecords {
+    const chart = this.#last?.patient === toHex(patient) ? this.#last.chart : this.#parts.chart(patient);
+    this.use(patient, chart);
+    return chart;
   }
 
   /** Whether one of the patient's devices has keys to write allergies, medication or conditions. */
@@ -44,13 +63,32 @@ export class SummaryWriter {
   }
 
   /**
+   * @param uploaded what the caller has just written
    * @returns how many records it wrote, and whether the summary is now sure to leave nothing out
    * @throws ClientError, RecordsError
    */
-  async write(patient: Uint8Array, options: CallOptions): Promise<{ written: number; isComplete: boolean }> {
-    const init = await this.#read(patient, options);
-    const id = await this.#store(patient, nextSummary(init), options);
-    return { written: id ? 1 : 0, isComplete: init.isComplete && !init.sources.some(isOmittedFromSummary) };
+  async write(
+    patient: Uint8Array,
+    uploaded: readonly UploadedRecord[],
+    options: CallOptions,
+  ): Promise<{ written: number; isComplete: boolean; isCheckpointDue: boolean }> {
+    const chart = this.chartOf(patient);
+    this.#own = [...this.#own, ...uploaded].slice(-OWN_RECORDS_MAX);
+    const reading = withOwnRecords(withStateCache(options), this.#own);
+    const init =
+      (await this.#readSinceCheckpoint(patient, chart, reading)) ??
+      (await this.#readWhole(patient, chart, reading));
+    const [only, ...others] = init.summaries;
+    const summary =
+      only !== undefined && others.length === 0 && isSurelyOutdated(only, init)
+        ? replacingSummary(init, only)
+        : nextSummary({ ...init, before: newestSummary(await chart.open(init.summaries, reading)) });
+    const id = await this.#store(patient, summary, options);
+    return {
+      written: id ? 1 : 0,
+      isComplete: init.isComplete && !init.sources.some(isOmittedFromSummary),
+      isCheckpointDue: init.isCheckpointDue,
+    };
   }
 
   /** Writes a summary without these records and returns its id, or undefined if it would lose anything else. */
@@ -59,10 +97,11 @@ export class SummaryWriter {
     without: readonly Uint8Array[],
     options: CallOptions,
   ): Promise<Uint8Array | undefined> {
+    const [chart, reading] = [this.chartOf(patient), withStateCache(options)];
+    const init = await this.#readWhole(patient, chart, reading);
+    const before = newestSummary(await chart.open(init.summaries, reading));
     const ids = new Set(without.map((id) => toHex(id)));
-    const init = await this.#read(patient, options);
-    for (const id of ids) this.#opened.delete(id);
-    return await this.#store(patient, summaryWithout(init, ids), options);
+    return await this.#store(patient, summaryWithout({ ...init, before }, ids), options);
   }
 
   async #store(
@@ -75,54 +114,74 @@ export class SummaryWriter {
     );
   }
 
-  async #read(patient: Uint8Array, options: CallOptions): Promise<SummaryInit> {
-    // A patient who started a new record has given up the earlier one, so the summary covers the new record.
-    const { get } = await this.#parts.connection.state.read([stateKeys.keyringRestart(patient)], options);
-    const completeFromHeight = readRestartHeight(get, patient);
-    const find = (wanted: SourceQuery) => this.#find(patient, { ...wanted, completeFromHeight }, options);
-    const summaries = await find({ categories: [EMERGENCY_COMPARTMENT.category], keywords: SUMMARY_KEYWORD });
-    const byKeyword = await find({ categories: KEY_INFORMATION_CATEGORIES, anyOf: KEY_INFORMATION_KEYWORDS });
-    const byCategory = await find({ categories: SUMMARY_SOURCE_CATEGORIES });
-    const doses = new Set((await find({ categories: ['medication'], anyOf: SINGLE_DOSES })).hits.map(idOf));
-    const hits = [...byKeyword.hits, ...byCategory.hits.filter((hit) => !doses.has(idOf(hit)))];
-    const records = await this.#open([...summaries.hits, ...hits], options);
-    const originals = await findDocumentOriginals(records, async (query) => (await find(query)).hits);
-    const opened = [...records, ...(await this.#open(originals, options))];
-    this.#opened = new Map(opened.map((record) => [idOf(record.hit), record]));
-    const isSummary = ({ hit }: OpenedRecord): boolean =>
-      hit.compartment.category === EMERGENCY_COMPARTMENT.category;
-    const sources = opened.filter((record) => !isSummary(record));
-    const isComplete = summaries.complete && byKeyword.complete && byCategory.complete;
-    const before = newestSummary(opened.filter(isSummary));
-    return { patient, sources, isComplete, before, timeMs: this.#parts.connection.clock.now() };
-  }
-
-  async #find(
+  async #readSinceCheckpoint(
     patient: Uint8Array,
-    wanted: SourceQuery,
+    chart: ChartRecords,
     options: CallOptions,
-  ): Promise<Pick<SearchResult, 'hits' | 'complete'>> {
-    const isByPeople = !this.hasClinicalDevice(patient);
-    // A search of all categories is the quickest: it stops trying months as soon as every record is accounted for.
-    const categories = isByPeople ? CATEGORIES : wanted.categories;
-    const init = { patient, keywords: '*', ...wanted, isByPeople, categories };
-    const { hits, complete } = await this.#parts.records.search(init, options);
+  ): Promise<SummarySources | undefined> {
+    // A checkpoint leaves out streaming devices.
+    const reading = this.hasClinicalDevice(patient) ? undefined : await readThroughCheckpoint(chart, options);
+    if (reading?.complete !== true) return undefined;
+    const { hits, complete } = await findListed(chart, 'summaries', options);
     return {
-      hits: hits.filter(({ compartment }) => wanted.categories.includes(compartment.category)),
-      complete,
+      patient,
+      sources: newestFirst(reading.records),
+      history: reading.history,
+      summaries: hits.filter((hit) => !isReplaced(hit)),
+      isComplete: complete,
+      isCheckpointDue: reading.isCheckpointDue,
+      timeMs: this.#parts.connection.clock.now(),
     };
   }
 
-  /** Opens the newest versions among the hits, each once. */
-  async #open(hits: readonly Hit[], options: CallOptions): Promise<OpenedRecord[]> {
-    const newest = new Map(hits.filter(({ amendedBy }) => amendedBy === null).map((hit) => [idOf(hit), hit]));
-    const known = new Map([...this.#opened].filter(([id]) => newest.has(id)));
-    const fresh = [...newest.values()].filter((hit) => !known.has(idOf(hit)));
-    if (fresh.length > 0)
-      for (const record of await this.#parts.records.openAll(fresh, options))
-        known.set(idOf(record.hit), record);
-    return [...newest.keys()].flatMap((id) => known.get(id) ?? []);
+  async #readWhole(patient: Uint8Array, chart: ChartRecords, options: CallOptions): Promise<SummarySources> {
+    // A patient who started a new record has given up the earlier one, so the summary covers the new record.
+    const { get } = await this.#parts.connection.state.read([stateKeys.keyringRestart(patient)], options);
+    const scope = {
+      completeFromHeight: readRestartHeight(get, patient),
+      isByPeople: !this.hasClinicalDevice(patient),
+    };
+    const summaries = await chart.source.search(
+      { ...scope, categories: [EMERGENCY_COMPARTMENT.category], keywords: [SUMMARY_KEYWORD] },
+      options,
+    );
+    const { found } = await findSources(chart, 'key', scope, options);
+    const open = (hits: readonly Hit[]): Promise<OpenedRecord[]> =>
+      chart.open(
+        hits.filter((hit) => !isReplaced(hit)),
+        options,
+      );
+    const records = await open(found.hits);
+    const originals = await findDocumentOriginals(
+      records,
+      async (query) => (await chart.find({ ...scope, ...query }, options)).hits,
+    );
+    return {
+      patient,
+      sources: newestFirst(
+        uniqueBy([...records, ...(await open(originals))], ({ hit }) => toHex(hit.recordId)),
+      ),
+      summaries: summaries.hits.filter((hit) => !isReplaced(hit)),
+      isComplete: summaries.complete && found.complete,
+      isCheckpointDue: true,
+      timeMs: this.#parts.connection.clock.now(),
+    };
   }
 }
 
-const idOf = ({ recordId }: Hit): string => toHex(recordId);
+/** Both ways of reading must give one order, or the summary would change with the way. */
+const newestFirst = (records: readonly OpenedRecord[]): OpenedRecord[] =>
+  records.toSorted((a, b) => b.hit.height - a.hit.height || b.hit.sequence - a.hit.sequence);
+
+/** A summary quotes or counts every document, so after a new one it need not be opened to learn that it has changed. */
+const isSurelyOutdated = (summary: Hit, { patient, sources, isComplete }: SummarySources): boolean =>
+  isComplete &&
+  // Without a record of her details, they are copied from the earlier summary.
+  resourcesOf(sources).some((resource) => isOwner(resource, patient)) &&
+  sources.some(
+    (record) =>
+      record.hit.height > summary.height &&
+      record.hit.previous === null &&
+      record.origin === undefined &&
+      parseRecordResource(record)?.resourceType === 'DocumentReference',
+  );

@@ -112,8 +112,8 @@ export class CommittedKeyring implements KeyStore {
     this.#earlier = emptyKeyring(context.keyring.patient);
   }
 
-  get newest(): HeldGeneration | undefined {
-    return this.#loaded?.held.at(-1);
+  get held(): readonly HeldGeneration[] {
+    return this.#loaded?.held ?? [];
   }
 
   async load(proven: ProvenValues, seal: SealKeyPair, options: CallOptions): Promise<KeyringStatus> {
@@ -139,9 +139,9 @@ export class CommittedKeyring implements KeyStore {
     }
     [this.#access, this.#scope] = [access, access?.scope ?? this.#scope];
     // A team's boxes and rights change without a new sealing to people.
+    const newest = this.held.at(-1);
     const mayUnlockMore =
-      access?.scope !== undefined &&
-      (this.newest?.serial !== ledgerSerial || this.newest.scope !== access.scope);
+      access?.scope !== undefined && (newest?.serial !== ledgerSerial || newest.scope !== access.scope);
     const last = this.#loaded;
     const isCurrent =
       last !== undefined &&

@@ -87,7 +87,7 @@ export class GenerationLogs {
       lineCount += since.length;
       if (read.some(({ height }) => height < sinceHeight)) break;
       if (lineCount > LINES_MAX) return { sinceHeight, lines: [], isWhole: false };
-      [next, page] = [from, STATE_KEYS_MAX - 1];
+      [next, page] = [from, Math.min(2 * page, STATE_KEYS_MAX - 1)];
     }
     lines.push(...(known?.lines ?? []));
     const log = { sinceHeight, lines, isWhole: true, lineCount, serial, auditCount };

@@ -15,8 +15,8 @@ import type { HeldGeneration } from './generation-chain.ts';
 
 /** One patient's keys. */
 export interface KeyStore {
-  /** The newest committed generation that this client has. */
-  readonly newest: HeldGeneration | undefined;
+  /** The committed generations that this client has, oldest first. */
+  readonly held: readonly HeldGeneration[];
   /** Whether this client has seeds from before the first committed generation that other readers cannot get. */
   readonly hasUnsharedSeeds: boolean;
   /** State keys (hex) beyond `keyringKeys` that the last load needed. */

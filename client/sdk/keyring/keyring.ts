@@ -81,6 +81,7 @@ export class Keyrings {
   readonly #stores = new WeakMap<VaultKeyring, KeyStore>();
   /** The last load of each keyring. Loads take effect in the order of their calls, so keys never go back. */
   readonly #loads = new WeakMap<VaultKeyring, Promise<unknown>>();
+  readonly #loadedHeights = new WeakMap<VaultKeyring, number>();
   #isDevice: boolean | undefined;
   /** Whether the rules in force have `keyring.start`. */
   #canCommit = false;
@@ -163,10 +164,13 @@ export class Keyrings {
     const loaded = (before && snapshotOf(options)?.isOpen ? before.then(read) : read()).then(
       async (proven) => {
         await before;
+        // The values that a caller has cached may be older than those of the last load.
+        if (options.known && proven.height < (this.#loadedHeights.get(mine) ?? 0)) return;
         const role = self.length > 0 ? readPerson(proven.get, keys.id)?.role : undefined;
         if (role !== undefined) this.#isDevice = role === 'device';
         this.#canCommit = rulesAt(proven.get, proven.height + 1) >= RULES.committedGenerations;
         this.#statuses.set(toHex(patient), await this.#chooseStore(mine, proven).load(proven, seal, options));
+        this.#loadedHeights.set(mine, proven.height);
       },
     );
     this.#loads.set(
@@ -231,7 +235,12 @@ export class Keyrings {
 
   /** The newest committed generation that this client can open. Unlike `loadToSeal`, it repairs nothing. */
   async loadNewest(patient: Uint8Array, options: CallOptions): Promise<HeldGeneration | undefined> {
-    return this.#storeOf(await this.load(patient, options)).newest;
+    return this.#storeOf(await this.load(patient, options)).held.at(-1);
+  }
+
+  /** One committed generation, as of the last `load`. Undefined if this client does not hold it, or has wiped its keys. */
+  generation(patient: Uint8Array, serial: number): HeldGeneration | undefined {
+    return this.#store(patient).held.find((one) => one.serial === serial && !isWiped(one.secret));
   }
 
   /** Loads the keyring, and says whether this client then holds every generation. */
@@ -385,9 +394,9 @@ export class Keyrings {
         throw new ClientError('not-found', { what: 'key of the team or the network' });
       const mine = await this.loadToSeal(patient, options);
       if (equalBytes(patient, this.#connection.keys.id)) this.ensureSeeds(patient, CATEGORIES);
-      if (mine.seeds.length > 0 && this.#storeOf(mine).newest === undefined)
+      if (mine.seeds.length > 0 && this.#storeOf(mine).held.length === 0)
         await this.startGeneration(patient, [], options);
-      const { newest } = this.#storeOf(mine);
+      const newest = this.#storeOf(mine).held.at(-1);
       if (newest === undefined || (newest.scope === 'summary' && scope === 'full'))
         throw new ClientError('no-access', { what: 'no seeds of this patient' });
       try {

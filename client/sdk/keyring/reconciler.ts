@@ -79,7 +79,7 @@ export class Reconciler {
       // The teams' daily limit must not stop a ward from writing.
       if (!isLedgerRefusal(error, 'too-many-generations')) throw error;
     }
-    const { newest } = subject.store;
+    const newest = subject.store.held.at(-1);
     try {
       if (newest && lockedReaders.length > 0) {
         const sealing = await sealLockedBoxes(this.#connection, newest, lockedReaders, options);
@@ -105,7 +105,7 @@ export class Reconciler {
   async #compare({ keyring, store, status }: ReconciledKeyring, options: CallOptions): Promise<Differences> {
     const { keys, state } = this.#connection;
     const { patient } = keyring;
-    const { newest, hasUnsharedSeeds } = store;
+    const [{ hasUnsharedSeeds }, newest] = [store, store.held.at(-1)];
     const from = await state.read([...keyringKeys(patient, keys.id), stateKeys.auditCount(patient)], options);
     const inspection = {
       self: keys.id,

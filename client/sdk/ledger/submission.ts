@@ -66,9 +66,11 @@ export class TransactionSubmitter {
   async submit<K extends TransactionKind>(
     kind: K,
     body: Bodies[K],
-    options: CallOptions = {},
+    given: CallOptions = {},
     records?: readonly JournalRecord[],
   ): Promise<Submitted> {
+    // A nonce must be read anew, never from `known`.
+    const { known: _, ...options } = given;
     const submitted = await this.#queue.run(() => this.#submitNow(kind, body, options));
     return await this.#acknowledge(kind, body, submitted, records);
   }

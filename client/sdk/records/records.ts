@@ -4,6 +4,7 @@ import {
   readKitSince,
   readRecord,
   REPORT_RECORDS_MAX,
+  STATE,
   stateKeys,
   type RecordEntry,
   type ReportAction,
@@ -191,7 +192,14 @@ export class Records {
       months?: readonly string[];
     } & Pick<
         SearchInit,
-        'keywords' | 'anyOf' | 'isByPeople' | 'limit' | 'sinceMs' | 'isFirstLook' | 'completeFromHeight'
+        | 'keywords'
+        | 'anyOf'
+        | 'isByPeople'
+        | 'limit'
+        | 'sinceMs'
+        | 'isFirstLook'
+        | 'isFiledNow'
+        | 'completeFromHeight'
       >,
     options: CallOptions = {},
   ): Promise<SearchResult> {
@@ -279,7 +287,8 @@ export class Records {
   }
 
   /**
-   * Prefetches the keys and the whole logs of patients who are about to be searched, concurrently. Errors are reported by
+   * Prefetches the keys of patients who are about to be searched, and the logs of those without a checkpoint, concurrently.
+   * Errors are reported by
    * the later searches. For a team's patients, getting the keys writes an audit line.
    */
   async prepareSearches(
@@ -287,11 +296,12 @@ export class Records {
     options: CallOptions & Required<Pick<CallOptions, 'known'>>,
   ): Promise<void> {
     const logs = patientLogCacheFor(this.#connection);
+    const fetchLog = async (patient: Uint8Array): Promise<void> => {
+      const checkpoint = await this.#connection.state.entry(STATE.checkpoint, patient, options);
+      if (checkpoint === undefined) await logs.read(patient, options, () => undefined);
+    };
     await Promise.allSettled(
-      patients.flatMap((patient) => [
-        this.#keyrings.load(patient, options),
-        logs.read(patient, options, () => undefined),
-      ]),
+      patients.flatMap((patient) => [this.#keyrings.load(patient, options), fetchLog(patient)]),
     );
   }
 

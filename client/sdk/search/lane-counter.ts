@@ -54,7 +54,7 @@ export class LaneCounter {
   readonly #state: ProvenState;
   readonly #likely = new WeakMap<PatientLog, readonly Uint8Array[]>();
   /** Whether the last answer showed that charts have heads. */
-  #hasHeads = false;
+  #hasHeads = true;
 
   constructor(state: ProvenState) {
     this.#state = state;

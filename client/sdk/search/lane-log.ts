@@ -4,7 +4,7 @@ import type { Provisional } from '#consensus/ledger';
 import { assertProof, TagTable, type LaneRange } from '#node/api';
 
 /** Of each writer at first, when only what is new is wanted, and when all is. */
-const RECENT_RECORDS = 16;
+const RECENT_RECORDS = 4;
 const FIRST_RECORDS = 256;
 
 interface SequenceRange {
@@ -17,6 +17,8 @@ const lengthOf = ({ from, to }: SequenceRange): number => to - from;
 export interface LogWindow {
   readonly sinceMs: number;
   readonly records: number;
+  /** Takes the whole of each lane that has a record in the window. */
+  readonly isLaneWhole?: boolean;
   /** Nothing before this sequence. */
   readonly from?: number;
 }
@@ -141,7 +143,9 @@ export class LaneLog {
   }
 
   /** What to ask for next until everything within reach is here: the newest that is missing. */
-  missing({ sinceMs, records, from: first = 0 }: LogWindow): LaneRange[] {
+  missing({ records, from: first = 0, ...window }: LogWindow): LaneRange[] {
+    const isWhole = window.isLaneWhole === true && this.#timeAt(this.#length - 1, 0) >= window.sinceMs;
+    const sinceMs = isWhole ? 0 : window.sinceMs;
     const newest = this.#missing.toSorted((a, b) => b.to - a.to)[0];
     if (newest === undefined || newest.to <= first) return [];
     const behind = this.#passedOver.find(({ from }) => from === newest.to)?.to ?? newest.to;
@@ -150,8 +154,12 @@ export class LaneLog {
       this.#length - newest.to,
     );
     if (this.#timeAt(behind) < sinceMs || here >= records) return [];
-    // Twice as many each time: how far back it is nobody knows, and who wants the newest waits for no long answer.
-    const count = Math.max(sinceMs === 0 ? FIRST_RECORDS : RECENT_RECORDS, this.#length - newest.to);
+    // The ranges grow, because nobody knows how far back the window reaches, and the newest must not wait for a long answer.
+    const fetched = this.#length - newest.to;
+    const count =
+      sinceMs === 0
+        ? Math.max(FIRST_RECORDS, fetched)
+        : Math.max(RECENT_RECORDS, fetched, Math.min(3 * fetched, FIRST_RECORDS));
     return [{ writer: this.writer, from: Math.max(newest.from, newest.to - count), to: newest.to }];
   }
 

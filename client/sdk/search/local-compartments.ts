@@ -8,7 +8,6 @@ import {
   LISTING_KEYWORD,
   lookUpTagRows,
   lookUpTagRowsUpTo,
-  PARTIAL_LOG_PROBES,
   selectLaneKeys,
   type LaneMatch,
   type SearchLanes,
@@ -20,6 +19,8 @@ import { compartmentText, generationText } from './search-compartments.ts';
 const FIRST_YEAR = 1900;
 /** Appointments and plans lie ahead. */
 const YEARS_AHEAD = 10;
+/** The most records of one writer, category and month that are counted past when the beginning of the lane is not here. */
+const RECENT_PROBES_MAX = 512;
 
 /** Index keys of some seeds in some periods; made once for all writers. */
 class PeriodKeys {
@@ -70,9 +71,15 @@ interface LaneCompartments {
   keys: Int32Array;
 }
 
-/** Where the records from `first` on were written, found in so many places of each lane. */
-interface RecentCompartments extends SearchLanes {
+interface RecentWindow {
+  /** The first sequence that is wanted. */
   readonly first: number;
+  /** See `SearchInit.isFiledNow`. */
+  readonly isFiledNow: boolean;
+}
+
+/** Where the records from `first` on were written, found in so many places of each lane. */
+interface RecentCompartments extends SearchLanes, RecentWindow {
   readonly through: number;
   readonly positions: number;
   readonly isWhole: boolean;
@@ -86,6 +93,7 @@ interface RecentCompartments extends SearchLanes {
 export class WrittenCompartments {
   readonly #seeds: readonly SearchSeed[];
   readonly #hasLabelsAlone: boolean;
+  readonly #isPartial: boolean;
   readonly #periods = new PeriodKeys();
   readonly #written = new WeakMap<TagTable, LaneCompartments>();
   readonly #unlisted = new WeakMap<TagTable, { through: number; sequences: readonly number[] }>();
@@ -96,7 +104,9 @@ export class WrittenCompartments {
    */
   readonly #steady = new Map<string, { readonly generation: number; readonly serial: number }>();
 
-  constructor(seeds: readonly SearchSeed[]) {
+  /** @param isPartial the seeds are only of some categories, so most records are listed by none of them */
+  constructor(seeds: readonly SearchSeed[], isPartial = false) {
+    this.#isPartial = isPartial;
     this.#seeds = seeds;
     this.#hasLabelsAlone = !seeds.some(({ category }) => RECORD_CATEGORIES.has(category));
   }
@@ -166,12 +176,14 @@ export class WrittenCompartments {
    */
   recent(
     lane: LaneHistory,
-    first: number,
+    window: RecentWindow,
     terms: readonly (readonly string[])[],
   ): { matches: LaneMatch[]; isWhole: boolean } {
     const known = this.#recent.get(lane.tags);
-    const isKnown = known !== undefined && known.first === first && known.through === lane.records.length;
-    const recent = isKnown ? known : this.#recentLanes(lane, first);
+    const { first, isFiledNow } = window;
+    const isKnown =
+      known?.first === first && known.isFiledNow === isFiledNow && known.through === lane.records.length;
+    const recent = isKnown ? known : this.#recentLanes(lane, window);
     this.#recent.set(lane.tags, recent);
     const { positions, isWhole } = recent;
     if (positions === 0) return { matches: [], isWhole };
@@ -184,11 +196,12 @@ export class WrittenCompartments {
     return { matches, isWhole };
   }
 
-  #recentLanes({ writer, tags, records }: LaneHistory, first: number): RecentCompartments {
+  #recentLanes({ writer, tags, records }: LaneHistory, window: RecentWindow): RecentCompartments {
+    const { first, isFiledNow } = window;
     const through = records.length;
     const open = new Set(records.flatMap((_, sequence) => (sequence < first ? [] : [sequence])));
     if (open.size === 0)
-      return { first, through, names: [], keys: new Int32Array(0), positions: 0, isWhole: true };
+      return { ...window, through, names: [], keys: new Int32Array(0), positions: 0, isWhole: true };
     const newest = records.slice(first);
     const seeds = this.#seedsOf(new Set(newest.map(({ kitSerial }) => kitSerial)));
     const { names, keys: indexKeys } = this.#periods.of(seeds, monthsAround(newest));
@@ -196,18 +209,19 @@ export class WrittenCompartments {
     const listed = keywordKeysOf(keys, LISTING_KEYWORD);
     const lanes = new Set<number>();
     let positions = 0;
-    for (; positions < Math.min(PARTIAL_LOG_PROBES, records.length) && open.size > 0; positions++) {
+    const end = isFiledNow ? records.length : Math.min(RECENT_PROBES_MAX, records.length);
+    for (; positions < end && open.size > 0; positions++) {
       const next = searchTagsOf(listed, positions);
       for (const lane of names.keys())
         if (open.delete(tags.find(next, lane * LANE_KEY_WORDS))) lanes.add(lane);
     }
     return {
-      first,
+      ...window,
       through,
       names: [...lanes].flatMap((lane) => names[lane] ?? []),
       keys: selectLaneKeys(keys, [...lanes]),
       positions,
-      isWhole: open.size === 0,
+      isWhole: isFiledNow || open.size === 0,
     };
   }
 
@@ -234,9 +248,15 @@ export class WrittenCompartments {
       const steady = this.#steady.get(category);
       return steady === undefined || (steady.serial > serial && generation <= steady.generation);
     });
+    // A committed generation has every category, so a record is in another one only if its writer raced with a renewal.
+    const serials = new Set(left.map(({ kitSerial }) => kitSerial));
+    const likely = this.#isPartial
+      ? seeds.filter(({ isCommitted, generation }) => !isCommitted || serials.has(generation + 1))
+      : seeds;
+    const anchored = new Set([Number.NaN, ...left.map(({ timeMs }) => new Date(timeMs).getUTCFullYear())]);
     for (const year of yearsToTry(left)) {
       if (open.size === 0 || seeds.length === 0) break;
-      lookInYear(seeds, year);
+      lookInYear(anchored.has(year) ? seeds : likely, year);
     }
   }
 

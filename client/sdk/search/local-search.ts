@@ -125,34 +125,44 @@ async function searchWholeLog(search: SearchContext, options: CallOptions): Prom
   });
 }
 
-/** Out of the newest part of the log; undefined when that does not say enough, as after an import of old records. */
+/** Searches the newest part of the log; undefined if the task needs all of it. */
 async function searchRecentLog(
   search: SearchContext,
   options: CallOptions,
 ): Promise<LocalResult | undefined> {
   const { connection, task, written } = search;
-  const { patient, seeds, sinceMs = 0, terms, isFirstLook = false } = task;
+  const { patient, seeds, held, compartments = [], sinceMs = 0, terms } = task;
+  const { isFirstLook = false, isFiledNow = false } = task;
   if (seeds === undefined && isFirstLook) return await searchPartialLog(search, options);
-  if (sinceMs <= 0 || seeds === undefined) return undefined;
-  const [lanesOf, wanted] = [lanesFor(search), new Set(seeds.map(generationText))];
+  if (sinceMs <= 0 || (seeds ?? held) === undefined) return undefined;
+  const lanesOf = lanesFor(search);
+  const textOf = seeds ? generationText : compartmentText;
+  const wanted = new Set(seeds?.map(generationText) ?? compartments.map(({ name }) => compartmentText(name)));
   const look = (log: PatientLog): LocalResult | undefined => {
     const hits: Hit[] = [];
     let isWhole = true;
     for (const lane of log.lanes.values()) {
+      const first = lane.since(sinceMs);
+      if (first === lane.length) continue;
       // Where all of a lane is here, nothing has to be guessed.
       const recent =
-        lane.known === lane.length
+        lane.known === lane.length && !isFiledNow
           ? { matches: findLaneMatches(lanesOf(lane), lane.tags, terms), isWhole: true }
-          : written.recent(lane, lane.since(sinceMs), terms);
+          : written.recent(lane, { first, isFiledNow }, terms);
       isWhole &&= recent.isWhole;
       if (!isWhole && !isFirstLook) return undefined;
-      const matches = recent.matches.filter(({ compartment }) => wanted.has(generationText(compartment)));
+      const matches = recent.matches.filter(({ compartment }) => wanted.has(textOf(compartment)));
       hits.push(...matches.map((match) => hitOf(log, lane, match)));
     }
     return toLocalResult(search, log, hits, isWhole);
   };
-  const records = isFirstLook ? NEWEST_RECORDS : Number.POSITIVE_INFINITY;
-  return await patientLogCacheFor(connection).read(patient, options, look, { sinceMs, records });
+  const window = { sinceMs, records: isFirstLook ? NEWEST_RECORDS : Number.POSITIVE_INFINITY };
+  const logs = patientLogCacheFor(connection);
+  // A record that is filed under an earlier month, as after an import, is only found with the beginning of its lane.
+  return (
+    (await logs.read(patient, options, look, window)) ??
+    (await logs.read(patient, options, look, { ...window, isLaneWhole: true }))
+  );
 }
 
 /** In compartments that were named, out of as much of the log as is here. */
@@ -227,15 +237,13 @@ function lanesFor({
 }
 
 /** Kept for each patient, as long as the seeds stay the same. */
-function writtenFor(
-  connection: Connection,
-  { patient, seeds = [], held = seeds }: SearchTask,
-): WrittenCompartments {
+function writtenFor(connection: Connection, task: SearchTask): WrittenCompartments {
+  const { patient, seeds = [], held = seeds } = task;
   const cache = compartmentCaches.get(connection) ?? new Map<string, WrittenCompartments>();
   compartmentCaches.set(connection, cache);
   const name = `${toHex(patient)}/${held.map((seed) => `${generationText(seed)}.${seed.serial}`).join('/')}`;
   const known = cache.get(name);
-  const written = known?.isFor(held) ? known : new WrittenCompartments(held);
+  const written = known?.isFor(held) ? known : new WrittenCompartments(held, task.held === undefined);
   cache.set(name, written);
   return written;
 }

@@ -147,7 +147,8 @@ export class PatientLogCache {
   ): Promise<void> {
     throwIfAborted(options);
     const [done, total] = [sumOf(lanes, ({ known }) => known), sumOf(lanes, ({ length }) => length)];
-    options.onProgress?.({ what: 'read', done, total });
+    // Nobody knows how much of the lanes a window will take.
+    if (reach.sinceMs === 0 || reach.isLaneWhole) options.onProgress?.({ what: 'read', done, total });
     reading.answer ??= this.#ask(reading.log, lanes, reach, options).finally(() => {
       reading.answer = undefined;
     });

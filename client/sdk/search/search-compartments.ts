@@ -27,7 +27,11 @@ export function searchSeedsFor(
   const lag = ({ category, generation }: SearchSeed): number =>
     isEarlier(generation) ? lastEarlier - (newest.get(category) ?? 0) : 0;
   return wanted
-    .map((seed) => ({ ...seed, serial: seed.generation + lag(seed) }))
+    .map((seed) => ({
+      ...seed,
+      serial: seed.generation + lag(seed),
+      isCommitted: !isEarlier(seed.generation),
+    }))
     .toSorted((a, b) => b.generation - a.generation);
 }
 

@@ -78,6 +78,8 @@ export interface SearchInit {
   readonly limit?: number;
   /** Only what was anchored from then on: of a long life little has to be fetched for that. */
   readonly sinceMs?: number;
+  /** With `sinceMs`: only what is filed under `all`, or under the month of its anchor or one beside it. */
+  readonly isFiledNow?: boolean;
   /**
    * Never waits for the whole log, of which the newest part comes first: finds what is in the part that is here, and is
    * `complete` when nothing can be missing. Of a whole life it takes `sinceMs`.
@@ -98,6 +100,7 @@ export interface SearchTask extends Pick<
   | 'isOutOfReach'
   | 'isByPeople'
   | 'isFirstLook'
+  | 'isFiledNow'
   | 'matching'
 > {
   readonly sinceMs?: number;

@@ -26,6 +26,8 @@ export interface SearchSeed {
   readonly seed: Uint8Array;
   /** The serial of the patient's keyring (SCHEME 3) with which it began, if every renewal since was one of all categories. */
   readonly serial?: number;
+  /** Derived from a committed generation, whose number is its serial. */
+  readonly isCommitted?: boolean;
 }
 
 /**
@@ -97,7 +99,7 @@ export function lookUpTagRowsUpTo(
 }
 
 /** Of one month, category and writer, when the beginning of a lane is not here. */
-export const PARTIAL_LOG_PROBES = 64;
+const PARTIAL_LOG_PROBES = 64;
 
 export const lookUpPartialTagRows = (keywordKeys: Int32Array, tags: TagTable): Map<number, number[]> =>
   lookUpTagRowsUpTo(keywordKeys, tags, PARTIAL_LOG_PROBES);

@@ -12,7 +12,9 @@ import {
   nobleBackend,
   openBackLink,
   openKeyBox,
+  openCheckpoint,
   openSupplement,
+  sealCheckpoint,
   prf,
   sealBackLink,
   sealKeyBox,
@@ -138,6 +140,15 @@ describe('a supplement', () => {
     const padded = xchacha20poly1305(keys.slice(0, 32), keys.slice(32, 56)).decrypt(block.slice(108, 4220));
     expect(padded).toEqual(concatBytes(uint32(1), parts.summary, new Uint8Array(4091)));
     expect(openBoth(generation, block)).toEqual(parts);
+  });
+
+  it('is never taken for a checkpoint, which has its own tag and no mark', () => {
+    const checkpoint = sealCheckpoint(nobleBackend, generation, parts);
+    const context = [generation.commitments.summary, checkpoint.slice(4, 36)];
+    const keys = kdf(tag('generation-checkpoint'), secretsOf(generation).summary, context, 88);
+    expect(checkpoint.slice(36, 68)).toEqual(keys.slice(56));
+    expect(openCheckpoint(generation, checkpoint, 'full')).toEqual(parts.full);
+    expect(openCheckpoint(generation, block.slice(40), 'full')).toBeUndefined();
   });
 
   it('does not open under another generation, altered or cut', () => {

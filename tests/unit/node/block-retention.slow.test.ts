@@ -15,7 +15,7 @@ import {
   utf8,
   type CID,
 } from '#crypto';
-import { decodeTransaction, genesisState } from '#consensus/ledger';
+import { decodeTransaction, genesisState, readCheckpoint } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { bodyBlocks } from '../../../node/replication/record-dag.ts';
 import { BlockReferences } from '../../../node/retention/block-references.ts';
@@ -239,6 +239,21 @@ describe('what a node keeps', () => {
     await node.restart();
     await expect(node.put(body)).rejects.toThrow('erased');
     expect(node.released).toContain(toHex(recordId));
+  });
+
+  test('a checkpoint goes when the next one is set, and with any erasure', async () => {
+    const { maria, network } = clinic;
+    const [node, { recordId }] = [await openNode(clinic), await upload()];
+    const update = async (): Promise<CID> => {
+      await maria.chart().updateCheckpoint({ isForced: true });
+      await node.follow();
+      return readCheckpoint((key) => network.state.get(key), maria.keys.id)!.block;
+    };
+    const [first, second] = [await update(), await update()];
+    expect([await node.holds(first), await node.holds(second)]).toEqual([false, true]);
+    await maria.submit('record.erase', { patient: maria.keys.id, records: [recordId] });
+    await node.follow();
+    expect(await node.holds(second)).toBe(false);
   });
 
   test('it gets to the newest block on a machine on which every moment is over before it has begun', async () => {

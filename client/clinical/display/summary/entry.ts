@@ -38,10 +38,11 @@ const OMISSION_REASONS = [
 ] as const;
 export type OmissionReason = (typeof OMISSION_REASONS)[number];
 
-/** A resource that belongs to a section but is not shown in it. */
+/** A resource that belongs to a section but is not shown in it, or a count from `RecordContext.history`. */
 export interface Omission {
   readonly reason: OmissionReason;
-  readonly resource: Resource;
+  readonly resource?: Resource;
+  readonly count?: number;
 }
 
 /** Each entry given to a section ends up in an item or among the omissions. */
@@ -68,7 +69,7 @@ export const omit = ({ resource, display }: Entry, reason = REASONS[display.stan
 /** `not shown: 2 entries about somebody else, 1 ended`; '' when nothing was left out. */
 export function omissionPhrase(omitted: readonly Omission[]): Phrase {
   const counts = OMISSION_REASONS.map((reason) => {
-    const count = omitted.filter((one) => one.reason === reason).length;
+    const count = omitted.reduce((sum, one) => sum + (one.reason === reason ? (one.count ?? 1) : 0), 0);
     return count === 0 ? '' : keyedPhrase(`omitted.${reason}`, { count });
   });
   return omitted.length === 0 ? '' : keyedPhrase('not-shown', { counts: joinPhrases(counts) });

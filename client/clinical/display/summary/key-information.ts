@@ -95,8 +95,8 @@ interface Material {
 }
 type Materials = Readonly<Record<KeyInformationSectionId, Material>>;
 
-/** The sections that have something to say, and the three whose silence would mislead. */
-export function buildKeyInformation(context: RecordContext): KeyInformationGroup[] {
+/** Every section, including the empty ones. */
+export function buildGroups(context: RecordContext): KeyInformationGroup[] {
   const materials = collect(context);
   const sourcesOf = sourceNamer(context);
   const medication = buildMedicationList(materials.drugs.entries, context, sourcesOf);
@@ -108,13 +108,20 @@ export function buildKeyInformation(context: RecordContext): KeyInformationGroup
     const items = medication.items.filter((item) => item.section === section);
     return { items, omitted: section === 'drugs' ? medication.omitted : [] };
   };
-  const groups = KEY_INFORMATION_SECTIONS.map((section) =>
-    groupOf(section, materials[section], listingOf(section), {
+  return KEY_INFORMATION_SECTIONS.map((section) => {
+    const group = groupOf(section, materials[section], listingOf(section), {
       nowMs: context.nowMs,
       medication: section === 'drugs' ? medication.items : [],
       hasLists: section === 'drugs' && materials['drugs-quoted'].quotes.length > 0,
-    }),
-  );
+    });
+    const history = context.history?.filter((one) => one.section === section) ?? [];
+    return { ...group, omitted: [...group.omitted, ...history] };
+  });
+}
+
+/** The sections that have something to say, and the three whose silence would mislead. */
+export function buildKeyInformation(context: RecordContext): KeyInformationGroup[] {
+  const groups = buildGroups(context);
   // A heading such as "Pregnancy" above a mere count would suggest something that is not there.
   const isVisible = ({ section, items, quotes, absence, omitted }: KeyInformationGroup): boolean =>
     items.length + quotes.length > 0 ||
@@ -328,7 +335,7 @@ function groupOf(
   const isDoubtful = hasContent || material.omitted.some(({ reason }) => reason === 'unreadable');
   const dispensedMs = material.omitted
     .filter(({ reason }) => reason === 'dispensed')
-    .map(({ resource }) => fhirDateStartMs(textOf(resource['whenHandedOver'])) ?? Infinity);
+    .map(({ resource }) => fhirDateStartMs(textOf(resource?.['whenHandedOver'])) ?? Infinity);
   const stands = ({ timeMs }: StatedAbsence): boolean =>
     !isDoubtful &&
     !hasLists &&

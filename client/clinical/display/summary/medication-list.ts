@@ -164,6 +164,12 @@ function isRecent({ state, closed, isEndDated }: MedicationEntry, nowMs: number)
   return nowMs - (fhirDateEndMs(closed ?? '') ?? nowMs) < (windowMs ?? -Infinity);
 }
 
+/** Whether a prescription ran its course so long ago that no list shows it, and it says nothing about another one. */
+export function isFinishedCourse(entry: Entry, nowMs: number): boolean {
+  const read = medicationEntry(entry, nowMs);
+  return read.state === 'over' && !isRecent(read, nowMs) && entry.resource['priorPrescription'] === undefined;
+}
+
 type DrugItem = MedicationList['items'][number];
 
 /** The line for one name, from its entries, newest first; undefined if all of them are closed. */

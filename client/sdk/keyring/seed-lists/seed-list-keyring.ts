@@ -23,7 +23,7 @@ import { findFirstKeyringBox } from './first-box.ts';
 import type { SeedListLoader } from './loader.ts';
 
 export class SeedListKeyring implements KeyStore {
-  readonly newest = undefined;
+  readonly held = [];
   readonly hasUnsharedSeeds = false;
   readonly accessHints = new Set<string>();
   readonly #context: KeyStoreContext;

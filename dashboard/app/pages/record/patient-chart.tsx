@@ -1,6 +1,7 @@
 import './chart.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
 import { GapNotice, Panel, ProofStatus, Tabs } from '../../design/index.ts';
 import { useCall } from '../../state/use-call.ts';
 import type { BannerView, KeyInformationView } from '../../worker/record/key-information.ts';
@@ -9,6 +10,7 @@ import { t } from '../../i18n/translate.ts';
 import { MissingLimitsNotice } from '../alerts/missing-limits.tsx';
 import { UpcomingAppointments } from '../entry/upcoming-appointments.tsx';
 import { ChartHeader } from './chart-header.tsx';
+import { CheckpointNote } from './checkpoint-note.tsx';
 import { KeyHelp } from './key-helpers.tsx';
 import { LastNote } from './last-note.tsx';
 import { KeyInformationSections } from './key-information.tsx';
@@ -37,7 +39,8 @@ export function PatientChart(props: {
   actions?: ComponentChildren;
 }) {
   const { chart, categories, tabs = [], isSummary = false } = props;
-  const state = useCall('record.holds', chart.chartRef);
+  const [isWhole, setWhole] = useState(false);
+  const state = useCall('record.holds', { ...chart.chartRef, ...(isWhole && { isWhole }) });
   const isLong = useIsReadingLongLog(state);
   const kind = (category: string) =>
     isSummary || categories?.includes(category) === false
@@ -81,7 +84,16 @@ export function PatientChart(props: {
                         base={chart.base}
                       />
                     ) : (
-                      <Overview {...{ chart, keyInformation }} />
+                      <>
+                        <Overview {...{ chart, keyInformation }} />
+                        {keyInformation.banner.gap === null ? (
+                          <CheckpointNote
+                            checkpoint={keyInformation.checkpoint}
+                            isWhole={isWhole}
+                            onCheck={() => setWhole(true)}
+                          />
+                        ) : null}
+                      </>
                     ),
                 },
                 ...kind('laboratory'),

@@ -1,4 +1,4 @@
-import { ClientError, parseRecordResource } from '#client/sdk';
+import { ClientError, findListed, mayBeUpcoming, parseRecordResource } from '#client/sdk';
 import {
   appointmentResource,
   cancelledAppointment,
@@ -8,10 +8,10 @@ import {
   type UpcomingAppointment,
 } from '#client/clinical';
 import type { WorkerContext } from '../rpc/context.ts';
-import { findHits, openHits, recordById } from '../record/find-and-open.ts';
+import { openHits, recordById } from '../record/find-and-open.ts';
 import { requireWriteAccess, type RecordLocator } from '../record/resolve-access.ts';
 import { saveForm, toUploadRecord, type WriteResult } from '../record/write-records.ts';
-import { patientReference } from '../record/chart-access.ts';
+import { chartOf, patientReference } from '../record/chart-access.ts';
 import { openedResource, replaceRecord } from './entries.ts';
 import { toHex, utf8 } from '#crypto';
 import { loadDisplayContext } from '../record/display-context.ts';
@@ -73,14 +73,9 @@ export async function listUpcomingAppointments(
   context: WorkerContext,
   input: { patient: string },
 ): Promise<AppointmentView[]> {
-  const chart = await requireWriteAccess(context, input.patient);
-  const found = await findHits(chart, { keywords: ['type:Appointment'] });
-  // Yesterday is still today somewhere; `all` comes after every month.
-  const month = new Date(Date.now() - 86_400_000).toISOString().slice(0, 7);
-  // A rescheduled appointment may be found under its former month.
-  const hits = found.hits.filter(
-    ({ compartment, previous }) => compartment.period >= month || previous !== null,
-  );
+  const chart = await requireWriteAccess(context, input.patient, new Map());
+  const found = await findListed(chartOf(chart).records, 'appointments', chart.options);
+  const hits = found.hits.filter((hit) => mayBeUpcoming(hit, Date.now()));
   const records = await openHits(chart, hits);
   const ids = new Map(records.map((record) => [parseRecordResource(record), toHex(record.hit.recordId)]));
   return upcomingAppointments(await loadDisplayContext(chart, records)).flatMap(({ resource, ...rest }) => {

@@ -78,7 +78,7 @@ export async function listAllergens(
   { patient }: { patient: string },
 ): Promise<AllergenList> {
   const chart = await requireWriteAccess(context, patient);
-  const { records, isComplete } = await keyInformationRecords(chart);
+  const { records, complete } = await keyInformationRecords(chart);
   const groups = buildKeyInformation(buildDisplayContext(records, await patientIdentity(chart, records)));
   // An allergy that waits in the outbox must warn too.
   const pending = buildKeyInformation(
@@ -96,7 +96,7 @@ export async function listAllergens(
       ...sectionLines(group).flatMap(({ kind, text }) => (kind === 'quote' ? { text, names: [] } : [])),
     ]),
     isComplete:
-      isComplete && found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
+      complete && found.every(({ omitted }) => omitted.every(({ reason }) => reason !== 'unreadable')),
   };
 }
 

@@ -23,6 +23,12 @@ export interface ChartAccess {
   share?: ShareReader;
 }
 
+/** See `CallOptions.known`. Only a call that writes nothing may have one. */
+export type StateCache = Map<string, KnownValue>;
+
+export const withKnown = (chart: ChartAccess, known: StateCache | undefined): ChartAccess =>
+  known ? { ...chart, options: { ...chart.options, known } } : chart;
+
 const charts = mapPerClient<Chart>();
 
 /** The SDK's chart, which is kept with its opened records for as long as the sign-in lasts. */
@@ -87,8 +93,9 @@ export async function requireInCharge(
   context: WorkerContext,
   patient: string,
   act?: Act,
+  known?: StateCache,
 ): Promise<ChartAccess & ClinicianRights> {
-  const chart = patientChartAccess(context, patient);
+  const chart = withKnown(patientChartAccess(context, patient), known);
   const { grounds, acts, scope } = await chart.client.care.standing(chart.patient, chart.options);
   // A doctor in charge who lacks the keys gets as far as the page that explains this.
   const isAllowed = act === undefined ? scope !== null || grounds.includes('doctor') : acts.has(act);

@@ -1,16 +1,16 @@
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import {
   buildDisplayContext,
   ClientError,
   isOwner,
-  KEY_INFORMATION_QUERY,
-  openKeyInformation,
+  lastNote,
   ownerResource,
   parseRecordResource,
+  readKeyRecords,
+  type KeyRecords,
   type OpenedRecord,
 } from '#client/sdk';
 import {
-  at,
   buildKeyInformation,
   buildPatientBanner,
   sectionLines,
@@ -22,7 +22,7 @@ import {
   type Resource,
 } from '#client/clinical';
 import { chartOf, type ChartAccess } from './chart-access.ts';
-import { findHits } from './find-and-open.ts';
+import { refreshSummaryInBackground } from './refresh-summary.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
@@ -62,6 +62,8 @@ export interface KeyInformationView {
   proof: ProofView | null;
   /** Hex id of the newest note that a doctor wrote. */
   lastNote?: string | undefined;
+  /** Set if the older records were chosen by a checkpoint: its author's hex id, and the time up to which it reaches. */
+  checkpoint?: { author: string; authorName: string; timeMs: number } | undefined;
 }
 
 /** The category that each list is drawn from. */
@@ -73,22 +75,21 @@ const LIST_SECTIONS: Partial<Record<KeyInformationSectionId, string>> = {
 
 const owners = mapPerClient<Resource>();
 
-/** Everything of a whole life that may hold today, opened. */
-export async function keyInformationRecords(chart: ChartAccess): Promise<{
-  records: readonly OpenedRecord[];
-  proof: ProofView;
-  isComplete: boolean;
-  urls?: ReadonlyMap<string, Resource>;
-}> {
+/** See `readKeyRecords`. */
+type KeyInformationScope = Parameters<typeof readKeyRecords>[1];
+
+/** Opens everything of a whole life that may hold today. */
+export async function keyInformationRecords(
+  chart: ChartAccess,
+  scope: KeyInformationScope = {},
+): Promise<KeyRecords & { proof: ProofView }> {
   const { client, options } = chart;
-  const found = await findHits(chart, KEY_INFORMATION_QUERY);
-  const { records, missing, complete, urls } = await openKeyInformation(
-    chartOf(chart).records,
-    found,
-    options,
-  );
-  const proof = withGaps(await proofAtHeight(client, found.height, options), missing);
-  return { records, proof, isComplete: complete, ...(urls && { urls }) };
+  const reading = await readKeyRecords(chartOf(chart).records, scope, options);
+  if (reading.isCheckpointDue) refreshSummaryInBackground(chart, true);
+  return {
+    ...reading,
+    proof: withGaps(await proofAtHeight(client, reading.height, options), reading.missing),
+  };
 }
 
 /** Who the patient is by her account: by her application, or by what was made of it in her record. */
@@ -103,14 +104,24 @@ export async function patientIdentity(
 }
 
 /** As far as the reader may open it. */
-export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInformationView> {
+export async function loadKeyInformation(
+  chart: ChartAccess,
+  scope: KeyInformationScope = {},
+): Promise<KeyInformationView> {
   try {
-    const { records, proof, isComplete, urls } = await keyInformationRecords(chart);
-    const displayContext = buildDisplayContext(
+    const {
       records,
-      await patientIdentity(chart, records),
-      urls && { urls },
-    );
+      proof,
+      complete: isComplete,
+      urls,
+      history,
+      checkpoint,
+    } = await keyInformationRecords(chart, scope);
+    const note = lastNote(records);
+    const displayContext = buildDisplayContext(records, await patientIdentity(chart, records), {
+      history,
+      ...(urls && { urls }),
+    });
     // A share never reaches over a whole life: that it holds nothing does not say that there is nothing.
     const gap = chart.share === undefined ? null : 'unshared';
     const { banner, sections } = buildKeyInformationView(
@@ -122,7 +133,12 @@ export async function loadKeyInformation(chart: ChartAccess): Promise<KeyInforma
       banner: chart.share?.withPatientName(banner) ?? banner,
       sections: await Promise.all(sections.map((view) => markPartialList(chart, view, isComplete))),
       proof,
-      lastNote: lastNoteId(records),
+      lastNote: note && toHex(note.hit.recordId),
+      checkpoint: checkpoint && {
+        author: toHex(checkpoint.author),
+        authorName: '',
+        timeMs: checkpoint.timeMs,
+      },
     };
   } catch (error) {
     if (!(error instanceof ClientError) || chart.options.signal.aborted) throw error;
@@ -140,26 +156,6 @@ async function markPartialList(
   if (share === undefined || category === undefined) return view;
   const gaps = await share.gapsFor({ categories: [category] }, chart.options);
   return { ...view, isPartial: !isComplete || gaps.length > 0 };
-}
-
-/** A note is plain text that was written here; uploaded files have a period, and imported ones an origin. */
-function lastNoteId(records: readonly OpenedRecord[]): string | undefined {
-  const notes = records.filter((record) => {
-    const { hit, origin } = record;
-    const resource = parseRecordResource(record);
-    return (
-      resource?.resourceType === 'DocumentReference' &&
-      resource['status'] === 'current' &&
-      resource['context'] === undefined &&
-      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
-      origin?.fullUrl === undefined &&
-      !equalBytes(hit.writer, hit.patient)
-    );
-  });
-  const timeOf = (record: OpenedRecord): number =>
-    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
-  const [newest] = notes.toSorted((a, b) => timeOf(b) - timeOf(a));
-  return newest && toHex(newest.hit.recordId);
 }
 
 /** Who she is by her account, when nothing of her record has been read. */

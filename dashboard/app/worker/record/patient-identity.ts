@@ -2,13 +2,13 @@ import { toHex, utf8 } from '#crypto';
 import {
   buildDisplayContext,
   ClientError,
+  findListed,
   OWNER_RECORD,
   patientDetailsOf,
   type OpenedRecord,
 } from '#client/sdk';
 import { buildPatientBanner } from '#client/clinical';
-import type { ChartAccess } from './chart-access.ts';
-import { findHits } from './find-and-open.ts';
+import { chartOf, type ChartAccess } from './chart-access.ts';
 import { patientIdentity, type BannerView } from './key-information.ts';
 import { mapPerClient } from '../cache/per-client.ts';
 
@@ -33,8 +33,8 @@ export async function loadPatientIdentity(
   const { client, patient, options } = chart;
   const { hit } = await client.records.named({ patient, ...OWNER_RECORD }, options);
   if (hit === undefined && isFirstLook) return UNNAMED_PATIENT;
-  const init = { categories: ['demographics'], keywords: ['type:Patient'], isByPeople: true };
-  const hits = hit === undefined ? (await findHits(chart, init)).hits : [hit];
+  const hits =
+    hit === undefined ? (await findListed(chartOf(chart).records, 'identity', options)).hits : [hit];
   const people = identities(client);
   const name = hits.map(({ header }) => header.toString()).join();
   const read = async (records: readonly OpenedRecord[]): Promise<Uint8Array> =>

@@ -1,8 +1,9 @@
 import { toHex } from '#crypto';
 import { seriesOf } from '#client/clinical';
-import { RECORD_VIEW_NAMES } from '#client/sdk';
+import { findRecentMeasurements, RECORD_VIEW_NAMES } from '#client/sdk';
+import { lookUpPerson } from '../directory.ts';
 import type { WorkerContext } from '../rpc/context.ts';
-import type { ChartAccess } from './chart-access.ts';
+import { chartOf, type ChartAccess } from './chart-access.ts';
 import { allowingGaps, findHits, openHits, recentMonths } from './find-and-open.ts';
 import { loadDisplayContext } from './display-context.ts';
 import {
@@ -14,7 +15,7 @@ import {
 import { cachedRecordView } from '../cache/record-view-cache.ts';
 import { recordRows, type RecordListRow } from './record-list.ts';
 import { searchProofView, withUnavailable, type ProofView } from './proof.ts';
-import { latestVitals, toSeriesRecord, VITAL_CATEGORIES, type VitalView } from './measurements/vitals.ts';
+import { latestVitals, toSeriesRecord, type VitalView } from './measurements/vitals.ts';
 import { labResultViews, type LabResultView } from './measurements/lab-results.ts';
 import { requireReadAccess, type ChartRef } from './resolve-access.ts';
 import { repairKeysInBackground } from './key-helpers.ts';
@@ -47,7 +48,7 @@ export async function getLatestMeasurements(context: WorkerContext, chartRef: Ch
 async function latestOf(chart: ChartAccess): Promise<LatestView> {
   const { client, share, options } = chart;
   const months = recentMonths(LATEST_MONTHS, share?.newestMs ?? Date.now());
-  const found = await findHits(chart, { categories: VITAL_CATEGORIES, months });
+  const found = await findRecentMeasurements(chartOf(chart).records, months, options);
   const { hits } = found;
   const records = await openHits(
     chart,
@@ -81,17 +82,31 @@ export async function listRecordsById(
  */
 export async function getKeyInformation(
   context: WorkerContext,
-  chartRef: ChartRef,
+  { isWhole = false, ...chartRef }: ChartRef & { isWhole?: boolean },
 ): Promise<KeyInformationView> {
   const chart = await requireReadAccess(context, chartRef);
+  if (isWhole) return await loadKeyInformation(chart, { isWhole });
   const view = await cachedRecordView(
     chart,
     KEY_INFORMATION_CACHE_KEY,
-    () => loadKeyInformation(chart),
+    async () => await withCheckpointAuthor(chart, await loadKeyInformation(chart)),
     async (last) =>
       context.part(last === undefined ? await identityOnlyView(chart, 'coming') : asStaleView(last)),
   );
   if (chart.share === undefined) refreshSummaryInBackground(chart);
   repairKeysInBackground(chart);
   return view;
+}
+
+async function withCheckpointAuthor(
+  chart: ChartAccess,
+  view: KeyInformationView,
+): Promise<KeyInformationView> {
+  const { checkpoint, banner } = view;
+  if (checkpoint === undefined) return view;
+  const isPatient = checkpoint.author === toHex(chart.patient);
+  const authorName = isPatient
+    ? banner.name
+    : (await lookUpPerson(chart.client, checkpoint.author, chart.options)).name;
+  return { ...view, checkpoint: { ...checkpoint, authorName } };
 }

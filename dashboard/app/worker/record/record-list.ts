@@ -118,13 +118,14 @@ export async function buildRecordList(
   const parts = partsOf(hits, openedRecordCache(chart));
   let coming = hits.length;
   for (const part of parts) {
-    // Rows need the key information for context, so it is loaded after the first part and before the rest.
-    if (part === parts[1]) await loadKeyInformation(chart);
+    // Rows need the key information for context, so it is loaded after the first part and before the rest. Reading all of it
+    // also checks the chart's checkpoint.
+    if (part === parts[1]) await loadKeyInformation(chart, { isWhole: true });
     coming -= part.length;
     records.push(...(await openExactMatches(chart, part, keywords)));
     if (coming > 0 && onPart !== undefined) onPart({ ...frame, ...(await listOf()), coming });
   }
-  if (parts.length === 1) await loadKeyInformation(chart);
+  if (parts.length === 1) await loadKeyInformation(chart, { isWhole: true });
   return { ...frame, ...(await listOf()), coming };
 }
 

@@ -1,8 +1,16 @@
-import { decodeRecordHeader, toHex } from '#crypto';
-import { buildDisplayContext, parseRecordResource, successorOf, type OpenedRecord } from '#client/sdk';
+import { decodeRecordHeader, equalBytes, toHex } from '#crypto';
+import {
+  buildDisplayContext,
+  isReplaced,
+  parseRecordResource,
+  successorOf,
+  type Hit,
+  type OpenedRecord,
+} from '#client/sdk';
 import {
   at,
   attachedText,
+  isGloballyUnique,
   isHl7Original,
   objectsOf,
   PERIOD_ALL,
@@ -10,7 +18,7 @@ import {
   type JsonObject,
 } from '#client/clinical';
 import { currentInstitutions } from '../institutions.ts';
-import { findAndOpenRecords, recordById } from './find-and-open.ts';
+import { findAndOpenRecords, findHits, openHits, recordById } from './find-and-open.ts';
 import { referencedFile, type FileView } from './stored-file.ts';
 import { loadDisplayContext } from './display-context.ts';
 import { loadKeyInformation, type BannerView } from './key-information.ts';
@@ -77,7 +85,7 @@ export async function recordView(chart: ChartAccess, input: { record: string }):
   const [author, proof, { banner }, attachments, behind] = await Promise.all([
     lookUpPerson(chart.client, writer, chart.options),
     proofAtHeight(chart.client, hit.height, chart.options),
-    loadKeyInformation(chart),
+    loadKeyInformation(chart, { shown: [opened] }),
     attachmentsOf(chart, opened),
     openReportParts(chart, opened),
   ]);
@@ -148,18 +156,31 @@ async function attached(
   if (url === undefined || url.startsWith('urn:phr-mesh:')) return [];
   const { category, period } = opened.hit.compartment;
   const months = [...new Set([period, PERIOD_ALL])];
-  const { records } = await findAndOpenRecords(chart, {
-    categories: [category],
-    months,
-    keywords: ['type:Binary'],
-  });
-  const context = buildDisplayContext(records, undefined);
+  const query = { categories: [category], months, keywords: ['type:Binary'] };
   const from = parseRecordResource(opened);
   // Some servers give an address that only ends in the Binary's id.
   const reference =
     url.startsWith('urn:') || url.includes('Binary/') ? url : `Binary/${url.split('/').at(-1)}`;
-  return context.candidatesFor(reference, from).flatMap((binary) => binaryOf(binary, title));
+  const among = (records: readonly OpenedRecord[]): AttachmentView[] =>
+    buildDisplayContext(records, undefined)
+      .candidatesFor(reference, from)
+      .flatMap((binary) => binaryOf(binary, title));
+  // A note is written together with its text, so neither the older log nor the month's other files are needed.
+  if (chart.share === undefined && isGloballyUnique(reference)) {
+    const { hits } = await findHits(chart, { ...query, sinceMs: opened.hit.timeMs });
+    const beside = among(
+      await openHits(
+        chart,
+        hits.filter((hit) => isNextTo(hit, opened.hit)),
+      ),
+    );
+    if (beside.length > 0) return beside;
+  }
+  return among((await findAndOpenRecords(chart, query)).records);
 }
+
+const isNextTo = (hit: Hit, document: Hit): boolean =>
+  equalBytes(hit.writer, document.writer) && hit.sequence === document.sequence + 1 && !isReplaced(hit);
 
 const binaryOf = (json: JsonObject, title: string): AttachmentView[] =>
   [decodeAttachment(textOf(json['contentType']), textOf(json['data']) ?? '', title) ?? []].flat();

@@ -2,7 +2,14 @@
 
 import { ClientError } from '#client/sdk';
 import type { WorkerContext } from '../rpc/context.ts';
-import { ownChartAccess, patientChartAccess, requireInCharge, type ChartAccess } from './chart-access.ts';
+import {
+  ownChartAccess,
+  patientChartAccess,
+  requireInCharge,
+  withKnown,
+  type ChartAccess,
+  type StateCache,
+} from './chart-access.ts';
 import { sharedChartAccess } from '../sharing/share-reader.ts';
 
 /** Whose record it is, in hex; empty for the reader's own. */
@@ -30,19 +37,30 @@ export async function requireReadAccess(
   context: WorkerContext,
   { patient, grant }: ChartRef,
 ): Promise<ChartAccess> {
-  if (grant === undefined) return requireWriteAccess(context, patient);
-  return sharedChartAccess(context, grant);
+  if (grant !== undefined) return sharedChartAccess(context, grant);
+  // The steps of one call prove each entry of the state once.
+  return requireWriteAccess(context, patient, new Map());
 }
 
 /** @throws ClientError `no-access` unless the reader is the patient, a guardian or one of her clinicians */
-export async function requireWriteAccess(context: WorkerContext, patient = ''): Promise<ChartAccess> {
-  if (isClinician(context)) return requireInCharge(context, patient);
-  return patient === '' ? ownChartAccess(context) : requireGuardian(context, patient);
+export async function requireWriteAccess(
+  context: WorkerContext,
+  patient = '',
+  known?: StateCache,
+): Promise<ChartAccess> {
+  if (isClinician(context)) return requireInCharge(context, patient, undefined, known);
+  return patient === ''
+    ? withKnown(ownChartAccess(context), known)
+    : requireGuardian(context, patient, known);
 }
 
 /** @throws ClientError `no-access` unless two administrators made the reader her guardian, until later than now */
-async function requireGuardian(context: WorkerContext, patient: string): Promise<ChartAccess> {
-  const chart = patientChartAccess(context, patient);
+async function requireGuardian(
+  context: WorkerContext,
+  patient: string,
+  known?: StateCache,
+): Promise<ChartAccess> {
+  const chart = withKnown(patientChartAccess(context, patient), known);
   const { grounds } = await chart.client.care.standing(chart.patient, chart.options);
   if (!grounds.includes('guardian')) throw new ClientError('no-access', { what: 'not the guardian' });
   return chart;

@@ -75,7 +75,7 @@ async function unknownAmong(
 async function wordsIn(chart: ChartAccess): Promise<{ known: Set<string>; isPartly: boolean }> {
   const { hits } = await findHits(chart, { isByPeople: true });
   if (chart.share === undefined) {
-    await keyInformationRecords(chart);
+    await keyInformationRecords(chart, { isWhole: true });
     const monthOf = ({ compartment }: Hit): string => compartment.period;
     await openHits(chart, hits.toSorted((a, b) => monthOf(b).localeCompare(monthOf(a))).slice(0, READ_MAX));
   }

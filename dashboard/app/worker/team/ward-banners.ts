@@ -1,59 +1,99 @@
 /** The names and allergies of many patients, read in steps that all of them share: keys and logs, then records. */
 import { toHex } from '#crypto';
-import { ALLERGY_KEYWORDS, buildPatientBanner } from '#client/clinical';
+import { buildPatientBanner } from '#client/clinical';
+import { readCheckpoint } from '#consensus/ledger';
 import {
   buildDisplayContext,
+  checkpointKeys,
   ClientError,
-  KEY_INFORMATION_QUERY,
-  openKeyInformation,
+  findKeyRecords,
+  isCheckpointBehind,
+  isReplaced,
+  openKeyRecords,
   type Chart,
-  type FoundRecords,
   type Hit,
+  type KeySearch,
   type KnownValue,
 } from '#client/sdk';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
-import { findHits } from '../record/find-and-open.ts';
 import { identityOnlyView, patientIdentity, type BannerView } from '../record/key-information.ts';
+import { identityBanner, UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
-/** The parts of a banner that `ALLERGY_KEYWORDS` cover. */
+/** The parts of a banner that a checkpoint's `banner` list covers. */
 export type WardBanner = Pick<
   BannerView,
   'name' | 'identity' | 'allergies' | 'allergyNotes' | 'noAllergies' | 'omittedAllergies' | 'gap'
 >;
 
-const QUERY = { ...KEY_INFORMATION_QUERY, anyOf: ALLERGY_KEYWORDS };
+/** Long charts without a checkpoint are read this many at a time, after all others. */
+const SLOW_CHARTS_TOGETHER = 3;
 
-/** Adds a banner to each row. One record that cannot be read says so, and holds up no other. */
+/**
+ * Adds a banner to each row. One record that cannot be read says so, and holds up no other.
+ * @param onRows gets all rows while some are still loading
+ */
 export async function withWardBanners<Row extends { id: string }>(
   context: WorkerContext,
   rows: readonly Row[],
+  onRows: (rows: (Row & { banner: WardBanner })[]) => void,
 ): Promise<(Row & { banner: WardBanner })[]> {
   const known = new Map<string, KnownValue>();
-  const charts = rows.map((row) => ({ row, chart: listChartAccess(context, row.id, known) }));
-  const first = charts[0]?.chart;
+  const charts = rows.map(({ id }) => listChartAccess(context, id, known));
+  const banners = new Map<ChartAccess | undefined, BannerView>();
+  const current = (): (Row & { banner: WardBanner })[] =>
+    rows.map((row, i) => ({
+      ...row,
+      banner: wardBanner(banners.get(charts[i]) ?? identityBanner(UNNAMED_PATIENT)),
+    }));
+  for (const group of await groupsOf(charts)) {
+    onRows(current());
+    for (const [chart, banner] of await readBanners(group)) banners.set(chart, banner);
+  }
+  return current();
+}
+
+function wardBanner(banner: BannerView): WardBanner {
+  const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap } = banner;
+  return { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap };
+}
+
+async function groupsOf(charts: readonly ChartAccess[]): Promise<ChartAccess[][]> {
+  const [first] = charts;
+  if (first === undefined) return [];
+  const keys = charts.flatMap(({ patient }) => checkpointKeys(patient));
+  const { get } = await first.client.read(keys, first.options);
+  const { quick = [], slow = [] } = Object.groupBy(charts, ({ patient }) =>
+    readCheckpoint(get, patient) === undefined && isCheckpointBehind(get, patient) ? 'slow' : 'quick',
+  );
+  const later = Map.groupBy(slow, (_, i) => Math.floor(i / SLOW_CHARTS_TOGETHER)).values();
+  return [quick, ...later].filter(({ length }) => length > 0);
+}
+
+async function readBanners(charts: readonly ChartAccess[]): Promise<[ChartAccess, BannerView][]> {
+  const [first] = charts;
   if (first === undefined) return [];
   const tolerate = (error: unknown): undefined => {
-    if (error instanceof ClientError && !context.signal.aborted) return undefined;
+    if (error instanceof ClientError && !first.options.signal.aborted) return undefined;
     throw error;
   };
-  const patients = charts.map(({ chart }) => chart.patient);
-  await first.client.records.prepareSearches(patients, { ...first.options, known });
-  const results = await Promise.all(charts.map(({ chart }) => findHits(chart, QUERY).catch(tolerate)));
-  await openTogether(
-    first,
-    results.flatMap((found) => found?.hits ?? []),
-  ).catch(tolerate);
+  const { client, options } = first;
+  await client.records.prepareSearches(
+    charts.map(({ patient }) => patient),
+    { ...options, known: options.known ?? new Map() },
+  );
+  const results = await Promise.all(
+    charts.map((chart) =>
+      findKeyRecords(chartOf(chart).records, { part: 'banner' }, options).catch(tolerate),
+    ),
+  );
+  const hits = results.flatMap((found) => found?.hits ?? []).filter((hit) => !isReplaced(hit));
+  await openTogether(first, hits).catch(tolerate);
   return await Promise.all(
-    charts.map(async ({ row, chart }, i) => {
+    charts.map(async (chart, i): Promise<[ChartAccess, BannerView]> => {
       const found = results[i];
-      const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap } =
-        (found && (await readBanner(chart, found).catch(tolerate))) ??
-        (await identityOnlyView(chart, 'unread')).banner;
-      return {
-        ...row,
-        banner: { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies, gap },
-      };
+      const banner = found && (await readBanner(chart, found).catch(tolerate));
+      return [chart, banner ?? (await identityOnlyView(chart, 'unread')).banner];
     }),
   );
 }
@@ -70,8 +110,8 @@ async function openTogether(chart: ChartAccess, hits: readonly Hit[]): Promise<v
   for (const record of records) recordsOf(record.hit).remember([record]);
 }
 
-async function readBanner(chart: ChartAccess, found: FoundRecords): Promise<BannerView> {
-  const { records, complete } = await openKeyInformation(chartOf(chart).records, found, chart.options);
-  const banner = buildPatientBanner(buildDisplayContext(records, await patientIdentity(chart, records)));
-  return { ...banner, gap: complete ? null : 'incomplete' };
+async function readBanner(chart: ChartAccess, found: KeySearch): Promise<BannerView> {
+  const { records, history, complete } = await openKeyRecords(chartOf(chart).records, found, chart.options);
+  const context = buildDisplayContext(records, await patientIdentity(chart, records), { history });
+  return { ...buildPatientBanner(context), gap: complete ? null : 'incomplete' };
 }

@@ -15,6 +15,7 @@ export async function getWardList(context: WorkerContext, input: { team: string;
   const shown = patients
     .slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE)
     .map(({ id, untilMs, isEnding }) => ({ id, untilMs, isEnding }));
-  const rows = await withWardBanners(context, shown);
-  return { rows, page, pages, ending: patients.filter(({ isEnding }) => isEnding).length };
+  const frame = { page, pages, ending: patients.filter(({ isEnding }) => isEnding).length };
+  const rows = await withWardBanners(context, shown, (some) => context.part({ ...frame, rows: some }));
+  return { ...frame, rows };
 }

@@ -65,6 +65,16 @@ export const RECORD_ACTS: Acts = {
     },
   },
 
+  checkpoint: {
+    weight: 6,
+    args: [PEOPLE],
+    when: (model, by) => model.rules >= 5 && model.scopeOf(by) && !model.isBehind(by),
+    apply: () => undefined,
+    async run(world, _model, by) {
+      await (await world.as(by)).chart({ patient: world.patient }).updateCheckpoint({ isForced: true });
+    },
+  },
+
   acknowledge: {
     weight: 2,
     args: [[...DOCTORS, ...STAFF]],

@@ -1,6 +1,6 @@
 /** What a person finds through the SDK: everything that she is entitled to, nothing else, and all of it audited. */
 import { equalBytes, toHex } from '#crypto';
-import { readAudit, readAuditCount } from '#consensus/ledger';
+import { readAudit, readAuditCount, readCheckpoint } from '#consensus/ledger';
 import type { PhrClient } from '#client/sdk';
 import { NETWORK_START_MS } from '../../../unit/sdk/support/fake-network.ts';
 import { CATEGORY_OF, monthOf, tokensIn } from '../entries.ts';
@@ -91,6 +91,7 @@ async function checkRecord(reader: Reader, scope: Scope): Promise<void> {
     reader,
     tokensIn(found.resources.filter(({ resourceType }) => resourceType === 'Bundle')),
   );
+  await checkKeyInformation(reader);
   await checkAlerts(reader);
   await checkNewestFile(reader);
 }
@@ -101,6 +102,15 @@ async function checkSummary({ world, model, client }: Reader, tokens: string[]):
   if (status === 'current' || status === 'devices')
     compare('the summary', { tokens, complete: true }, model.entriesWithin('summary'));
   else must(status === 'off' || model.summaryMayLag || model.rules < 4, `the summary is ${status}`);
+}
+
+async function checkKeyInformation({ world, model, client }: Reader): Promise<void> {
+  const { patient, network } = world;
+  if (readCheckpoint((key) => network.state.get(key), patient) === undefined) return;
+  const reading = client.chart({ patient }).keyInformation();
+  const { sections, complete } = await mustWork(reading, 'the key information does not open');
+  const tokens = tokensIn(sections.map(({ lines }) => lines));
+  compare('the key information', { tokens, complete }, model.entriesWithin('summary'));
 }
 
 async function checkAlerts({ world, model, client }: Reader): Promise<void> {

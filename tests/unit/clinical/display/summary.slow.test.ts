@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
+  affectsHistory,
   bannerLines,
   buildKeyInformation,
   buildPatientBanner,
@@ -8,7 +9,10 @@ import {
   encodeSummary,
   ENGLISH_DISPLAY_MESSAGES,
   openRecords,
+  ownNamesOf,
   patientSummaryLines,
+  referredNamesOf,
+  splitHistory,
   type RecordContext,
   type Resource,
   withOrigin,
@@ -137,6 +141,38 @@ const countedIn = (text: string): number =>
     .reduce((sum, count) => sum + Number(/\d+/.exec(count)?.[0]), 0);
 
 describe('the summaries of any record', () => {
+  it('show the same entries and banner without their history, also after later entries that do not touch it', () => {
+    const shown = (context: RecordContext): Set<Resource> =>
+      new Set(
+        buildKeyInformation(context).flatMap(({ items }) =>
+          items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
+        ),
+      );
+    let spared = 0;
+    fc.assert(
+      fc.property(anyRecord, fc.nat(2), (drawn, added) => {
+        // History repeats itself.
+        const copies = ['a', 'b'].flatMap((suffix) =>
+          drawn.slice(added).map((entry) => ({ ...entry, id: `${String(entry['id'])}${suffix}` })),
+        );
+        const [earlier, later] = [[CHILD, ...copies, ...drawn.slice(added)], drawn.slice(0, added)];
+        const { history, counts } = splitHistory(contextOf(earlier));
+        const rest = [PATIENT, ...earlier.filter((entry) => !history.has(entry)), ...later];
+        const short = createRecordContext(rest, { nowMs: NOW_MS, known: PATIENT, history: counts });
+        const names = new Set([...history].flatMap(ownNamesOf));
+        if (affectsHistory(later, short) || later.flatMap(referredNamesOf).some((name) => names.has(name)))
+          return;
+        spared += history.size;
+        const whole = contextOf([...earlier, ...later]);
+        expect(shown(short)).toEqual(shown(whole));
+        expect(banner(short)).toBe(banner(whole));
+        expect(countedIn(emergency(short))).toBe(countedIn(emergency(whole)));
+      }),
+      { numRuns: byTier(60, 2_000) },
+    );
+    expect(spared).toBeGreaterThan(30);
+  });
+
   it('show or count every entry', () => {
     fc.assert(
       fc.property(anyRecord, (resources) => {

@@ -1,5 +1,5 @@
 import { toHex } from '#crypto';
-import { isReplaced, parseRecordResource, type OpenedRecord } from '#client/sdk';
+import { isReplaced, MEASUREMENT_CATEGORIES, parseRecordResource, type OpenedRecord } from '#client/sdk';
 import {
   BLOOD_PRESSURE_PANEL,
   latestValuePhrase,
@@ -35,7 +35,6 @@ export interface VitalView {
   recent: { timesMs: number[]; values: number[] };
 }
 
-export const VITAL_CATEGORIES = ['vital-signs', 'laboratory', 'device', 'other'];
 const RECENT_MAX = 240;
 
 /** The same order for every reader and patient: pressure, pulse, breathing, oxygen, temperature, weight, then the others. */
@@ -63,7 +62,7 @@ export async function loadVitalSeries(
       ? {}
       : { months: recentMonths(month(toMs) - month(fromMs - ZONE_MARGIN_MS) + 1, toMs) };
   const { records, proof, isComplete } = await findAndOpenRecords(chart, {
-    categories: VITAL_CATEGORIES,
+    categories: MEASUREMENT_CATEGORIES,
     ...span,
   });
   const displayContext = await loadDisplayContext(chart, records);

@@ -1,0 +1,186 @@
+/**
+ * Separates the history in a record from what the key information needs today. History is what the key information only
+ * counts and will never show again: resolved conditions, finished courses, repeated procedures and documents that it
+ * cannot quote. A reader who has the rest and the counts (`RecordContext.history`) gets the same key information.
+ */
+import { fhirDateStartMs } from '../datatypes/date.ts';
+import { originOf } from '../../identity/origin.ts';
+import { isGloballyUnique, parseReference, referencesIn, resourceKeyOf } from '../../identity/reference.ts';
+import { versionKeyOf } from '../../identity/versions.ts';
+import { textOf, type Resource } from '../../resource.ts';
+import { displayResource } from '../display-resource.ts';
+import { isEnteredInError, type RecordContext } from '../record-context.ts';
+import { xmlOriginalsOf } from './document-sections.ts';
+import type { OmissionReason } from './entry.ts';
+import { buildGroups, type KeyInformationGroup } from './key-information.ts';
+import { isFinishedCourse } from './medication-list.ts';
+import type { KeyInformationSectionId } from './sections.ts';
+
+/** How many entries of a section are left out for one reason. */
+export interface HistoryCount {
+  readonly section: KeyInformationSectionId;
+  readonly reason: OmissionReason;
+  readonly count: number;
+}
+
+export interface HistorySplit {
+  readonly history: ReadonlySet<Resource>;
+  /** Includes the counts that the context came with. */
+  readonly counts: readonly HistoryCount[];
+  /** Resources that are not history, but decide how history is counted or hide some of it. */
+  readonly pivots: ReadonlySet<Resource>;
+  /** The resources that the patient's identity and allergy section need, without history. */
+  readonly banner: ReadonlySet<Resource>;
+}
+
+/** The only omissions that can be history. No allergy, directive or alert ever is. */
+export const HISTORY_REASONS: Readonly<Partial<Record<KeyInformationSectionId, readonly OmissionReason[]>>> =
+  {
+    conditions: ['ended', 'ruled-out', 'finding'],
+    drugs: ['ended', 'dispensed'],
+    procedures: ['earlier', 'not-done'],
+    immunizations: ['earlier', 'not-done'],
+    allergies: ['unread-document'],
+    other: ['unread-document'],
+  };
+
+/** Types that the keywords of the key information find in bulk, and that usually belong to no section. */
+const UNLISTED_TYPES: ReadonlySet<string> = new Set(['ServiceRequest', 'Encounter']);
+
+interface Candidate {
+  readonly section: KeyInformationSectionId;
+  readonly reason: OmissionReason;
+  readonly resource: Resource;
+}
+
+/** @param pinned resources that the caller needs whatever they are */
+export function splitHistory(context: RecordContext, pinned: readonly Resource[] = []): HistorySplit {
+  const groups = buildGroups(context);
+  const places = Map.groupBy(groups.flatMap(resourcesIn), (resource) => resource);
+  const candidates = groups
+    .flatMap(({ section, omitted }) =>
+      omitted.flatMap(({ reason, resource }) => (resource ? { section, reason, resource } : [])),
+    )
+    .filter((one) => places.get(one.resource)?.length === 1 && isHistory(one, context));
+  const isSilent = (resource: Resource): boolean =>
+    !places.has(resource) &&
+    resource.resourceType !== 'Patient' &&
+    (context.isSuperseded(resource) ||
+      isEnteredInError(resource) ||
+      UNLISTED_TYPES.has(resource.resourceType));
+  const examples = examplesOf(candidates, context);
+  const removable = new Set([
+    ...candidates.map(({ resource }) => resource),
+    ...context.resources.filter(isSilent),
+  ]);
+  const needed = [...context.resources.filter((one) => !removable.has(one)), ...examples, ...pinned];
+  const kept = withRelated(needed, context);
+  const counts = [
+    ...(context.history ?? []),
+    ...candidates.filter(({ resource }) => !kept.has(resource)).map((one) => ({ ...one, count: 1 })),
+  ];
+  const inSections = (...sections: KeyInformationSectionId[]): Resource[] =>
+    groups
+      .filter(({ section }) => sections.includes(section))
+      .flatMap(resourcesIn)
+      .filter((one) => kept.has(one));
+  const ofType = (type: string): Resource[] => context.resources.filter((one) => one.resourceType === type);
+  const allergies = [...ofType('Patient'), ...inSections('allergies')];
+  return {
+    history: new Set(context.resources.filter((one) => !kept.has(one))),
+    counts: sumCounts(counts),
+    pivots: new Set([...allergies, ...inSections('procedures', 'immunizations'), ...examples, ...pinned]),
+    banner: withRelated(
+      allergies.some((one) => xmlOriginalsOf(one).length > 0)
+        ? [...allergies, ...ofType('Binary')]
+        : allergies,
+      context,
+    ),
+  };
+}
+
+/**
+ * Whether new resources in a context can change how its history is counted. A Patient may show that some entries are
+ * another person's, and an allergy decides which unread documents might name a newer one.
+ */
+export function affectsHistory(added: readonly Resource[], context: RecordContext): boolean {
+  if (added.some(({ resourceType }) => resourceType === 'Patient')) return true;
+  if (added.length === 0 || !context.history?.some(({ section }) => section === 'allergies')) return false;
+  const allergies = buildGroups(context).filter(({ section }) => section === 'allergies');
+  const stated = new Set(
+    allergies.flatMap((group) =>
+      resourcesIn({ ...group, omitted: group.omitted.filter(({ reason }) => reason !== 'unread-document') }),
+    ),
+  );
+  return added.some((one) => stated.has(one));
+}
+
+/** The names that a resource shares with its other versions, and by which others refer to it. */
+export function ownNamesOf(resource: Resource): string[] {
+  const { fullUrl } = originOf(resource);
+  const keys = [versionKeyOf(resource), resourceKeyOf(resource), fullUrl && parseReference(fullUrl).key];
+  return [...new Set(keys.flatMap((key) => (key ? canonicalName(key) : [])))];
+}
+
+/** The names of the resources that this one refers to. */
+export const referredNamesOf = (resource: Resource): string[] =>
+  referencesIn(resource).map((text) => canonicalName(parseReference(text).key));
+
+/** `Condition/<uuid>` and `urn:uuid:<uuid>` name the same resource. */
+function canonicalName(key: string): string {
+  const id = key.replace(/^urn:uuid:|^[A-Za-z]+\//, '');
+  return isGloballyUnique(id) ? id : key;
+}
+
+const resourcesIn = ({ items, quotes, absence, omitted }: KeyInformationGroup): Resource[] => [
+  ...items.flatMap(({ entries }) => entries.map(({ resource }) => resource)),
+  ...quotes.map(({ resource }) => resource),
+  ...(absence?.resources ?? []),
+  ...omitted.flatMap(({ resource }) => resource ?? []),
+];
+
+function isHistory({ section, reason, resource }: Candidate, context: RecordContext): boolean {
+  if (!HISTORY_REASONS[section]?.includes(reason)) return false;
+  // The original of a CDA document may arrive later, and its sections are then quoted.
+  if (reason === 'unread-document')
+    return resource.resourceType === 'DocumentReference' && xmlOriginalsOf(resource).length === 0;
+  if (section !== 'drugs' || reason === 'dispensed') return true;
+  return isFinishedCourse({ resource, display: displayResource(resource, context) }, context.nowMs);
+}
+
+/**
+ * The newest candidate of each kind and source stays. The wording of a section depends on whether there is any such entry,
+ * on the last dispense and on the number of sources.
+ */
+function examplesOf(candidates: readonly Candidate[], context: RecordContext): Resource[] {
+  const timeOf = ({ reason, resource }: Candidate): number =>
+    reason === 'dispensed' ? (fhirDateStartMs(textOf(resource['whenHandedOver'])) ?? Number.MAX_VALUE) : 0;
+  const kinds = Map.groupBy(candidates, ({ section, reason, resource }) =>
+    [section, reason, context.sourceOf(resource)].join(),
+  );
+  return [...kinds.values()].flatMap(
+    (same) => same.toSorted((a, b) => timeOf(b) - timeOf(a))[0]?.resource ?? [],
+  );
+}
+
+/** These resources, with their other versions and everything that they refer to. */
+function withRelated(start: readonly Resource[], context: RecordContext): Set<Resource> {
+  const byName = Map.groupBy(
+    context.resources.flatMap((resource) => ownNamesOf(resource).map((name) => ({ name, resource }))),
+    ({ name }) => name,
+  );
+  const found = new Set(start);
+  for (const resource of found)
+    for (const name of [...ownNamesOf(resource), ...referredNamesOf(resource)])
+      for (const related of byName.get(name) ?? []) found.add(related.resource);
+  return found;
+}
+
+function sumCounts(counts: readonly HistoryCount[]): HistoryCount[] {
+  const sums = new Map<string, HistoryCount>();
+  for (const { section, reason, count } of counts) {
+    const name = `${section} ${reason}`;
+    sums.set(name, { section, reason, count: count + (sums.get(name)?.count ?? 0) });
+  }
+  return [...sums.values()];
+}

@@ -1,0 +1,126 @@
+/** The searches whose results a checkpoint lists, so that repeating them needs only the records written since. */
+import { monthAt, PERIOD_ALL } from '#client/clinical';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import type { FoundRecords, RecordQuery } from '../chart/source.ts';
+import { isReplaced } from '../chart/versions.ts';
+import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
+import { SUMMARY_KEYWORD } from '../emergency/summary-document.ts';
+import type { Hit } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Checkpoint } from './checkpoints.ts';
+
+/** The categories that hold vital signs and results. */
+export const MEASUREMENT_CATEGORIES: readonly string[] = ['vital-signs', 'laboratory', 'device', 'other'];
+
+const DAY_MS = 86_400_000;
+
+/** The first month whose measurements a checkpoint of this time helps to find. */
+const firstMeasuredMonth = (timeMs: number): string => monthAt(timeMs - 93 * DAY_MS);
+
+/**
+ * Whether an appointment may be upcoming. Yesterday is still today somewhere, `all` sorts after every month, and a
+ * rescheduled appointment may be found under its former month.
+ */
+export const mayBeUpcoming = ({ compartment, previous }: Hit, nowMs: number): boolean =>
+  compartment.period >= monthAt(nowMs - DAY_MS) || previous !== null;
+
+interface ListedSearch {
+  readonly query: RecordQuery;
+  /** Whether a checkpoint of this time lists the hit. By default it lists all. */
+  readonly isListed?: (hit: Hit, timeMs: number) => boolean;
+}
+
+const SEARCHES = {
+  identity: { query: { categories: ['demographics'], keywords: ['type:Patient'] } },
+  emergency: { query: { categories: [EMERGENCY_COMPARTMENT.category] } },
+  summaries: { query: { categories: [EMERGENCY_COMPARTMENT.category], keywords: [SUMMARY_KEYWORD] } },
+  appointments: { query: { keywords: ['type:Appointment'] }, isListed: mayBeUpcoming },
+  measurements: {
+    query: { categories: MEASUREMENT_CATEGORIES },
+    // The others were written in or after their month, so the newest part of the log has those of recent months.
+    isListed: ({ compartment: { period }, timeMs: writtenMs }, timeMs) =>
+      period > monthAt(writtenMs) && period >= firstMeasuredMonth(timeMs),
+  },
+} as const satisfies Record<string, ListedSearch>;
+
+export type ListedSearchName = keyof typeof SEARCHES;
+export const LISTED_SEARCHES = Object.keys(SEARCHES) as ListedSearchName[];
+
+/** Runs one of the searches. Through a checkpoint it may leave out replaced versions and past appointments. */
+export async function findListed(
+  chart: ChartRecords,
+  name: Exclude<ListedSearchName, 'measurements'>,
+  options: CallOptions,
+): Promise<FoundRecords> {
+  const shared = chart.share ? options : withStateCache(options);
+  return await find(chart, (await chart.checkpointState(shared))?.checkpoint, name, shared);
+}
+
+/** Finds the measurements of recent months (`YYYY-MM`) and the undated ones, without the log of earlier years if possible. */
+export async function findRecentMeasurements(
+  chart: ChartRecords,
+  months: readonly string[],
+  options: CallOptions,
+): Promise<FoundRecords> {
+  const shared = chart.share ? options : withStateCache(options);
+  const query = { categories: MEASUREMENT_CATEGORIES, months: [...new Set([...months, PERIOD_ALL])] };
+  const [first = ''] = query.months.toSorted();
+  const checkpoint = (await chart.checkpointState(shared))?.checkpoint;
+  if (checkpoint && first !== PERIOD_ALL && first >= firstMeasuredMonth(checkpoint.timeMs)) {
+    const sinceMs = Math.min(Date.parse(first), checkpoint.timeMs + 1);
+    const found = await findSince(chart, checkpoint, 'measurements', { ...query, sinceMs }, shared);
+    if (found)
+      return {
+        ...found,
+        hits: found.hits.filter(({ compartment }) => query.months.includes(compartment.period)),
+      };
+  }
+  return await chart.find(query, shared);
+}
+
+/** What a checkpoint of `timeMs` lists for one search, found through `checkpoint` or in the whole log. */
+export async function hitsToList(
+  chart: ChartRecords,
+  {
+    name,
+    timeMs,
+    checkpoint,
+  }: { name: ListedSearchName; timeMs: number; checkpoint: Checkpoint | undefined },
+  options: CallOptions,
+): Promise<Hit[] | undefined> {
+  const { isListed }: ListedSearch = SEARCHES[name];
+  const { hits, complete } = await find(chart, checkpoint, name, options);
+  return complete ? hits.filter((hit) => !isReplaced(hit) && (isListed?.(hit, timeMs) ?? true)) : undefined;
+}
+
+/** Lets the steps of one reading prove each entry of the state once. */
+export const withStateCache = (options: CallOptions): CallOptions => ({
+  ...options,
+  known: options.known ?? new Map(),
+});
+
+async function find(
+  chart: ChartRecords,
+  checkpoint: Checkpoint | undefined,
+  name: ListedSearchName,
+  options: CallOptions,
+): Promise<FoundRecords> {
+  const query = { ...SEARCHES[name].query, isByPeople: true };
+  const found =
+    checkpoint &&
+    (await findSince(chart, checkpoint, name, { ...query, sinceMs: checkpoint.timeMs + 1 }, options));
+  return found ?? (await chart.find(query, options));
+}
+
+async function findSince(
+  chart: ChartRecords,
+  checkpoint: Checkpoint,
+  list: ListedSearchName,
+  query: RecordQuery,
+  options: CallOptions,
+): Promise<FoundRecords | undefined> {
+  if (checkpoint.lists[list] === undefined) return undefined;
+  const found = await chart.find(query, options);
+  const listed = await chart.listed(checkpoint, { list, since: found.hits }, options);
+  return listed && { ...found, hits: [...found.hits, ...listed] };
+}

@@ -1,0 +1,212 @@
+/** Writes a chart's checkpoint, and checks it against the whole chart. */
+import { equalBytes, toHex } from '#crypto';
+import {
+  at,
+  buildKeyInformation,
+  buildPatientBanner,
+  ENGLISH_DISPLAY_MESSAGES,
+  ownNamesOf,
+  renderPhraseInline,
+  sectionLines,
+  splitHistory,
+  type RecordContext,
+} from '#client/clinical';
+import { isLedgerRefusal } from '#node/api';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import { parseRecordResource } from '../chart/versions.ts';
+import type { OpenedRecord } from '../records/open-record.ts';
+import type { Hit } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import type { Checkpoint, CheckpointState } from './checkpoints.ts';
+import {
+  fingerprintOf,
+  FINGERPRINTS_MAX,
+  LIST_ENTRIES_MAX,
+  NO_HISTORY,
+  type CheckpointContents,
+} from './format.ts';
+import {
+  findKeyRecords,
+  keyContext,
+  openKeyRecords,
+  resourcesOf,
+  touchesHistory,
+  type KeyPart,
+  type KeyRecords,
+} from './key-records.ts';
+import { hitsToList, LISTED_SEARCHES, withStateCache } from './lists.ts';
+
+/** The options of `chart.keyInformation`. */
+export interface KeyInformationOptions extends CallOptions {
+  /** Opens every source instead of relying on the chart's checkpoint. A checkpoint that says otherwise is set aside. */
+  readonly isWhole?: boolean;
+}
+
+/** The height of the checkpoint that each chart has compared with all its records. */
+const checked = new WeakMap<ChartRecords, number>();
+
+/** @param init.shown records that will be displayed beside the key information, and may need its history as context */
+export async function readKeyRecords(
+  chart: ChartRecords,
+  { isWhole = false, shown = [] }: { readonly isWhole?: boolean; readonly shown?: readonly OpenedRecord[] },
+  given: CallOptions,
+): Promise<KeyRecords> {
+  // A share's conversions read the state anew when its holders change.
+  const options = chart.share ? given : withStateCache(given);
+  await chart.lend(options);
+  if (!isWhole) {
+    const reading = await read(chart, { part: 'key' }, options);
+    const { checkpoint, records } = reading;
+    const opened = new Set(records.map(({ hit }) => toHex(hit.recordId)));
+    const others = shown.filter(({ hit }) => !opened.has(toHex(hit.recordId)));
+    if (checkpoint === undefined || !touchesHistory(checkpoint, resourcesOf(others))) return reading;
+  }
+  const whole = await read(chart, { part: 'key', isWhole: true }, options);
+  const { state, complete } = whole;
+  if (state?.checkpoint === undefined || !complete) return whole;
+  const { checkpoint } = state;
+  if (checked.get(chart) === checkpoint.height || (await isFaithful(chart, whole, checkpoint, options))) {
+    checked.set(chart, checkpoint.height);
+    return { ...whole, isCheckpointDue: false };
+  }
+  chart.distrust(checkpoint);
+  return { ...whole, isCheckpointDue: state.canWrite };
+}
+
+const read = async (
+  chart: ChartRecords,
+  init: { readonly part: KeyPart; readonly isWhole?: boolean },
+  options: CallOptions,
+): Promise<KeyRecords> => await openKeyRecords(chart, await findKeyRecords(chart, init, options), options);
+
+/** Whether a checkpoint gives its readers what the whole chart gives. */
+async function isFaithful(
+  chart: ChartRecords,
+  whole: KeyRecords,
+  checkpoint: Checkpoint,
+  options: CallOptions,
+): Promise<boolean> {
+  const timeMs = whole.state?.timeMs ?? checkpoint.timeMs;
+  const contextOf = (reading: KeyRecords): RecordContext => keyContext(checkpoint.patient, reading, timeMs);
+  const truth = contextOf(whole);
+  if (keyText(contextOf(await read(chart, { part: 'key' }, options))) !== keyText(truth)) return false;
+  if (bannerText(contextOf(await read(chart, { part: 'banner' }, options))) !== bannerText(truth))
+    return false;
+  for (const name of LISTED_SEARCHES) {
+    const listed = (await hitsToList(chart, { name, timeMs, checkpoint }, options)) ?? [];
+    const all = (await hitsToList(chart, { name, timeMs, checkpoint: undefined }, options)) ?? [];
+    const ids = new Set(listed.map(({ recordId }) => toHex(recordId)));
+    if (!all.every(({ recordId }) => ids.has(toHex(recordId)))) return false;
+  }
+  return true;
+}
+
+/** See `Chart.updateCheckpoint`. */
+export async function updateCheckpoint(
+  chart: ChartRecords,
+  {
+    isForced = false,
+    known: _stale,
+    onProgress: _progress,
+    ...fresh
+  }: CallOptions & { readonly isForced?: boolean },
+): Promise<boolean> {
+  const options = withStateCache({ ...fresh, isBackground: true });
+  const state = await chart.checkpointState(options);
+  if (state?.canWrite !== true || !(state.isLong || isForced)) return false;
+  const reading = await read(chart, { part: 'key' }, options);
+  if (!reading.isCheckpointDue && !(isForced && reading.complete)) return false;
+  // A record that arrived during the reading would count both as listed and as new.
+  if (reading.records.some(({ hit }) => hit.height > state.height)) return false;
+  const patient = await chart.source.patient(options);
+  const { height, timeMs, byPeople, erasures } = state;
+  const { lists, history } = splitReading(patient, reading, state);
+  const all: Record<string, readonly Hit[] | undefined> = { ...lists };
+  for (const name of LISTED_SEARCHES)
+    all[name] = await hitsToList(chart, { name, timeMs, checkpoint: reading.checkpoint }, options);
+  const fitting = Object.entries(all).filter(
+    ([, hits]) => hits !== undefined && hits.length <= LIST_ENTRIES_MAX,
+  );
+  const contents = { height, timeMs, byPeople, erasures, history, lists: Object.fromEntries(fitting) };
+  try {
+    await chart.saveCheckpoint(contents, fresh);
+    return true;
+  } catch (error) {
+    if (isLedgerRefusal(error, 'kit-serial-wrong', 'record-erased')) return false;
+    throw error;
+  }
+}
+
+/** Leaves out the history, unless the rest would then read differently. */
+function splitReading(
+  patient: Uint8Array,
+  reading: KeyRecords,
+  { timeMs }: CheckpointState,
+): { lists: Record<KeyPart, Hit[]>; history: CheckpointContents['history'] } {
+  const { records } = reading;
+  const before = reading.checkpoint?.history ?? NO_HISTORY;
+  const context = keyContext(patient, reading, timeMs);
+  const note = lastNote(records);
+  const split = splitHistory(context, resourcesOf(note ? [note] : []));
+  const among = (resources: ReadonlySet<unknown>): OpenedRecord[] =>
+    records.filter((record) => resources.has(parseRecordResource(record)));
+  const fingerprintsOf = (some: readonly OpenedRecord[]): number[] =>
+    [...some.map(({ hit }) => toHex(hit.recordId)), ...resourcesOf(some).flatMap(ownNamesOf)].map(
+      fingerprintOf,
+    );
+
+  const old = new Set(among(split.history));
+  const names = new Set([...before.names, ...fingerprintsOf([...old])]);
+  const pivots = new Set([...before.pivots, ...fingerprintsOf(among(split.pivots))]);
+  const rest = records.filter((record) => !old.has(record));
+  const isSame =
+    names.size + pivots.size <= FINGERPRINTS_MAX &&
+    keyText(keyContext(patient, { records: rest, history: split.counts }, timeMs)) === keyText(context);
+  const [kept, history] = isSame
+    ? [rest, { counts: split.counts, names, pivots }]
+    : [records, { ...before, pivots }];
+
+  const few = among(split.banner);
+  const isEnough =
+    bannerText(keyContext(patient, { records: few, history: history.counts }, timeMs)) ===
+    bannerText(context);
+  const hitsOf = (some: readonly OpenedRecord[]): Hit[] => some.map(({ hit }) => hit);
+  return { lists: { key: hitsOf(kept), banner: hitsOf(isEnough ? few : kept) }, history };
+}
+
+/** Every line of the key information. Their order can depend on history. */
+const keyText = (context: RecordContext): string =>
+  buildKeyInformation(context)
+    .flatMap((group) =>
+      sectionLines(group).map(
+        ({ text }) => `${group.section} ${renderPhraseInline(text, ENGLISH_DISPLAY_MESSAGES)}`,
+      ),
+    )
+    .toSorted()
+    .concat(bannerText(context))
+    .join('\n');
+
+function bannerText(context: RecordContext): string {
+  const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies } =
+    buildPatientBanner(context);
+  return JSON.stringify([name, identity, allergies, allergyNotes, noAllergies, omittedAllergies]);
+}
+
+/** The newest note by a clinician. A note is plain text that was written here: files have a period, and imports an origin. */
+export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
+  const notes = records.filter((record) => {
+    const { hit, origin } = record;
+    const resource = parseRecordResource(record);
+    return (
+      resource?.resourceType === 'DocumentReference' &&
+      resource['status'] === 'current' &&
+      resource['context'] === undefined &&
+      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
+      origin?.fullUrl === undefined &&
+      !equalBytes(hit.writer, hit.patient)
+    );
+  });
+  const timeOf = (record: OpenedRecord): number =>
+    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
+  return notes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
+}

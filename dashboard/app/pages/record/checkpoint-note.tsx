@@ -1,0 +1,35 @@
+import { Button, Time } from '../../design/index.ts';
+import { t } from '../../i18n/translate.ts';
+import type { KeyInformationView } from '../../worker/record/key-information.ts';
+import { PersonName } from '../common/person-name.tsx';
+
+interface CheckpointNoteProps {
+  checkpoint: KeyInformationView['checkpoint'];
+  /** The reader has asked for every record to be opened. */
+  isWhole: boolean;
+  onCheck: () => void;
+}
+
+/** Says whose table of contents chose the older entries of a long record, and offers to open all of them instead. */
+export function CheckpointNote({ checkpoint, isWhole, onCheck }: CheckpointNoteProps) {
+  if (checkpoint === undefined)
+    return isWhole ? (
+      <p class="soft small" role="status">
+        {t('record.checkpoint.checked')}
+      </p>
+    ) : null;
+  return (
+    <div class="soft small">
+      <p>
+        {t('record.checkpoint.used')}{' '}
+        <span class="line-facts">
+          <PersonName name={checkpoint.authorName} id={checkpoint.author} />
+          <Time atMs={checkpoint.timeMs} />
+        </span>
+      </p>
+      <Button kind="quiet" onClick={onCheck}>
+        {t('record.checkpoint.check')}
+      </Button>
+    </div>
+  );
+}

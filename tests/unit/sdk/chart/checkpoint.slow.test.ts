@@ -1,0 +1,324 @@
+/** A long chart is read through its checkpoint, which must never change what a reader is told. */
+import { beforeEach, expect, it } from 'vitest';
+import { fromHex, toHex } from '#crypto';
+import { readCheckpoint } from '#consensus/ledger';
+import { noteRecords, resourceRecord } from '#client/sdk';
+import { getKeyInformation } from '../../../../dashboard/app/worker/record/read-handlers.ts';
+import { getWardList } from '../../../../dashboard/app/worker/team/ward-list.ts';
+import { listUpcomingAppointments } from '../../../../dashboard/app/worker/entry/appointments.ts';
+import { findRecentMeasurements } from '../../../../client/sdk/checkpoint/lists.ts';
+import { fakeWorkerContext } from '../../dashboard-app/worker/helpers.ts';
+import { FakeNetwork } from '../support/fake-network.ts';
+import { committedTransactions } from '../support/generations.ts';
+import { administratorsAt, createTeam, openRegion } from '../support/region.ts';
+
+const { network: first, join, gp, consultant, dayNurse, ward, patient, card } = await openRegion();
+let network = first;
+const [rescuer, helper] = [await join('rescuer', 'doctor', 2), await join('helper', 'staff', 2)];
+const subject = { reference: `Patient/${toHex(patient)}` };
+const status = (type, code) => ({
+  coding: [{ system: `http://terminology.hl7.org/CodeSystem/${type}-clinical`, code }],
+});
+const condition = (text, state, more = {}) => ({
+  resourceType: 'Condition',
+  subject,
+  code: { text },
+  clinicalStatus: status('condition', state),
+  recordedDate: '2019-03-01',
+  ...more,
+});
+const allergy = (text) => ({ resourceType: 'AllergyIntolerance', patient: subject, code: { text } });
+const pulse = (value, when = new Date(network.timeMs).toISOString()) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  subject,
+  ...(when && { effectiveDateTime: when }),
+  category: [
+    {
+      coding: [{ system: 'http://terminology.hl7.org/CodeSystem/observation-category', code: 'vital-signs' }],
+    },
+  ],
+  code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+  valueQuantity: { value, unit: '/min', system: 'http://unitsofmeasure.org', code: '/min' },
+});
+const note = (writer, text) =>
+  noteRecords(writer, {
+    patient,
+    title: 'Round',
+    text,
+    date: new Date(network.timeMs).toISOString(),
+    isSummaryScope: false,
+  });
+/** Writes as a program that knows nothing of summaries or checkpoints. */
+const writePlainly = (writer, resources) =>
+  writer.records.upload(
+    { patient, records: resources.map((one) => resourceRecord(one)) },
+    { summary: 'later' },
+  );
+
+const RESOLVED = 40;
+const old = await writePlainly(gp, [
+  ...Array.from({ length: RESOLVED }, (_, i) =>
+    condition(`Cold ${i}`, 'resolved', { id: `cold-${i}`, meta: { versionId: '2' } }),
+  ),
+  allergy('Penicillin'),
+  condition('Asthma', 'active'),
+  pulse(55, null),
+  {
+    resourceType: 'Appointment',
+    status: 'booked',
+    start: new Date(Math.max(network.timeMs, Date.now()) + 400 * 86_400_000).toISOString(),
+    participant: [{ actor: subject, status: 'accepted' }],
+  },
+  ...Array.from({ length: 45 }, (_, i) => pulse(60 + i, '2020-01-01T08:00:00Z')),
+]);
+for (let i = 0; i < 8; i++)
+  await gp.records.upload({ patient, records: note(gp, `Visit ${i}`) }, { summary: 'later' });
+await consultant.carePeriods.admit({ card, team: ward });
+await gp.emergencies.refresh(patient);
+const saved = network.save();
+function reset() {
+  network = new FakeNetwork(first.backend, 4);
+  network.load(structuredClone(saved));
+}
+beforeEach(reset);
+
+const fresh = (person) => network.client(person.keys);
+const chartOf = (person) => fresh(person).chart({ patient });
+const onLedger = () => readCheckpoint((key) => network.state.get(key), patient);
+const linesOf = ({ sections }) =>
+  sections.flatMap(({ id, lines }) => lines.map((line) => `${id}: ${line}`)).toSorted();
+
+/** Reads on a new device, and requires what the whole chart says, with an audit line for every record that was opened. */
+async function readOnNewDevice(person = consultant) {
+  const [chart, before] = [chartOf(person), committedTransactions(network).length];
+  const short = await chart.keyInformation();
+  const opened = [...chart.records.opened.keys()];
+  const reports = committedTransactions(network)
+    .slice(before)
+    .filter(({ kind }) => kind === 'access.report');
+  expect(reports.flatMap(({ body }) => body.records.map(toHex))).toEqual(expect.arrayContaining(opened));
+  expect([linesOf(short), short.complete]).toEqual([
+    linesOf(await chart.keyInformation({ isWhole: true })),
+    true,
+  ]);
+  return { text: linesOf(short).join('\n'), opened: opened.length, isShort: short.checkpoint !== undefined };
+}
+
+async function openEmergency() {
+  const doctor = fresh(rescuer);
+  const { emergency } = await doctor.emergencies.request({
+    patient,
+    reason: 'ETREAT',
+    text: 'Collapsed',
+    lifetimeMs: 3_600_000,
+  });
+  await administratorsAt(network, 2)[0].emergencies.countersign(emergency);
+  let anchors = 0;
+  network.tampering = { log: (found) => ((anchors += found.length), found) };
+  const { records, complete } = await doctor.emergencies.open(emergency);
+  return {
+    text: records.map(({ resource }) => new TextDecoder().decode(resource)).join(),
+    complete,
+    anchors,
+  };
+}
+
+it('opens only what is shown, and still counts the history', async () => {
+  expect(onLedger()?.author).toEqual(gp.keys.id);
+  const { text, opened, isShort } = await readOnNewDevice();
+  expect(text).toMatch(new RegExp(`Penicillin.*Asthma.*not shown: ${RESOLVED} ended`, 's'));
+  expect([isShort, opened <= 6]).toEqual([true, true]);
+});
+
+it('shows what a program without checkpoints writes afterwards, under any month', async () => {
+  const drug = {
+    resourceType: 'MedicationRequest',
+    status: 'active',
+    intent: 'order',
+    subject,
+    medicationCodeableConcept: { text: 'Warfarin' },
+  };
+  await writePlainly(fresh(gp), [
+    drug,
+    {
+      resourceType: 'Procedure',
+      status: 'completed',
+      subject,
+      code: { text: 'Splenectomy' },
+      performedDateTime: '1971-05-01',
+    },
+  ]);
+  expect(await readOnNewDevice()).toMatchObject({
+    text: expect.stringMatching(/Warfarin.*Splenectomy/s),
+    isShort: true,
+  });
+  await writePlainly(fresh(dayNurse), [allergy('Latex')]);
+  expect((await readOnNewDevice()).text).toContain('Latex');
+});
+
+it('follows a correction of a listed entry, and reads the whole chart for one of its history', async () => {
+  const chart = chartOf(gp);
+  await chart.update(old[RESOLVED + 1], condition('Severe asthma', 'active'), { summary: 'later' });
+  expect(await readOnNewDevice()).toMatchObject({
+    text: expect.stringContaining('Severe asthma'),
+    isShort: true,
+  });
+  await chart.update(old[7], condition('Chronic sinusitis', 'active'), { summary: 'later' });
+  expect(await readOnNewDevice()).toMatchObject({
+    text: expect.stringContaining('39 ended'),
+    isShort: false,
+  });
+  expect(await chart.updateCheckpoint()).toBe(true);
+  expect(await readOnNewDevice()).toMatchObject({
+    text: expect.stringContaining('Chronic sinusitis'),
+    isShort: true,
+  });
+});
+
+it('does not revive a resolved condition when an older version of it is imported', async () => {
+  await writePlainly(fresh(gp), [condition('Cold 3', 'active', { id: 'cold-3', meta: { versionId: '1' } })]);
+  expect((await readOnNewDevice()).text).not.toContain('Cold 3');
+});
+
+it('is renewed from the last one, with the summary, while notes are saved', async () => {
+  const [writer, height] = [fresh(consultant), onLedger()?.height];
+  const chart = writer.chart({ patient });
+  await chart.keyInformation();
+  const before = committedTransactions(network).length;
+  await writer.records.upload({ patient, records: note(writer, 'Eats well') });
+  expect(
+    committedTransactions(network)
+      .slice(before)
+      .map(({ kind }) => kind)
+      .filter((kind) => kind.includes('.') && !kind.startsWith('key')),
+  ).toEqual(['record.anchor', 'record.anchor', 'emergency.confirm']);
+  for (let i = 0; i < 5; i++) await writer.records.upload({ patient, records: note(writer, `Day ${i}`) });
+  expect([onLedger()?.height !== height, chart.records.opened.size < 20]).toEqual([true, true]);
+  expect(await readOnNewDevice(dayNurse)).toMatchObject({
+    text: expect.stringContaining('14 documents'),
+    isShort: true,
+  });
+  expect(await openEmergency()).toMatchObject({
+    text: expect.stringContaining('14 documents'),
+    complete: true,
+  });
+});
+
+it('lets no node hide a record that was written after it', async () => {
+  await writePlainly(fresh(gp), [allergy('Latex')]);
+  network.tampering = { log: (anchors) => anchors.slice(1) };
+  await expect(chartOf(consultant).keyInformation()).rejects.toMatchObject({ code: 'proof-invalid' });
+});
+
+it('is not needed: a reader does without one that no node gives out', async () => {
+  network.blocks.delete(String(onLedger()?.block));
+  expect(await readOnNewDevice()).toMatchObject({
+    text: expect.stringContaining('Penicillin'),
+    isShort: false,
+  });
+});
+
+it.each(['key', 'banner', 'summaries'])(
+  'is replaced when the whole chart shows that its list %s lacks an entry',
+  async (list) => {
+    const author = fresh(dayNurse);
+    const { checkpoint, erasures } = await author.checkpoints.load(patient);
+    const rest = checkpoint.lists[list].filter(
+      ({ compartment }) => !['allergy', 'emergency'].includes(compartment.category),
+    );
+    await author.checkpoints.save(patient, {
+      ...checkpoint,
+      erasures,
+      lists: { ...checkpoint.lists, [list]: rest },
+    });
+    const chart = chartOf(consultant);
+    expect((await chart.keyInformation()).checkpoint?.author).toEqual(dayNurse.keys.id);
+    expect(linesOf(await chart.keyInformation({ isWhole: true })).join()).toContain('Penicillin');
+    expect((await chart.keyInformation()).checkpoint).toBeUndefined();
+    expect(await chart.updateCheckpoint()).toBe(true);
+    expect((await fresh(gp).checkpoints.load(patient)).checkpoint?.lists[list]).toHaveLength(rest.length + 1);
+  },
+);
+
+it('is ignored if it claims to cover the future', async () => {
+  const author = fresh(dayNurse);
+  const { checkpoint, erasures } = await author.checkpoints.load(patient);
+  await author.checkpoints.save(patient, { ...checkpoint, erasures, timeMs: network.timeMs + 86_400_000 });
+  await writePlainly(fresh(gp), [condition('Epilepsy', 'active')]);
+  expect(await readOnNewDevice()).toMatchObject({
+    text: expect.stringContaining('Epilepsy'),
+    isShort: false,
+  });
+});
+
+it('leads an emergency doctor to the summary without the log, and to what the summary lacks', async () => {
+  expect(await openEmergency()).toMatchObject({
+    text: expect.stringContaining('Penicillin'),
+    complete: true,
+    anchors: 0,
+  });
+  reset();
+  await fresh(dayNurse).createResource(condition('Epilepsy', 'active'), { patient });
+  expect(await openEmergency()).toMatchObject({ text: expect.stringContaining('Epilepsy'), complete: true });
+  reset();
+  const record = { ...resourceRecord(allergy('Latex')), month: '1988-02' };
+  await fresh(gp).records.upload({ patient, records: [record] }, { summary: 'later' });
+  expect(await openEmergency()).toMatchObject({
+    text: expect.stringMatching(/Latex.*Penicillin/s),
+    complete: false,
+  });
+});
+
+it('is neither written nor fully opened with the summary scope, and never given to a delegate', async () => {
+  const [lead, member] = [fresh(rescuer), fresh(helper)];
+  const team = await createTeam(network, 'Ambulance', 2, [lead, member]);
+  await fresh(gp).carePeriods.open({ patient, team, scope: 'summary' });
+  const { checkpoint } = await member.checkpoints.load(patient);
+  expect([Object.keys(checkpoint.lists), checkpoint.history.counts]).toEqual([
+    ['identity', 'emergency', 'summaries'],
+    [],
+  ]);
+  expect(await member.chart({ patient }).updateCheckpoint({ isForced: true })).toBe(false);
+  expect(await member.chart({ patient }).keyInformation()).toMatchObject({ complete: false });
+
+  reset();
+  const { grant } = await chartOf(gp).share({
+    delegate: rescuer.keys.id,
+    categories: ['allergy'],
+    expiresAtMs: network.timeMs + 86_400_000,
+  });
+  const shared = await fresh(rescuer).chart({ grant }).keyInformation();
+  expect([shared.checkpoint, shared.complete, linesOf(shared).join().includes('ended')]).toEqual([
+    undefined,
+    false,
+    false,
+  ]);
+  expect((await fresh(rescuer).checkpoints.load(patient)).checkpoint).toBeUndefined();
+});
+
+it('lists undated measurements and distant appointments', async () => {
+  const { hits, complete } = await findRecentMeasurements(
+    chartOf(consultant).records,
+    [new Date(network.timeMs).toISOString().slice(0, 7)],
+    {},
+  );
+  expect([hits.map(({ recordId }) => recordId), complete]).toEqual([[old[RESOLVED + 2].recordId], true]);
+  const upcoming = await listUpcomingAppointments(fakeWorkerContext(fresh(consultant), 'doctor'), {
+    patient: toHex(patient),
+  });
+  expect(upcoming.map(({ id }) => fromHex(id))).toEqual([old[RESOLVED + 3].recordId]);
+});
+
+it('gives the ward list the banner of the chart page, row by row', async () => {
+  const parts = [];
+  const context = { ...fakeWorkerContext(fresh(dayNurse), 'staff'), part: (part) => parts.push(part) };
+  const row = async () => (await getWardList(context, { team: toHex(ward), page: 1 })).rows[0].banner;
+  const holds = (input) =>
+    getKeyInformation(fakeWorkerContext(fresh(gp), 'doctor'), { patient: toHex(patient), ...input });
+  expect((await holds({ isWhole: true })).banner).toMatchObject({ ...(await row()), gap: null });
+  expect(parts[0].rows).toMatchObject([{ banner: { gap: 'coming', allergies: [] } }]);
+  await writePlainly(fresh(gp), [condition('Anaphylaxis to peanuts', 'active')]);
+  expect(JSON.stringify(await row())).toMatch(/Penicillin.*peanuts|peanuts.*Penicillin/);
+  expect((await holds({ isWhole: true })).banner).toMatchObject(await row());
+});
