@@ -94,7 +94,7 @@ export const fakeNodeRoot = (node: number): Uint8Array => new Uint8Array(32).fil
 export interface Founding {
   readonly name?: string;
   readonly startMs?: number;
-  readonly peers?: readonly { peerId: string; addresses: string[] }[];
+  readonly peers?: readonly { name: string; peerId: string; addresses: string[] }[];
 }
 
 /** A whole network in one process: the real ledger, real certificates, real proxies; only the wire is missing. */

@@ -1,0 +1,84 @@
+/** Four real nodes that continue the chain of a realistic ward, which is built in memory so that its years can pass. */
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { deriveNodeKeys, nobleBackend, parseLink } from '#crypto';
+import { decodeBlock, decodeCertificate } from '#consensus';
+import { DEVNET_NAME_PREFIX } from '#cli';
+import { peerIdFromSeed } from '#node/network/libp2p-host.ts';
+import { createNodeKeyFile } from '#node/node-key.ts';
+import { openBlockstore, openLedgerStore } from '#storage';
+import { LedgerApplication } from '../../../node/ledger/ledger-application.ts';
+import { planDevnet, type DevnetPlan } from '../../../scripts/devnet/plan.ts';
+import { findFreeBasePort } from '../../../scripts/devnet/ports.ts';
+import { genesisFile, prepareDevnet } from '../../../scripts/devnet/prepare.ts';
+import { startDevnetNode, stopNodes } from '../../../scripts/devnet/processes/lifecycle.ts';
+import { waitReady } from '../../../scripts/devnet/processes/readiness.ts';
+import { nodeFiles } from '../../../scripts/devnet/processes/spawn.ts';
+import {
+  buildWard,
+  STAY_INTERVAL_MS,
+  STAYS_A_YEAR,
+  type RealisticWorld,
+} from '../../unit/sdk/scale/realistic-world.ts';
+import { fakeNodeRoot, type FakeNetwork } from '../../unit/sdk/support/fake-network.ts';
+import { DAY_MS } from '../../unit/sdk/support/region.ts';
+
+export interface WardDevnet extends RealisticWorld {
+  readonly dataDir: string;
+  readonly plan: DevnetPlan;
+}
+
+/** The last stay began yesterday. Every node holds every record. */
+export async function startWardDevnet(
+  cleanup: AsyncDisposableStack,
+  size: Parameters<typeof buildWard>[0],
+): Promise<WardDevnet> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'phr-ward-'));
+  cleanup.defer(() => rmSync(dataDir, { recursive: true, force: true }));
+  const plan = planDevnet({ seed: 'ward', nodes: 4, basePort: await findFreeBasePort(4, 27_700) });
+  const peers = await Promise.all(
+    plan.nodes.map(async ({ name, listen }, i) => ({
+      name,
+      peerId: await peerIdFromSeed(deriveNodeKeys(nobleBackend, fakeNodeRoot(i)).peerSeed),
+      addresses: [listen],
+    })),
+  );
+  const startMs = Date.now() - (size.years * STAYS_A_YEAR - 1) * STAY_INTERVAL_MS - DAY_MS;
+  const world = await buildWard(size, { name: `${DEVNET_NAME_PREFIX}${plan.seed}`, startMs, peers });
+
+  await prepareDevnet(dataDir, plan);
+  writeFileSync(genesisFile(dataDir), world.network.genesisBytes);
+  const names = plan.nodes.map(({ name }) => name);
+  const template = join(dataDir, 'template');
+  await writeNodeData(world.network, template);
+  for (const [i, name] of names.entries()) {
+    const { data, key } = nodeFiles(dataDir, name);
+    cpSync(template, data, { recursive: true });
+    rmSync(key);
+    createNodeKeyFile(key, { root: fakeNodeRoot(i), devnet: true });
+  }
+  cleanup.defer(async () => void (await stopNodes(dataDir)));
+  for (const name of names) startDevnetNode(dataDir, name);
+  await waitReady(dataDir, names);
+  return { ...world, dataDir, plan };
+}
+
+async function writeNodeData(network: FakeNetwork, directory: string): Promise<void> {
+  const { backend, genesis, chainId } = network;
+  await using blocks = await openBlockstore(join(directory, 'blocks'));
+  await blocks.putBatch([...network.blocks].map(([cid, bytes]) => ({ cid: parseLink(cid), bytes })));
+  const store = openLedgerStore(join(directory, 'ledger'));
+  const application = new LedgerApplication({
+    backend,
+    genesis,
+    chainId,
+    store,
+    now: Date.now,
+    logger: { debug() {}, info() {}, warn() {}, error() {} },
+    rulesKnownBy: () => undefined,
+  });
+  for (const { block, certificate } of network.chain)
+    await application.commit(decodeBlock(block), decodeCertificate(certificate));
+  store.close();
+}

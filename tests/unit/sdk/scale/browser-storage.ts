@@ -1,0 +1,54 @@
+/** As much of IndexedDB as the worker uses, in memory. */
+
+type Row = Record<string, unknown>;
+
+/** What one browser keeps between sign-ins: rows by store and key. */
+export type BrowserStorage = Map<string, Map<string, Row>>;
+
+/** An event target that fires these events once for each listener. */
+const firing = (events: readonly string[], fields: object): object => ({
+  ...fields,
+  addEventListener: (event: string, listener: () => void) =>
+    events.includes(event) && queueMicrotask(listener),
+});
+
+/** Makes `storage` the worker's database until it is disposed of. */
+export function useBrowserStorage(storage: BrowserStorage): Disposable {
+  const keyPaths = new Map<string, string>();
+  const objectStore = (name: string): object => {
+    const rows = storage.get(name) ?? new Map<string, Row>();
+    storage.set(name, rows);
+    const where = (isWanted: (key: string, row: Row) => boolean) => ({
+      result: [...rows].flatMap(([key, row]) => (isWanted(key, row) ? [row] : [])),
+    });
+    return {
+      get: (key: string) => ({ result: rows.get(key) }),
+      put: (row: Row) => ({ result: rows.set(String(row[keyPaths.get(name)!]), structuredClone(row)) }),
+      delete: (key: string) => ({ result: rows.delete(key) }),
+      getAll: (range?: { lower: string; upper: string }) =>
+        where((key) => range === undefined || (key >= range.lower && key <= range.upper)),
+      index: (field: string) => ({ getAll: (value: unknown) => where((_, row) => row[field] === value) }),
+    };
+  };
+  const database = Object.assign(new EventTarget(), {
+    objectStoreNames: { contains: (name: string) => keyPaths.has(name) },
+    createObjectStore(name: string, { keyPath }: { keyPath: string }) {
+      keyPaths.set(name, keyPath);
+      return { createIndex() {} };
+    },
+    transaction: () => firing(['complete'], { objectStore }),
+    close() {},
+  });
+  const globals = {
+    indexedDB: { open: () => firing(['upgradeneeded', 'success'], { result: database }) },
+    IDBKeyRange: { bound: (lower: string, upper: string) => ({ lower, upper }) },
+  };
+  Object.assign(globalThis, globals);
+  return {
+    [Symbol.dispose]() {
+      // The worker then forgets this database.
+      database.dispatchEvent(new Event('versionchange'));
+      for (const name of Object.keys(globals)) Reflect.deleteProperty(globalThis, name);
+    },
+  };
+}

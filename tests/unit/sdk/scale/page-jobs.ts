@@ -1,0 +1,134 @@
+/**
+ * Everyday jobs in the realistic worlds, as the worker calls that their pages make. Each job checks what it shows, because
+ * a page that shows too little would be cheap too.
+ */
+import assert from 'node:assert/strict';
+import { fromHex, toHex } from '#crypto';
+import {
+  presetScope,
+  toShareInput,
+  type PresetName,
+} from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { administratorsAt, DAY_MS, wait } from '../support/region.ts';
+import { MeteredBrowser, type JobCost, type WorkerCall } from './metered-browser.ts';
+import { useNetworkDate } from './network-date.ts';
+import { ALLERGEN, CLINICIANS, FAMILY_NAME, type RealisticWorld } from './realistic-world.ts';
+import { stayRecord } from './stay-records.ts';
+
+/** The share of a practice's patients who get a new record in a day. */
+const ACTIVE_SHARE = 0.01;
+
+export type MeasuredJobs = AsyncGenerator<[job: string, cost: JobCost]>;
+
+const countIn = (view: unknown, text: string): number => JSON.stringify(view).split(text).length - 1;
+const assertAllergy = (view: unknown): void =>
+  assert.ok(countIn(view, ALLERGEN) > 0, 'the allergy is missing');
+
+/** Jobs on the chart of a ward's first patient. */
+export async function* chartJobs({ network, patients }: RealisticWorld): MeasuredJobs {
+  using _ = useNetworkDate(network);
+  const patient = toHex(patients[0]!);
+  const consultant = new MeteredBrowser(network, 'consultant');
+  const openChart = (): Promise<JobCost> => consultant.measure((call) => showChart(call, patient));
+  yield ['first screen on a new device', await openChart()];
+  consultant.lock();
+  yield ['first screen after a lock', await openChart()];
+  const note = { patient, title: 'Round', text: 'Eats well.' };
+  yield ['save a note in the open chart', await consultant.measure((call) => call('doctor.add-note', note))];
+
+  const rescuer = new MeteredBrowser(network, 'rescuer');
+  const request = { patient, reason: 'ETREAT', text: 'Found unconscious', hours: 4 };
+  let id = '';
+  await rescuer.measure(async (call) => ({ id } = await call('doctor.request-emergency', request)));
+  await administratorsAt(network, CLINICIANS.rescuer.node)[0].emergencies.countersign(fromHex(id));
+  yield [
+    'emergency summary',
+    await rescuer.measure(async (call) => assertAllergy(await call('doctor.open-emergency', { id }))),
+  ];
+
+  let grant = '';
+  const share = (preset: PresetName): Promise<JobCost> =>
+    new MeteredBrowser(network, 'gp').measure(async (call) => {
+      const delegate = toHex(network.person('colleague').id);
+      const values = { ...presetScope(preset, Date.now()), delegate, message: '' };
+      ({ grant } = await call('doctor.delegate', {
+        patient,
+        ...toShareInput(values, undefined, Date.now()),
+      }));
+    });
+  const openShare = (): Promise<JobCost> =>
+    new MeteredBrowser(network, 'colleague').measure(async (call) => {
+      await call('doctor.shared-grant', { grant });
+      await showOverview(call, { patient, grant });
+    });
+  yield ['default share', await share('opinion')];
+  yield ['the colleague opens the default share', await openShare()];
+  yield ['share everything', await share('everything')];
+  yield ['the colleague opens everything', await openShare()];
+}
+
+export async function* wardJobs({ network, ward, patients }: RealisticWorld): MeasuredJobs {
+  using _ = useNetworkDate(network);
+  const nurse = new MeteredBrowser(network, 'nurse');
+  const openList = (): Promise<JobCost> =>
+    nurse.measure(async (call) => {
+      const list = await call('team.patients', { team: toHex(ward), page: 1 });
+      assert.equal(countIn(list, ALLERGEN), patients.length);
+    });
+  yield ['ward list on a new device', await openList()];
+  nurse.lock();
+  yield ['ward list after a lock', await openList()];
+}
+
+export async function* practiceJobs({ network, patients }: RealisticWorld): MeasuredJobs {
+  using _ = useNetworkDate(network);
+  const gp = new MeteredBrowser(network, 'gp');
+  yield ['home page, first ever', await gp.measure(showHome)];
+  wait(network, DAY_MS);
+  const active = Math.ceil(patients.length * ACTIVE_SHARE);
+  for (const [i, patient] of patients.slice(0, active).entries()) {
+    const client = network.client(network.person(`patient ${i}`));
+    await client.records.upload({ patient, records: [stayRecord(patient, 1, Date.now())] });
+  }
+  gp.lock();
+  yield [
+    'home page the next day',
+    await gp.measure(async (call) => {
+      const shown = JSON.stringify(await showHome(call)).toLowerCase();
+      assert.ok(shown.includes(`${FAMILY_NAME.toLowerCase()}${active - 1},`), 'a new record is not shown');
+    }),
+  ];
+  gp.lock();
+  yield ['home page after a lock', await gp.measure(showHome)];
+  wait(network, 1000);
+  yield ['an open page after an unrelated block', await gp.measure(refreshTasks)];
+}
+
+/** pages/doctor/patient-record.tsx */
+async function showChart(call: WorkerCall, patient: string): Promise<void> {
+  await Promise.all([
+    call('doctor.whose', { patient }),
+    call('team.care', { patient }),
+    showOverview(call, { patient }),
+  ]);
+}
+
+/** pages/record/patient-chart.tsx, up to its first tab. */
+async function showOverview(call: WorkerCall, chart: { patient: string; grant?: string }): Promise<void> {
+  const keyInformation = await call('record.holds', chart);
+  assertAllergy(keyInformation);
+  await Promise.all([call('alerts.limits-missing', chart), call('record.latest', chart)]);
+  const { lastNote: record } = keyInformation;
+  await Promise.all([
+    chart.grant === undefined ? call('contact.appointments', chart) : undefined,
+    record === undefined ? undefined : call('record.open', { ...chart, record }),
+  ]);
+}
+
+/** pages/doctor/home.tsx, beside the first refresh. */
+const showHome = (call: WorkerCall): Promise<unknown> =>
+  Promise.all([call('team.mine'), call('doctor.home'), refreshTasks(call)]);
+
+/** state/watch-tasks.ts, after a sign-in and after each block. */
+const refreshTasks = (call: WorkerCall): Promise<unknown> =>
+  Promise.all([call('alerts.worklist'), call('doctor.waiting'), call('account.alert-kinds')]);

@@ -1,0 +1,51 @@
+/**
+ * Builds each realistic world once, and keeps it in node_modules/.cache until a source that wrote it changes.
+ * `PHR_REUSE_WORLDS=1` keeps using an outdated one, which is safe while the stored formats stay the same.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { createNativeBackend } from '#crypto/native';
+import { FakeNetwork } from '../support/fake-network.ts';
+import { buildPractice, buildWard, type RealisticWorld } from './realistic-world.ts';
+
+const ROOT = join(import.meta.dirname, '../../../..');
+const FOLDER = join(ROOT, 'node_modules/.cache/worlds');
+const SOURCES = [
+  '{crypto,consensus,node/api,node/proxy,client/sdk,client/clinical}/**/*.ts',
+  'tests/unit/sdk/support/*.ts',
+  'tests/unit/sdk/scale/{realistic-world,direct-writer,stay-records}.ts',
+];
+
+interface SavedWorld extends Omit<RealisticWorld, 'network'> {
+  readonly network: ReturnType<FakeNetwork['save']>;
+  readonly sources: string;
+}
+
+export const openWard = (size: Parameters<typeof buildWard>[0]): Promise<RealisticWorld> =>
+  openWorld(`ward-${size.patients}-patients-${size.years}-years`, () => buildWard(size));
+
+export const openPractice = (size: Parameters<typeof buildPractice>[0]): Promise<RealisticWorld> =>
+  openWorld(`practice-${size.patients}-patients`, () => buildPractice(size));
+
+async function openWorld(name: string, build: () => Promise<RealisticWorld>): Promise<RealisticWorld> {
+  const [file, sources] = [join(FOLDER, name), hashSources()];
+  let saved = existsSync(file) ? (deserialize(readFileSync(file)) as SavedWorld) : undefined;
+  if (saved === undefined || (saved.sources !== sources && process.env['PHR_REUSE_WORLDS'] !== '1')) {
+    const built = await build();
+    saved = { ...built, network: built.network.save(), sources };
+    mkdirSync(FOLDER, { recursive: true });
+    writeFileSync(`${file}.${process.pid}`, serialize(saved));
+    renameSync(`${file}.${process.pid}`, file);
+  }
+  const network = new FakeNetwork(await createNativeBackend());
+  network.load(saved.network);
+  return { network, ward: saved.ward, patients: saved.patients };
+}
+
+function hashSources(): string {
+  const hash = createHash('sha256');
+  for (const path of globSync(SOURCES, { cwd: ROOT }).toSorted()) hash.update(readFileSync(join(ROOT, path)));
+  return hash.digest('hex');
+}
