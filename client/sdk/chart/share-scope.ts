@@ -42,11 +42,13 @@ export async function planScope(
 
   const query = { categories, isByPeople: !isEverything && !includeEarlier };
   const all = await source.search(query, options);
-  // A hit names only one of its record's months.
-  const inside = await source.search({ ...query, months }, options);
-  const covered = new Set(inside.hits.map(({ recordId }) => toHex(recordId)));
+  const outside = all.hits.filter(({ compartment }) => !months.includes(compartment.period));
+  // A hit names only one of its record's months, so one that seems left out may be in another that is shared.
+  const isAnyLeft = outside.some(({ compartment }) => !isAdded(compartment.period));
+  const inside = isAnyLeft ? (await source.search({ ...query, months }, options)).hits : [];
+  const covered = new Set(inside.map(({ recordId }) => toHex(recordId)));
   const { added = [], left = [] } = Object.groupBy(
-    all.hits.filter(({ recordId }) => !covered.has(toHex(recordId))),
+    outside.filter(({ recordId }) => !covered.has(toHex(recordId))),
     ({ compartment }) => (isAdded(compartment.period) ? 'added' : 'left'),
   );
 
