@@ -2,7 +2,7 @@
  * A ten-year chart in Chromium on four real nodes: `node tests/bench/dashboard/chart-browser.ts [--years 10]`. Linux only.
  *
  * The patient's doctor signs in on a new device. Bytes are counted on the wire, compressed and with headers and scripts.
- * Bytes and units include what a page does in the background; seconds end when it shows the result.
+ * Units are the page's and its worker's. Bytes and units include what a page does in the background; seconds end when it shows the result.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
@@ -18,7 +18,6 @@ import { JOURNEY_PASSPHRASE, signInToHome } from '../../e2e/dashboard/support/jo
 import { uiText } from '../../e2e/dashboard/support/ui-text.ts';
 import { ALLERGEN } from '../../unit/sdk/scale/realistic-world.ts';
 import { UnitSampler } from '../jobs/unit-sampler.ts';
-import { devnetCpuSeconds } from '../network/cpu-time.ts';
 import { startWardDevnet } from './ward-devnet.ts';
 
 /** Longer than the pages wait after a block. */
@@ -30,7 +29,7 @@ const AFTER_SIGN_IN_MS = 11_000;
 const { values } = parseArgs({ options: { years: { type: 'string', default: '10' } } });
 await using cleanup = new AsyncDisposableStack();
 await ensureBuilt();
-const { dataDir, plan, network, patients } = await startWardDevnet(cleanup, {
+const { plan, network, patients } = await startWardDevnet(cleanup, {
   patients: 1,
   years: Number(values.years),
 });
@@ -62,7 +61,7 @@ const devTools = await browser.newBrowserCDPSession();
 const page = await browser.newPage({ baseURL: north.dashboardUrl, locale: 'en-GB', reducedMotion: 'reduce' });
 const sampler = cleanup.use(new UnitSampler());
 
-async function readCounters(): Promise<{ atMs: number; bytes: number; pageMs: number; nodesMs: number }> {
+async function readCounters(): Promise<{ atMs: number; bytes: number; pageMs: number }> {
   const { processInfo } = await devTools.send('SystemInfo.getProcessInfo');
   const seconds = processInfo.reduce(
     (sum, { type, cpuTime }) => (type === 'renderer' ? sum + cpuTime : sum),
@@ -72,7 +71,6 @@ async function readCounters(): Promise<{ atMs: number; bytes: number; pageMs: nu
     atMs: Date.now(),
     bytes: wireBytes,
     pageMs: 1000 * seconds,
-    nodesMs: 1000 * devnetCpuSeconds(dataDir),
   };
 }
 
@@ -95,7 +93,6 @@ async function measure(job: string, run: () => Promise<unknown>): Promise<void> 
   const figures = [
     (after.bytes - before.bytes) / 1000,
     Math.round((after.pageMs - before.pageMs) / unitMs),
-    Math.round((after.nodesMs - before.nodesMs) / unitMs),
     seconds,
     loadavg()[0]!,
   ].map((value) => value.toLocaleString('en-GB', { maximumSignificantDigits: 2 }));
@@ -120,8 +117,8 @@ async function openChart(): Promise<void> {
   await waitForTexts(ALLERGEN, 'Sodium', 'Slept well');
 }
 
-console.log('| job | kB | units, page | units, four nodes | seconds | load |');
-console.log('| --- | --- | --- | --- | --- | --- |');
+console.log('| job | kB | units | seconds | load |');
+console.log('| --- | --- | --- | --- | --- |');
 await signIn();
 await measure('first screen on a new device', openChart);
 await signIn();

@@ -25,7 +25,6 @@ import { fakeNodeRoot, type FakeNetwork } from '../../unit/sdk/support/fake-netw
 import { DAY_MS } from '../../unit/sdk/support/region.ts';
 
 export interface WardDevnet extends RealisticWorld {
-  readonly dataDir: string;
   readonly plan: DevnetPlan;
 }
 
@@ -61,7 +60,7 @@ export async function startWardDevnet(
   cleanup.defer(async () => void (await stopNodes(dataDir)));
   for (const name of names) startDevnetNode(dataDir, name);
   await waitReady(dataDir, names);
-  return { ...world, dataDir, plan };
+  return { ...world, plan };
 }
 
 async function writeNodeData(network: FakeNetwork, directory: string): Promise<void> {
