@@ -153,6 +153,9 @@ export class ArrivalLists {
       const refusal = await this.#feed.addNumbers(patient, visit.patient);
       if (refusal === 'network') continue;
       settled.add(name);
+      // The desk waits for a newer list, even if it says the same.
+      this.#posted.delete(team.id);
+      this.#mismatches.delete(arrival);
       if (refusal === 'details-differ' || refusal === 'several-patients')
         this.#mismatches.set(arrival, patient);
       this.#init.onEvent({ event: refusal ? 'hl7-number-refused' : 'hl7-number-added', by, reason: refusal });

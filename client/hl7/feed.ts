@@ -86,7 +86,8 @@ export class Hl7Feed {
       const filing = new Filing(this.#init, this.census, this.#stopped.signal);
       const failure = await this.#refreshCensus(filing).then(
         () => undefined,
-        (error: unknown) => this.#reasonFor(error),
+        // An idle feed asks every few seconds, and would repeat the same failure in the log.
+        (error: unknown) => (inbox.due(1).length === 0 ? 'network' : this.#reasonFor(error)),
       );
       for (const { id } of this.#due()) {
         const bytes = inbox.isUnparsed(id) ? inbox.read(id) : undefined;

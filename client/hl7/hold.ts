@@ -3,7 +3,7 @@ import { CONFLICT_TEXTS } from '#client/clinical/hl7';
 /** Each text completes the sentence "The message is held because …". */
 export const HOLD_TEXTS = {
   parked: 'its patient is not in your care',
-  'not-in-care': 'its patient is not in your care, but is on a live ward or has recently left your care',
+  'not-in-care': 'its patient is not in your care, and somebody may be waiting for this urgent result',
   'unknown-patient': 'no patient in your care has this number, but one has the same name and date of birth',
   'patients-unreadable': 'it may be about a patient in your care whose details the server cannot read',
   'no-number': 'it has no number from a system that is declared unique',

@@ -23,13 +23,15 @@ export async function admitArrival(
 ): Promise<ArrivalOutcome> {
   const { client, options } = callerOf(context);
   const [team, patient] = [parseHexId(input.team), parseHexId(await admit(context, input))];
+  // A mismatch on this list is from an earlier attempt, and the details may have been corrected since.
+  const before = await client.arrivals.list(team, options);
   await client.arrivals.confirm({ team, arrival: input.arrival, patient }, options);
   for (let poll = 0; poll < POLLS_MAX; poll += 1) {
     await new Promise((resolve) => void setTimeout(resolve, POLL_MS));
     const { arrivals, omitted, postedMs } = await client.arrivals.list(team, options);
     const listed = arrivals.find(({ id }) => id === input.arrival);
     if (listed === undefined && postedMs !== null && omitted === 0) return 'recorded';
-    if (listed?.mismatched === toHex(patient)) return 'mismatch';
+    if (listed?.mismatched === toHex(patient) && postedMs !== before.postedMs) return 'mismatch';
   }
   return 'pending';
 }
