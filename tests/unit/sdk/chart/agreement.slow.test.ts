@@ -220,7 +220,7 @@ beforeAll(async () => {
   await writeCases();
   await correctImports();
   // Of these lists, HL7 messages carry only allergies.
-  feed.receive(Buffer.from(adt(1, 'A08', pid('Ann'), 'AL1|1|DA|^Entry-feed-penicillin|||20100501')));
+  feed.intake.receive(Buffer.from(adt(1, 'A08', pid('Ann'), 'AL1|1|DA|^Entry-feed-penicillin|||20100501')));
   await feed.fileDue();
   expected.current.push('Entry-feed-penicillin');
   await maria.emergencies.optIn({ patient });

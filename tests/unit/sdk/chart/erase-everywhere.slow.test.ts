@@ -191,7 +191,7 @@ async function deliver(...messages) {
     networkTerm: () => undefined,
     onEvent: () => undefined,
   });
-  for (const text of messages) feed.receive(Buffer.from(text));
+  for (const text of messages) feed.intake.receive(Buffer.from(text));
   await feed.fileDue();
 }
 
