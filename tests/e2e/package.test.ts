@@ -32,7 +32,11 @@ describe('the installed package', () => {
     await shell.run('phr init --name north --dir north --announce phr.north.example');
     const output = await shell.run('phr setup --config north/config.json && cat north/phr-prometheus.yml');
     const named = output.match(/\/[^\s"]+(?:alerts.yml|grafana.json|RECOVERY.md)/g) ?? [];
-    expect(named.map((file) => file.includes('/phr-mesh/lib/docs/') && existsSync(file))).toEqual([true, true, true]);
+    expect(named.map((file) => file.includes('/phr-mesh/lib/docs/') && existsSync(file))).toEqual([
+      true,
+      true,
+      true,
+    ]);
   });
 
   it('passes all steps of the demo', async () => {

@@ -39,13 +39,16 @@ it.skipIf(lacks('promtool'))('Prometheus accepts the configuration and the alert
   expect([status, stdout]).toEqual([0, expect.stringMatching(/SUCCESS: \d\d rules found/)]);
 });
 
-it.skipIf(lacks('docker-compose') || lacks('promtool'))('Compose and its Prometheus accept the Compose file', () => {
-  const file = join(ROOT, 'scripts/package/compose.yaml');
-  const { stdout, ...outcome } = run('docker-compose', '--file', file, 'config', '--format', 'json');
-  expect(outcome).toEqual({ status: 0, stderr: '' });
-  const { services, configs } = JSON.parse(stdout);
-  const rules = services.prometheus.volumes.find(({ target }) => target === '/etc/prometheus/alerts.yml');
-  writeFileSync(join(folder, 'alerts.yml'), readFileSync(rules.source));
-  writeFileSync(join(folder, 'prometheus.yml'), configs.prometheus.content);
-  expect(run('promtool', 'check', 'config', 'prometheus.yml').status).toBe(0);
-});
+it.skipIf(lacks('docker-compose') || lacks('promtool'))(
+  'Compose and its Prometheus accept the Compose file',
+  () => {
+    const file = join(ROOT, 'scripts/package/compose.yaml');
+    const { stdout, ...outcome } = run('docker-compose', '--file', file, 'config', '--format', 'json');
+    expect(outcome).toEqual({ status: 0, stderr: '' });
+    const { services, configs } = JSON.parse(stdout);
+    const rules = services.prometheus.volumes.find(({ target }) => target === '/etc/prometheus/alerts.yml');
+    writeFileSync(join(folder, 'alerts.yml'), readFileSync(rules.source));
+    writeFileSync(join(folder, 'prometheus.yml'), configs.prometheus.content);
+    expect(run('promtool', 'check', 'config', 'prometheus.yml').status).toBe(0);
+  },
+);

@@ -7,13 +7,28 @@ import { EXIT, UsageError, type CliIo, type Command, type ExitCode } from '../..
 import { API_PORT_DEFAULT, initNode, PEER_PORT_DEFAULT } from '../init.ts';
 import { createKeys } from '../keys.ts';
 import { manualDirectory } from '../../installed-paths.ts';
-import { BACKUP_DIRECTORY_DEFAULT, promptForBackupDirectory, promptForSetup, type SetupAnswers } from './prompts.ts';
+import {
+  BACKUP_DIRECTORY_DEFAULT,
+  promptForBackupDirectory,
+  promptForSetup,
+  type SetupAnswers,
+} from './prompts.ts';
 import { NGINX_SITE, PROMETHEUS_CONFIG, serviceFiles, type ServiceOptions } from './service-files.ts';
 import { ENABLED_UNITS, NODE_UNIT } from './systemd-units.ts';
 import { Options, type OptionValues } from '../../options.ts';
 
 /** These describe the node itself, which `--config` already does. */
-const NEW_NODE_OPTIONS = ['name', 'dir', 'announce', 'public-origin', 'administrator', 'passphrase-file', 'port', 'api-port', 'tls'];
+const NEW_NODE_OPTIONS = [
+  'name',
+  'dir',
+  'announce',
+  'public-origin',
+  'administrator',
+  'passphrase-file',
+  'port',
+  'api-port',
+  'tls',
+];
 
 export const setupCommand: Command = {
   name: 'setup',
@@ -53,7 +68,14 @@ Founding a network takes at least four institutions, each with two administrator
     if (configFile !== undefined) return await completeExistingNode(io, options, { ...plan, configFile });
     const answers = await promptForSetup(io, options);
     const { directory } = answers;
-    const taken = [NODE_UNIT, NGINX_SITE, 'config.json', 'node.key', 'institution.json', ...keyFiles(answers).flat()]
+    const taken = [
+      NODE_UNIT,
+      NGINX_SITE,
+      'config.json',
+      'node.key',
+      'institution.json',
+      ...keyFiles(answers).flat(),
+    ]
       .map((name) => join(directory, name))
       .find(existsSync);
     if (taken !== undefined) throw new UsageError(`${taken} already exists: choose another folder`);
@@ -136,7 +158,9 @@ async function completeExistingNode(
   options: Options,
   known: Omit<ServiceOptions, 'backupDirectory'>,
 ): Promise<ExitCode> {
-  const given = NEW_NODE_OPTIONS.find((name) => options.text(name) !== undefined || options.list(name).length > 0 || options.flag(name));
+  const given = NEW_NODE_OPTIONS.find(
+    (name) => options.text(name) !== undefined || options.list(name).length > 0 || options.flag(name),
+  );
   if (given !== undefined) throw new UsageError(`--${given} is for a new node, and cannot go with --config`);
   // A wrong file is reported before any question.
   loadConfig(known.configFile);
@@ -155,7 +179,9 @@ function writeServiceFiles(io: CliIo, options: ServiceOptions): string[] {
       writeFileSync(file, text, { flag: 'wx' });
       io.out(`${file}\n`);
     } else if (readFileSync(file, 'utf8') !== text)
-      io.out(`${file} was kept, but differs from what this command writes; to renew it, move it away first\n`);
+      io.out(
+        `${file} was kept, but differs from what this command writes; to renew it, move it away first\n`,
+      );
   }
   return Object.keys(files);
 }
@@ -179,10 +205,15 @@ function foundingSteps(answers: SetupAnswers, { port, user, isTls, certificateKe
   ];
 }
 
-function serviceSteps({ configFile, backupDirectory, user }: ServiceOptions, names: readonly string[]): string[] {
+function serviceSteps(
+  { configFile, backupDirectory, user }: ServiceOptions,
+  names: readonly string[],
+): string[] {
   const directory = dirname(configFile);
   return [
-    ...(names.includes(NGINX_SITE) ? [`Copy ${join(directory, NGINX_SITE)} to /etc/nginx/conf.d/, and reload nginx.`] : []),
+    ...(names.includes(NGINX_SITE)
+      ? [`Copy ${join(directory, NGINX_SITE)} to /etc/nginx/conf.d/, and reload nginx.`]
+      : []),
     `Mount another machine's disk at ${backupDirectory}, and let ${user} write to it.`,
     `Check the setup: "phr doctor --config ${configFile}".`,
     `As root, copy phr-*.service and phr-*.timer from ${directory} to /etc/systemd/system/, then "systemctl enable --now ${ENABLED_UNITS.join(' ')}".`,

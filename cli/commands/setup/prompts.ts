@@ -75,7 +75,11 @@ export async function promptForSetup(io: CliIo, options: Options): Promise<Setup
   };
 }
 
-export async function promptForBackupDirectory(io: CliIo, options: Options, nodeDirectory: string): Promise<string> {
+export async function promptForBackupDirectory(
+  io: CliIo,
+  options: Options,
+  nodeDirectory: string,
+): Promise<string> {
   const faultOf = (text: string): string | undefined => {
     if (/\p{Cc}/u.test(text)) return 'the path contains a control character';
     const isInside = `${resolve(io.cwd, text)}${sep}`.startsWith(`${nodeDirectory}${sep}`);

@@ -23,7 +23,10 @@ const DAILY_BACKUPS = 7;
 
 /** The text of each unit, by file name. */
 export function systemdUnits(options: SystemdOptions): Record<string, string> {
-  const [continuous, daily] = [join(options.backupDirectory, 'continuous'), join(options.backupDirectory, 'daily')];
+  const [continuous, daily] = [
+    join(options.backupDirectory, 'continuous'),
+    join(options.backupDirectory, 'daily'),
+  ];
   const rotation = ['rotate', '--backup', daily, '--keep', String(DAILY_BACKUPS)];
   return {
     [NODE_UNIT]: nodeUnit(options),

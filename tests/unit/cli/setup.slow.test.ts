@@ -123,7 +123,10 @@ describe('phr setup', () => {
   });
 
   it('adds the services that an existing node lacks, and keeps a unit that its operator edited', async () => {
-    await phr(['init', '--name', 'north', '--dir', 'node', '--announce', 'phr.north.example', '--api-port', '7411'], { cwd });
+    await phr(
+      ['init', '--name', 'north', '--dir', 'node', '--announce', 'phr.north.example', '--api-port', '7411'],
+      { cwd },
+    );
     const read = (name: string): string => readFileSync(join(cwd, 'node', name), 'utf8');
     writeFileSync(join(cwd, 'node', 'phr-node.service'), 'edited');
     const words = ['setup', '--config', 'node/config.json', '--backup', '/mnt/safe'];
@@ -131,9 +134,13 @@ describe('phr setup', () => {
     const { code, out } = await phr(words, { cwd });
     expect([code, read('phr-node.service')]).toEqual([0, 'edited']);
     expect(out).toMatch(/phr-node.service was kept.*Mount .* at \/mnt\/safe.*phr-backup-rotate.timer/s);
-    expect(read('phr-backup.service')).toContain(`follow --backup /mnt/safe/continuous --config ${cwd}/node/config.json`);
+    expect(read('phr-backup.service')).toContain(
+      `follow --backup /mnt/safe/continuous --config ${cwd}/node/config.json`,
+    );
     expect(read('phr-prometheus.yml')).toContain('127.0.0.1:7412');
-    const named = [...`${out}${read('phr-prometheus.yml')}`.matchAll(/\/[^\s"]+(?:alerts.yml|grafana.json|RECOVERY.md)/g)];
+    const named = [
+      ...`${out}${read('phr-prometheus.yml')}`.matchAll(/\/[^\s"]+(?:alerts.yml|grafana.json|RECOVERY.md)/g),
+    ];
     expect(named.map(([file]) => existsSync(file))).toEqual([true, true, true]);
   });
 
@@ -164,14 +171,12 @@ describe('the service files', () => {
     };
     const { 'phr-node.service': unit, 'phr-backup.service': backup } = systemdUnits(init);
     expect(backup).toContain('ReadWritePaths="/srv/our node 100%%" "-/mnt/our backups"\n');
-    expect(unit).toContain(
-      ' /opt/phr start --config "/srv/our node 100%%/config.json"\n',
-    );
+    expect(unit).toContain(' /opt/phr start --config "/srv/our node 100%%/config.json"\n');
     expect(unit).toContain('ReadWritePaths="/srv/our node 100%%"\n');
     expect(unit).toContain('ProtectHome=yes');
-    expect(systemdUnits({ ...init, directories: [['', 'home', 'phr'].join('/')] })['phr-node.service']).toContain(
-      'ProtectHome=read-only',
-    );
+    expect(
+      systemdUnits({ ...init, directories: [['', 'home', 'phr'].join('/')] })['phr-node.service'],
+    ).toContain('ProtectHome=read-only');
   });
 
   it('pass on a name with its port as browsers send it', () => {
