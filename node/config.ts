@@ -133,6 +133,12 @@ const openIdSchema = z.strictObject({
     .regex(/(^| )openid( |$)/, 'expected scopes that include openid')
     .default('openid profile offline_access')
     .describe('Scopes to request; they must yield a refresh token'),
+  consent: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether to ask for `prompt=consent` with `offline_access`; by default yes, unless the provider is Microsoft's or does not list that value",
+    ),
   required: z
     .boolean()
     .default(false)

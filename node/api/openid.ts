@@ -8,6 +8,8 @@ import { sha256, toHex, utf8 } from '#crypto';
 const PROVIDER_TIMEOUT_SECONDS = 10;
 /** How far the provider's clock may lag behind ours, as in `openid-client`. */
 const CLOCK_LAG_MS_MAX = 30_000;
+/** Entra ID takes 15 token requests in five minutes for a loop, and refuses them as it does a disabled user's (AADSTS50196). */
+const MICROSOFT_RECHECK_MS_MIN = 30_000;
 const SCOPE_DEFAULT = 'openid profile offline_access';
 const LOOPBACK_HOSTS = ['127.0.0.1', '[::1]', 'localhost'];
 
@@ -23,6 +25,10 @@ export interface RelyingPartyInit {
   readonly clientId: string;
   readonly clientSecret: string;
   readonly scope?: string | undefined;
+  /** Whether to ask for `prompt=consent` with `offline_access`. By default, that follows from the discovery document. */
+  readonly consent?: boolean | undefined;
+  /** A claim that decisions rest on. If the ID token lacks it, a failure of UserInfo is an outage. */
+  readonly neededClaim?: string | undefined;
 }
 
 /** The secrets of one sign-in attempt. The caller must bind them to the browser that began it. */
@@ -85,8 +91,10 @@ export class RelyingParty {
       oidc.randomNonce(),
       oidc.randomPKCECodeVerifier(),
     ];
-    const url = oidc.buildAuthorizationUrl(await this.#discover(), {
-      ...(prompts.length > 0 && { prompt: prompts.join(' ') }),
+    const configuration = await this.#discover();
+    const prompt = promptFor(configuration.serverMetadata(), this.#init, prompts);
+    const url = oidc.buildAuthorizationUrl(configuration, {
+      ...(prompt !== '' && { prompt }),
       // `max_age` obliges the provider to state `auth_time` (OpenID Connect Core, 3.1.2.1).
       ...(sinceMs !== undefined && { max_age: String(Math.max(0, Math.ceil((nowMs - sinceMs) / 1000))) }),
       redirect_uri: redirectUri,
@@ -115,7 +123,7 @@ export class RelyingParty {
     if (pending.authenticatedSinceMs !== undefined)
       requireAuthenticatedSince(pending.authenticatedSinceMs, tokens.claims());
     const subject = tokens.claims()?.sub ?? '';
-    const claims = await readClaims(configuration, tokens, subject);
+    const claims = await readClaims(configuration, tokens, subject, this.#init.neededClaim, true);
     return this.resume({ subject, claims, refreshToken: tokens.refresh_token });
   }
 
@@ -131,9 +139,23 @@ export class RelyingParty {
     await new RelyingParty(this.#init).#discover();
   }
 
+  /**
+   * Sends the request with which a browser would begin a sign-in, without following it to the provider's form.
+   * @returns the provider's error code or HTTP status if it refuses the request
+   */
+  async tryAuthorization(redirectUri: string, options: SignInOptions): Promise<string | undefined> {
+    const { url } = await this.begin(redirectUri, options);
+    const signal = AbortSignal.timeout(PROVIDER_TIMEOUT_SECONDS * 1000);
+    const response = await fetch(url, { redirect: 'manual', signal }).catch(throwOpenIdError);
+    await response.body?.cancel();
+    const error = URL.parse(response.headers.get('location') ?? '', url)?.searchParams.get('error');
+    if (typeof error === 'string') return safeReason(error);
+    return response.status >= 400 ? `HTTP ${response.status}` : undefined;
+  }
+
   /** Continues a session that the caller stored. */
   resume(stored: StoredProviderSession): ProviderSession {
-    return new ProviderSession(() => this.#discover(), stored);
+    return new ProviderSession(() => this.#discover(), stored, this.#init.neededClaim);
   }
 
   #discover(): Promise<oidc.Configuration> {
@@ -169,10 +191,17 @@ export class ProviderSession {
   /** The provider may replace it at each `recheck`, even at one that then fails. */
   refreshToken: string | undefined;
   readonly #discover: () => Promise<oidc.Configuration>;
+  readonly #neededClaim: string | undefined;
   #rechecking: Promise<void> | undefined;
+  #confirmedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(discover: () => Promise<oidc.Configuration>, stored: StoredProviderSession) {
+  constructor(
+    discover: () => Promise<oidc.Configuration>,
+    stored: StoredProviderSession,
+    neededClaim?: string,
+  ) {
     this.#discover = discover;
+    this.#neededClaim = neededClaim;
     this.subject = stored.subject;
     this.claims = stored.claims ?? {};
     this.refreshToken = stored.refreshToken;
@@ -192,10 +221,36 @@ export class ProviderSession {
   async #refresh(): Promise<void> {
     if (this.refreshToken === undefined) throw new OpenIdError('refused', 'no_refresh_token');
     const configuration = await this.#discover();
+    const isTooSoon = Math.abs(Date.now() - this.#confirmedMs) < MICROSOFT_RECHECK_MS_MIN;
+    if (isTooSoon && isMicrosoft(configuration.serverMetadata())) return;
     const tokens = await oidc.refreshTokenGrant(configuration, this.refreshToken).catch(throwOpenIdError);
     this.refreshToken = tokens.refresh_token ?? this.refreshToken;
-    this.claims = await readClaims(configuration, tokens, this.subject);
+    this.claims = await readClaims(configuration, tokens, this.subject, this.#neededClaim, false);
+    this.#confirmedMs = Date.now();
   }
+}
+
+/** Entra ID and AD FS, by members that only their discovery documents have. */
+const isMicrosoft = (metadata: oidc.ServerMetadata): boolean =>
+  'cloud_instance_name' in metadata || 'microsoft_multi_refresh_token' in metadata;
+
+/**
+ * A provider that follows OpenID Connect Core, section 11, drops `offline_access` without `consent`. Microsoft's providers
+ * do not need it, and refuse more than one value (AADSTS90023).
+ */
+function promptFor(
+  metadata: oidc.ServerMetadata,
+  init: RelyingPartyInit,
+  prompts: readonly string[],
+): string {
+  const supported = metadata['prompt_values_supported'];
+  const takesConsent = !isMicrosoft(metadata) && (!Array.isArray(supported) || supported.includes('consent'));
+  const isOffline = (init.scope ?? SCOPE_DEFAULT).split(' ').includes('offline_access');
+  const values = [
+    ...new Set([...prompts, ...((init.consent ?? (isOffline && takesConsent)) ? ['consent'] : [])]),
+  ];
+  if (!isMicrosoft(metadata)) return values.join(' ');
+  return values.includes('login') ? 'login' : (values[0] ?? '');
 }
 
 /**
@@ -211,26 +266,43 @@ function requireAuthenticatedSince(sinceMs: number, token: oidc.IDToken | undefi
   if (ageMs > nowMs - sinceMs) throw new OpenIdError('refused', 'old_auth_time');
 }
 
-/** Providers differ in which claims go into the ID token and which into UserInfo, so both are read. */
+/**
+ * Providers differ in which claims go into the ID token and which into UserInfo. UserInfo is optional: AD FS answers it with
+ * 401 for ordinary tokens, and that leaves the user without its claims.
+ * @param wantsProfile also ask it for claims that are only shown, such as the name
+ */
 async function readClaims(
   configuration: oidc.Configuration,
   tokens: oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers,
   subject: string,
+  neededClaim: string | undefined,
+  wantsProfile: boolean,
 ): Promise<OpenIdClaims> {
   const signed = tokens.claims();
   if (signed !== undefined && signed.sub !== subject) throw new OpenIdError('refused', 'subject_changed');
-  if (configuration.serverMetadata().userinfo_endpoint === undefined) return { ...signed };
+  const isNeeded = neededClaim !== undefined && signed?.[neededClaim] === undefined;
+  if (configuration.serverMetadata().userinfo_endpoint === undefined || !(isNeeded || wantsProfile))
+    return { ...signed };
   const userInfo = await oidc
     .fetchUserInfo(configuration, tokens.access_token, subject)
-    .catch(throwOpenIdError);
+    .catch((error: unknown) => (isNeeded && !isUnauthorized(error) ? throwOpenIdError(error) : {}));
   return { ...userInfo, ...signed };
 }
+
+function isUnauthorized(error: unknown): boolean {
+  const response = error instanceof oidc.WWWAuthenticateChallengeError ? error : (error as Error).cause;
+  const isAnswer = response instanceof Response || response instanceof oidc.WWWAuthenticateChallengeError;
+  return isAnswer && [401, 403].includes(response.status);
+}
+
+const safeReason = (error: string): string => (/^[a-z_]{1,64}$/.test(error) ? error : 'unknown');
 
 const REFUSALS = ['invalid_grant', 'access_denied', 'login_required', 'interaction_required'];
 
 function throwOpenIdError(error: unknown): never {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
-    const reason = /^[a-z_]{1,64}$/.test(error.error) ? error.error : 'unknown';
+    const isThrottled = error.error_description?.startsWith('AADSTS50196:') === true;
+    const reason = isThrottled ? 'too_many_requests' : safeReason(error.error);
     throw new OpenIdError(REFUSALS.includes(reason) ? 'refused' : 'unreachable', reason);
   }
   throw new OpenIdError(

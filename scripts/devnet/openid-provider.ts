@@ -169,8 +169,6 @@ export class LocalOpenIdProvider {
         return grant;
       },
       clientBasedCORS: () => false,
-      expiresWithSession: () => false,
-      issueRefreshToken: () => true,
       rotateRefreshToken: true,
       ttl: {
         AccessToken: HOUR_SECONDS,

@@ -62,5 +62,30 @@ async function diagnoseProvider(
         mend: problem.mend,
       };
   }
-  return okDiagnostic('openid', `${issuer} accepts this client; its redirect URI must be ${redirectUri}`);
+  return await diagnoseAuthorization(party, issuer, redirectUri);
+}
+
+async function diagnoseAuthorization(
+  party: RelyingParty,
+  issuer: string,
+  redirectUri: string,
+): Promise<Diagnostic> {
+  const refusal = await party
+    .tryAuthorization(redirectUri, { prompts: ['login'] })
+    .catch((error: unknown) => {
+      if (!(error instanceof OpenIdError)) throw error;
+      return error.reason;
+    });
+  // Some providers show their refusal on an ordinary page, and a sign-in needs a person's password.
+  if (refusal === undefined)
+    return okDiagnostic(
+      'openid',
+      `${issuer} accepts this client and begins a sign-in for ${redirectUri}; finish one in a browser to be sure`,
+    );
+  return {
+    part: 'openid',
+    state: 'failed',
+    text: `${issuer} refuses to begin a sign-in (${refusal})`,
+    mend: `Register the redirect URI ${redirectUri} at the provider, and check openid.scope. If the provider does not take prompt=consent, set openid.consent to false.`,
+  };
 }

@@ -16,6 +16,13 @@ export function matchingRules(settings: OpenIdSettings, subject: string, claims:
   );
 }
 
+/** Above 200 groups, Entra ID replaces the claim with a pointer to its directory. */
+export function hasTooManyGroups(settings: OpenIdSettings, claims: OpenIdClaims): boolean {
+  const elsewhere = claims['_claim_names'];
+  const isPointer = typeof elsewhere === 'object' && elsewhere !== null && settings.groups_claim in elsewhere;
+  return isPointer || claims['hasgroups'] === true;
+}
+
 /** The part of the requested record scopes that a user's rules allow, and the teams for which they allow all of it. */
 export function rightsUnder(rules: readonly AccessRule[], asked: readonly string[]): Rights {
   const covering = (scopes: readonly string[]): AccessRule[] =>

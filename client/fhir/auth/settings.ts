@@ -47,6 +47,7 @@ const openIdSchema = z.strictObject({
     .refine((text) => text.split(' ').includes('openid'), 'must include openid')
     .optional(),
   prompt: z.enum(['login', 'consent', 'select_account']).optional(),
+  consent: z.boolean().optional(),
   groups_claim: z.string().min(1).default('groups'),
   recheck_seconds: z.int().min(1).max(240).default(60),
   access: z.array(ruleSchema).min(1).max(1000),

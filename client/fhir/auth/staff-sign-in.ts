@@ -3,6 +3,7 @@ import { escapeMarkup } from '#client/clinical';
 import { OpenIdError, RelyingParty, type PendingSignIn } from '#node/api/openid.ts';
 import { fhirError } from '../fhir-error.ts';
 import type { FhirRequest, FhirResponse } from '../request-response.ts';
+import { hasTooManyGroups } from './access-rules.ts';
 import { AUTH_PATHS } from './discovery.ts';
 import { alertBox, hiddenField, htmlPage, link, redirect, TOKEN_FIELD } from './html-page.ts';
 import { isSameSecret, postedForm, sha256 } from './oauth-messages.ts';
@@ -41,10 +42,18 @@ export class StaffSignIn {
   constructor(token: string, init: OpenIdInit | undefined) {
     this.#token = token;
     if (init === undefined) return;
-    const { issuer, client_id: clientId, scope } = init.settings;
+    const { issuer, client_id: clientId, scope, consent, groups_claim: groupsClaim, access } = init.settings;
+    const neededClaim = access.some(({ group }) => group !== undefined) ? groupsClaim : undefined;
     this.#provider = {
       init,
-      party: new RelyingParty({ issuer, clientId, clientSecret: init.clientSecret, scope }),
+      party: new RelyingParty({
+        issuer,
+        clientId,
+        clientSecret: init.clientSecret,
+        scope,
+        consent,
+        neededClaim,
+      }),
     };
   }
 
@@ -104,7 +113,10 @@ export class StaffSignIn {
       if (session.refreshToken === undefined) throw new OpenIdError('unreachable', 'no_refresh_token');
       const identity = new StaffIdentity(init, session);
       if (identity.rules.length === 0)
-        return this.#refusal(request, attempt.returnTo, { subject: session.subject, reason: 'no_rule' });
+        return this.#refusal(request, attempt.returnTo, {
+          subject: session.subject,
+          reason: hasTooManyGroups(init.settings, session.claims) ? 'too_many_groups' : 'no_rule',
+        });
       if (await init.isReceptionist?.(session.subject))
         return this.#refusal(request, attempt.returnTo, { subject: session.subject, reason: 'receptionist' });
       init.onEvent({ event: 'signed-in', subject: session.subject });
@@ -165,10 +177,7 @@ export class StaffSignIn {
     facts: { subject?: string; reason: string },
   ): FhirResponse {
     this.#provider?.init.onEvent({ event: 'sign-in-refused', ...facts });
-    const text = ['no_auth_time', 'old_auth_time'].includes(facts.reason)
-      ? `The hospital’s sign-in service did not confirm a new sign-in (${facts.reason}). If this happens again, tell your IT service desk.`
-      : 'Your account does not have access to this server. Ask your IT service desk for access.';
-    return withCookie(failurePage(403, text, returnTo), request, 'session', SIGNED_OUT);
+    return withCookie(failurePage(403, refusalText(facts.reason), returnTo), request, 'session', SIGNED_OUT);
   }
 
   #failure(error: unknown, request: FhirRequest, returnTo: string): FhirResponse {
@@ -178,6 +187,14 @@ export class StaffSignIn {
     this.#provider?.init.onEvent({ event: 'provider-failure', reason });
     return failurePage(502, `The hospital’s sign-in service gave no usable answer (${reason}).`, returnTo);
   }
+}
+
+function refusalText(reason: string): string {
+  if (['no_auth_time', 'old_auth_time'].includes(reason))
+    return `The hospital’s sign-in service did not confirm a new sign-in (${reason}). If this happens again, tell your IT service desk.`;
+  return reason === 'too_many_groups'
+    ? `You are in too many groups for the hospital’s sign-in service to list them (${reason}). Ask your IT service desk to use app roles for this server.`
+    : 'Your account does not have access to this server. Ask your IT service desk for access.';
 }
 
 export const staffHome = ({ publicBase }: FhirRequest): string => `${publicBase}/${AUTH_PATHS.staff}`;

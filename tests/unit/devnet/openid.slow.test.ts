@@ -12,7 +12,7 @@ describe('the relying party, against the local OpenID provider', () => {
   let party: RelyingParty;
   beforeAll(async () => {
     provider = await LocalOpenIdProvider.start({ users: ['ana', 'ben'].map(userNamed), clients: [CLIENT] });
-    party = new RelyingParty({ ...CLIENT, issuer: provider.issuer });
+    party = new RelyingParty({ neededClaim: 'groups', ...CLIENT, issuer: provider.issuer });
   });
   afterAll(() => provider.stop());
 

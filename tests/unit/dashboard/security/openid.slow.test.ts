@@ -51,7 +51,7 @@ class Browser {
 
   async visitProvider(username: string): Promise<{ query: string }> {
     const { url } = (await this.get('/openid/authorization')).json<{ url: string }>();
-    expect(new URL(url).searchParams.get('prompt')).toBe('login');
+    expect(new URL(url).searchParams.get('prompt')).toBe('login consent');
     return { query: (await signInAtProvider(url, username, 'password')).search };
   }
 }
@@ -318,7 +318,9 @@ describe('the configuration', () => {
     for (const secret of ['', 'two\nlines', 'a\0b\0'])
       expect(await diagnose(secret)).toMatch(/^failed: .* one line/);
     expect(await diagnose('wrong')).toMatch(/^failed: .* does not accept this client/);
-    expect(await diagnose(`\uFEFF${CLIENT.clientSecret}\r\n`)).toMatch(/^ok: .*\/sign-in\/callback$/);
+    expect(await diagnose(CLIENT.clientSecret)).toMatch(/^failed: .* refuses to begin a sign-in/);
+    provider.addClient({ ...CLIENT, redirectUris: ['http://north.localhost:7401/sign-in/callback'] });
+    expect(await diagnose(`\uFEFF${CLIENT.clientSecret}\r\n`)).toMatch(/^ok: .*\/sign-in\/callback;/);
     expect(await diagnose(undefined, 3)).toMatch(/failed: .* before version 4/);
     cutProvider();
     expect(await diagnose()).toMatch(/^failed: .* discovery/);

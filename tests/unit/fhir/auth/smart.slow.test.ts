@@ -144,7 +144,7 @@ describe('staff sign-in', () => {
     const statuses = () => Promise.all(held.map((one) => smart.status(one)));
     await submit(browser, smart.home, {}, `${smart.home}/sign-out`);
     expect(await statuses()).toEqual([401, 200, 200]);
-    expect(locationOf(await browser.fetch(smart.home)).searchParams.get('prompt')).toBe('login');
+    expect(locationOf(await browser.fetch(smart.home)).searchParams.get('prompt')).toBe('login consent');
     await submit(await smart.signIn('cy', 'doctors'), smart.home, { revoke: 'chart' });
     expect(await statuses()).toEqual([401, 401, 200]);
   });
