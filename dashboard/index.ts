@@ -5,6 +5,7 @@
  */
 export { openApiDocument } from './api/openapi.ts';
 export { ROUTE_SUMMARIES } from './api/route-summaries.ts';
+export { MailError, sendMail, verifyMailServer } from './mail/smtp-client.ts';
 export { createDashboard } from './server.ts';
 export { createMetricsServer } from './metrics-server.ts';
 export {

@@ -13,6 +13,7 @@ import { AddressVerification } from './address-verification.ts';
 import { AlertSchedule, type AlertMail } from './alert-schedule.ts';
 import { renderMail, type MailContent } from './templates.ts';
 import { SubscriberStore, type PendingNotifications, type Subscriber } from './subscriber-store.ts';
+import { SlowDeliveries } from './slow-deliveries.ts';
 import { MailError, sendMail, type MailOptions } from './smtp-client.ts';
 
 /** Whoever was told of something new hears of the rest this much later, all in one mail. What is urgent never waits. */
@@ -25,6 +26,8 @@ const BLOCKS_AT_ONCE = 20;
 /** Nothing for anybody: how far that goes is noted now and then. */
 const NOTED_EACH = 1_000;
 const SEND_CONCURRENCY = 50;
+/** A person waits on a page while her code is sent. */
+const CODE_SEND_MS_MAX = 45_000;
 const BOUNCE_REPORTED_MS = 86_400_000;
 
 interface MailNotifierInit {
@@ -56,6 +59,7 @@ export class MailNotifier {
   readonly #book: SubscriberStore;
   readonly #alerts: AlertSchedule;
   readonly #check: AddressVerification;
+  readonly #deliveries: SlowDeliveries;
   readonly #stopping = new AbortController();
   readonly #unsubscribe: () => void;
   /** Mails that failed, by the person's id in hex. After a restart they are all due at once. */
@@ -91,6 +95,13 @@ export class MailNotifier {
     this.#book = new SubscriberStore(init);
     this.#alerts = new AlertSchedule(file, services);
     this.#check = new AddressVerification(clock);
+    this.#deliveries = new SlowDeliveries(clock, (failure) => {
+      if (this.#stopping.signal.aborted) return;
+      if (failure !== undefined && !(failure instanceof MailError))
+        init.logger.error(describeFailure(failure), 'mailing-failed');
+      // The next round reports this mail, and sends what waited for the same person.
+      this.#sendAfter(failure === undefined || failure instanceof MailError ? 0 : POLL_INTERVAL_MS);
+    });
     this.#newest = services.status().height;
     this.#height = this.#book.height ?? this.#newest;
     this.#noted = this.#height;
@@ -112,6 +123,7 @@ export class MailNotifier {
     this.#cancelReading?.();
     this.#cancelSending?.();
     await this.#sending;
+    await this.#deliveries.drained();
     this.#book.close();
     this.#alerts.close();
   }
@@ -124,7 +136,10 @@ export class MailNotifier {
   get urgentMail(): NonNullable<NodeStatus['urgentMail']> {
     const sinceMs = this.#init.clock.now() - BOUNCE_REPORTED_MS;
     for (const [person, atMs] of this.#bouncedAtMs) if (atMs < sinceMs) this.#bouncedAtMs.delete(person);
-    return { undelivered: this.#undelivered, bounced: this.#bouncedAtMs.size };
+    return {
+      undelivered: Math.max(this.#undelivered, this.#deliveries.overdue),
+      bounced: this.#bouncedAtMs.size,
+    };
   }
 
   find(person: Uint8Array): Subscriber | undefined {
@@ -138,7 +153,7 @@ export class MailNotifier {
       return true;
     }
     const code = this.#check.begin(account.id, wish);
-    await this.#send(wish, { kind: 'code', code });
+    await this.#send(wish, { kind: 'code', code }, AbortSignal.timeout(CODE_SEND_MS_MAX));
     return false;
   }
 
@@ -230,7 +245,7 @@ export class MailNotifier {
     try {
       await this.#sendAlerts();
       for (let due = this.#due(); due.length > 0; due = this.#due()) {
-        for (const one of due) await this.#tell(one);
+        for (const one of due) await this.#deliveries.run(one.person, one.urgent > 0, () => this.#tell(one));
         await this.#sendAlerts();
       }
     } catch (error) {
@@ -260,7 +275,9 @@ export class MailNotifier {
   async #sendAlerts(): Promise<void> {
     const { services, clock, logger } = this.#init;
     try {
-      for (const mail of this.#alerts.due(clock.now(), this.#book.office())) await this.#sendAlert(mail);
+      const due = this.#alerts.due(clock.now(), this.#book.office());
+      for (const mail of due.filter(({ person }) => !this.#deliveries.has(person)))
+        await this.#deliveries.run(mail.person, true, () => this.#sendAlert(mail));
     } finally {
       for (const report of this.#alerts.unreported()) {
         try {
@@ -304,7 +321,7 @@ export class MailNotifier {
     return this.#book
       .untold(nowMs - MAIL_DIGEST_DELAY_MS)
       .map((untold) => ({ untold, failures: 0, dueMs: nowMs, ...this.#retries.get(toHex(untold.person)) }))
-      .filter(({ dueMs }) => dueMs <= nowMs)
+      .filter(({ untold, dueMs }) => dueMs <= nowMs && !this.#deliveries.has(untold.person))
       .toSorted((a, b) => a.failures - b.failures)
       .slice(0, SEND_CONCURRENCY)
       .map(({ untold }) => untold);
@@ -353,11 +370,15 @@ export class MailNotifier {
   }
 
   /** @throws MailError */
-  async #send({ address, language }: Subscriber, message: MailContent): Promise<void> {
+  async #send(
+    { address, language }: Subscriber,
+    message: MailContent,
+    ...limits: AbortSignal[]
+  ): Promise<void> {
     const { options, services, logger, url } = this.#init;
     const email = renderMail(message, language, { institution: services.status().name, url });
     try {
-      await sendMail(options, { ...email, to: address }, this.#stopping.signal);
+      await sendMail(options, { ...email, to: address }, AbortSignal.any([this.#stopping.signal, ...limits]));
       this.#sent += 1;
     } catch (error) {
       this.#failed += 1;

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import type { Transporter } from 'nodemailer';
 
 /** The institution's own server, which takes mails for anybody. */
 export interface MailOptions {
@@ -20,9 +21,12 @@ export interface OutgoingMail {
   readonly language: string;
 }
 
-/** A server that takes longer is as good as away. */
-const SILENCE_MS_MAX = 15_000;
-const SEND_MS_MAX = 45_000;
+const CONNECT_MS_MAX = 15_000;
+/** Some servers delay their greeting to deter spam. */
+const GREETING_MS_MAX = 60_000;
+/** RFC 5321, 4.5.3.2.6: a client that gives up earlier on a message that the server has taken sends it twice. */
+const SILENCE_MS_MAX = 10 * 60_000;
+const SEND_MS_MAX = 12 * 60_000;
 /**
  * Enhanced status codes that reject the destination address for good (RFC 3463, 3.2; RFC 7505). Servers also answer
  * RCPT TO with 5xx for a missing login, a relay rule or a bad sender (5.1.0, 5.1.7, 5.1.8), which an operator can fix.
@@ -55,34 +59,25 @@ export class MailError extends Error {
   }
 }
 
+/** Connects and signs in, without sending a message. @throws MailError */
+export async function verifyMailServer(options: MailOptions): Promise<void> {
+  try {
+    await (await transportFor(options, GREETING_MS_MAX)).verify();
+  } catch (cause) {
+    throw new MailError(cause);
+  }
+}
+
 /** Hands over one mail. @throws MailError */
 export async function sendMail(
   options: MailOptions,
-  email: OutgoingMail,
+  { to, subject, text, language }: OutgoingMail,
   signal: AbortSignal,
 ): Promise<void> {
-  const { host, port, security, user, passwordFile, from } = options;
-  const { to, subject, text, language } = email;
   try {
-    // Loaded by the nodes that mail.
-    const { createTransport } = await import('nodemailer');
-    const pass = passwordFile === undefined ? '' : (await readFile(passwordFile, 'utf8')).trim();
-    const transport = createTransport({
-      host,
-      port,
-      secure: security === 'tls',
-      requireTLS: security === 'starttls',
-      ignoreTLS: security === 'none',
-      ...(user === undefined ? {} : { auth: { user, pass } }),
-      tls: { minVersion: 'TLSv1.2' },
-      connectionTimeout: SILENCE_MS_MAX,
-      greetingTimeout: SILENCE_MS_MAX,
-      socketTimeout: SILENCE_MS_MAX,
-      disableFileAccess: true,
-      disableUrlAccess: true,
-    });
+    const transport = await transportFor(options, SILENCE_MS_MAX);
     await transport.sendMail({
-      from,
+      from: options.from,
       to,
       subject,
       text,
@@ -94,4 +89,25 @@ export async function sendMail(
   } catch (cause) {
     throw new MailError(cause);
   }
+}
+
+async function transportFor(options: MailOptions, silenceMs: number): Promise<Transporter> {
+  const { host, port, security, user, passwordFile } = options;
+  // Only nodes that send mail load the library.
+  const { createTransport } = await import('nodemailer');
+  const pass = passwordFile === undefined ? '' : (await readFile(passwordFile, 'utf8')).trim();
+  return createTransport({
+    host,
+    port,
+    secure: security === 'tls',
+    requireTLS: security === 'starttls',
+    ignoreTLS: security === 'none',
+    ...(user === undefined ? {} : { auth: { user, pass } }),
+    tls: { minVersion: 'TLSv1.2' },
+    connectionTimeout: CONNECT_MS_MAX,
+    greetingTimeout: GREETING_MS_MAX,
+    socketTimeout: silenceMs,
+    disableFileAccess: true,
+    disableUrlAccess: true,
+  });
 }

@@ -5,6 +5,7 @@ import { diagnoseCertificate } from './certificate.ts';
 import { diagnoseFiles } from './files.ts';
 import { diagnoseMembership } from './membership.ts';
 import { diagnoseOlderPrograms } from './older-programs.ts';
+import { diagnoseMail } from './mail.ts';
 import { diagnoseOpenId } from './openid.ts';
 import { diagnosePeers } from './peers.ts';
 import { diagnoseRunningNode } from './running-node.ts';
@@ -22,15 +23,19 @@ export const doctorCommand: Command = {
   summary: "diagnose problems with a node's setup and suggest fixes",
   description: `
 Checks files, permissions, disk space, damage found, backups, the bucket,
-ports, dashboard addresses, the OpenID provider, the other members, the clock, the release and the ledger
+ports, dashboard addresses, the OpenID provider, the mail server, the other members, the clock, the release and the ledger
 rules, whether or not the node is running. It also lists the older programs that newer rules lock out. It changes nothing, and contacts only the addresses in the configuration and
 the genesis. Run it as the node's user.
 
 Exit codes: 0 all is well or there are only warnings, 1 the node cannot start, 3 something else is wrong, 4 the node does not answer.`,
-  options: { ...CONFIG_OPTION, ...JSON_OPTION },
+  options: {
+    ...CONFIG_OPTION,
+    '--mail-to <address>': 'also send a test message to this address',
+    ...JSON_OPTION,
+  },
   async run({ options, io }) {
     const configFile = options.requiredPath('config');
-    const diagnostics = await diagnoseNode(configFile, await loadNativeBackend());
+    const diagnostics = await diagnoseNode(configFile, await loadNativeBackend(), options.text('mail-to'));
     if (options.flag('json')) io.out(jsonLine(diagnostics));
     else
       for (const diagnostic of diagnostics) printFinding(io, { ...diagnostic, text: withAdvice(diagnostic) });
@@ -38,7 +43,11 @@ Exit codes: 0 all is well or there are only warnings, 1 the node cannot start, 3
   },
 };
 
-async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagnostic[]> {
+async function diagnoseNode(
+  configFile: string,
+  backend: Backend,
+  mailTo: string | undefined,
+): Promise<Diagnostic[]> {
   const { diagnostics, config, genesis, self } = await diagnoseFiles(configFile, backend);
   if (config === undefined) return diagnostics;
   const { diagnostic, status } = await diagnoseApi(config, self);
@@ -49,6 +58,7 @@ async function diagnoseNode(configFile: string, backend: Backend): Promise<Diagn
     diagnosePeers(config, genesis, self, status),
     genesis && self !== undefined ? diagnoseBucket(configFile, config, backend, status) : [],
     diagnoseOpenId(config, status?.rules?.inForce),
+    diagnoseMail(config, mailTo),
   ]);
   return [
     ...diagnostics,

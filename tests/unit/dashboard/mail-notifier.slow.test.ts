@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { deriveNodeKeys, sha256, toHex, utf8 } from '#crypto';
 import type { NotificationTarget } from '#node/services';
+import { diagnoseMail } from '../../../cli/commands/doctor/mail.ts';
 import { CODE_LIFETIME_MS, CODES_PER_HOUR } from '../../../dashboard/mail/address-verification.ts';
 import { ALERT_MAIL_GAP_MS, ESCALATE_AFTER_MS } from '../../../dashboard/mail/alert-schedule.ts';
 import { MAIL_DIGEST_DELAY_MS } from '../../../dashboard/mail/mail-notifier.ts';
@@ -58,6 +59,7 @@ beforeEach(async () => {
   services.mailReports.length = 0;
   smtp.mood = 'takes';
   smtp.refusals.clear();
+  smtp.delays.clear();
   await start();
 });
 afterEach(async () => {
@@ -384,6 +386,22 @@ describe('an urgent value', () => {
     for (const { text } of smtp.inbox) expect(text).not.toContain(toHex(maria.id).slice(0, 8));
   });
 
+  it('that the server is slow to confirm delays nobody else, is reported meanwhile, and is sent once', async () => {
+    await subscribe(maria, ADDRESS);
+    const confirmation = Promise.withResolvers<void>();
+    smtp.delays.set(DOCTOR, confirmation.promise);
+    raise();
+    await soon(() => recipients().includes(`<${ADDRESS}>`)).toBe(true);
+    served.clock.advance(2 * 60_000);
+    await settle();
+    expect([served.dashboard.status().urgentMail?.undelivered, services.mailReports]).toEqual([1, []]);
+    confirmation.resolve();
+    await soon(() => services.mailReports.length === 1).toBe(true);
+    await settle();
+    expect(recipients().filter((to) => to === DOCTOR)).toHaveLength(1);
+    expect(served.dashboard.status().urgentMail?.undelivered).toBe(0);
+  });
+
   it('is mailed once for a run, not escalated once acknowledged, and mailed at once when it is new', async () => {
     await subscribe(maria, ADDRESS);
     const toDoctor = (): number => recipients().filter((to) => to === DOCTOR).length;
@@ -414,4 +432,21 @@ describe('an urgent value', () => {
     await later(() => services.mailReports.length === 1).toBe(true);
     expect(recipients()).toEqual([DOCTOR]);
   });
+});
+
+it('phr doctor signs in to the mail server, sends a test message if asked, and names a refusal', async () => {
+  const mail = { host: '127.0.0.1', port: smtpPort, security: 'none', from: 'phr@north.example' };
+  const diagnose = async (to?: string, more = {}): Promise<string> => {
+    const [{ state, text, mend = '' }] = await diagnoseMail({ mail: { ...mail, ...more } }, to);
+    return `${state}: ${text} ${mend}`;
+  };
+  expect([await diagnose(), recipients()]).toEqual([expect.stringMatching(/^ok: .*--mail-to/), []]);
+  expect([await diagnose(ADDRESS), recipients()]).toEqual([expect.stringMatching(/^ok/), [`<${ADDRESS}>`]]);
+  smtp.refusals.set(ADDRESS, '550 5.7.1 relaying denied');
+  expect(await diagnose(ADDRESS)).toMatch(/^failed: .*550.*relays/);
+  expect(await diagnose(undefined, { user: 'phr', passwordFile: join(folder, 'absent') })).toMatch(
+    /^failed: .*passwordFile/,
+  );
+  smtp.mood = 'hangs-up';
+  expect(await diagnose()).toMatch(/^failed: .*mail.host/);
 });

@@ -19,6 +19,8 @@ export class SmtpServer {
   readonly attempts: string[] = [];
   /** Replies to RCPT TO that replace "250 ok", by address. An empty reply closes the connection. */
   readonly refusals = new Map<string, string>();
+  /** The server confirms a message to one of these addresses only when its promise resolves. */
+  readonly delays = new Map<string, Promise<void>>();
   mood: SmtpBehavior = 'takes';
   readonly #sockets = new Set<Socket>();
   readonly #server = createServer((socket) => this.#serve(socket));
@@ -49,7 +51,7 @@ export class SmtpServer {
         else if (line === '.') {
           this.inbox.push(readMail(mail.from, mail.to, mail.data));
           mail.data = undefined;
-          say('250 taken');
+          void Promise.resolve(this.delays.get(mail.to)).then(() => say('250 taken'));
         } else mail.data += `${line}\r\n`;
       }
     });

@@ -1,0 +1,49 @@
+import type { Config } from '#node/config';
+import { okDiagnostic, type Diagnostic } from './diagnostic.ts';
+
+const TEST_MAIL = {
+  subject: 'Test message from PHR Mesh',
+  text: 'An operator ran "phr doctor" to check that this node can send email. You need not do anything.',
+  language: 'en',
+};
+const TEST_MAIL_MS_MAX = 60_000;
+
+/** Connects and signs in to the mail server. Only a message to `recipient` shows that it also relays for the node. */
+export async function diagnoseMail({ mail }: Config, recipient: string | undefined): Promise<Diagnostic[]> {
+  if (mail === undefined)
+    return recipient === undefined
+      ? []
+      : [{ part: 'mail', state: 'failed', text: 'no mail server is configured' }];
+  const { MailError, sendMail, verifyMailServer } = await import('#dashboard');
+  const server = `${mail.host}:${mail.port}`;
+  try {
+    await verifyMailServer(mail);
+    if (recipient === undefined)
+      return [
+        okDiagnostic('mail', `${server} accepts this node; --mail-to <address> also sends a test message`),
+      ];
+    await sendMail(mail, { ...TEST_MAIL, to: recipient }, AbortSignal.timeout(TEST_MAIL_MS_MAX));
+    return [okDiagnostic('mail', `${server} took a test message; check that it arrives`)];
+  } catch (error) {
+    if (!(error instanceof MailError)) throw error;
+    const { code, answer } = error.facts;
+    return [
+      {
+        part: 'mail',
+        state: 'failed',
+        text: `${server} cannot be used (${[code, answer].filter(Boolean).join(' ')})`,
+        safe: 'Urgent values still appear on the worklists, and their mail is sent when the server works.',
+        mend: remedyFor(String(code)),
+      },
+    ];
+  }
+}
+
+function remedyFor(code: string): string {
+  if (['ENOENT', 'EACCES'].includes(code)) return "Let the node's user read mail.passwordFile.";
+  if (code === 'EAUTH')
+    return 'Check mail.user and the password. If the server takes no passwords, as with Microsoft 365, use a relay (INSTALL.md, "E-mail").';
+  return ['EENVELOPE', 'EMESSAGE'].includes(code)
+    ? 'Check the address, and that the server relays for this machine and for mail.from.'
+    : "Check mail.host, mail.port and mail.security, the firewall and the server's certificate.";
+}
