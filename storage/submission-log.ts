@@ -1,4 +1,4 @@
-import { closeSync, constants, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
+import { closeSync, constants, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 
 /** What was added since the file was last made anew, at most: a start goes through all of it. */
 const ADDED_BYTES_MAX = 256 * 1024;
@@ -58,21 +58,24 @@ export class SubmissionLog {
   replace(wires: readonly Uint8Array[]): void {
     const bytes = Buffer.concat(wires.map((wire) => entryOf(wire, 0)));
     this.#added = 0;
-    let fd: number | undefined;
     try {
-      fd = openSync(`${this.#file}.new`, 'w', 0o600);
-      if (writeSync(fd, bytes) < bytes.length) return;
+      writeFileSync(`${this.#file}.new`, bytes, { mode: 0o600 });
+      // Windows refuses to rename over a file that is open.
+      this.close();
       renameSync(`${this.#file}.new`, this.#file);
-      [this.#fd, fd, this.#end] = [fd, this.#fd, bytes.length];
+      this.#end = bytes.length;
     } catch {
-      // The former file goes on.
-    } finally {
-      if (fd !== undefined) closeSync(fd);
+      // The former file stays in use.
+    }
+    try {
+      if (this.#fd === -1) this.#fd = openSync(this.#file, constants.O_RDWR | constants.O_CREAT, 0o600);
+    } catch {
+      // Nothing is logged until the next replacement opens it.
     }
   }
 
   close(): void {
-    closeSync(this.#fd);
+    if (this.#fd !== -1) closeSync(this.#fd);
     // Its number may soon be that of another file.
     this.#fd = -1;
   }

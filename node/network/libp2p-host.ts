@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { gossipsub, type GossipSub } from '@chainsafe/libp2p-gossipsub';
+import { createTopicScoreParams } from '@chainsafe/libp2p-gossipsub/score';
 import { noise } from '@chainsafe/libp2p-noise';
 import { withLibp2pLight, type HeliaWithLibp2p } from '@helia/libp2p';
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
@@ -91,6 +92,21 @@ export async function privateKeyFromSeed(peerSeed: Uint8Array): Promise<PrivateK
   return generateKeyPairFromSeed('Ed25519', peerSeed);
 }
 
+/**
+ * Only rejected messages count, by their square. About 30 in a burst make a member's gossip go unread, and a minute
+ * without any halves that count. An honest member can cause a few, such as a transaction signed with keys that this node
+ * has not seen yet. Votes and catching up use direct streams, which no score affects.
+ */
+const TOPIC_SCORE = createTopicScoreParams({
+  topicWeight: 1,
+  timeInMeshWeight: 0,
+  firstMessageDeliveriesWeight: 0,
+  meshMessageDeliveriesWeight: 0,
+  meshFailurePenaltyWeight: 0,
+  invalidMessageDeliveriesWeight: -0.1,
+  invalidMessageDeliveriesDecay: 0.5 ** (1 / 60),
+});
+
 function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<typeof gossipsub> {
   return gossipsub({
     // Everything gossiped carries a signature of its author in itself; a second one by the forwarder buys nothing.
@@ -121,7 +137,11 @@ function gossip(topics: readonly string[], limits: NetworkLimits): ReturnType<ty
       maxPeerInfos: 0,
     },
     // Members are known by name, so many on one address are no attack, and a quiet topic is no offence.
-    scoreParams: { IPColocationFactorWeight: 0, behaviourPenaltyThreshold: 6, topics: {} },
+    scoreParams: {
+      IPColocationFactorWeight: 0,
+      behaviourPenaltyThreshold: 6,
+      topics: Object.fromEntries(topics.map((topic) => [topic, TOPIC_SCORE])),
+    },
   });
 }
 

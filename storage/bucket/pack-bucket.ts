@@ -6,7 +6,8 @@ import { BucketError, isAbsence, isTransient, S3Client, type S3Options } from '.
 
 /** Somebody is waiting for a block, and other members have it too. */
 const READ_TIMEOUT_MS = 2_000;
-/** After an outage has failed one block read, the others fail at once for this long. */
+/** One failed read may be a moment's throttling. After this many in a row, the others fail at once for `FAIL_FAST_MS`. */
+const OUTAGE_READS = 3;
 const FAIL_FAST_MS = 30_000;
 const PART_BYTES = 4 * 1024 * 1024;
 const OBJECT_BYTES_MAX = 128 * 1024 * 1024;
@@ -35,6 +36,7 @@ export class PackBucket implements RemotePacks {
   readonly #closing = new AbortController();
   readonly #signal: AbortSignal;
   #outage: { error: BucketError; atMs: number } | undefined;
+  #failedReads = 0;
   #onReadFailure: ((error: BucketError) => void) | undefined;
 
   constructor(options: PackBucketOptions) {
@@ -133,10 +135,14 @@ export class PackBucket implements RemotePacks {
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), this.#options.readTimeoutMs ?? READ_TIMEOUT_MS);
     try {
-      return await this.#client.get(this.#key(name), range, AbortSignal.any([this.#signal, deadline.signal]));
+      const signal = AbortSignal.any([this.#signal, deadline.signal]);
+      const bytes = await this.#client.get(this.#key(name), range, signal);
+      this.#failedReads = 0;
+      return bytes;
     } catch (error) {
       if (!(error instanceof BucketError)) throw error;
-      if (isTransient(error)) this.#outage = { error, atMs: this.#now() };
+      this.#failedReads = isTransient(error) ? this.#failedReads + 1 : 0;
+      if (this.#failedReads >= OUTAGE_READS) this.#outage = { error, atMs: this.#now() };
       this.#onReadFailure?.(error);
       throw error;
     } finally {

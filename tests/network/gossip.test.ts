@@ -143,6 +143,36 @@ describe('gossip along a line of three', () => {
   });
 });
 
+it('stops judging the gossip of a member that sends a flood of invalid messages, and still hears the others', async () => {
+  const seen: Seen[] = [];
+  const mesh = await Mesh.start(3, undefined, (network, at) => {
+    network.gossip.subscribe(TOPIC, (from, bytes) => {
+      const value = textOf(bytes.subarray(0, 40));
+      seen.push({ at, value, from });
+      return value.startsWith('junk') ? 'reject' : 'accept';
+    });
+  });
+  onTestFinished(() => mesh.stop());
+  await subscriptionsSpread(mesh, () => seen);
+  const judged = (): number => seen.filter(({ at, value }) => at === 1 && value.startsWith('junk')).length;
+  let sent = 0;
+  // The library keeps a peer's score for a second, so the flood goes on until a hundred messages were not read.
+  await untilTrue(async () => {
+    for (let i = 0; i < 10; i += 1) {
+      await mesh.node(0).network.gossip.publish(TOPIC, text(`junk ${sent++}`));
+      await nextTimerTurn();
+    }
+    await quiet();
+    return sent - judged() >= 100;
+  });
+  const before = judged();
+  await mesh.node(0).network.gossip.publish(TOPIC, text('junk again'));
+  await mesh.node(2).network.gossip.publish(TOPIC, text('honest'));
+  await untilTrue(() => seen.some(({ at, value }) => at === 1 && value === 'honest'));
+  await quiet();
+  expect(judged()).toBe(before);
+});
+
 it('gossip resumes after an overflow has cost a member its stream', async () => {
   const seen: Seen[] = [];
   const limits = { gossipBytesMax: 1024, gossipOpenMs: 1_500, heartbeatMs: 100 };

@@ -163,7 +163,7 @@ function outages(newBucket: NewBucket): void {
     ]);
   });
 
-  test('a bucket that hangs holds up neither writes nor a stop, and only the first read', async () => {
+  test('a bucket that hangs holds up neither writes nor a stop, and only the first three reads', async () => {
     const s3 = await newBucket();
     const node = await offloadedNode(s3, { readTimeoutMs: 50 });
     await node.store.putBatch([10, 11, 12].map(block));
@@ -173,9 +173,18 @@ function outages(newBucket: NewBucket): void {
     await expect.poll(() => hang.mock.calls.length).toBe(1);
     await node.store.putBatch([block(13), ...BLOCKS]);
     expect(await node.readable([block(10), block(13), ...BLOCKS])).toBe(11);
-    expect(hang.mock.calls.length).toBeLessThanOrEqual(2);
+    expect(hang.mock.calls.length).toBeLessThanOrEqual(4);
     await node.offloader.stop();
     expect(await uploading).toMatchObject({ packs: 3 });
+  });
+
+  test('a moment of throttling fails one read, and not the next', async () => {
+    const s3 = await newBucket();
+    const node = await offloadedNode(s3);
+    s3.link.fault = () => [503, '<Error><Code>SlowDown</Code></Error>'];
+    await expect(node.store.find(FIRST.cid)).rejects.toMatchObject({ code: 'read-failed' });
+    s3.link.fault = undefined;
+    expect(await node.readable([FIRST])).toBe(1);
   });
 
   test('wrong or missing settings lose no pack, until the operator gives the bucket up', async () => {

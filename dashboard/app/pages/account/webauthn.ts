@@ -103,12 +103,12 @@ async function runWebAuthnCeremony(
   }
 }
 
-/** A copy, and the browser's own bytes overwritten. */
-function copyAndWipe(source: BufferSource): Uint8Array<ArrayBuffer> {
-  const view =
-    source instanceof ArrayBuffer
-      ? new Uint8Array(source)
-      : new Uint8Array(source.buffer, source.byteOffset, source.byteLength);
+/** Copies the bytes and overwrites the original. Some password managers return a plain array instead of a buffer. */
+function copyAndWipe(source: BufferSource | number[]): Uint8Array<ArrayBuffer> {
+  const bytes = ArrayBuffer.isView(source)
+    ? new Uint8Array(source.buffer, source.byteOffset, source.byteLength)
+    : source;
+  const view = bytes instanceof ArrayBuffer ? new Uint8Array(bytes) : bytes;
   const copy = Uint8Array.from(view);
   view.fill(0);
   return copy;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { supportsPasskeys } from '../../../../dashboard/app/pages/account/webauthn.ts';
+import { createPasskey, supportsPasskeys } from '../../../../dashboard/app/pages/account/webauthn.ts';
 import {
   loadRegistrationDraft,
   saveRegistrationDraft,
@@ -25,6 +25,20 @@ it.each([
   vi.stubGlobal('isSecureContext', true);
   vi.stubGlobal('location', { hostname });
   expect(supportsPasskeys()).toBe(isOffered);
+});
+
+it.each([
+  ['a buffer', (bytes: Uint8Array) => bytes.buffer],
+  ['a view', (bytes: Uint8Array) => bytes],
+  ['a plain array', (bytes: Uint8Array) => [...bytes]],
+])('takes the secret of a passkey that gives it as %s', async (_, shape) => {
+  const secret = Uint8Array.from({ length: 32 }, (_value, i) => i + 1);
+  class Credential {
+    getClientExtensionResults = () => ({ prf: { enabled: true, results: { first: shape(secret.slice()) } } });
+  }
+  vi.stubGlobal('PublicKeyCredential', Credential);
+  vi.stubGlobal('navigator', { credentials: { create: () => Promise.resolve(new Credential()) } });
+  expect(await createPasskey(new Uint8Array(32), 'maria')).toEqual({ kind: 'done', prf: secret });
 });
 
 describe('an application that was not sent', () => {
