@@ -1,6 +1,6 @@
 import { at, type ImportOverview } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { updateCheckpoint, type KeyInformationOptions } from '../checkpoint/upkeep.ts';
+import { updateCheckpointAndSummary, type KeyInformationOptions } from '../checkpoint/upkeep.ts';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { createResource, isId, type FilingOptions, type ResourceInput } from '../records/resources.ts';
@@ -88,10 +88,11 @@ export class Chart {
    * Writes the chart's checkpoint, a sealed table of contents that spares later readers its history, if the chart is long
    * and that is missing or behind. The pages and the upkeep of the emergency summary do this by themselves. It does nothing
    * for a reader who lacks any key, or before version 5 of the ledger's rules. `isForced` writes one for a short chart too.
+   * After `keyInformation({ isWhole: true })` found a false checkpoint, it also rewrites the emergency summary.
    * @returns whether it wrote one
    */
   async updateCheckpoint(options: CallOptions & { readonly isForced?: boolean } = {}): Promise<boolean> {
-    return await updateCheckpoint(this.records, options);
+    return await updateCheckpointAndSummary(this.#context, options);
   }
 
   /**

@@ -13,6 +13,7 @@ import {
 } from '#client/clinical';
 import { isLedgerRefusal } from '#node/api';
 import type { ChartRecords } from '../chart/chart-records.ts';
+import type { ChartContext } from '../chart/context.ts';
 import { parseRecordResource } from '../chart/versions.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
@@ -34,7 +35,7 @@ import {
   type KeyPart,
   type KeyRecords,
 } from './key-records.ts';
-import { hitsToList, LISTED_SEARCHES, withStateCache } from './lists.ts';
+import { findListed, hitsToList, LISTED_SEARCHES, withStateCache } from './lists.ts';
 
 /** The options of `chart.keyInformation`. */
 export interface KeyInformationOptions extends CallOptions {
@@ -44,6 +45,8 @@ export interface KeyInformationOptions extends CallOptions {
 
 /** The height of the checkpoint that each chart has compared with all its records. */
 const checked = new WeakMap<ChartRecords, number>();
+/** Charts that found a false checkpoint, from which the emergency summary may have been written. */
+const contradicted = new WeakSet<ChartRecords>();
 
 /** @param init.shown records that will be displayed beside the key information, and may need its history as context */
 export async function readKeyRecords(
@@ -70,6 +73,7 @@ export async function readKeyRecords(
     return { ...whole, isCheckpointDue: false };
   }
   chart.distrust(checkpoint);
+  contradicted.add(chart);
   return { ...whole, isCheckpointDue: state.canWrite };
 }
 
@@ -102,6 +106,22 @@ async function isFaithful(
 }
 
 /** See `Chart.updateCheckpoint`. */
+export async function updateCheckpointAndSummary(
+  { client, records: chart }: ChartContext,
+  options: Parameters<typeof updateCheckpoint>[1],
+): Promise<boolean> {
+  const isWritten = await updateCheckpoint(chart, options);
+  if (!contradicted.has(chart)) return isWritten;
+  const patient = await chart.source.patient(options);
+  if ((await findListed(chart, 'summaries', options)).hits.length > 0) {
+    await client.emergencies.replaceSummary(patient, [], options);
+    await client.emergencies.refresh(patient, options);
+  }
+  contradicted.delete(chart);
+  return isWritten;
+}
+
+/** Writes a checkpoint if one is due, and says whether it did. */
 export async function updateCheckpoint(
   chart: ChartRecords,
   {

@@ -160,7 +160,7 @@ export class EmergencySummaryUpdater {
             : await this.#updateSummary(state, update, options);
           if (isChanged) continue;
           if (state.isCheckpointBehind || (update.isCheckpointDue && state.hasCheckpoint))
-            await updateCheckpoint(this.#writer.chartOf(patient), options);
+            await bestEffort(updateCheckpoint(this.#writer.chartOf(patient), options));
           return;
         } catch (error) {
           if (!isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
@@ -241,7 +241,7 @@ const isUnwritable = (error: unknown): boolean =>
     ['no-access', 'record-invalid', 'block-unavailable'].includes(error.api?.code ?? error.code));
 
 /** A failed update must not fail the write that caused it. The summary's status shows it, and the next write tries again. */
-export async function bestEffort(update: Promise<void>): Promise<void> {
+export async function bestEffort(update: Promise<unknown>): Promise<void> {
   try {
     await update;
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Names for the care index. A team's roster gives them without unlocking anybody; a doctor's own patients have them in their records. */
 import { fromHex } from '#crypto';
-import { ClientError, mapConcurrently, type KnownValue } from '#client/sdk';
+import { ClientError, mapConcurrently, type KnownValue, type PatientDetails } from '#client/sdk';
 import { listedName } from '../directory.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import {
@@ -23,7 +23,10 @@ export const recordVersion = ({ facts }: CarePatient): string => `${facts.writte
 /** Her name as far as the index has it. */
 export function personOf({ named, rosters = {} }: CarePatient): PatientIdentityView {
   const details = Object.values(rosters)[0]?.details;
-  if (details === undefined) return named?.person ?? UNNAMED_PATIENT;
+  return details === undefined ? (named?.person ?? UNNAMED_PATIENT) : rosterPerson(details);
+}
+
+export function rosterPerson(details: PatientDetails): PatientIdentityView {
   const { family, given, birthDate: born, number } = details;
   const name = family && given ? listedName(details) : family.toUpperCase() || given;
   return { name, born, ...(number !== '' && { number }) };

@@ -1,4 +1,4 @@
-import { toHex } from '#crypto';
+import { equalBytes, toHex } from '#crypto';
 import {
   buildDisplayContext,
   ClientError,
@@ -7,6 +7,7 @@ import {
   ownerResource,
   parseRecordResource,
   readKeyRecords,
+  RECORD_VIEW_NAMES,
   type KeyRecords,
   type OpenedRecord,
 } from '#client/sdk';
@@ -25,6 +26,7 @@ import { chartOf, type ChartAccess } from './chart-access.ts';
 import { refreshSummaryInBackground } from './refresh-summary.ts';
 import { proofAtHeight, withGaps, type ProofView } from './proof.ts';
 import { mapPerClient } from '../cache/per-client.ts';
+import { saveCachedView } from '../cache/view-cache.ts';
 
 /** Why a list may be silent although there is something: not shared with the reader, out of reach of her keys, it did not come, or it is on its way. */
 export type MissingReason = 'unshared' | 'incomplete' | 'unread' | 'coming';
@@ -85,6 +87,9 @@ export async function keyInformationRecords(
 ): Promise<KeyRecords & { proof: ProofView }> {
   const { client, options } = chart;
   const reading = await readKeyRecords(chartOf(chart).records, scope, options);
+  // The patient's own cached view may have been made through a checkpoint that has just proved false.
+  if (scope.isWhole && reading.isCheckpointDue && equalBytes(chart.patient, client.keys.id))
+    saveCachedView(client, RECORD_VIEW_NAMES.keyInformation, undefined);
   if (reading.isCheckpointDue) refreshSummaryInBackground(chart, true);
   return {
     ...reading,

@@ -17,7 +17,7 @@ import {
 } from '#client/sdk';
 import { chartOf, listChartAccess, type ChartAccess } from '../record/chart-access.ts';
 import { identityOnlyView, patientIdentity, type BannerView } from '../record/key-information.ts';
-import { identityBanner, UNNAMED_PATIENT } from '../record/patient-identity.ts';
+import { identityBanner, type PatientIdentityView } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 
 /** The parts of a banner that a checkpoint's `banner` list covers. */
@@ -31,9 +31,9 @@ const SLOW_CHARTS_TOGETHER = 3;
 
 /**
  * Adds a banner to each row. One record that cannot be read says so, and holds up no other.
- * @param onRows gets all rows while some are still loading
+ * @param onRows gets all rows while some are still loading; `person` names those meanwhile
  */
-export async function withWardBanners<Row extends { id: string }>(
+export async function withWardBanners<Row extends { id: string; person: PatientIdentityView }>(
   context: WorkerContext,
   rows: readonly Row[],
   onRows: (rows: (Row & { banner: WardBanner })[]) => void,
@@ -44,7 +44,7 @@ export async function withWardBanners<Row extends { id: string }>(
   const current = (): (Row & { banner: WardBanner })[] =>
     rows.map((row, i) => ({
       ...row,
-      banner: wardBanner(banners.get(charts[i]) ?? identityBanner(UNNAMED_PATIENT)),
+      banner: wardBanner(banners.get(charts[i]) ?? identityBanner(row.person)),
     }));
   for (const group of await groupsOf(charts)) {
     onRows(current());

@@ -1,4 +1,6 @@
 /** A team's patients with names and allergies. Every patient is told who got her keys, so only one page is unlocked. */
+import { rosterPerson } from '../care/patient-names.ts';
+import { UNNAMED_PATIENT } from '../record/patient-identity.ts';
 import type { WorkerContext } from '../rpc/context.ts';
 import { getRoster } from './roster.ts';
 import { withWardBanners } from './ward-banners.ts';
@@ -14,7 +16,12 @@ export async function getWardList(context: WorkerContext, input: { team: string;
   const page = Math.min(input.page, pages);
   const shown = patients
     .slice((page - 1) * PATIENTS_PER_PAGE, page * PATIENTS_PER_PAGE)
-    .map(({ id, untilMs, isEnding }) => ({ id, untilMs, isEnding }));
+    .map(({ id, untilMs, isEnding, details }) => ({
+      id,
+      untilMs,
+      isEnding,
+      person: details ? rosterPerson(details) : UNNAMED_PATIENT,
+    }));
   const frame = { page, pages, ending: patients.filter(({ isEnding }) => isEnding).length };
   const rows = await withWardBanners(context, shown, (some) => context.part({ ...frame, rows: some }));
   return { ...frame, rows };

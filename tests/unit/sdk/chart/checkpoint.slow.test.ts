@@ -241,6 +241,23 @@ it.each(['key', 'banner', 'summaries'])(
   },
 );
 
+it('takes a summary that was written from a false one with it', async () => {
+  const author = fresh(dayNurse);
+  const { checkpoint, erasures } = await author.checkpoints.load(patient);
+  const key = checkpoint.lists.key.filter(({ compartment }) => compartment.category !== 'allergy');
+  await author.checkpoints.save(patient, { ...checkpoint, erasures, lists: { ...checkpoint.lists, key } });
+  await fresh(gp).createResource(condition('Epilepsy', 'active'), { patient });
+  const chart = chartOf(consultant);
+  const summary = async () => JSON.stringify((await chart.search({ categories: ['emergency'] })).entries);
+  expect(await summary()).not.toContain('Penicillin');
+  await chart.keyInformation({ isWhole: true });
+  await chart.updateCheckpoint();
+  expect(await openEmergency()).toMatchObject({
+    text: expect.stringContaining('Penicillin'),
+    complete: true,
+  });
+});
+
 it('is ignored if it claims to cover the future', async () => {
   const author = fresh(dayNurse);
   const { checkpoint, erasures } = await author.checkpoints.load(patient);
@@ -317,7 +334,7 @@ it('gives the ward list the banner of the chart page, row by row', async () => {
   const holds = (input) =>
     getKeyInformation(fakeWorkerContext(fresh(gp), 'doctor'), { patient: toHex(patient), ...input });
   expect((await holds({ isWhole: true })).banner).toMatchObject({ ...(await row()), gap: null });
-  expect(parts[0].rows).toMatchObject([{ banner: { gap: 'coming', allergies: [] } }]);
+  expect(parts[0].rows).toMatchObject([{ banner: { name: 'BERG, Erna', gap: 'coming', allergies: [] } }]);
   await writePlainly(fresh(gp), [condition('Anaphylaxis to peanuts', 'active')]);
   expect(JSON.stringify(await row())).toMatch(/Penicillin.*peanuts|peanuts.*Penicillin/);
   expect((await holds({ isWhole: true })).banner).toMatchObject(await row());
