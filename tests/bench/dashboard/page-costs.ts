@@ -3,11 +3,15 @@
  *
  *   npm run bench:pages -- [chart] [ward] [practice] [--years 1,10] [--ward 30] [--practice 200,2000]
  *
- * The first run builds the worlds, which takes minutes for the ward and the practice.
+ * The first run builds the worlds, which takes minutes for the ward and the practice. Each size is measured in a new
+ * process, so that all begin with uncompiled code, as a browser does.
  */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { chartJobs, practiceJobs, wardJobs, type MeasuredJobs } from '../../unit/sdk/scale/page-jobs.ts';
+import type { RealisticWorld } from '../../unit/sdk/scale/realistic-world.ts';
 import { openPractice, openWard } from '../../unit/sdk/scale/saved-worlds.ts';
 import { UnitSampler } from '../jobs/unit-sampler.ts';
 
@@ -17,63 +21,95 @@ const { values, positionals } = parseArgs({
     years: { type: 'string', default: '1,10' },
     ward: { type: 'string', default: '30' },
     practice: { type: 'string', default: '200,2000' },
+    // For the measuring process.
+    size: { type: 'string' },
   },
 });
 
 interface Table {
   readonly sizes: string;
   title(size: number): string;
-  jobs(size: number): Promise<MeasuredJobs>;
+  open(size: number): Promise<RealisticWorld>;
+  jobs(world: RealisticWorld): MeasuredJobs;
 }
+
+/** A job's name and figures. */
+type Row = readonly string[];
 
 const inYears = (years: number): string => (years === 1 ? '1 year' : `${years} years`);
 const TABLES: Record<string, Table> = {
   chart: {
     sizes: values.years,
     title: inYears,
-    jobs: async (years) => chartJobs(await openWard({ patients: 1, years })),
+    open: (years) => openWard({ patients: 1, years }),
+    jobs: chartJobs,
   },
   ward: {
     sizes: values.years,
-    title: (years) => `${values.ward} charts of ${inYears(years)}`,
-    jobs: async (years) => wardJobs(await openWard({ patients: Number(values.ward), years })),
+    title: inYears,
+    open: (years) => openWard({ patients: Number(values.ward), years }),
+    jobs: wardJobs,
   },
   practice: {
     sizes: values.practice,
-    title: (patients) => `${patients} patients`,
-    jobs: async (patients) => practiceJobs(await openPractice({ patients })),
+    title: (patients) => `${patients.toLocaleString('en-GB')} patients`,
+    open: (patients) => openPractice({ patients }),
+    jobs: practiceJobs,
   },
 };
 
-using sampler = new UnitSampler();
-const number = (value: number): string => value.toLocaleString('en-GB', { maximumSignificantDigits: 3 });
-const printRow = (cells: readonly string[]): void => console.log(`| ${cells.join(' | ')} |`);
+const rounded = (value: number): string => value.toLocaleString('en-GB', { maximumSignificantDigits: 2 });
+const printRow = (cells: Row): void => console.log(`| ${cells.join(' | ')} |`);
+
+async function measure(table: Table, size: number): Promise<Row[]> {
+  const world = await table.open(size);
+  using sampler = new UnitSampler();
+  const rows: Row[] = [];
+  let startMs = Date.now();
+  for await (const [job, { bytes, clientMs, requests, transactions }] of table.jobs(world)) {
+    // Lets the samples that were taken meanwhile arrive.
+    await sleep(100);
+    // `Date` follows the network's clock while the jobs run.
+    const endMs = performance.timeOrigin + performance.now();
+    const units = clientMs / sampler.between(startMs, endMs);
+    rows.push([
+      job,
+      rounded(bytes / 1000),
+      rounded(units),
+      requests.toLocaleString('en-GB'),
+      `${transactions}`,
+    ]);
+    startMs = endMs;
+  }
+  return rows;
+}
+
+async function measureInNewProcess(name: string, size: number): Promise<Row[]> {
+  const child = fork(import.meta.filename, [name, '--ward', values.ward, '--size', `${size}`]);
+  const [rows] = (await Promise.race([once(child, 'message'), once(child, 'exit')])) as unknown[];
+  if (!Array.isArray(rows)) throw new Error(`the jobs of the ${name} failed`);
+  return rows as Row[];
+}
+
+async function printTable(name: string, table: Table): Promise<void> {
+  const sizes = table.sizes.split(',').map(Number);
+  const columns: Row[][] = [];
+  for (const size of sizes) {
+    // Builds the world unless it is saved.
+    await table.open(size);
+    columns.push(await measureInNewProcess(name, size));
+  }
+  const heads = sizes.flatMap((size) => [`${table.title(size)}: kB`, 'units', 'requests', 'transactions']);
+  printRow([name, ...heads]);
+  printRow(['---', ...heads.map(() => '---')]);
+  for (const [i, [job = '']] of columns[0]!.entries())
+    printRow([job, ...columns.flatMap((rows) => rows[i]!.slice(1))]);
+  console.log();
+}
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(TABLES)) {
   const table = TABLES[name];
   if (table === undefined) throw new Error(`choose among ${Object.keys(TABLES).join(', ')}`);
-  const sizes = table.sizes.split(',').map(Number);
-  const rows = new Map<string, string[]>();
-  for (const size of sizes) {
-    const jobs = await table.jobs(size);
-    let startMs = Date.now();
-    for await (const [job, { bytes, clientMs, requests, transactions }] of jobs) {
-      // Lets the samples that were taken meanwhile arrive.
-      await sleep(100);
-      // `Date` follows the network's clock while the jobs run.
-      const endMs = performance.timeOrigin + performance.now();
-      const units = clientMs / sampler.between(startMs, endMs);
-      const cells = [number(bytes / 1000), number(Math.round(units)), `${requests}`, `${transactions}`];
-      rows.set(job, [...(rows.get(job) ?? []), ...cells]);
-      startMs = endMs;
-    }
-  }
-  const heads = sizes.flatMap((size) => [`${table.title(size)}: kB`, 'units', 'requests', 'transactions']);
-  for (const row of [
-    ['job', ...heads],
-    ['---', ...heads.map(() => '---')],
-  ])
-    printRow(row);
-  for (const [job, cells] of rows) printRow([job, ...cells]);
-  console.log();
+  if (values.size === undefined) await printTable(name, table);
+  else process.send?.(await measure(table, Number(values.size)), () => process.exit());
 }

@@ -63,14 +63,14 @@ export class MeteredBrowser {
   }
 
   /** Runs a job and returns its cost, which does not include signing in. */
-  async measure(job: (call: WorkerCall) => Promise<unknown>): Promise<JobCost> {
+  async measure(job: (call: WorkerCall, client: PhrClient) => Promise<unknown>): Promise<JobCost> {
     using _ = useBrowserStorage(this.#storage);
     const client = (this.#client ??= await this.#signIn());
     const context = benchWorkerContext(client, CLINICIANS[this.#name].role);
     // Real nodes index each block as it is committed.
     while (this.#network.recordLog.read(client.keys.id, [], 1) === undefined);
     const [cost, startMs] = [(this.#cost = noCost()), cpuMs()];
-    await job(async (name, input) => (await handlers.get(name)!(context, input as never)) as never);
+    await job(async (name, input) => (await handlers.get(name)!(context, input as never)) as never, client);
     for (let seen = -1; seen !== cost.requests || this.#inFlight > 0; await setTimeout(QUIET_MS))
       seen = cost.requests;
     this.#network.requests.length = 0;

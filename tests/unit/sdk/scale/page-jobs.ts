@@ -9,6 +9,7 @@ import {
   toShareInput,
   type PresetName,
 } from '../../../../dashboard/app/pages/sharing/share-values.ts';
+import { checkPatientKeys } from '../../../../dashboard/app/worker/care/key-check.ts';
 import { administratorsAt, DAY_MS, wait } from '../support/region.ts';
 import { MeteredBrowser, type JobCost, type WorkerCall } from './metered-browser.ts';
 import { useNetworkDate } from './network-date.ts';
@@ -78,6 +79,12 @@ export async function* wardJobs({ network, ward, patients }: RealisticWorld): Me
   yield ['ward list on a new device', await openList()];
   nurse.lock();
   yield ['ward list after a lock', await openList()];
+  const openWorklist = (): Promise<JobCost> =>
+    new MeteredBrowser(network, 'nurse').measure((call) =>
+      Promise.all([call('team.mine'), call('alerts.worklist'), call('account.alert-kinds')]),
+    );
+  yield ['worklist, the team’s first', await openWorklist()];
+  yield ['worklist on another new device', await openWorklist()];
 }
 
 export async function* practiceJobs({ network, patients }: RealisticWorld): MeasuredJobs {
@@ -100,6 +107,12 @@ export async function* practiceJobs({ network, patients }: RealisticWorld): Meas
   ];
   gp.lock();
   yield ['home page after a lock', await gp.measure(showHome)];
+  yield [
+    'key check after a sign-in',
+    await gp.measure((_call, client) => checkPatientKeys(client, () => true)),
+  ];
+  // The check's own writes are not part of the next job.
+  await gp.measure(refreshTasks);
   wait(network, 1000);
   yield ['an open page after an unrelated block', await gp.measure(refreshTasks)];
 }

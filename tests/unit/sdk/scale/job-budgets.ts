@@ -1,0 +1,35 @@
+/** What the jobs of page-jobs.ts may cost: requests, and kB in both directions. Each is about a fifth above its figure. */
+
+type Budget = readonly [requests: number, kilobytes: number];
+
+/** By job, in the small world of the slow tier and in the full-size one of the long tier. */
+export type JobBudgets = Readonly<Record<string, readonly [small: Budget, full: Budget]>>;
+
+// prettier-ignore
+export const CHART_BUDGETS: JobBudgets = {
+  'first screen on a new device':          [[95, 920],    [95, 1_000]],
+  'first screen after a lock':             [[75, 760],    [75, 850]],
+  'save a note in the open chart':         [[40, 210],    [40, 230]],
+  'emergency summary':                     [[40, 125],    [40, 155]],
+  'default share':                         [[65, 1_150],  [75, 3_800]],
+  'the colleague opens the default share': [[110, 1_600], [115, 3_400]],
+  'share everything':                      [[70, 1_060],  [100, 3_300]],
+  'the colleague opens everything':        [[130, 2_300], [210, 6_700]],
+};
+
+// prettier-ignore
+export const WARD_BUDGETS: JobBudgets = {
+  'ward list on a new device':      [[70, 235], [60, 2_800]],
+  'ward list after a lock':         [[45, 155], [50, 2_250]],
+  'worklist, the team’s first':     [[50, 400], [75, 5_500]],
+  'worklist on another new device': [[16, 65],  [16, 120]],
+};
+
+// prettier-ignore
+export const PRACTICE_BUDGETS: JobBudgets = {
+  'home page, first ever':                 [[110, 1_400], [2_200, 84_000]],
+  'home page the next day':                [[55, 330],    [80, 1_800]],
+  'home page after a lock':                [[30, 100],    [35, 250]],
+  'key check after a sign-in':             [[75, 350],    [75, 440]],
+  'an open page after an unrelated block': [[2, 7],       [2, 10]],
+};
