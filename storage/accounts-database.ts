@@ -17,6 +17,9 @@ import {
 
 /** Every release has written this version. Later ones have added only what earlier ones can ignore. */
 const SCHEMA_VERSION = 1;
+/** In `mail.changed`: the row failed its checksum, so any copy that a member has replaces it. */
+export const UNVERIFIED_ADDRESS = -1;
+const SQLITE_CONSTRAINT = 19;
 /** Cached pages and OpenID logins. Losing them costs a slower first page or another sign-in, so they are not rebuilt. */
 const DISPOSABLE_FILES = ['views.sqlite', 'openid.sqlite'];
 
@@ -127,10 +130,22 @@ export function salvageAccounts(from: string, to: string): number {
   for (const table of tablesOf(fresh).filter((name) => name !== 'pages')) {
     // A malformed page ends a scan, so the rows behind it are read from the other end.
     for (const order of ['ASC', 'DESC']) {
-      for (const row of intactRows(from, table, order)) {
+      for (const row of usableRows(from, table, order)) {
         const columns = Object.keys(row);
         const insert = `INSERT OR IGNORE INTO ${table} (${columns.join()}) VALUES (${columns.map(() => '?').join()})`;
-        fresh.prepare(insert).run(...Object.values(row));
+        try {
+          fresh.prepare(insert).run(...Object.values(row));
+        } catch (error) {
+          // A row without a checksum may have a value of the wrong type.
+          if (
+            !(
+              error instanceof Error &&
+              'errcode' in error &&
+              (Number(error.errcode) & 0xff) === SQLITE_CONSTRAINT
+            )
+          )
+            throw error;
+        }
       }
     }
   }
@@ -138,12 +153,17 @@ export function salvageAccounts(from: string, to: string): number {
   return Number(fresh.prepare('SELECT count(*) AS wraps FROM wraps').get()?.['wraps']);
 }
 
-function* intactRows(file: string, table: string, order: string): Generator<Row> {
+function* usableRows(file: string, table: string, order: string): Generator<Row> {
   try {
     using database = openReadOnly(file, { isAtRest: true });
-    const isIntact = hasChecksums(database) ? createRowVerifier(database) : () => true;
+    const verify = hasChecksums(database) ? createRowVerifier(database) : undefined;
     const select = database.prepare(`SELECT * FROM ${table} ORDER BY 1 ${order}`);
-    for (const row of select.iterate()) if (isIntact(table, row)) yield row;
+    for (const row of select.iterate()) {
+      const isIntact = verify?.(table, row);
+      // Dropping these would silence urgent mail, and an address is in an authenticated box anyway.
+      if (table === 'mail' && !isIntact) yield { ...row, changed: UNVERIFIED_ADDRESS };
+      else if (isIntact !== false || table === 'alert_patients') yield row;
+    }
   } catch (error) {
     if (!(asAccountsDamage(error, file) instanceof DamageError)) throw error;
   }

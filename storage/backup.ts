@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
-import { chmod, mkdir, open } from 'node:fs/promises';
+import { chmod, mkdir, open, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setImmediate } from 'node:timers/promises';
 import { importChainFile } from './chain.ts';
+import { isUnreadable } from './file-errors.ts';
 import type { StoredBlock } from './ledger-store.ts';
 import { openReadOnly } from './read-only-database.ts';
 import { copyRows, isCopyComplete, type CopyStep } from './row-copy.ts';
@@ -11,6 +12,7 @@ import { StorageError } from './storage-error.ts';
 
 /** Of the chain, before Ctrl-C is heard. */
 const BLOCKS_AT_ONCE = 16;
+const [CHUNK_BYTES, SECTOR_BYTES] = [1024 * 1024, 4096];
 
 /**
  * A whole copy of a small database that another process may be writing: one moment of it, without its log.
@@ -108,15 +110,36 @@ export async function hashFile(
   let bytes = 0;
   await using handle = await open(path, 'r');
   await using copy = to === undefined ? undefined : await open(to, 'w', 0o600);
-  for await (const chunk of handle.createReadStream({ autoClose: false, highWaterMark: 1024 * 1024 })) {
+  for await (const chunk of readChunks(handle)) {
     signal?.throwIfAborted();
-    hash.update(chunk as Buffer);
-    await copy?.writeFile(chunk as Buffer);
-    bytes += (chunk as Buffer).length;
+    hash.update(chunk);
+    await copy?.writeFile(chunk);
+    bytes += chunk.length;
     onBytes?.(bytes);
   }
   await copy?.sync();
   return { bytes, sha256: hash.digest('hex') };
+}
+
+/** Bad sectors read as zeros, so that they cost only what is in them. */
+async function* readChunks(handle: FileHandle): AsyncGenerator<Uint8Array> {
+  for (let [at, slowUntil] = [0, 0]; ;) {
+    const chunk = new Uint8Array(at < slowUntil ? SECTOR_BYTES : CHUNK_BYTES);
+    let length: number;
+    try {
+      length = (await handle.read(chunk, 0, chunk.length, at)).bytesRead;
+    } catch (error) {
+      if (!isUnreadable(error)) throw error;
+      if (at >= slowUntil) {
+        slowUntil = at + CHUNK_BYTES;
+        continue;
+      }
+      length = Math.min(SECTOR_BYTES, (await handle.stat()).size - at);
+    }
+    if (length <= 0) return;
+    at += length;
+    yield chunk.subarray(0, length);
+  }
 }
 
 async function syncFile(path: string): Promise<void> {

@@ -4,6 +4,7 @@ export {
   asAccountsDamage,
   prepareAccountsDatabase,
   salvageAccounts,
+  UNVERIFIED_ADDRESS,
   verifyAccountsFile,
 } from './accounts-database.ts';
 export { checkDatabaseIntegrity, copyDatabase, copyLedger, hashFile, readLedgerHead } from './backup.ts';

@@ -150,7 +150,7 @@ function bucketRows({ bucket }: NodeStatus): Row[] {
 export function describeBackup(backup: NodeStatus['backup']): string {
   if (backup === undefined) return 'none recorded';
   const { atMs, missing, isContinuous, isDamaged } = backup;
-  if (isDamaged) return 'a backup is damaged or gone';
+  if (isDamaged) return 'a backup has failed';
   if (atMs === null) return 'continuous, but no update has succeeded yet';
   const extent = missing === null ? "only this node's records" : missing === 0 ? 'complete' : 'incomplete';
   return `${isContinuous ? 'continuous, ' : ''}${describeDuration(Date.now() - atMs)} old, ${extent}`;

@@ -11,7 +11,7 @@ import {
   toHex,
 } from '#crypto';
 import { HARDENED_WRAPS_MAX } from '#node/api';
-import type { PeerBackupSource } from '#node/services';
+import { UNVERIFIED_ADDRESS, type PeerBackupSource } from '#node/services';
 import { blob, inTransaction } from '../sqlite.ts';
 import type { VerifiedSelect } from './verified-select.ts';
 
@@ -135,6 +135,9 @@ export class WrapBackupPages implements PeerBackupSource {
   settle(): void {
     const early = this.#early ?? [];
     this.#early = undefined;
+    this.#database
+      .prepare('UPDATE mail SET changed = ? WHERE changed = ?')
+      .run(this.#now(), UNVERIFIED_ADDRESS);
     const known = this.#database
       .prepare('SELECT DISTINCT hex(substr(lookup, 1, 1)) AS page FROM wraps')
       .all();
@@ -151,7 +154,9 @@ export class WrapBackupPages implements PeerBackupSource {
   #mergeAddresses(page: number, revision: number, addresses: readonly ReturnType<typeof addressOf>[]): void {
     const database = this.#database;
     const listed = new Set(addresses.map(({ person }) => toHex(person)));
-    const old = database.prepare(`SELECT person FROM mail WHERE ${ADDRESS_ON_PAGE} AND changed <= ?`);
+    const old = database.prepare(
+      `SELECT person FROM mail WHERE ${ADDRESS_ON_PAGE} AND changed BETWEEN 0 AND ?`,
+    );
     for (const person of old.all(...boundsOf(page), revision).map((row) => blob(row['person'])))
       if (!listed.has(toHex(person))) database.prepare('DELETE FROM mail WHERE person = ?').run(person);
     const put = database.prepare(

@@ -54,7 +54,11 @@ export function findProblems(status: NodeStatus): Problem[] {
       `The node has found damaged files in the last week (${disk.damaged}). "phr doctor" names them. Check the disk.`,
     );
   if (backup?.isDamaged)
-    add('backup', true, 'A backup is damaged or gone. "phr doctor" names it and the remedy.');
+    add(
+      'backup',
+      true,
+      'A backup is damaged or gone, or could not be verified. "phr doctor" names it and the remedy.',
+    );
   else if (backup?.isLate && backup.isContinuous)
     add(
       'backup',

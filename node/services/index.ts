@@ -7,6 +7,7 @@ export {
   prepareAccountsDatabase,
   RowDamage,
   StorageError,
+  UNVERIFIED_ADDRESS,
   type DamageListener,
 } from '#storage';
 export { ArrivalRelay } from './arrival-relay.ts';

@@ -9,6 +9,7 @@ import {
   forgetFailedBackups,
   recordFailedBackup,
 } from '#node/backup/failed-backups.ts';
+import { errorCode } from '#node/runtime/logger.ts';
 import { lockDirectory, lockHolderPid } from '#storage';
 import { restoreBackup, verifyBackup } from './verify-and-restore.ts';
 import { holdsContinuousBackup } from './continuous.ts';
@@ -106,7 +107,9 @@ async function rotate(args: CommandArgs): Promise<ExitCode> {
   lock.defer(lockDirectory(folder));
   const earlier = listBackupsIn(folder, config, Date.now()).find(({ manifest }) => manifest)?.directory;
   const directory = nextBackupIn(folder, Date.now());
-  const { list, code } = await createAndReport(args, directory, earlier);
+  const { list, code } = await createAndReport(args, directory, earlier).catch(
+    failingWith(() => recordFailedBackup(config.dataDir, folder, false), io.signal),
+  );
   const { findings, isWhole } = await verifyAndReport(args, directory);
   const deleted = isWhole ? pruneBackups(listBackupsIn(folder, config, Date.now()), keep) : [];
   if (options.flag('json'))
@@ -142,13 +145,16 @@ async function verifyAndReport(args: CommandArgs, directory: string) {
   const followed = readContinuousBackup(dataDir)?.directory;
   const isFollowed =
     followed === undefined || (existsSync(followed) && realpathSync(followed) === realpathSync(directory));
+  const fail = (): void => {
+    if (isOurs) recordFailedBackup(dataDir, directory, holdsContinuousBackup(directory) && isFollowed);
+  };
   const findings = await withProgress(io, options.flag('json'), (work) =>
     verifyBackup(verification, options.path('scratch'), work),
-  );
+  ).catch(failingWith(fail, io.signal));
   const isWhole = isGood(findings);
   if (!options.flag('json')) for (const finding of findings) printFinding(io, finding);
   if (isWhole) forgetFailedBackup(dataDir, earlierFailure);
-  else if (isOurs) recordFailedBackup(dataDir, directory, holdsContinuousBackup(directory) && isFollowed);
+  else fail();
   if (isOurs && list && !isContinuous(list))
     recordBackup(dataDir, {
       ...logEntryOf(list, findings.at(-1)?.missing),
@@ -157,6 +163,14 @@ async function verifyAndReport(args: CommandArgs, directory: string) {
     });
   return { list, findings, isWhole };
 }
+
+/** For `catch`: a scheduled run that breaks off has not proven anything, unless it was stopped or another one is running. */
+const failingWith =
+  (record: () => void, signal: AbortSignal) =>
+  (error: unknown): never => {
+    if (!signal.aborted && errorCode(error) !== 'directory-locked') record();
+    throw error;
+  };
 
 function adviceAfter(findings: readonly BackupFinding[], isFollowed: boolean): string {
   const remedy = isFollowed

@@ -78,7 +78,7 @@ export async function stageDatabases(
   const files: BackupFinding[] = [];
   const wanted = Math.min(heightMax, list?.height ?? Infinity);
   if (ledgerFault !== undefined) files.push(ledgerFinding(ledgerFault, height, wanted));
-  else if (height === 0 && isReduced)
+  else if (isReduced && ledger.length === 0)
     files.push({
       part: 'files',
       state: 'failed',

@@ -43,7 +43,7 @@ function failedBackupDiagnostics({ dataDir }: Config): Diagnostic[] {
   return readFailedBackups(dataDir).map(({ directory, atMs, isContinuous }) => ({
     part: 'backup',
     state: 'failed',
-    text: `${directory} was found damaged or gone on ${new Date(atMs).toISOString()}`,
+    text: `the backup in ${directory} was damaged, or could not be written or verified, on ${new Date(atMs).toISOString()}`,
     safe: 'The node works without it, and "phr backup restore --anyway" still returns whatever verifies.',
     mend: isContinuous
       ? `Check its disk. The next update repairs it; "phr backup follow --once --backup ${directory}" makes one now, or says why it cannot.`

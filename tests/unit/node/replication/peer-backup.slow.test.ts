@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { afterEach, expect, it } from 'vitest';
 import { deriveNodeKeys, nobleBackend, sha256, toHex, utf8, type NodeKeys } from '#crypto';
 import { encodePeerBackupMessage } from '../../../../node/backup/peer-backup-messages.ts';
@@ -179,6 +180,33 @@ it('e-mail addresses come back after the disk was lost, and removed ones do not'
   await world.restart(true);
   await world.clock.pass(5 * SECOND_MS);
   expect(world.withAddresses((book) => [book.find(maria), book.find(bob)])).toEqual([wish, undefined]);
+  await world.close();
+});
+
+it('a damaged e-mail address is replaced, and one that no other member has yet is kept', async () => {
+  const world = new Houses();
+  await world.clock.pass(5 * SECOND_MS);
+  const [bob, wish] = [
+    sha256(utf8('bob')),
+    { address: 'ward@example.org', language: 'en', topics: [] } as const,
+  ];
+  world.withAddresses((book) => book.put(maria, { ...wish, address: 'maria@example.org' }, false));
+  await world.clock.pass(5 * SECOND_MS);
+  world.withAddresses((book) => book.put(bob, wish, false));
+  await world.restart(false, () => {
+    const file = dataLayout(world.dataDir).accounts;
+    flipBytesIn(file, utf8('maria@example.org'));
+    const database = new DatabaseSync(file);
+    database.exec('UPDATE mail SET news = 1');
+    database.close();
+    repairAccounts(world.dataDir, new DamageLog(world.dataDir), 0);
+  });
+  for (const isLost of [false, true]) {
+    if (isLost) await world.restart(true);
+    await world.clock.pass(5 * SECOND_MS);
+    const addresses = world.withAddresses((book) => [maria, bob].map((person) => book.find(person)?.address));
+    expect(addresses).toEqual(['maria@example.org', wish.address]);
+  }
   await world.close();
 });
 
