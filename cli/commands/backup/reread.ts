@@ -38,6 +38,7 @@ export async function rereadNextPart(
   };
 }
 
+/** Afterwards the store has only intact blocks. */
 export async function rereadAllPacks(store: BlockStore, { signal, show }: ProgressContext): Promise<void> {
   let count = 0;
   for await (const blocks of store.scan({ withIndex: true })) {
@@ -45,6 +46,8 @@ export async function rereadAllPacks(store: BlockStore, { signal, show }: Progre
     show?.(() => `rereading: ${count} encrypted blocks`);
     signal?.throwIfAborted();
   }
+  // The index lists a damaged block until its pack is rewritten.
+  await store.compact({ signal });
 }
 
 /** Verifies a copy of the accounts that nobody writes. */

@@ -90,6 +90,11 @@ const PASSKEYS = ['one', 'two'].map((name) => ({
   label: utf8(name),
 }));
 
+const firstAttachment = (): CID =>
+  clinic.network.chain
+    .flatMap(({ block }) => decodeBlock(block).transactions)
+    .flatMap((wire) => attachmentsOf(decodeTransaction(wire).transaction))[0]!;
+
 function addPasskeys(): void {
   const wraps = new WrapStore(join(files.dataDir, 'accounts', 'accounts.sqlite'), new Uint8Array(32));
   for (const passkey of PASSKEYS) wraps.put(clinic.maria.keys.id, passkey, 1);
@@ -308,6 +313,21 @@ describe('a damaged continuous backup', () => {
       'a bit of a record flips',
       () => flipBytesIn(packFiles(inBackup('blocks'))[0]!, clinic.network.blocks.get(String(header))!),
     ],
+    [
+      'a bit of a record’s body flips',
+      () =>
+        flipBytesIn(
+          packFiles(inBackup('blocks'))[0]!,
+          clinic.network.blocks.get(
+            String(decodeRecordHeader(clinic.network.blocks.get(String(header))!).bodyCid),
+          )!,
+        ),
+    ],
+    [
+      'a bit of a keyring flips',
+      () =>
+        flipBytesIn(packFiles(inBackup('blocks'))[0]!, clinic.network.blocks.get(String(firstAttachment()))!),
+    ],
     ['its chain is cut short', () => FILE_FAULTS.truncated(findChainFile(inBackup('ledger'))!)],
     [
       'a bit of an old block flips',
@@ -444,9 +464,7 @@ describe('a continuous backup after a jump of the time', () => {
     mkdirSync(directory);
     [kept, erased] = [await write(), await write()];
     before = (await update()).height;
-    key = clinic.network.chain
-      .flatMap(({ block }) => decodeBlock(block).transactions)
-      .flatMap((wire) => attachmentsOf(decodeTransaction(wire).transaction))[0]!;
+    key = firstAttachment();
     commitEmptyBlock(YEAR_MS);
     later = await write();
     erase(erased);
