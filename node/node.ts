@@ -18,7 +18,7 @@ import type { NodeServices } from './services/service-types.ts';
 import { damageBehind, DamageError, isMaintenanceHeight, lockDirectory } from '#storage';
 import { LedgerScrub } from './ledger/ledger-scrub.ts';
 import { SetAsideRemover } from './retention/set-aside.ts';
-import { repairAccounts, wereAccountsRebuilt } from './startup/repair-accounts.ts';
+import { repairAccounts } from './startup/repair-accounts.ts';
 import { repairDerivedData } from './startup/repair.ts';
 import { HealthMonitor } from './monitoring/health-monitor.ts';
 import { OlderPrograms } from './monitoring/older-programs.ts';
@@ -96,7 +96,8 @@ class RunningNode implements PhrNode {
   readonly #monitor: HealthMonitor;
   readonly #ledgerScrub: LedgerScrub;
   readonly #setAside: SetAsideRemover;
-  readonly #wereAccountsRebuilt: boolean;
+  /** Whether this disk may lack accounts that the other members have. */
+  readonly #mayLackAccounts: boolean;
   readonly #events = new NodeEventBus();
   readonly #startedAtMs: number;
   #cancelStatus: (() => void) | undefined;
@@ -116,8 +117,7 @@ class RunningNode implements PhrNode {
     this.#parts = parts;
     this.#unlock = disk.unlock;
     const { dataDir } = context.config;
-    this.#wereAccountsRebuilt = !disk.lost.includes('accounts') && wereAccountsRebuilt(dataDir);
-    this.#lost = this.#wereAccountsRebuilt ? [...disk.lost, 'accounts'] : disk.lost;
+    this.#lost = disk.lost;
     this.#monitor = new HealthMonitor(context, parts, () => this.#status());
     this.#ledgerScrub = new LedgerScrub({ ...context, dataDir });
     this.#setAside = new SetAsideRemover({
@@ -127,6 +127,7 @@ class RunningNode implements PhrNode {
       status: () => this.#status(),
       hasAskedForAccounts: () => parts.peerBackup.isSettled,
     });
+    this.#mayLackAccounts = disk.lost.length + this.#setAside.count > 0 || parts.application.height === 0;
     this.#startedAtMs = context.clock.now();
     this.#emitStatusSoon = throttle(context.clock, STATUS_PAUSE_MS, () => this.#emitStatus());
     this.#followChain = throttle(context.clock, FOLLOW_PAUSE_MS, () => this.#wakeFollowers());
@@ -399,7 +400,8 @@ class RunningNode implements PhrNode {
       lastGoodHeight: this.#monitor.lastGoodHeight,
       refusalOf: (node) => this.#parts.holderProbe.refusalOf(node),
       health: { ...this.#monitor.health, ...this.#parts.offloader.status },
-      hasAccounts: this.#wereAccountsRebuilt ? peerBackup.isSettled : peerBackup.hasRestored,
+      hasAccounts: peerBackup.hasRestored,
+      isFetchingAccounts: this.#mayLackAccounts && !peerBackup.isSettled && application.height > 0,
       setAside: this.#setAside.count,
       joining: snapshotSync.progress ?? backfill.progress,
     });

@@ -75,6 +75,11 @@ export class PeerBackup {
     return { changed: () => this.#after(SETTLE_MS), end: () => void (this.#source = undefined) };
   }
 
+  /** A member has connected. People may be waiting for accounts that it has. */
+  wake(): void {
+    if (this.#source !== undefined && !this.#isSettled) this.#after(0);
+  }
+
   async stop(): Promise<void> {
     await this.#task.stop();
   }

@@ -53,6 +53,12 @@ export function findProblems(status: NodeStatus): Problem[] {
       false,
       `The node has found damaged files in the last week (${disk.damaged}). "phr doctor" names them. Check the disk.`,
     );
+  if (status.isFetchingAccounts)
+    add(
+      'damage',
+      true,
+      'The node is still fetching its accounts from the other members, so passphrases and passkeys may not work yet.',
+    );
   if (backup?.isDamaged)
     add(
       'backup',

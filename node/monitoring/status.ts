@@ -42,6 +42,7 @@ export interface NodeStatusInit {
   hasAccounts: boolean;
   /** How many folders a restore or a repair has set aside. */
   setAside?: number;
+  isFetchingAccounts?: boolean;
   health?: Pick<NodeStatus, 'disk' | 'backup' | 'bucket' | 'isErasureLate' | 'storageFault'>;
   clockJump?: ClockJump | undefined;
   /** Transactions have been waiting for a block for too long. */
@@ -111,6 +112,7 @@ export function buildNodeStatus(init: NodeStatusInit): NodeStatus {
     ...init.health,
     ...(init.copies && { copies: init.copies }),
     ...(lost.length > 0 && { lost }),
+    ...(init.isFetchingAccounts && { isFetchingAccounts: true }),
     ...(init.setAside ? { setAside: init.setAside } : {}),
     ...(init.joining && { joining: init.joining }),
     ...(init.networkKey && { networkKey: init.networkKey }),

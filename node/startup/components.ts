@@ -593,6 +593,7 @@ function openPeerBackup(core: Core): PeerBackup {
       }),
   });
   network.handle(PEER_BACKUP_PROTOCOL, (from, bytes) => peerBackup.answer(from, bytes), PEER_BACKUP_LIMITS);
+  network.onPeer(() => peerBackup.wake());
   return peerBackup;
 }
 

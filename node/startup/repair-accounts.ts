@@ -10,7 +10,7 @@ import {
 } from '#storage';
 import { dataLayout } from '../config.ts';
 import type { DamageLog } from '../monitoring/damage-log.ts';
-import { createSetAsideFolder, listSetAside } from '../retention/set-aside.ts';
+import { createSetAsideFolder } from '../retention/set-aside.ts';
 
 /** Of a larger file, a start verifies only the first row, and leaves the rest to the scrub. */
 const VERIFIED_AT_START_BYTES_MAX = 32 * 1024 * 1024;
@@ -33,10 +33,6 @@ export function repairAccounts(dataDir: string, log: DamageLog, nowMs: number): 
   }
   log.repaired('accounts');
 }
-
-/** Whether the accounts were rebuilt, and the node has not been complete since. */
-export const wereAccountsRebuilt = (dataDir: string): boolean =>
-  listSetAside(dataDir).some((path) => basename(path).startsWith('accounts-'));
 
 function findDamage(file: string, isThorough: boolean): Damage | undefined {
   try {

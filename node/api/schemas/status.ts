@@ -143,6 +143,8 @@ export const statusSchema = z.object({
       isDamaged: z.optional(z.boolean()),
     }),
   ),
+  /** Whether a node with a new, restored or repaired disk has yet to get its accounts from the other members. */
+  isFetchingAccounts: z.optional(z.boolean()),
   /** Folders that a restore or a repair has set aside, and that are not deleted yet. */
   setAside: z.optional(integer),
   /** The end of the certificate for TLS, where the node itself serves one. */

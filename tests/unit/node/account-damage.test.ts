@@ -10,7 +10,8 @@ import { WrapStore } from '../../../dashboard/accounts/wrap-store.ts';
 import { SubscriberStore } from '../../../dashboard/mail/subscriber-store.ts';
 import { LoginStore } from '../../../dashboard/openid/login-store.ts';
 import { DamageLog } from '../../../node/monitoring/damage-log.ts';
-import { repairAccounts, wereAccountsRebuilt } from '../../../node/startup/repair-accounts.ts';
+import { listSetAside } from '../../../node/retention/set-aside.ts';
+import { repairAccounts } from '../../../node/startup/repair-accounts.ts';
 import { flipBytesIn } from '../../support/file-damage.ts';
 import { scratchDirectory } from '../storage/scratch-directory.ts';
 
@@ -66,7 +67,7 @@ beforeEach(() => {
 
 it('finds no damage after inserts, replacements, updates and deletions', () => {
   expect(repair().entries()).toEqual([]);
-  expect(wereAccountsRebuilt(dataDir)).toBe(false);
+  expect(listSetAside(dataDir).length > 0).toBe(false);
 });
 
 it.each([
@@ -86,7 +87,7 @@ it.each([
   verify();
   const store = new WrapStore(file, id('another decoy'));
   expect(store.find(id('two'))).toEqual({ box: id('box two'), isKnown: true });
-  expect([store.pages.revisionOf(id('two')[0]!), wereAccountsRebuilt(dataDir)]).toEqual([0, true]);
+  expect([store.pages.revisionOf(id('two')[0]!), listSetAside(dataDir).length > 0]).toEqual([0, true]);
   store.close();
 });
 
@@ -142,7 +143,7 @@ it('deletes a damaged cache of pages and a damaged list of logins, and leaves th
   flipBytesIn(views, id('page'));
   execute('UPDATE logins SET refused = 0', logins);
   expect(repair().entries()).toMatchObject([{ file: logins }, { file: views }]);
-  expect([existsSync(views), existsSync(logins), wereAccountsRebuilt(dataDir)]).toEqual([
+  expect([existsSync(views), existsSync(logins), listSetAside(dataDir).length > 0]).toEqual([
     false,
     false,
     false,
