@@ -1,5 +1,5 @@
 /** Types the commands of docs/RECOVERY.md for disks, files and backups into a network of four real nodes. */
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -47,12 +47,8 @@ async function type(name: string, line: string): Promise<{ code: number; out: st
   vi.stubEnv('PHR_CONFIG', config);
   vi.stubEnv('PHR_GENESIS', genesisFile(devnet));
   vi.stubEnv('PHR_NODE_URL', urlOf(name));
-  const [program, ...words] = line
-    .replaceAll(/ \/(backup|media)\//g, ` ${scratch}/$1/`)
-    .replaceAll('/var/lib/phr/node/data', dataOf(name))
-    .split(' ');
-  if (program === 'mv') renameSync(words[0]!, words[1]!);
-  else if (words[0] === 'start') startDevnetNode(devnet, name);
+  const [, ...words] = line.replaceAll(/ \/(backup|media)\//g, ` ${scratch}/$1/`).split(' ');
+  if (words[0] === 'start') startDevnetNode(devnet, name);
   else if (words[1] === 'follow')
     follower = phr([...words, '--config', config, '--interval', '1'], { signal: following.signal });
   else return await phr(words);
@@ -143,7 +139,8 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
       .toMatch(/backup +continuous, .* complete/);
     const before = await blocksIn(CONTINUOUS);
     expect(await blocksIn(dataOf('west'))).toBeLessThan(before);
-    expect(await blocksIn(join(scratch, 'backup', 'monday'))).toBeGreaterThanOrEqual(before);
+    const [daily] = readdirSync(join(scratch, 'backup', 'daily')).toSorted();
+    expect(await blocksIn(join(scratch, 'backup', 'daily', daily!))).toBeGreaterThanOrEqual(before);
 
     const { records, erasure, keys } = await patient();
     const ids: Uint8Array[] = [];
@@ -191,7 +188,7 @@ describe('the runbook', { timeout: 4 * WAIT_MS }, () => {
       code: 1,
       out: expect.stringContaining(`${file} is damaged (block 1,`),
     });
-    await typeAll('south', blocksUnder('Damaged files')[1]);
+    await typeAll('south', blocksUnder('Damaged files')[0]);
     await expectAllOpen('south');
   });
 
