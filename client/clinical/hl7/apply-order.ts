@@ -9,7 +9,7 @@ import { IsolateFinder } from './isolates.ts';
 import type { PatientMessage } from './message.ts';
 import { HL7_REPLACED_URL } from './names.ts';
 import { resultId, type Order, type Result } from './orders.ts';
-import { findReplaced, isProse, withWholeText } from './replaced-results.ts';
+import { findReplaced, isReportText, withEarlierNotes, withWholeText } from './replaced-results.ts';
 import {
   compareRevisions,
   isWithdrawn,
@@ -173,7 +173,7 @@ export class OrderMerge {
       !result.isStatusOnly &&
       !isRevised(this.#order.status) &&
       (stored['status'] === 'corrected' ? timeMs - timeOf(stored) : Math.abs(timeMs - timeOf(stored))) > 0 &&
-      (isSeries || (!hasSameValue(elements, stored) && !isProse(result, elements)));
+      (isSeries || (!hasSameValue(elements, stored) && !isReportText(result, this.#order)));
     const timedId = derivedId(id, timeMs);
     return continues || find(timedId) ? timedId : id;
   }
@@ -283,6 +283,8 @@ export class OrderMerge {
     stored: Resource | undefined,
   ): Resource {
     const { category, code, note, effectiveDateTime = this.#order.collected } = elements;
+    const text = withEarlierNotes(at(note, 'text'), at(stored, 'note', 'text'));
+    const sent = text === at(note, 'text') ? elements : { ...elements, note: [{ text }] };
     return {
       resourceType: 'Observation',
       id,
@@ -291,7 +293,7 @@ export class OrderMerge {
       effectiveDateTime: effectiveDateTime ?? stored?.['effectiveDateTime'],
       issued: stored?.['issued'],
       // A withdrawn value may be another patient's.
-      ...(status === 'entered-in-error' ? { code, note } : isStatusOnly ? stored : elements),
+      ...(status === 'entered-in-error' ? { code, note } : isStatusOnly ? stored : sent),
       // All versions stay in one sharing category.
       category: stored?.['category'] ?? category,
     };
@@ -299,7 +301,7 @@ export class OrderMerge {
 
   /** @param sequence the ids of the results in the order of the message, if it repeats all of them */
   #report(sequence: readonly string[]): Resource {
-    const { key, elements, collected, issued, status } = this.#order;
+    const { key, elements, collected, issued, status, results } = this.#order;
     const stored = this.#stored;
     const verdict = compareRevisions(this.#revision, revisionOf(stored));
     const statuses = [...this.#entries.keys()].map((reference) => this.#draft.get(reference)?.['status']);
@@ -316,8 +318,12 @@ export class OrderMerge {
       ...stored,
       ...((verdict === 'newer' || (verdict === 'unclear' && (this.#isConfirmed || isRestored))) && {
         extension: revisionExtension(this.#revision),
-        conclusion: undefined,
         ...elements,
+        conclusion: withEarlierNotes(
+          elements['conclusion'],
+          stored?.['conclusion'],
+          results.length > 0 && results.every(({ kind }) => kind === 'addendum'),
+        ),
         category: stored?.['category'] ?? elements['category'],
         identifier:
           stored === undefined || hasOrderKey(stored, key)

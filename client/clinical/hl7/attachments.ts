@@ -44,6 +44,8 @@ interface FilePart {
   readonly subtype: string;
   readonly encoding: string;
   readonly data: string;
+  /** The sender did not name the encoding. */
+  readonly isGuessed?: boolean;
 }
 
 /** Some senders put a PDF into a text field. */
@@ -74,8 +76,10 @@ export function readAttachments(
   let isDamaged = false;
   const attachments = files.flatMap((parts) => {
     const [first] = parts;
-    const data = base64Of(first.encoding, parts);
-    const subtype = signatureOf(first) ?? first.subtype;
+    // A single word has only letters of base64, too.
+    const isWord = first.isGuessed === true && first.data.length < 40 && signatureOf(first) === undefined;
+    const data = base64Of(isWord ? 'A' : first.encoding, parts);
+    const subtype = isWord ? 'plain' : (signatureOf(first) ?? first.subtype);
     isDamaged ||= data === undefined || (subtype === 'pdf' && isCutPdf(data));
     const contentType = lookupOwn(MEDIA_TYPES, subtype) ?? 'application/octet-stream';
     if (data === undefined) return [];
@@ -90,25 +94,39 @@ export function readAttachments(
   return { attachments, isDamaged };
 }
 
-const partsOf = (obx: Segment): FilePart[] =>
-  obx
-    .repetitions(5)
-    .map(partOf)
-    .filter(({ data }) => data !== '' && !MIME_HEADER.test(data));
+/** The first segment of a file is compared with each of the following ones. */
+const knownParts = new WeakMap<Segment, FilePart[]>();
+
+function partsOf(obx: Segment): FilePart[] {
+  const parts =
+    knownParts.get(obx) ??
+    obx
+      .repetitions(5)
+      .map(partOf)
+      .filter(({ data }) => data !== '' && !MIME_HEADER.test(data));
+  knownParts.set(obx, parts);
+  return parts;
+}
 
 function partOf(ed: Field): FilePart {
-  const components = ed.components;
+  const all = ed.components;
+  const components = all.slice(0, all.findLastIndex(Boolean) + 1);
   const named = components.findIndex((one, i) => /^base ?64$|^hex$/i.test(one) || (one === 'A' && i === 3));
   const at = named >= 0 ? named + 1 : Math.min(components.length - 1, 4);
-  const data = components.slice(at).join('^').replace(/\^+$/, '');
+  const data = components.slice(at).join('^');
   const types = components.slice(0, at).map((one) => one.toLowerCase().split('/').at(-1) ?? '');
   const guess = /^[A-Za-z\d+/=\r\n]+$/.test(data) ? 'BASE64' : 'A';
   const encoding = named >= 0 ? (components[named] ?? '').toUpperCase().replace(' ', '') : guess;
   // `TEXT` in the second component is a family of types, which includes word processors' files.
   const subtype = components[2] && at > 3 ? types[2] : types.findLast((one) => one in MEDIA_TYPES);
   // A last component that only names a type is a header without its file.
-  const isHeader = named < 0 && at < 4 && data.length < 16;
-  return { subtype: subtype ?? (encoding === 'A' ? 'plain' : ''), encoding, data: isHeader ? '' : data };
+  const isHeader = named < 0 && at < 4 && (at > 0 ? data.length < 16 : data === 'MIME');
+  return {
+    subtype: subtype ?? (encoding === 'A' ? 'plain' : ''),
+    encoding,
+    data: isHeader ? '' : data,
+    isGuessed: named < 0,
+  };
 }
 
 /** Without a signature to show where files begin, two short parts with headers of their own are two files. */

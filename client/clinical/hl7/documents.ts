@@ -80,21 +80,24 @@ export function readDocument(
   const title = txa.text(25) || (orders[0]?.obr.at(4, 2) ?? '');
   const [sameCode] = orders.flatMap(({ results }) => results.filter(({ obx }) => obx.at(3) === txa.at(2)));
   const written = dateTime(txa, 6, context) ?? dateTime(txa, 7, context);
+  const content = readContent(orders, context);
   const authors = txa.repetitions(txa.raw(9) === '' ? 5 : 9).slice(0, 8);
   return {
-    key: number ? [facility, txa.raw(12).replace(/\^+$/, '')] : undefined,
-    parentKey: parent ? [facility, txa.raw(13).replace(/\^+$/, '')] : undefined,
+    key: number ? [facility, txa.field(12).components.filter(Boolean)] : undefined,
+    parentKey: parent ? [facility, txa.field(13).components.filter(Boolean)] : undefined,
     relation,
     status: isCancelled ? 'entered-in-error' : txa.at(19) === 'OB' ? 'superseded' : 'current',
     docStatus: lookupOwn(COMPLETIONS, txa.at(17)),
-    content: readContent(orders, context).map((attachment) => ({ attachment })),
+    content: content.map((attachment) => ({ attachment })),
     elements: compact({
       masterIdentifier: number && { system: localSystem('document', facility), value: number },
       type: {
         ...concept(txa.field(2), facility),
         text: (/^[\d-]*$/.test(name) && (sameCode?.obx.at(3, 2) || title)) || name,
       },
-      description: title,
+      description: [title, ...(content.length === 0 ? orders.flatMap(({ notes }) => notes) : [])]
+        .join('\n')
+        .trim(),
       date: instant(written),
       author: authors.map((xcn) => ({
         display: [6, 3, 2]

@@ -20,6 +20,9 @@ import {
 /** Other findings that describe one isolate. */
 const DETAIL = /count|colon[yi]|growth|quantit|zahl|ESBL|lactamase|carbapenemase|comment/i;
 
+/** A concentration or a zone's diameter, which may come without an interpretation. */
+const MIC_UNIT = /^(?:mg\/L|(?:[uµμ]|mc)g\/mL|mm)$/i;
+
 /** A reference to the isolate, `unclear`, or undefined if the result has none. */
 export type IsolateLink = JsonObject | 'unclear' | undefined;
 
@@ -40,6 +43,8 @@ export class IsolateFinder {
   readonly #earlierReports: readonly string[];
   readonly #organisms: readonly Result[];
   readonly #tested: readonly Result[];
+  /** The organisms and susceptibilities in the order of the message. */
+  readonly #sequence: readonly Result[];
   /** OBX-4 counts the segments, and so says nothing about isolates. */
   readonly #isCounted: boolean;
   #candidates: StoredResult[] | undefined;
@@ -58,6 +63,7 @@ export class IsolateFinder {
     const results = order.category === 'laboratory' ? [...ids.keys()] : [];
     this.#organisms = results.filter(({ elements }) => isOrganism(elements));
     this.#tested = results.filter(({ elements }) => isSusceptibility(elements));
+    this.#sequence = results.filter((one) => this.#organisms.includes(one) || this.#tested.includes(one));
     const labels = new Set(results.map(({ subId }) => groupOf(subId)));
     this.#isCounted =
       labels.size === results.length && new Set(this.#tested.map(({ test }) => test)).size > 2;
@@ -93,16 +99,15 @@ export class IsolateFinder {
 
   #describedBy(result: Result): Result | undefined {
     const [isolate, ...others] = this.#labelled(result);
-    const isDetail = this.#organisms.length > 1 && DETAIL.test(testNameOf(result.elements));
+    const isMeasured = MIC_UNIT.test(textOf(at(result.elements, 'valueQuantity', 'unit')) ?? '');
+    const isDetail = isMeasured || (this.#organisms.length > 1 && DETAIL.test(testNameOf(result.elements)));
     return isDetail && others.length === 0 ? isolate : undefined;
   }
 
   /** Undefined if the result's label belongs to an isolate that this message does not repeat. */
   #inOrder(result: Result): Result | 'unclear' | undefined {
     const organisms = this.#organisms;
-    const sequence = [...this.#ids.keys()].filter(
-      (one) => organisms.includes(one) || this.#tested.includes(one),
-    );
+    const sequence = this.#sequence;
     const before = sequence.slice(0, sequence.indexOf(result)).findLast((one) => organisms.includes(one));
     // Each organism is followed by its own susceptibilities, unless the organisms are listed together.
     const isListed = sequence.some(

@@ -49,7 +49,7 @@ export function orderCategory(group: OrderGroup, context: SenderContext): OrderC
   const measured = results.map(({ obx }) => obx);
   if (measured.some(isDeviceCode) && specimenOf(group) === '') return 'vital-signs';
   if (group.spm !== undefined) return 'laboratory';
-  const name = conceptText(obr.field(4));
+  const name = conceptText(obr.field(4)).slice(0, 256);
   const isImaging =
     IMAGING_NAME.test(name) ||
     IMAGING_WORD.test(`${name} ${section}`) ||

@@ -124,12 +124,11 @@ function continues(
   nextKind: ResultGroup['kind'],
   context: SenderContext,
 ): boolean {
-  const [first] = lines;
-  const last = lines.at(-1) ?? first;
-  if (testOf(first, 3) !== testOf(obx, 3)) return false;
+  const last = lines.at(-1) ?? lines[0];
+  if (testOf(last, 3) !== testOf(obx, 3)) return false;
   if (kind === 'file') return continuesFile(lines, obx);
-  if (nextKind === 'file' || !isText(first) || !isText(obx)) return false;
-  const names = [first.at(3, 2), obx.at(3, 2)];
+  if (nextKind === 'file' || !isText(last) || !isText(obx)) return false;
+  const names = [last.at(3, 2), obx.at(3, 2)];
   const [from = Number.NaN, to = Number.NaN] = [last, obx].map((one) =>
     Date.parse(dateTime(one, 14, context) ?? ''),
   );
@@ -138,5 +137,5 @@ function continues(
   if (context.habits?.obx14 !== 'reported' && Math.abs(to - from) > LINE_GAP_MS_MAX) return false;
   // A line of a text may happen to be a number, and the name of an isolate may take two lines.
   if (kind === 'text') return nextKind === 'text' || (isBareValue(obx) && !isSusceptibilityLine(obx));
-  return first.text(4) === obx.text(4) && !isBareValue(first) && !isBareValue(obx);
+  return last.text(4) === obx.text(4) && !isBareValue(last) && !isBareValue(obx);
 }

@@ -199,7 +199,8 @@ function readOrder(
   const results = (measured ?? []).map((one) => {
     const holder = parts?.findLast(
       ({ lines: [part] }) =>
-        part.at(14) !== '' && one.lines[0].text(4).startsWith(`${part.text(4).replace(/(?:\.0)+$/, '')}.`),
+        part.at(14) !== '' &&
+        one.lines[0].text(4).startsWith(`${part.text(4).replace(/(?:\.0){1,4}$/, '')}.`),
     );
     return readResult(
       one,

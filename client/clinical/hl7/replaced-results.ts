@@ -2,14 +2,17 @@
  * Decides which findings in words a later version of a report replaces without naming them. A text is replaced whole, an
  * addendum is added to it, and "no growth" gives way to an organism. A number is only ever replaced by name.
  */
-import { findingOf, testNameOf } from '../laboratory/microbiology.ts';
-import type { JsonObject } from '../resource.ts';
+import { findingOf, namesOrganism, testNameOf } from '../laboratory/microbiology.ts';
+import { textOf, type JsonObject } from '../resource.ts';
 import { Hl7Conflict } from './chart-draft.ts';
 import { ADDENDUM, type Order, type Result } from './orders.ts';
 import { compareRevisions, isWithdrawn, stageOf, type Revision } from './revision.ts';
-import { timeOf, type StoredResult } from './stored-report.ts';
+import { storedTest, timeOf, type StoredResult } from './stored-report.ts';
 
-const PENDING = /\bno\b.*\bgrowth|to follow|pending|in progress|to date|await|prelim|interim|kein wachstum/i;
+const NO_GROWTH = /^no (?:\w+ ){0,2}growth|^kein wachstum/i;
+const PENDING = /to follow|pending|in progress|to date|await|prelim|interim/i;
+/** Bounds the search for a sentence that two texts have in common. */
+const SENTENCES_MAX = 200;
 
 /** What the rules compare, from a message or from the record. */
 interface Finding extends Pick<Result, 'test' | 'kind'> {
@@ -32,15 +35,38 @@ export interface ReportUpdate {
   readonly isConfirmed: boolean;
 }
 
-const plain = (elements: JsonObject): string => findingOf(elements).replaceAll(/\s+/g, ' ').trim();
+const plainTexts = new WeakMap<JsonObject, string>();
+
+/** The finding without its line breaks, which senders move when they issue a text again. */
+function plain(elements: JsonObject): string {
+  const text = plainTexts.get(elements) ?? findingOf(elements).replaceAll(/\s+/g, ' ').trim();
+  plainTexts.set(elements, text);
+  return text;
+}
+
 const repeats = (whole: JsonObject, part: JsonObject): boolean =>
   plain(part) !== '' && plain(whole).includes(plain(part));
 const isFinal = (status: unknown): boolean => status === 'final' || stageOf(status) === stageOf('corrected');
 const isDraft = (status: unknown): boolean => stageOf(status) < stageOf('unknown');
 
 /** A text of sentences, as opposed to a value in a word or two. */
-export const isProse = ({ kind }: Pick<Result, 'kind'>, elements: JsonObject): boolean =>
-  kind === 'text' && /\n|\S+ +\S+ +\S/.test(findingOf(elements));
+const isProse = ({ kind }: Pick<Result, 'kind'>, elements: JsonObject): boolean =>
+  kind === 'text' && (findingOf(elements).includes('\n') || plain(elements).split(' ', 3).length === 3);
+
+/** The text of a report, which a new time does not turn into the next of a series of notes. */
+export const isReportText = (result: Pick<Result, 'kind' | 'test' | 'elements'>, order: Order): boolean =>
+  isProse(result, result.elements) &&
+  (['imaging', 'procedure'].includes(order.category) ||
+    ['', storedTest(order.elements)].includes(result.test) ||
+    findingOf(result.elements).includes('\n'));
+
+/** The notes of a report or a result. Some senders put a whole report there, and later only its addendum. */
+export function withEarlierNotes(sent: unknown, stored: unknown, isAddendum = false): string | undefined {
+  const [later, earlier] = [textOf(sent) ?? '', textOf(stored) ?? ''];
+  if (!(isAddendum || ADDENDUM.test(later)) || repeats({ valueString: later }, { valueString: earlier }))
+    return later || undefined;
+  return (earlier.includes(later) ? earlier : `${earlier}\n${later}`.trim()) || undefined;
+}
 
 /** An addendum that repeats the report is the whole new text. */
 export function withWholeText(result: Result, standing: readonly StoredResult[]): Result {
@@ -61,6 +87,17 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
   const [replaced, overtaken] = [new Set<StoredResult>(), new Set<Result>()];
   const listed = new Set(ids.values());
   const unlisted = standing.filter(({ id }) => !listed.has(id));
+  const findings = unlisted.map((one): [StoredResult, Finding] => [
+    one,
+    {
+      ...one,
+      elements: one.resource,
+      status: one.resource['status'],
+      hasSubId: !one.hasSubId(''),
+      timeMs: timeOf(one.resource),
+      isComplete: isFinal(storedStatus),
+    },
+  ]);
   for (const [result, id] of ids) {
     const own = standing.find((one) => one.id === id);
     const verdictOn = (one: StoredResult) =>
@@ -77,15 +114,7 @@ export function findReplaced(update: ReportUpdate): { replaced: Set<StoredResult
       isComplete: isFinal(order.status),
     };
     const rules = { order, isOneText: excerpt !== 'apart' && isOneText(texts, standing) };
-    for (const other of unlisted) {
-      const stored: Finding = {
-        ...other,
-        elements: other.resource,
-        status: other.resource['status'],
-        hasSubId: !other.hasSubId(''),
-        timeMs: timeOf(other.resource),
-        isComplete: isFinal(storedStatus),
-      };
+    for (const [other, stored] of findings) {
       const verdict = verdictOn(other);
       const isKnown = result.kind === 'addendum' && repeats(stored.elements, sent.elements);
       if (own === undefined && (isKnown || (verdict === 'older' && replaces(stored, sent, rules))))
@@ -120,14 +149,21 @@ function replaces(
   if (later.kind === 'addendum') return false;
   const isSilent = plain(later.elements) === '' && later.elements['valueQuantity'] === undefined;
   if (isSilent && !(isSameTest && isWithdrawn(later.status))) return false;
+  const isNoGrowth = NO_GROWTH.test(plain(earlier.elements));
   const isPending =
-    isDraft(earlier.status) && PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`);
+    isDraft(earlier.status) &&
+    (isNoGrowth || PENDING.test(`${testNameOf(earlier.elements)} ${plain(earlier.elements)}`));
+  // Bottles of one culture have their own sub-ids, and only a final report says that one of them is settled.
+  const isOtherBottle = isSameTest && earlier.hasSubId && later.hasSubId;
+  if (isNoGrowth && !isOtherBottle && !isWithdrawn(later.status) && namesOrganism(plain(later.elements)))
+    return true;
   const isFinished = isDraft(earlier.status) && later.isComplete;
   if (!isSameTest)
     return isFinished && (isPending || (earlier.kind === 'text' && order.category === 'imaging'));
   const isSameTime = !(Math.abs(later.timeMs - earlier.timeMs) > 0);
+  const isCorrectedText = later.status === 'corrected' && isProse(later, later.elements);
   if (later.kind === earlier.kind && later.kind !== 'value')
-    return isWhole && (isSameTime || later.kind === 'file' || isProse(later, later.elements));
+    return isWhole && (isSameTime || later.kind === 'file' || isReportText(later, order) || isCorrectedText);
   if (later.kind === 'file' || earlier.kind === 'file') return false;
   // An isolate stays until it is withdrawn by its number, because many senders repeat only what has changed.
   if (earlier.hasSubId === later.hasSubId) return isPending && later.isComplete;
@@ -162,14 +198,11 @@ function excerptOf({ span }: Result, texts: readonly StoredResult[]): 'apart' | 
 
 /** An "amended" text that has no line in common with the report. */
 function mayBeAddendum(result: Result, texts: readonly StoredResult[]): boolean {
+  if (!result.isAmended) return false;
   const lines = texts
     .filter((one) => isProse(one, one.resource))
-    .flatMap(({ resource }) => findingOf(resource).split(/\n|(?<=\.) /));
-  return (
-    result.isAmended &&
-    lines.length > 0 &&
-    !lines.some((valueString) => repeats(result.elements, { valueString }))
-  );
+    .flatMap(({ resource }) => findingOf(resource).split(/\n|(?<=\.) /, SENTENCES_MAX));
+  return lines.length > 0 && !lines.some((valueString) => repeats(result.elements, { valueString }));
 }
 
 /** When one section of a final narrative changes, the sections that the message leaves out may or may not still hold. */

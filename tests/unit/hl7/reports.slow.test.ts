@@ -120,6 +120,32 @@ describe('a narrative', () => {
     expect(chart.timeline).toEqual(['CT head (corrected): Report text: Start feeding. (corrected)']);
   });
 
+  it('in notes is kept when an addendum comes, and replaced by other notes', () => {
+    const noted = scan(9, 'NTE|||There is an embolus.');
+    for (const addendum of [
+      scan(12, 'NTE|||Addendum: phoned.'),
+      scan(12, text('Addendum: phoned.', { 11: 'B' })),
+    ]) {
+      const chart = filed(noted, addendum);
+      expect(chart.timeline).toEqual([expect.stringMatching(/There is an embolus.*Addendum: phoned/)]);
+      expect(chart.file([noted, addendum]).written).toBe(0);
+    }
+    expect(filed(noted, scan(12, 'NTE|||No embolus.')).timeline).toEqual(['CT head: No embolus.']);
+  });
+
+  it('is not what a series of notes is', () => {
+    const note = (time: number, value: string) =>
+      report(time, {}, text(value, { 3: 'N^Note', 14: hour(time) }));
+    expect(filed(note(9, 'She is wide awake.'), note(12, 'She is now drowsy.')).timeline).toEqual([
+      expect.stringMatching(/09:00.*wide awake.*12:00.*now drowsy\.$/),
+    ]);
+  });
+
+  it('drops a final "no growth" when an organism is reported under another code', () => {
+    const [none, found] = [text('No growth', { 3: 'R^Result' }), organism(COLI, '1', { 11: 'C' })];
+    expect(filed(report(9, CULTURE, none), report(12, CULTURE, found)).latest).toEqual([`Organism: ${COLI}`]);
+  });
+
   it('leaves the rest of a panel when one value is corrected', () => {
     const others = [
       obx({ 3: 'NA^Sodium', 5: '140' }),
@@ -260,6 +286,14 @@ describe('a susceptibility', () => {
     expect(filed(culture, report(12, { ...CULTURE, 25: 'X' }), culture).latest).toEqual([]);
     expect(susceptibilities(filed(culture, report(12, CULTURE, organism('', '1', { 11: 'D' }))))).toEqual([
       expected[0],
+    ]);
+  });
+
+  it('without an interpretation is known by its unit and OBX-4', () => {
+    const measured = (subId: string) => obx({ 3: 'M^Mero', 4: subId, 5: subId, 6: 'mg/L' });
+    expect(susceptibilities(filed(report(9, CULTURE, ...both, measured('1'), measured('2'))))).toEqual([
+      `Mero (${COLI}): 2 mg/L`,
+      `Mero (${KLEBSIELLA}): 1 mg/L`,
     ]);
   });
 

@@ -161,6 +161,7 @@ describe('a file', () => {
       oru(...[pdf.slice(0, 20), pdf.slice(20)].map((part) => file(`^AP^PDF^Base64^${btoa(part)}`))),
       1,
     ],
+    ['a very short last part', oru(file(data.slice(0, -8)), file(data.slice(-8))), 1],
     ['shifted components', oru(file(`application/pdf^Base64^${data}`)), 1],
     ['a text field', oru(file(data.slice(0, 40), { 2: 'TX' }), file(data.slice(40), { 2: 'TX' })), 1],
     [
