@@ -18,6 +18,7 @@ import { foundTeam } from '../../../../scripts/devnet/found-team.ts';
 import { genesisFile } from '../../../../scripts/devnet/prepare.ts';
 import { byTier, WAIT_MS } from '../../../tier.ts';
 import { phr } from '../../../unit/cli/run-phr.ts';
+import { messagesOf } from '../../../unit/hl7/filed-chart.ts';
 import { adt, hl7Time, message, msh, obr, obx, pid, segment } from '../../../unit/hl7/messages.ts';
 import type { NodeName } from '../../support/four-nodes.ts';
 import { ClockFixture } from '../support/clock-fixture.ts';
@@ -300,6 +301,50 @@ it('imports a file once, and only for the patient whom it is about', async () =>
   expect(await importFor('Dov')).toEqual([1, 0]);
   expect(await importFor('Cai')).toEqual([0, 4]);
   expect(await importFor('Cai')).toEqual([0, 0]);
+});
+
+it('shows a culture and a corrected report as one entry each, with the originals behind them', async () => {
+  const forDov = (text: string): string =>
+    text
+      .replace(/^PID.*/m, pid('Dov'))
+      .replaceAll('20261228', hl7Time(Date.now() - 86_400_000).slice(0, 8))
+      .replaceAll('\n', '\r')
+      .trim();
+  const [{ held, parked }, dov] = [await queue(), toHex(patients.get('Dov')?.patient ?? new Uint8Array())];
+  await sendAll(['two-isolates-timed', 'report-corrected'].flatMap(messagesOf).map(forDov));
+  await settled(held, parked);
+  // The addendum comes in a file of its own, so the import must find the report in the record.
+  for (const text of messagesOf('report-addendum')) {
+    writeFileSync(file('dov.hl7'), forDov(text));
+    expect((await phr(['import', file('dov.hl7'), `--patient=${dov}`, ...signIn('nurse-code')])).code).toBe(
+      0,
+    );
+  }
+  const page = await fixture.window('east');
+  const shown = () => page.locator('main').innerText();
+  await signInToHome(page, 'nils', 'doctor');
+  await navigateAndWait(page, `/doctor/patients/${dov}`);
+  await expect.poll(shown).toMatch(/Meropenem \(Klebsiella pneumoniae\)[^]{0,80}resistant/);
+  await inspect(page, 'latest');
+  const openTimeline = async (): Promise<void> => {
+    await navigateAndWait(page, `/doctor/patients/${dov}`);
+    await page.getByRole('tab', { name: 'Timeline' }).click();
+    await expect.poll(shown).toMatch(/Embolus in the right pulmonary artery\.; Addendum/);
+  };
+  await openTimeline();
+  await expect.poll(shown).not.toMatch(/Original HL7|No intracranial|Susceptibility/);
+  await inspect(page, 'timeline');
+  await page.getByRole('link', { name: 'Blood culture' }).click();
+  await expect.poll(shown).toMatch(/Meropenem \(Escherichia coli[^]*Original HL7 message/);
+  await inspect(page, 'culture');
+  await openTimeline();
+  await page.getByRole('link', { name: 'CT head' }).click();
+  await expect.poll(shown).toMatch(/No fracture\.\nThin left subdural[^]*Older version/);
+  await inspect(page, 'narrative');
+  await page.getByRole('link', { name: 'Original HL7 message' }).first().click();
+  await expect.poll(shown).toContain('OBX|2|TX|CTH');
+  await inspect(page, 'original');
+  await page.close();
 });
 
 it('stops on SIGTERM', async () => {
