@@ -31,7 +31,11 @@ export type { ExportScope } from './sdk/chart/export/select.ts';
 export type { ExportSpool } from './sdk/chart/export/spool.ts';
 export type { RecordContent } from './sdk/chart/versions.ts';
 export type { ChartGap, Completeness } from './sdk/chart/gaps.ts';
-export type { KeyInformation, KeyInformationSection } from './sdk/chart/key-information.ts';
+export type {
+  KeyInformation,
+  KeyInformationOptions,
+  KeyInformationSection,
+} from './sdk/chart/key-information.ts';
 export type { Checkpoint, CheckpointState } from './sdk/checkpoint/checkpoints.ts';
 export type {
   CheckpointContents,
@@ -39,7 +43,6 @@ export type {
   CheckpointHistory,
   CheckpointList,
 } from './sdk/checkpoint/format.ts';
-export type { KeyInformationOptions } from './sdk/checkpoint/upkeep.ts';
 export type { ChartQuery } from './sdk/chart/read-current.ts';
 
 // Errors

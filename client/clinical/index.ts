@@ -63,6 +63,7 @@ export {
   messageTextOf,
   type MessageParty,
 } from './fhir/communication.ts';
+export { encodeSummary } from './fhir/ips-document.ts';
 export type { SummaryEntry, SummaryInit } from './fhir/ips-composition.ts';
 export { linkSummaryEntries } from './fhir/ips-entries.ts';
 export { elementsOf, type ElementDefinition } from './fhir/structure.ts';
@@ -80,7 +81,6 @@ export {
 } from './vitals/measure.ts';
 export {
   bundleOf,
-  encodeSummary,
   exportEntriesOf,
   INLINE_BYTES_MAX,
   ndjsonOf,

@@ -83,14 +83,20 @@ export type { ChartExport } from './chart/export/chart-export.ts';
 export { MemorySpool, type ExportSpool } from './chart/export/spool.ts';
 export type { ChartGap } from './chart/gaps.ts';
 export { checkpointKeys, isCheckpointBehind } from './checkpoint/checkpoints.ts';
-export { findKeyRecords, openKeyRecords, type KeyRecords, type KeySearch } from './checkpoint/key-records.ts';
+export {
+  findKeyRecords,
+  openKeyRecords,
+  readKeyRecords,
+  type KeyRecords,
+  type KeySearch,
+} from './checkpoint/key-records.ts';
 export {
   findListed,
   findRecentMeasurements,
   mayBeUpcoming,
   MEASUREMENT_CATEGORIES,
 } from './checkpoint/lists.ts';
-export { lastNote, readKeyRecords } from './checkpoint/upkeep.ts';
+export { lastNote } from './chart/last-note.ts';
 export type { FoundRecords, RecordQuery } from './chart/source.ts';
 export {
   buildDisplayContext,

@@ -1,6 +1,5 @@
 import { at, type ImportOverview } from '#client/clinical';
 import { ClientError } from '#node/api';
-import { updateCheckpointAndSummary, type KeyInformationOptions } from '../checkpoint/upkeep.ts';
 import type { FileLocation, StoredFile } from '../files/files.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { createResource, isId, type FilingOptions, type ResourceInput } from '../records/resources.ts';
@@ -8,6 +7,7 @@ import type { UploadedRecord } from '../records/seal-and-upload.ts';
 import type { GivenShare } from '../sharing/given-shares.ts';
 import type { ReceivedShare } from '../sharing/received-shares.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import type { FileInput } from '../files/file-input.ts';
 import type { AddDocumentOptions, AddedDocument } from './add-document.ts';
 import type { ChartRecords } from './chart-records.ts';
@@ -26,7 +26,7 @@ import type { ImportInput } from './import/input.ts';
 import { MemoryJournals } from './import/journal.ts';
 import type { ImportReport } from './import/report.ts';
 import { undoImport, type UndoImportOptions, type UndoneImport } from './import/undo.ts';
-import { readKeyInformation, type KeyInformation } from './key-information.ts';
+import { readKeyInformation, type KeyInformation, type KeyInformationOptions } from './key-information.ts';
 import { openChartFile } from './open-file.ts';
 import { checkQuery, readCurrent, type ChartQuery, type Reading } from './read-current.ts';
 import { revokeShare, shareChart, type ShareInit, type ShareResult } from './share.ts';
@@ -92,6 +92,9 @@ export class Chart {
    * @returns whether it wrote one
    */
   async updateCheckpoint(options: CallOptions & { readonly isForced?: boolean } = {}): Promise<boolean> {
+    const { updateCheckpointAndSummary } = await import('../checkpoint/long-charts.ts').catch(
+      throwUnreachable,
+    );
     return await updateCheckpointAndSummary(this.#context, options);
   }
 

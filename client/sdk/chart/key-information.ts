@@ -7,16 +7,22 @@ import {
   sectionLines,
   type KeyInformationSectionId,
 } from '#client/clinical';
-import { KEY_INFORMATION_QUERY, type KeyRecords } from '../checkpoint/key-records.ts';
+import { KEY_INFORMATION_QUERY, readKeyRecords, type KeyRecords } from '../checkpoint/key-records.ts';
 import { withStateCache } from '../checkpoint/lists.ts';
-import { readKeyRecords, type KeyInformationOptions } from '../checkpoint/upkeep.ts';
 import { isOwner } from '../people/owner-resource.ts';
+import type { CallOptions } from '../transport/call-options.ts';
 import type { ChartContext } from './context.ts';
 import { readEmergency } from './emergency-reading.ts';
 import { entriesOf, type ChartEntry } from './entry.ts';
 import { completenessOf, type Completeness } from './gaps.ts';
 import type { Reading } from './read-current.ts';
 import { buildDisplayContext } from './versions.ts';
+
+/** The options of `chart.keyInformation`. */
+export interface KeyInformationOptions extends CallOptions {
+  /** Opens every source instead of relying on the chart's checkpoint. A checkpoint that says otherwise is set aside. */
+  readonly isWhole?: boolean;
+}
 
 /** One section of the key information, such as `allergies`, `drugs` or `conditions`. */
 export interface KeyInformationSection {

@@ -15,12 +15,8 @@ import { fetchIfStored } from '../keyring/stored-block.ts';
 import { toSearchHit } from '../search/remote-search.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import {
-  decryptCheckpoint,
-  encryptCheckpoint,
-  type CheckpointContents,
-  type CheckpointList,
-} from './format.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
+import type { CheckpointContents, CheckpointList } from './format.ts';
 
 /** A shorter chart is read whole, which costs little more. */
 const CHART_RECORDS_MIN = 100;
@@ -108,6 +104,7 @@ export class Checkpoints {
       : await fetchIfStored(this.#connection, entry.block, options);
     if (bytes instanceof ClientError) return undefined;
     this.#remember(patient, entry.block, bytes);
+    const { decryptCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
     const contents = decryptCheckpoint(generation, bytes);
     // A checkpoint that claimed a later block than its own would make readers skip what was written after it.
     if (contents === undefined || contents.height >= entry.height || contents.timeMs >= entry.timeMs)
@@ -154,6 +151,7 @@ export class Checkpoints {
     { erasures, ...contents }: CheckpointContents & Pick<CheckpointState, 'erasures'>,
     options: CallOptions = {},
   ): Promise<void> {
+    const { encryptCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
     const { backend, blocks, submission } = this.#connection;
     const kitSerial = this.#keyrings.kitSerial(patient);
     const generation = this.#keyrings.generation(patient, kitSerial);

@@ -1,39 +1,31 @@
 /**
  * Finds and opens the records behind a chart's key information: those that its checkpoint lists and those written since,
  * or else all of them. Whenever the short way could give another answer than the whole chart, the whole chart is read.
+ * The code that only charts with a checkpoint need is loaded on demand.
  */
 import { scopeOfCategory, toHex } from '#crypto';
 import {
-  affectsHistory,
   ALLERGY_KEYWORDS,
   KEY_INFORMATION_CATEGORIES,
   KEY_INFORMATION_KEYWORDS,
   LIST_CATEGORIES,
-  monthAt,
-  ownNamesOf,
-  PERIOD_ALL,
-  referredNamesOf,
-  xmlOriginalsOf,
   type HistoryCount,
-  type RecordContext,
   type Resource,
 } from '#client/clinical';
-import { ClientError } from '#node/api';
 import type { ChartRecords } from '../chart/chart-records.ts';
 import { readQuotesOutsideScope } from '../chart/emergency-reading.ts';
 import { completenessOf, recordGaps, searchGaps } from '../chart/gaps.ts';
 import type { Reading } from '../chart/read-current.ts';
 import type { FoundRecords, RecordQuery } from '../chart/source.ts';
-import { buildDisplayContext, isReplaced, parseRecordResource } from '../chart/versions.ts';
+import { isReplaced, parseRecordResource } from '../chart/versions.ts';
 import { uniqueBy } from '../collections.ts';
-import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
-import { isOwner } from '../people/owner-resource.ts';
 import { findDocumentOriginals } from '../records/document-originals.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
-import { NEW_RECORDS_MAX, type Checkpoint, type CheckpointState } from './checkpoints.ts';
-import { fingerprintOf } from './format.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
+import type { Checkpoint, CheckpointState } from './checkpoints.ts';
+import { withStateCache } from './lists.ts';
 
 export const KEY_INFORMATION_QUERY = {
   categories: KEY_INFORMATION_CATEGORIES,
@@ -73,6 +65,50 @@ export interface KeyRecords extends Reading {
 
 const idOf = ({ recordId }: Hit): string => toHex(recordId);
 
+/** @param init.shown records that will be displayed beside the key information, and may need its history as context */
+export async function readKeyRecords(
+  chart: ChartRecords,
+  { isWhole = false, shown = [] }: { readonly isWhole?: boolean; readonly shown?: readonly OpenedRecord[] },
+  given: CallOptions,
+): Promise<KeyRecords> {
+  // A share's conversions read the state anew when its holders change.
+  const options = chart.share ? given : withStateCache(given);
+  await chart.lend(options);
+  const reading = await readKeyPart(chart, { part: 'key', isWhole }, options);
+  const { checkpoint, records, state, complete } = reading;
+  if (isWhole && complete && state?.checkpoint !== undefined) {
+    const { checkCheckpoint } = await import('./long-charts.ts').catch(throwUnreachable);
+    const isFaithful = await checkCheckpoint(chart, reading, state.checkpoint, options);
+    return { ...reading, isCheckpointDue: !isFaithful && state.canWrite };
+  }
+  if (checkpoint === undefined) return reading;
+  const { touchesHistory } = await import('./long-charts.ts').catch(throwUnreachable);
+  const opened = new Set(records.map(({ hit }) => idOf(hit)));
+  const others = resourcesOf(shown.filter(({ hit }) => !opened.has(idOf(hit))));
+  return touchesHistory(checkpoint, others)
+    ? await readKeyRecords(chart, { isWhole: true }, options)
+    : reading;
+}
+
+export const readKeyPart = async (
+  chart: ChartRecords,
+  init: Parameters<typeof findKeyRecords>[1],
+  options: CallOptions,
+): Promise<KeyRecords> => await openKeyRecords(chart, await findKeyRecords(chart, init, options), options);
+
+/** Reads the key information only if the checkpoint is enough for it. */
+export async function readThroughCheckpoint(
+  chart: ChartRecords,
+  options: CallOptions,
+): Promise<KeyRecords | undefined> {
+  const state = await chart.checkpointState(options);
+  if (state?.checkpoint === undefined) return undefined;
+  const { findSince, openSince } = await import('./long-charts.ts').catch(throwUnreachable);
+  const found = await findSince(chart, state.checkpoint, 'key', options);
+  const short = found && (await openSince(chart, { ...found, part: 'key', state }, options));
+  return short === 'more' ? undefined : short;
+}
+
 /** Finds the records for `openKeyRecords`. With `isWhole` it ignores the checkpoint. */
 export async function findKeyRecords(
   chart: ChartRecords,
@@ -81,8 +117,12 @@ export async function findKeyRecords(
 ): Promise<KeySearch> {
   const state = await chart.checkpointState(options);
   const checkpoint = isWhole ? undefined : state?.checkpoint;
-  const since = checkpoint && (await findSince(chart, checkpoint, part, options));
-  return { ...(since ?? (await findSources(chart, part, {}, options)).found), part, state };
+  if (checkpoint !== undefined) {
+    const { findSince } = await import('./long-charts.ts').catch(throwUnreachable);
+    const found = await findSince(chart, checkpoint, part, options);
+    if (found !== undefined) return { ...found, part, state };
+  }
+  return { ...(await findSources(chart, part, {}, options)).found, part, state };
 }
 
 /**
@@ -113,20 +153,6 @@ export async function findSources(
   return { found: { ...(byKeyword.complete ? all : byKeyword), hits }, written: all.hits };
 }
 
-async function findSince(
-  chart: ChartRecords,
-  checkpoint: Checkpoint,
-  part: KeyPart,
-  options: CallOptions,
-): Promise<(FoundRecords & Pick<KeySearch, 'since'>) | undefined> {
-  if (checkpoint.lists[part] === undefined) return undefined;
-  const { found, written } = await findSources(chart, part, { sinceMs: checkpoint.timeMs + 1 }, options);
-  const corrected = written.flatMap(({ previous }) => (previous ? [toHex(previous)] : []));
-  if (!found.complete || namesHistory(checkpoint, { own: corrected, referred: [] })) return undefined;
-  const listed = await chart.listed(checkpoint, { list: part, since: written }, options);
-  return listed && { ...found, hits: [...found.hits, ...listed], since: { checkpoint, written } };
-}
-
 /** Opens what `findKeyRecords` found, and turns to the whole chart if the checkpoint proves not to be enough. */
 export async function openKeyRecords(
   chart: ChartRecords,
@@ -135,64 +161,12 @@ export async function openKeyRecords(
 ): Promise<KeyRecords> {
   const { part, since } = search;
   if (since === undefined) return await openWhole(chart, search, options);
+  const { openSince } = await import('./long-charts.ts').catch(throwUnreachable);
   const short = await openSince(chart, search, options);
-  if (short === 'more')
-    return await openKeyRecords(chart, await findKeyRecords(chart, { part: 'key' }, options), options);
+  if (short === 'more') return await readKeyPart(chart, { part: 'key' }, options);
   return (
     short ?? (await openWhole(chart, await findKeyRecords(chart, { part, isWhole: true }, options), options))
   );
-}
-
-/** Reads the key information only if the checkpoint is enough for it. */
-export async function readThroughCheckpoint(
-  chart: ChartRecords,
-  options: CallOptions,
-): Promise<KeyRecords | undefined> {
-  const state = await chart.checkpointState(options);
-  const found = state?.checkpoint && (await findSince(chart, state.checkpoint, 'key', options));
-  const short = found && (await openSince(chart, { ...found, part: 'key', state }, options));
-  return short === 'more' ? undefined : short;
-}
-
-/** `more`: the banner's list is not enough, but that of the key information may be. */
-async function openSince(
-  chart: ChartRecords,
-  { hits, height, part, state, since }: KeySearch,
-  options: CallOptions,
-): Promise<KeyRecords | 'more' | undefined> {
-  const opened = await chart
-    .openAvailable(
-      hits.filter((hit) => !isReplaced(hit)),
-      options,
-    )
-    .catch((error: unknown) => {
-      // The checkpoint may name a wrong compartment. A record that is really damaged fails the whole reading too.
-      if (error instanceof ClientError && ['record-invalid', 'no-access'].includes(error.code))
-        return undefined;
-      throw error;
-    });
-  if (opened === undefined || since === undefined) return undefined;
-  const { checkpoint, written } = since;
-  const { records, unavailable } = opened;
-  const history = checkpoint.history.counts;
-  const added = resourcesOf(records.filter(({ hit }) => hit.height > checkpoint.height));
-  if (part === 'banner' && added.some(({ resourceType }) => resourceType !== 'DocumentReference'))
-    return 'more';
-  const context = keyContext(checkpoint.patient, { records, history }, state?.timeMs ?? checkpoint.timeMs);
-  const hasHistory = checkpoint.history.names.size > 0;
-  if (touchesHistory(checkpoint, added) || (hasHistory && affectsHistory(added, context))) return undefined;
-  if (written.some(({ compartment }) => compartment.category === 'document') && lacksOriginals(context))
-    return undefined;
-  const isBehind = written.length >= NEW_RECORDS_MAX || written.some(isMisfiledForEmergencies);
-  return {
-    records,
-    height,
-    history,
-    checkpoint,
-    state,
-    isCheckpointDue: state?.canWrite === true && unavailable.length === 0 && isBehind,
-    ...completenessOf(recordGaps('unavailable', unavailable)),
-  };
 }
 
 /** Opens the hits with the XML originals from which summaries quote. */
@@ -234,38 +208,3 @@ async function openWhole(chart: ChartRecords, search: KeySearch, options: CallOp
 
 export const resourcesOf = (records: readonly OpenedRecord[]): Resource[] =>
   records.flatMap((record) => parseRecordResource(record) ?? []);
-
-/** The context in which a checkpoint is made and checked. */
-export function keyContext(
-  patient: Uint8Array,
-  { records, history }: Pick<KeyRecords, 'records' | 'history'>,
-  nowMs: number,
-): RecordContext {
-  const owner = resourcesOf(records).find((resource) => isOwner(resource, patient));
-  return buildDisplayContext(records, owner, { nowMs, history });
-}
-
-/** Whether any of these resources is another version of what a checkpoint's counts rest on, or refers to its history. */
-export const touchesHistory = (checkpoint: Checkpoint, resources: readonly Resource[]): boolean =>
-  namesHistory(checkpoint, {
-    own: resources.flatMap(ownNamesOf),
-    referred: resources.flatMap(referredNamesOf),
-  });
-
-function namesHistory(
-  { history: { names, pivots } }: Checkpoint,
-  { own, referred }: { readonly own: readonly string[]; readonly referred: readonly string[] },
-): boolean {
-  if (names.size === 0) return false;
-  return (
-    own.map(fingerprintOf).some((one) => names.has(one) || pivots.has(one)) ||
-    referred.some((name) => names.has(fingerprintOf(name)))
-  );
-}
-
-const lacksOriginals = (context: RecordContext): boolean =>
-  context.resources.some((one) => xmlOriginalsOf(one).some((url) => context.resolve(url, one) === undefined));
-
-/** After the checkpoint, an emergency doctor looks only under `all` and the month of writing. */
-const isMisfiledForEmergencies = ({ compartment: { category, period }, timeMs }: Hit): boolean =>
-  category === EMERGENCY_COMPARTMENT.category && period !== PERIOD_ALL && period !== monthAt(timeMs);

@@ -1,7 +1,6 @@
 /** Writes a chart's checkpoint, and checks it against the whole chart. */
-import { equalBytes, toHex } from '#crypto';
+import { toHex } from '#crypto';
 import {
-  at,
   buildKeyInformation,
   buildPatientBanner,
   ENGLISH_DISPLAY_MESSAGES,
@@ -14,6 +13,7 @@ import {
 import { isLedgerRefusal } from '#node/api';
 import type { ChartRecords } from '../chart/chart-records.ts';
 import type { ChartContext } from '../chart/context.ts';
+import { lastNote } from '../chart/last-note.ts';
 import { parseRecordResource } from '../chart/versions.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import type { Hit } from '../search/search.ts';
@@ -26,62 +26,30 @@ import {
   NO_HISTORY,
   type CheckpointContents,
 } from './format.ts';
-import {
-  findKeyRecords,
-  keyContext,
-  openKeyRecords,
-  resourcesOf,
-  touchesHistory,
-  type KeyPart,
-  type KeyRecords,
-} from './key-records.ts';
+import { readKeyPart, resourcesOf, type KeyPart, type KeyRecords } from './key-records.ts';
 import { findListed, hitsToList, LISTED_SEARCHES, withStateCache } from './lists.ts';
-
-/** The options of `chart.keyInformation`. */
-export interface KeyInformationOptions extends CallOptions {
-  /** Opens every source instead of relying on the chart's checkpoint. A checkpoint that says otherwise is set aside. */
-  readonly isWhole?: boolean;
-}
+import { keyContext } from './short-reading.ts';
 
 /** The height of the checkpoint that each chart has compared with all its records. */
 const checked = new WeakMap<ChartRecords, number>();
 /** Charts that found a false checkpoint, from which the emergency summary may have been written. */
 const contradicted = new WeakSet<ChartRecords>();
 
-/** @param init.shown records that will be displayed beside the key information, and may need its history as context */
-export async function readKeyRecords(
+/** Compares a checkpoint with a reading of the whole chart, once. The chart ignores one that differs. */
+export async function checkCheckpoint(
   chart: ChartRecords,
-  { isWhole = false, shown = [] }: { readonly isWhole?: boolean; readonly shown?: readonly OpenedRecord[] },
-  given: CallOptions,
-): Promise<KeyRecords> {
-  // A share's conversions read the state anew when its holders change.
-  const options = chart.share ? given : withStateCache(given);
-  await chart.lend(options);
-  if (!isWhole) {
-    const reading = await read(chart, { part: 'key' }, options);
-    const { checkpoint, records } = reading;
-    const opened = new Set(records.map(({ hit }) => toHex(hit.recordId)));
-    const others = shown.filter(({ hit }) => !opened.has(toHex(hit.recordId)));
-    if (checkpoint === undefined || !touchesHistory(checkpoint, resourcesOf(others))) return reading;
-  }
-  const whole = await read(chart, { part: 'key', isWhole: true }, options);
-  const { state, complete } = whole;
-  if (state?.checkpoint === undefined || !complete) return whole;
-  const { checkpoint } = state;
+  whole: KeyRecords,
+  checkpoint: Checkpoint,
+  options: CallOptions,
+): Promise<boolean> {
   if (checked.get(chart) === checkpoint.height || (await isFaithful(chart, whole, checkpoint, options))) {
     checked.set(chart, checkpoint.height);
-    return { ...whole, isCheckpointDue: false };
+    return true;
   }
   chart.distrust(checkpoint);
   contradicted.add(chart);
-  return { ...whole, isCheckpointDue: state.canWrite };
+  return false;
 }
-
-const read = async (
-  chart: ChartRecords,
-  init: { readonly part: KeyPart; readonly isWhole?: boolean },
-  options: CallOptions,
-): Promise<KeyRecords> => await openKeyRecords(chart, await findKeyRecords(chart, init, options), options);
 
 /** Whether a checkpoint gives its readers what the whole chart gives. */
 async function isFaithful(
@@ -93,8 +61,8 @@ async function isFaithful(
   const timeMs = whole.state?.timeMs ?? checkpoint.timeMs;
   const contextOf = (reading: KeyRecords): RecordContext => keyContext(checkpoint.patient, reading, timeMs);
   const truth = contextOf(whole);
-  if (keyText(contextOf(await read(chart, { part: 'key' }, options))) !== keyText(truth)) return false;
-  if (bannerText(contextOf(await read(chart, { part: 'banner' }, options))) !== bannerText(truth))
+  if (keyText(contextOf(await readKeyPart(chart, { part: 'key' }, options))) !== keyText(truth)) return false;
+  if (bannerText(contextOf(await readKeyPart(chart, { part: 'banner' }, options))) !== bannerText(truth))
     return false;
   for (const name of LISTED_SEARCHES) {
     const listed = (await hitsToList(chart, { name, timeMs, checkpoint }, options)) ?? [];
@@ -134,7 +102,7 @@ export async function updateCheckpoint(
   const options = withStateCache({ ...fresh, isBackground: true });
   const state = await chart.checkpointState(options);
   if (state?.canWrite !== true || !(state.isLong || isForced)) return false;
-  const reading = await read(chart, { part: 'key' }, options);
+  const reading = await readKeyPart(chart, { part: 'key' }, options);
   if (!reading.isCheckpointDue && !(isForced && reading.complete)) return false;
   // A record that arrived during the reading would count both as listed and as new.
   if (reading.records.some(({ hit }) => hit.height > state.height)) return false;
@@ -210,23 +178,4 @@ function bannerText(context: RecordContext): string {
   const { name, identity, allergies, allergyNotes, noAllergies, omittedAllergies } =
     buildPatientBanner(context);
   return JSON.stringify([name, identity, allergies, allergyNotes, noAllergies, omittedAllergies]);
-}
-
-/** The newest note by a clinician. A note is plain text that was written here: files have a period, and imports an origin. */
-export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
-  const notes = records.filter((record) => {
-    const { hit, origin } = record;
-    const resource = parseRecordResource(record);
-    return (
-      resource?.resourceType === 'DocumentReference' &&
-      resource['status'] === 'current' &&
-      resource['context'] === undefined &&
-      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
-      origin?.fullUrl === undefined &&
-      !equalBytes(hit.writer, hit.patient)
-    );
-  });
-  const timeOf = (record: OpenedRecord): number =>
-    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
-  return notes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
 }

@@ -17,6 +17,7 @@ import type { Connection } from '../connection.ts';
 import { readCountedList, type NewestItems } from '../ledger/counted-list.ts';
 import type { Records } from '../records/records.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import type { EmergencyOpening } from './compartment.ts';
 import { openDeposit } from './deposit/open-deposit.ts';
 import { depositNewGeneration, optIn } from './deposit/opt-in.ts';
@@ -28,7 +29,7 @@ import { purposeCommitment } from '../sharing/sealed-note.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import { readWorkPhone, storeWorkPhone } from './work-phone.ts';
 import { openSummaryScope } from './open-summary-scope.ts';
-import { unusualEmergencies, type UnusualEmergencyReport } from './unusual.ts';
+import type { UnusualEmergencyReport } from './unusual.ts';
 
 /** Emergency access on the ledger: opting in and out, asking, vouching, ending, reviewing (SCHEME 7). */
 export class Emergencies {
@@ -163,6 +164,7 @@ export class Emergencies {
    * institution's average over the 28 days before; for a doctor, that of its doctors on days when they had any.
    */
   async unusual(options: CallOptions = {}): Promise<UnusualEmergencyReport> {
+    const { unusualEmergencies } = await import('./unusual.ts').catch(throwUnreachable);
     return await unusualEmergencies(this.#connection, options);
   }
 

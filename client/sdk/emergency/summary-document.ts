@@ -1,23 +1,8 @@
 /** The emergency summary: an International Patient Summary of the key information, in the category `emergency`. */
-import { normaliseKeyword, toHex } from '#crypto';
-import {
-  at,
-  encodeSummary,
-  isObject,
-  KEY_INFORMATION_KEYWORDS,
-  objectsOf,
-  summaryQuotes,
-  textOf,
-  withOrigin,
-  type HistoryCount,
-  type JsonObject,
-  type Resource,
-  type SummaryEntry,
-} from '#client/clinical';
-import { isOwner } from '../people/owner-resource.ts';
+import { normaliseKeyword } from '#crypto';
+import { isObject, KEY_INFORMATION_KEYWORDS, textOf, type JsonObject } from '#client/clinical';
 import type { OpenedRecord } from '../records/open-record.ts';
-import type { QueuedRecord, UploadRecord } from '../records/seal-and-upload.ts';
-import type { Hit } from '../search/search.ts';
+import type { QueuedRecord } from '../records/seal-and-upload.ts';
 import { EMERGENCY_COMPARTMENT } from './compartment.ts';
 
 /** A search takes a word with a colon as one. */
@@ -26,7 +11,6 @@ export const SUMMARY_KEYWORD = 'summary:emergency';
 export const SUMMARY_SOURCE_CATEGORIES: readonly string[] = ['allergy', 'medication', 'condition'];
 
 const SUMMARY_SOURCE_KEYWORDS: ReadonlySet<string> = new Set(KEY_INFORMATION_KEYWORDS.map(normaliseKeyword));
-const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Whether writing this record can change the summary. A new version may replace anything. */
 export function mayChangeSummary({
@@ -53,10 +37,6 @@ export const isSummarySource = ({
   category !== EMERGENCY_COMPARTMENT.category &&
   mayChangeSummary({ category, keywords: keywords.map(({ keyword }) => keyword) });
 
-/** Whether a summary has no way to show a record that belongs in it, because the record is not FHIR. */
-export const isOmittedFromSummary = (record: OpenedRecord): boolean =>
-  SUMMARY_SOURCE_CATEGORIES.includes(record.hit.compartment.category) && entryOf(record) === undefined;
-
 /** The newest of these summaries: two people may each have written a first one. */
 export function newestSummary(summaries: readonly OpenedRecord[]): OpenedRecord | undefined {
   const timeOf = ({ resource }: OpenedRecord): number =>
@@ -64,133 +44,11 @@ export function newestSummary(summaries: readonly OpenedRecord[]): OpenedRecord 
   return summaries.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
 }
 
-export interface SummaryInit {
-  readonly patient: Uint8Array;
-  /** The newest versions of the records with key information. */
-  readonly sources: readonly OpenedRecord[];
-  /** Counts of the sources that a checkpoint leaves out. */
-  readonly history?: readonly HistoryCount[] | undefined;
-  /** False when there may be others that this client cannot find. */
-  readonly isComplete: boolean;
-  readonly before: OpenedRecord | undefined;
-  readonly timeMs: number;
-}
-
-/**
- * The summary that replaces `before`. Undefined when nothing changed, and when it would drop an entry that may come from a
- * record which this client cannot find.
- * @throws RecordsError `profile-violated`
- */
-export function nextSummary(init: SummaryInit): UploadRecord | undefined {
-  const { sources, before } = init;
-  if (before === undefined && sources.length === 0) return undefined;
-  const resource = compose(init);
-  const [was, is] = [before === undefined ? [] : contentsOf(before.resource), contentsOf(resource)];
-  const kept = new Set(is);
-  const isAllKept = was.every((one) => kept.has(one));
-  const isGrown = isAllKept && kept.size > new Set(was).size;
-  // Counts and "none known" are only in the text, and only a client that sees the whole record can tell them.
-  const isReworded = before !== undefined && textsOf(before.resource) !== textsOf(resource);
-  if (!isGrown && !(init.isComplete && (!isAllKept || isReworded))) return undefined;
-  return summaryRecord(resource, before?.hit);
-}
-
-/** The summary that replaces one which is known to be outdated. @throws RecordsError `profile-violated` */
-export const replacingSummary = (init: Omit<SummaryInit, 'before'>, outdated: Hit): UploadRecord =>
-  summaryRecord(compose({ ...init, before: undefined }), outdated);
-
-/**
- * The summary without the records that have these hex ids. Undefined if `before` has an entry from a record that this
- * client cannot find, which the new summary would lose.
- * @throws RecordsError `profile-violated`
- */
-export function summaryWithout(init: SummaryInit, ids: ReadonlySet<string>): UploadRecord | undefined {
-  const { before } = init;
-  if (!init.isComplete && before !== undefined) {
-    const explained = new Set(contentsOf(compose(init)));
-    if (!contentsOf(before.resource).every((one) => explained.has(one))) return undefined;
-  }
-  const { erased = [], sources = [] } = Object.groupBy(init.sources, ({ hit }) =>
-    ids.has(toHex(hit.recordId)) ? 'erased' : 'sources',
-  );
-  // Without a record of her details, `compose` would copy them from the earlier summary.
-  const hasOwner = erased
-    .flatMap((one) => entryOf(one) ?? [])
-    .some(({ resource }) => isOwner(resource, init.patient));
-  return summaryRecord(compose({ ...init, sources, before: hasOwner ? undefined : before }), before?.hit);
-}
-
-function summaryRecord(resource: Uint8Array, before: Hit | undefined): UploadRecord {
-  return {
-    resource,
-    category: EMERGENCY_COMPARTMENT.category,
-    month: EMERGENCY_COMPARTMENT.period,
-    keywords: ['type:bundle', SUMMARY_KEYWORD],
-    ...(before && { amends: { recordId: before.recordId, header: before.header } }),
-  };
-}
-
-function compose({ patient, sources, history, before, timeMs }: SummaryInit): Uint8Array {
-  const entries = sources.flatMap((record) => entryOf(record) ?? []);
-  const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient';
-  const owner = entries.find(({ resource }) => isOwner(resource, patient)) ?? {
-    fullUrl: urlOf(patient),
-    resource: (before && resourcesIn(before.resource).find(isPatient)) ?? { resourceType: 'Patient' },
-  };
-  return encodeSummary({
-    documentId: `urn:uuid:${crypto.randomUUID()}`,
-    compositionId: `urn:uuid:${crypto.randomUUID()}`,
-    patient: owner,
-    author: owner.fullUrl,
-    timeMs,
-    history,
-    entries: entries.filter((entry) => entry !== owner),
-  });
-}
-
-/** The entries of a summary, and what it quotes from documents. */
-const contentsOf = (summary: Uint8Array): string[] =>
-  resourcesIn(summary).flatMap((resource) =>
-    resource.resourceType === 'Composition' ? summaryQuotes(resource) : [JSON.stringify(resource)],
-  );
-
-/** The narrative of a summary's sections, line by line in no particular order. */
-const textsOf = (summary: Uint8Array): string =>
-  resourcesIn(summary)
-    .flatMap(({ section }) => objectsOf(section))
-    .flatMap(({ text }) => textOf(at(text, 'div'))?.split(/<[^>]*>/) ?? [])
-    .toSorted()
-    .join('\n');
-
-const resourcesIn = (summary: Uint8Array): Resource[] =>
-  objectsOf(jsonOf(summary)?.['entry']).flatMap(({ resource }) => objectsOf(resource) as Resource[]);
-
-function entryOf(record: OpenedRecord): SummaryEntry | undefined {
-  const resource = jsonOf(record.resource);
-  if (textOf(resource?.['resourceType']) === undefined) return undefined;
-  const id = textOf(resource?.['id']);
-  const fullUrl = id !== undefined && UUID.test(id) ? `urn:uuid:${id}` : urlOf(record.hit.recordId);
-  return { fullUrl, resource: withOrigin(resource as Resource, record.origin) };
-}
-
-function jsonOf(bytes: Uint8Array): JsonObject | undefined {
+export function jsonOf(bytes: Uint8Array): JsonObject | undefined {
   try {
     const value: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
     return isObject(value) ? value : undefined;
   } catch {
     return undefined;
   }
-}
-
-/** An id is 32 random bytes: half of them make a UUID of version 8 (RFC 9562), which is for such uses. */
-function urlOf(id: Uint8Array): string {
-  const hex = toHex(id).slice(0, 32);
-  const parts = [
-    hex.slice(0, 8),
-    hex.slice(8, 12),
-    `8${hex.slice(13, 16)}`,
-    `8${hex.slice(17, 20)}`,
-    hex.slice(20),
-  ];
-  return `urn:uuid:${parts.join('-')}`;
 }

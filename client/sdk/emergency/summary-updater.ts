@@ -8,10 +8,10 @@ import { toHex } from '#crypto';
 import { EMERGENCY_READER } from '#consensus/ledger';
 import { RecordsError } from '#client/clinical';
 import type { ChartRecords } from '../chart/chart-records.ts';
-import { updateCheckpoint } from '../checkpoint/upkeep.ts';
 import type { QueuedRecord, UploadedRecord, UploadInit } from '../records/seal-and-upload.ts';
 import { ClientError, isLedgerRefusal } from '#node/api';
 import type { CallOptions } from '../transport/call-options.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import { retryOnRefusal } from '../transport/retry.ts';
 import type { Submitted } from '../ledger/submission.ts';
 import type { EmergencyDependencies } from './compartment.ts';
@@ -160,13 +160,18 @@ export class EmergencySummaryUpdater {
             : await this.#updateSummary(state, update, options);
           if (isChanged) continue;
           if (state.isCheckpointBehind || (update.isCheckpointDue && state.hasCheckpoint))
-            await bestEffort(updateCheckpoint(this.#writer.chartOf(patient), options));
+            await this.#updateCheckpoint(patient, options);
           return;
         } catch (error) {
           if (!isLedgerRefusal(error, ...CONFLICT_CODES)) throw error;
         }
       }
     });
+  }
+
+  async #updateCheckpoint(patient: Uint8Array, options: CallOptions): Promise<void> {
+    const { updateCheckpoint } = await import('../checkpoint/long-charts.ts').catch(throwUnreachable);
+    await bestEffort(updateCheckpoint(this.#writer.chartOf(patient), options));
   }
 
   /** False when this client cannot renew the access now. */

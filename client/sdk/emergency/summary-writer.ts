@@ -12,17 +12,10 @@ import type { OpenedRecord } from '../records/open-record.ts';
 import type { UploadedRecord, UploadRecord } from '../records/seal-and-upload.ts';
 import type { Hit } from '../search/search.ts';
 import type { CallOptions } from '../transport/call-options.ts';
+import { throwUnreachable } from '../transport/on-demand.ts';
 import { EMERGENCY_COMPARTMENT, type EmergencyDependencies } from './compartment.ts';
-import {
-  isOmittedFromSummary,
-  newestSummary,
-  nextSummary,
-  replacingSummary,
-  SUMMARY_KEYWORD,
-  SUMMARY_SOURCE_CATEGORIES,
-  summaryWithout,
-  type SummaryInit,
-} from './summary-document.ts';
+import type { SummaryInit } from './summary-composer.ts';
+import { newestSummary, SUMMARY_KEYWORD, SUMMARY_SOURCE_CATEGORIES } from './summary-document.ts';
 
 const OWN_RECORDS_MAX = 1_000;
 
@@ -78,6 +71,8 @@ export class SummaryWriter {
     const init =
       (await this.#readSinceCheckpoint(patient, chart, reading)) ??
       (await this.#readWhole(patient, chart, reading));
+    const { isOmittedFromSummary, nextSummary, replacingSummary } =
+      await import('./summary-composer.ts').catch(throwUnreachable);
     const [only, ...others] = init.summaries;
     const summary =
       only !== undefined && others.length === 0 && isSurelyOutdated(only, init)
@@ -100,6 +95,7 @@ export class SummaryWriter {
     const [chart, reading] = [this.chartOf(patient), withStateCache(options)];
     const init = await this.#readWhole(patient, chart, reading);
     const before = newestSummary(await chart.open(init.summaries, reading));
+    const { summaryWithout } = await import('./summary-composer.ts').catch(throwUnreachable);
     const ids = new Set(without.map((id) => toHex(id)));
     return await this.#store(patient, summaryWithout({ ...init, before }, ids), options);
   }

@@ -41,6 +41,8 @@ describe('the first load', () => {
     'dashboard/app/worker/staff-calls.ts',
     'consensus/ledger/execute.ts',
     'client/sdk/chart/export/export.ts',
+    'client/sdk/checkpoint/upkeep.ts',
+    'client/sdk/emergency/summary-composer.ts',
     'crypto/backend/libsodium-group.ts',
     'client/clinical/import/open-records.ts',
     'node_modules/lean-qr/index.mjs',

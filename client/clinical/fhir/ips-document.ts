@@ -1,0 +1,40 @@
+import { utf8 } from '#crypto';
+import { exportDigestOf, originExtension } from '../identity/entry-origin.ts';
+import { originOf } from '../identity/origin.ts';
+import { RecordsError } from '../records-error.ts';
+import type { JsonObject } from '../resource.ts';
+import { encodeResource } from './encode-resource.ts';
+import { composeSummary, type SummaryInit } from './ips-composition.ts';
+import { bundleSchema } from './schemas/documents.ts';
+
+/** An International Patient Summary as one FHIR document. @throws RecordsError `profile-violated` */
+export function encodeSummary(init: SummaryInit): Uint8Array {
+  const { composition, entries } = composeSummary(init);
+  // The Composition passes its schema before it is wrapped.
+  encodeResource(composition);
+  const document = {
+    resourceType: 'Bundle' as const,
+    meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Bundle-uv-ips'] },
+    identifier: { system: 'urn:ietf:rfc:3986', value: init.documentId },
+    type: 'document' as const,
+    timestamp: new Date(init.timeMs).toISOString(),
+    entry: [
+      { fullUrl: init.compositionId, resource: composition },
+      ...entries.map(({ fullUrl, resource }) => ({ fullUrl, resource })),
+    ],
+  };
+  const checked = bundleSchema.safeParse(document);
+  if (!checked.success) throw new RecordsError('profile-violated', { faults: checked.error.issues.length });
+  // What was made for the summary counts as a copy of one of its records, so the patient's own import skips it too.
+  const anyRecord = entries.map(({ resource }) => originOf(resource).record).find(Boolean);
+  const entry = document.entry.map((one) => ({ ...envelopeOf(one.resource, anyRecord), ...one }));
+  return new TextEncoder().encode(JSON.stringify({ ...document, entry }));
+}
+
+/** The origin of a summary's entry, without its full URL: references in the document use the entry's own. */
+function envelopeOf(resource: object, anyRecord: string | undefined): JsonObject {
+  const { fullUrl: _, record = anyRecord, ...origin } = originOf(resource);
+  const copy = record && { record, digest: exportDigestOf(utf8(JSON.stringify(resource))) };
+  const values = { ...origin, ...copy };
+  return Object.keys(values).length === 0 ? {} : { extension: originExtension(values) };
+}

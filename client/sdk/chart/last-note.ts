@@ -1,0 +1,23 @@
+import { equalBytes } from '#crypto';
+import { at } from '#client/clinical';
+import type { OpenedRecord } from '../records/open-record.ts';
+import { parseRecordResource } from './versions.ts';
+
+/** The newest note by a clinician. A note is plain text that was written here: files have a period, and imports an origin. */
+export function lastNote(records: readonly OpenedRecord[]): OpenedRecord | undefined {
+  const notes = records.filter((record) => {
+    const { hit, origin } = record;
+    const resource = parseRecordResource(record);
+    return (
+      resource?.resourceType === 'DocumentReference' &&
+      resource['status'] === 'current' &&
+      resource['context'] === undefined &&
+      at(resource, 'content', 'attachment', 'contentType') === 'text/plain' &&
+      origin?.fullUrl === undefined &&
+      !equalBytes(hit.writer, hit.patient)
+    );
+  });
+  const timeOf = (record: OpenedRecord): number =>
+    Date.parse(String(parseRecordResource(record)?.['date'])) || 0;
+  return notes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
+}

@@ -1,0 +1,4 @@
+/** What only long charts need. It is loaded on demand, as one script. */
+export { decryptCheckpoint, encryptCheckpoint } from './format.ts';
+export { findSince, openSince, touchesHistory } from './short-reading.ts';
+export { checkCheckpoint, updateCheckpoint, updateCheckpointAndSummary } from './upkeep.ts';

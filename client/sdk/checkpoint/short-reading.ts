@@ -1,0 +1,114 @@
+/** Reads the key information through a checkpoint. Each step gives up if the whole chart could give another answer. */
+import { toHex } from '#crypto';
+import {
+  affectsHistory,
+  monthAt,
+  ownNamesOf,
+  PERIOD_ALL,
+  referredNamesOf,
+  xmlOriginalsOf,
+  type RecordContext,
+  type Resource,
+} from '#client/clinical';
+import { ClientError } from '#node/api';
+import type { ChartRecords } from '../chart/chart-records.ts';
+import { completenessOf, recordGaps } from '../chart/gaps.ts';
+import type { FoundRecords } from '../chart/source.ts';
+import { buildDisplayContext, isReplaced } from '../chart/versions.ts';
+import { EMERGENCY_COMPARTMENT } from '../emergency/compartment.ts';
+import { isOwner } from '../people/owner-resource.ts';
+import type { Hit } from '../search/search.ts';
+import type { CallOptions } from '../transport/call-options.ts';
+import { NEW_RECORDS_MAX, type Checkpoint } from './checkpoints.ts';
+import { fingerprintOf } from './format.ts';
+import { findSources, resourcesOf, type KeyPart, type KeyRecords, type KeySearch } from './key-records.ts';
+
+export async function findSince(
+  chart: ChartRecords,
+  checkpoint: Checkpoint,
+  part: KeyPart,
+  options: CallOptions,
+): Promise<(FoundRecords & Pick<KeySearch, 'since'>) | undefined> {
+  if (checkpoint.lists[part] === undefined) return undefined;
+  const { found, written } = await findSources(chart, part, { sinceMs: checkpoint.timeMs + 1 }, options);
+  const corrected = written.flatMap(({ previous }) => (previous ? [toHex(previous)] : []));
+  if (!found.complete || namesHistory(checkpoint, { own: corrected, referred: [] })) return undefined;
+  const listed = await chart.listed(checkpoint, { list: part, since: written }, options);
+  return listed && { ...found, hits: [...found.hits, ...listed], since: { checkpoint, written } };
+}
+
+/** `more`: the banner's list is not enough, but that of the key information may be. */
+export async function openSince(
+  chart: ChartRecords,
+  { hits, height, part, state, since }: KeySearch,
+  options: CallOptions,
+): Promise<KeyRecords | 'more' | undefined> {
+  const opened = await chart
+    .openAvailable(
+      hits.filter((hit) => !isReplaced(hit)),
+      options,
+    )
+    .catch((error: unknown) => {
+      // The checkpoint may name a wrong compartment. A record that is really damaged fails the whole reading too.
+      if (error instanceof ClientError && ['record-invalid', 'no-access'].includes(error.code))
+        return undefined;
+      throw error;
+    });
+  if (opened === undefined || since === undefined) return undefined;
+  const { checkpoint, written } = since;
+  const { records, unavailable } = opened;
+  const history = checkpoint.history.counts;
+  const added = resourcesOf(records.filter(({ hit }) => hit.height > checkpoint.height));
+  if (part === 'banner' && added.some(({ resourceType }) => resourceType !== 'DocumentReference'))
+    return 'more';
+  const context = keyContext(checkpoint.patient, { records, history }, state?.timeMs ?? checkpoint.timeMs);
+  const hasHistory = checkpoint.history.names.size > 0;
+  if (touchesHistory(checkpoint, added) || (hasHistory && affectsHistory(added, context))) return undefined;
+  if (written.some(({ compartment }) => compartment.category === 'document') && lacksOriginals(context))
+    return undefined;
+  const isBehind = written.length >= NEW_RECORDS_MAX || written.some(isMisfiledForEmergencies);
+  return {
+    records,
+    height,
+    history,
+    checkpoint,
+    state,
+    isCheckpointDue: state?.canWrite === true && unavailable.length === 0 && isBehind,
+    ...completenessOf(recordGaps('unavailable', unavailable)),
+  };
+}
+
+/** The context in which a checkpoint is made and checked. */
+export function keyContext(
+  patient: Uint8Array,
+  { records, history }: Pick<KeyRecords, 'records' | 'history'>,
+  nowMs: number,
+): RecordContext {
+  const owner = resourcesOf(records).find((resource) => isOwner(resource, patient));
+  return buildDisplayContext(records, owner, { nowMs, history });
+}
+
+/** Whether any of these resources is another version of what a checkpoint's counts rest on, or refers to its history. */
+export const touchesHistory = (checkpoint: Checkpoint, resources: readonly Resource[]): boolean =>
+  namesHistory(checkpoint, {
+    own: resources.flatMap(ownNamesOf),
+    referred: resources.flatMap(referredNamesOf),
+  });
+
+function namesHistory(
+  { history: { names, pivots } }: Checkpoint,
+  { own, referred }: { readonly own: readonly string[]; readonly referred: readonly string[] },
+): boolean {
+  if (names.size === 0) return false;
+  return (
+    own.map(fingerprintOf).some((one) => names.has(one) || pivots.has(one)) ||
+    referred.some((name) => names.has(fingerprintOf(name)))
+  );
+}
+
+const lacksOriginals = (context: RecordContext): boolean =>
+  context.resources.some((one) => xmlOriginalsOf(one).some((url) => context.resolve(url, one) === undefined));
+
+/** After the checkpoint, an emergency doctor looks only under `all` and the month of writing. */
+const isMisfiledForEmergencies = ({ compartment: { category, period }, timeMs }: Hit): boolean =>
+  category === EMERGENCY_COMPARTMENT.category && period !== PERIOD_ALL && period !== monthAt(timeMs);
