@@ -28,7 +28,13 @@ import { categoryName } from '../../i18n/clinical-names.ts';
 import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { t } from '../../i18n/translate.ts';
 import { Trend } from './measurements/trend.tsx';
-import { ResourceTags, ResourceTitle, resourceTitleText, ResourceValue } from './resource-row.tsx';
+import {
+  hasSeveralResults,
+  ResourceTags,
+  ResourceTitle,
+  resourceTitleText,
+  ResourceValue,
+} from './resource-row.tsx';
 import { EraseRecord, ErasureOutcome } from './erase-record.tsx';
 import { RecordActions } from './record-actions.tsx';
 import { personNameText } from '../common/name-text.ts';
@@ -146,7 +152,7 @@ function Finding({ read }: { read: ResourceDisplayView }) {
           ))}
         </ul>
       )}
-      {read.flags.length === 0 && read.unchecked === undefined ? null : (
+      {hasSeveralResults(read) || (read.flags.length === 0 && read.unchecked === undefined) ? null : (
         <p>
           <ResourceTags read={read} />
         </p>

@@ -1,7 +1,7 @@
 import './list.css';
 import './record.css';
 import type { ComponentChildren } from 'preact';
-import { categoryIcon, List, ListRow, Literal, type IconName } from '../../design/index.ts';
+import { categoryIcon, List, ListRow, Literal, ResultFlags, type IconName } from '../../design/index.ts';
 import type { RecordListRow } from '../../worker/record/record-list.ts';
 import type { ResourceDisplayView } from '../../worker/record/resource-view.ts';
 import { partialDateText } from '../../i18n/format.ts';
@@ -10,7 +10,7 @@ import { formatPhrase } from '../../i18n/format-phrase.ts';
 import { localDay } from '../../i18n/local-time.ts';
 import { listText } from '../../i18n/locale.ts';
 import { t } from '../../i18n/translate.ts';
-import { ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
+import { hasSeveralResults, ResourceTags, ResourceTitle, ResourceValue } from './resource-row.tsx';
 
 /** Rows grouped by day; `children` follow the oldest day. */
 export function RecordsByDay(props: {
@@ -114,7 +114,12 @@ function RecordRow({ row, base }: { row: RecordListRow; base: string }) {
       to={`${base}/records/${id}`}
       time={listText([categoryName(category), sourceText(row)].filter(Boolean))}
     >
-      {read === null ? undefined : (
+      {read === null ? undefined : hasSeveralResults(read) ? (
+        <>
+          <ResultFlags flags={read.flags} /> <ResourceValue read={read} isExcerpt />{' '}
+          <ResourceTags read={{ ...read, flags: [] }} />
+        </>
+      ) : (
         <>
           <ResourceValue read={read} isExcerpt /> <ResourceTags read={read} />
         </>

@@ -53,10 +53,14 @@ export function ResourceTags({ read: { struck, flags, unchecked } }: { read: Res
   );
 }
 
+/** A report's flags are those of all its results, so they must not stand behind the last one. */
+export const hasSeveralResults = ({ type, parts }: ResourceDisplayView): boolean =>
+  type === 'DiagnosticReport' && parts.length > 1;
+
 /** Value and parts in one line. */
-export function resourceValueText({ type, value, parts }: ResourceDisplayView): string {
-  // A report's own marks do not say which of its results they are about.
-  const isMarked = type === 'DiagnosticReport' && parts.length > 1;
+export function resourceValueText(read: ResourceDisplayView): string {
+  const { value, parts } = read;
+  const isMarked = hasSeveralResults(read);
   const named = parts.map((part) => {
     const found = isMarked ? markedPhrase(part.value, part.flags) : part.value;
     return listText([formatPhrase(part.name), formatPhrase(found)].filter(Boolean), ': ');

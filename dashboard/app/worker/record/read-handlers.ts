@@ -73,7 +73,9 @@ export async function listRecordsById(
     chart,
     hits.filter(({ recordId }) => wanted.has(toHex(recordId))),
   );
-  return recordRows(chart, records, await loadDisplayContext(chart, records));
+  // The access history must name every record that was read, so none stands behind its report.
+  const entries = new Map(records.map((record) => [record, []]));
+  return recordRows(chart, records, await loadDisplayContext(chart, records), entries);
 }
 
 /**

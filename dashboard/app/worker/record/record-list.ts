@@ -171,15 +171,19 @@ function newestMonths(hits: readonly Hit[], count: number): Hit[] {
   return [...dated, ...(byMonth.get(PERIOD_ALL) ?? [])];
 }
 
-/** Records as rows, newest first; those without a time come last. */
+/**
+ * Records as rows, newest first; those without a time come last.
+ * @param entries the records that get a row, each with those that stand behind it
+ */
 export async function recordRows(
   { client, options }: ChartAccess,
   records: readonly OpenedRecord[],
   displayContext: RecordContext,
+  entries: ReadonlyMap<OpenedRecord, readonly OpenedRecord[]> = foldReports(records, displayContext),
 ): Promise<RecordListRow[]> {
   const writers = records.map(({ hit }) => hit.writer);
   const who = await lookUpPeople(client, writers, options);
-  const rows = [...foldReports(records, displayContext)].map(([record, behind]) => ({
+  const rows = [...entries].map(([record, behind]) => ({
     ...withUnchecked(recordFacts(client, record, displayContext), behind, displayContext),
     writerName: who(record.hit.writer).name,
     isByPatient: equalBytes(record.hit.writer, record.hit.patient),
