@@ -131,7 +131,7 @@ async function recentDoctorAlerts(context: WorkerContext): Promise<Alert[]> {
   const { id: me } = client.keys;
   const [index, own] = await Promise.all([
     careIndex(context),
-    stateMark(client, [stateKeys.recovery(me), stateKeys.erasureRequests(me)]),
+    stateMark(client, [stateKeys.recovery(me)]),
   ]);
   const flagged = index.patients.filter(({ facts }) => facts.hasSecurityNotice);
   const left = index.patients.filter(({ facts }) => facts.isClosed ?? facts.own?.mayObject);

@@ -108,7 +108,13 @@ it('lets the receptionist enrol her in one form, and print the card after closin
 
 it('lets her doctor record an allergy and consent to alerts, and refer her with a letter', async () => {
   gpPage = await signIn('greta', 'north');
-  await see(gpPage, /checked for urgent values: \D?1/);
+  await see(gpPage, uiText('urgent.none'));
+  await see(gpPage, 'VOGEL, Erna');
+  await inspect(gpPage, 'practice-home');
+  await navigateAndWait(gpPage, '/doctor/patients');
+  await gpPage.getByRole('searchbox').fill('ogel');
+  await see(gpPage, 'Vogel, Erna');
+  await inspect(gpPage, 'my-patients-search');
   chart = await admit(gpPage, card);
   await navigateAndWait(gpPage, `${chart}/entries/allergy`);
   await gpPage.locator('#name').fill('Penicillin');
@@ -130,6 +136,9 @@ it('shows the night nurse her allergy and the letter, and nothing that is for do
   await navigateAndWait(nursePage, '/doctor/ward');
   await see(nursePage, 'Penicillin');
   await inspect(nursePage, 'ward');
+  await nursePage.getByRole('searchbox').fill('sandvik');
+  await see(nursePage, uiText('doctor.patients.unfound'));
+  await nursePage.getByRole('searchbox').fill('');
   await nursePage.getByRole('link', { name: 'VOGEL, Erna' }).click();
   await see(nursePage, 'Palpitations since Monday.');
   expect(await nursePage.locator('a[href*="delegations"], a[href$="/drug"]').count()).toBe(0);
@@ -249,6 +258,8 @@ it('shows her all of it, and who had her keys, when she claims her account a yea
   ])
     await see(page, text);
   await navigateAndWait(page, '/patient/accesses');
+  await see(page, /Automatic checks by/);
+  await inspect(page, 'automatic-checks');
   await page.getByText(uiText('team.history.keys'), { exact: true }).click();
   for (const [name, team] of [
     ['Nils', 'Ward 4'],
