@@ -91,6 +91,8 @@ export class ProvenState {
   /** The one that was verified last, or is being verified. */
   #last: (EncodedHead & { readonly verified: Promise<Header> }) | undefined;
   readonly #reads = new ReadBatcher((names, options) => this.#readAll(names, options));
+  /** For each cache of `CallOptions.known`, the keys that are being proven. */
+  readonly #askedOnce = new WeakMap<object, Map<string, Promise<unknown>>>();
   readonly #snapshots = new Set<StateSnapshot>();
   #newestHeight: number;
   #forkedAt: number | undefined;
@@ -392,11 +394,23 @@ export class ProvenState {
     known: NonNullable<CallOptions['known']>,
     options: CallOptions,
   ): Promise<ProvenValues> {
-    const missing = names.filter((name) => !known.has(name));
-    if (missing.length > 0) {
+    const asked = this.#askedOnce.get(known) ?? new Map<string, Promise<unknown>>();
+    this.#askedOnce.set(known, asked);
+    const prove = async (missing: readonly string[]): Promise<void> => {
+      if (missing.length === 0) return;
       const { values, ...head } = await this.#reads.read(missing, options);
       for (const name of missing) known.set(name, { value: values.get(name), head });
-    }
+    };
+    const unknown = (): string[] => names.filter((name) => !known.has(name));
+    const underWay = new Set(unknown().flatMap((name) => asked.get(name) ?? []));
+    const fresh = unknown().filter((name) => !asked.has(name));
+    const proving = prove(fresh).finally(() => {
+      for (const name of fresh) asked.delete(name);
+    });
+    for (const name of fresh) asked.set(name, proving);
+    await Promise.all([proving, Promise.allSettled(underWay)]);
+    // Whoever asked first may have given up.
+    await prove(unknown());
     const found = names.flatMap((name) => known.get(name) ?? []);
     const { height, header } = found.reduce(
       (oldest, { head }) => (head.height < oldest.height ? head : oldest),

@@ -109,7 +109,8 @@ class Scans {
   }
 
   list(isWhole: boolean): Worklist {
-    return { charts: this.all.filter(hasWork), isWhole };
+    const charts = this.all.filter(hasWork).toSorted((a, b) => keyOf(a).localeCompare(keyOf(b)));
+    return { charts, isWhole };
   }
 
   save(): void {
@@ -158,7 +159,7 @@ class Scans {
 
   async search(searches: readonly Search[]): Promise<void> {
     const context = this.#context;
-    const known = new Map<string, KnownValue>();
+    const { known } = this.#index;
     const patients = searches.flatMap(({ candidate: { entry } }) => (entry ? [fromHex(entry.id)] : []));
     const options = {
       signal: context.signal,

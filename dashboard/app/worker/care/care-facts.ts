@@ -26,7 +26,13 @@ import {
   type Get,
   type Moment,
 } from '#consensus/ledger';
-import { followState, listGuardianships, type CallOptions, type PhrClient } from '#client/sdk';
+import {
+  followState,
+  listGuardianships,
+  type CallOptions,
+  type KnownValue,
+  type PhrClient,
+} from '#client/sdk';
 
 /** Whether a guardian still has keys can change without an act for the patient, so it is read again this often. */
 const GUARDIAN_CHECK_MS = 7 * 86_400_000;
@@ -134,9 +140,10 @@ export interface Clinician {
 export async function readCareFacts(
   clinician: Clinician,
   ids: readonly string[],
+  known: Map<string, KnownValue>,
 ): Promise<(CareFacts | undefined)[]> {
   const { client, isDoctor } = clinician;
-  const options = { known: new Map() };
+  const options = { known };
   const patients = ids.map((id) => fromHex(id));
   const [charts, ties] = await Promise.all([
     readChartFacts(client, patients, options),

@@ -5,7 +5,13 @@
  */
 import { fromHex, toHex } from '#crypto';
 import { readCount, readItem, recoveredKeys, stateKeys, type Get, type ListName } from '#consensus/ledger';
-import { followState, type ChangeCursor, type PatientDetails, type PhrClient } from '#client/sdk';
+import {
+  followState,
+  type ChangeCursor,
+  type KnownValue,
+  type PatientDetails,
+  type PhrClient,
+} from '#client/sdk';
 import { mapPerClient } from '../cache/per-client.ts';
 import { stateMark } from '../cache/reuse.ts';
 import { loadCachedView, saveCachedView } from '../cache/view-cache.ts';
@@ -20,6 +26,8 @@ import { readOwnTeams, type OwnTeams } from './own-teams.ts';
 const CACHE_KEY = 'care 1';
 /** Patients whose facts are read together, which bounds the proofs in memory. */
 const BATCH_PATIENTS = 256;
+const PROVEN_MS = 10_000;
+const PROVEN_KEYS_MAX = 20_000;
 /** The node's copy is replaced at once when this part of the list has changed. */
 const UPLOAD_SHARE = 0.1;
 
@@ -68,6 +76,7 @@ export class CareIndex {
   /** A refresh that has not sent its first request, so that later callers can share it. */
   #waiting: Promise<void> | undefined;
   #changesSinceUpload = 0;
+  #proven = { known: new Map<string, KnownValue>(), atMs: 0 };
 
   constructor(client: PhrClient, stored: StoredIndex = { teamIds: [], marks: {}, patients: [] }) {
     this.#client = client;
@@ -110,6 +119,17 @@ export class CareIndex {
     }
     const listed = this.patients.flatMap(({ id, facts }) => (facts.isClosed ? id : []));
     return [...this.#stored.closedEarlier.ids, ...listed];
+  }
+
+  /**
+   * State that was proven since the last change, for `CallOptions.known`. The home page, the counts and the worklist read the same
+   * changed charts at the same moment. Take it anew for each batch, so that it is never older than a patient's facts.
+   */
+  get known(): Map<string, KnownValue> {
+    const { known, atMs } = this.#proven;
+    if (Date.now() - atMs > PROVEN_MS || known.size > PROVEN_KEYS_MAX)
+      this.#proven = { known: new Map(), atMs: Date.now() };
+    return this.#proven.known;
   }
 
   find(id: string): CarePatient | undefined {
@@ -174,14 +194,22 @@ export class CareIndex {
       ]),
     ];
     const found: (CareFacts | undefined)[] = [];
+    const known = new Map<string, KnownValue>();
     while (found.length < ids.length)
-      found.push(...(await readCareFacts(clinician, ids.slice(found.length, found.length + BATCH_PATIENTS))));
+      found.push(
+        ...(await readCareFacts(
+          clinician,
+          ids.slice(found.length, found.length + BATCH_PATIENTS),
+          ids.length > BATCH_PATIENTS ? new Map() : known,
+        )),
+      );
 
     // Nothing changes before this point, so a failed refresh leaves the index as it was.
     const isFirst = this.#teams === undefined;
     const isRestarted = stored.cursor !== undefined && stored.cursor.term !== cursor.term;
     const changed = ids.filter((id, i) => this.#update(id, found[i], isRestarted)).length;
     if (ids.length > 0 || listed === undefined || own !== this.#teams) this.version += 1;
+    if (ids.length > 0 || own !== this.#teams) this.#proven = { known, atMs: Date.now() };
     [this.#teams, this.timeMs] = [own, timeMs];
     Object.assign(stored, { cursor, teamIds: teams, marks, createdMs: stored.createdMs ?? timeMs });
     if (changed > 0) stored.patients = [...this.#byId.values()];

@@ -1,6 +1,6 @@
 /** Names for the care index. A team's roster gives them without unlocking anybody; a doctor's own patients have them in their records. */
 import { fromHex } from '#crypto';
-import { ClientError, mapConcurrently, type KnownValue, type PatientDetails } from '#client/sdk';
+import { ClientError, mapConcurrently, type PatientDetails } from '#client/sdk';
 import { listedName } from '../directory.ts';
 import { listChartAccess } from '../record/chart-access.ts';
 import {
@@ -81,7 +81,7 @@ export async function loadNames(
       one.named?.version !== recordVersion(one),
   );
   await inBatches(index, outdated, FIRST_BATCH_PATIENTS, onProgress, async (batch) => {
-    const known = new Map<string, KnownValue>();
+    const { known } = index;
     if (batch.length > FIRST_BATCH_PATIENTS)
       await client.records.lookAhead(
         batch.map(({ id }) => fromHex(id)),

@@ -1,5 +1,5 @@
 /** The patients with the newest records, for a doctor's home. It is made of searches, so nothing but names is opened. */
-import { ClientError, isReplaced, mapConcurrently, type KnownValue } from '#client/sdk';
+import { ClientError, isReplaced, mapConcurrently } from '#client/sdk';
 import { CATEGORIES } from '#client/clinical';
 import { isInCharge, type CareIndex, type CarePatient } from '../care/care-index.ts';
 import { loadNames, personOf, recordVersion } from '../care/patient-names.ts';
@@ -53,7 +53,7 @@ export async function updateActivity(context: WorkerContext, index: CareIndex): 
   const isCurrent = (one: CarePatient): boolean =>
     one.news?.version === versionOf(one) && Date.now() < (one.news.untilMs ?? Number.POSITIVE_INFINITY);
   const outdated = patients.filter((one) => isInCharge(one) && !isCurrent(one));
-  const known = new Map<string, KnownValue>();
+  const { known } = index;
   const search = async (patient: CarePatient): Promise<void> => {
     const { facts } = patient;
     const news = await newsOf(listChartAccess(context, patient.id, known));

@@ -104,7 +104,7 @@ async function countForDoctor(context: WorkerContext, isAutomatic: boolean): Pro
   const changed = new Map<string, ReadMark>();
   const search = async ({ patient, mark, records, revision }: (typeof due)[number]): Promise<void> => {
     const height = mark?.height ?? 0;
-    const found = await look(client, pairOf(patient.id), height, options);
+    const found = await look(client, pairOf(patient.id), height, { ...options, known: index.known });
     if (found === undefined) unopened(client).set(patient.id, revision);
     else if (mark === undefined && found.newestMs === null) patient.withoutMessages = records;
     else changed.set(patient.id, { height, records, ...found });
