@@ -1,4 +1,5 @@
 /** The views of a record (list and summaries) as lines of plain text. */
+import type { Resource } from '../resource.ts';
 import { bannerIdentityLines, buildPatientBanner } from './summary/patient-banner.ts';
 import type { DisplayMessages } from './english.ts';
 import { buildKeyInformation, sectionLines } from './summary/key-information.ts';
@@ -6,19 +7,26 @@ import { renderDisplayLine, uncheckedPhrase } from './line.ts';
 import { keyedPhrase, renderPhraseInline } from './phrase.ts';
 import { displayResource } from './display-resource.ts';
 import type { RecordContext } from './record-context.ts';
+import { holdersOf } from './report-parts.ts';
 import { patientSummarySections } from './summary/patient-summary.ts';
 
-/** Every resource of a record in a line, in the order in which it stands; of several versions the newest. */
-export const resourceListLines = (context: RecordContext, words: DisplayMessages): string[] =>
-  context.resources
-    .filter((resource) => !context.isSuperseded(resource))
-    .map((resource) => {
-      const display = displayResource(resource, context);
-      const line = renderDisplayLine(display, words);
-      return display.unchecked
-        ? `${line} (${renderPhraseInline(uncheckedPhrase(display.unchecked), words)})`
-        : line;
-    });
+/** One line for each current resource. The results and originals that the pages show behind a report are indented below it. */
+export function resourceListLines(context: RecordContext, words: DisplayMessages): string[] {
+  const current = new Set(context.resources.filter((resource) => !context.isSuperseded(resource)));
+  const holderOf = (resource: Resource): Resource =>
+    holdersOf(resource, context).findLast((holder) => current.has(holder)) ?? resource;
+  const lineOf = (resource: Resource): string => {
+    const display = displayResource(resource, context);
+    const line = renderDisplayLine(display, words);
+    return display.unchecked
+      ? `${line} (${renderPhraseInline(uncheckedPhrase(display.unchecked), words)})`
+      : line;
+  };
+  return [...Map.groupBy(current, holderOf)].flatMap(([entry, parts]) => [
+    lineOf(entry),
+    ...parts.filter((part) => part !== entry).map((part) => `  ${lineOf(part)}`),
+  ]);
+}
 
 /** The key information, each line under the name of its section. */
 export const keyInformationLines = (context: RecordContext, words: DisplayMessages): string[] =>

@@ -9,6 +9,7 @@ import {
   openRecords,
   patientSummaryLines,
   renderDisplayLine,
+  resourceListLines,
   type Resource,
 } from '#client/clinical';
 import { filed, FiledChart, messagesOf } from './filed-chart.ts';
@@ -394,4 +395,14 @@ it.each([
   };
   const messages = messagesOf(name);
   expect(await imported([...messages, ...messages])).toEqual(await imported([messages.join('')]));
+});
+
+it('is one entry in the list of phr read too, with its parts below it', () => {
+  const { resources } = filed(scan(9, text('No fracture.')));
+  const context = createRecordContext([...resources.values()], { nowMs: Date.now() });
+  const lines = resourceListLines(context, ENGLISH_DISPLAY_MESSAGES).filter(
+    (line) => !line.startsWith('Patient'),
+  );
+  expect(lines.map((line) => line.startsWith('  '))).toEqual([false, true, true]);
+  expect(lines[0]).toContain('No fracture.');
 });
