@@ -9,6 +9,7 @@ import {
   PERIOD_ALL,
 } from '#client/clinical';
 import { KEY_INFORMATION_QUERY } from '../checkpoint/key-records.ts';
+import { hasSeveralMonths } from '../records/filing.ts';
 import type { OpenedRecord } from '../records/open-record.ts';
 import { monthsUntil } from '../sharing/grant-issuer.ts';
 import { scopeOf } from '../sharing/scope.ts';
@@ -43,21 +44,23 @@ export async function planScope(
   const query = { categories, isByPeople: !isEverything && !includeEarlier };
   const all = await source.search(query, options);
   const outside = all.hits.filter(({ compartment }) => !months.includes(compartment.period));
-  // A hit names only one of its record's months, so one that seems left out may be in another that is shared.
-  const isAnyLeft = outside.some(({ compartment }) => !isAdded(compartment.period));
-  const inside = isAnyLeft ? (await source.search({ ...query, months }, options)).hits : [];
-  const covered = new Set(inside.map(({ recordId }) => toHex(recordId)));
-  const { added = [], left = [] } = Object.groupBy(
-    outside.filter(({ recordId }) => !covered.has(toHex(recordId))),
-    ({ compartment }) => (isAdded(compartment.period) ? 'added' : 'left'),
+  const { added = [], left = [] } = Object.groupBy(outside, ({ compartment }) =>
+    isAdded(compartment.period) ? 'added' : 'left',
   );
 
   const candidates = left.filter(({ compartment }) => LASTING_CATEGORIES.includes(compartment.category));
   const current = candidates.length === 0 ? undefined : await readCurrentEntries(context, options);
-  const lacking = new Set<string>();
-  for (const hit of candidates) {
+  const entries = candidates.flatMap((hit) => {
     const record = current?.records.get(toHex(hit.recordId));
-    if (record === undefined) continue;
+    return record === undefined ? [] : [{ hit, record }];
+  });
+  // A hit names only one of its record's months. A search of the shared ones is slow in a long chart, and rarely needed.
+  const mayBeInside = entries.some(({ record }) => hasSeveralMonths(record));
+  const inside = mayBeInside ? (await source.search({ ...query, months }, options)).hits : [];
+  const covered = new Set(inside.map(({ recordId }) => toHex(recordId)));
+  const lacking = new Set<string>();
+  for (const { hit, record } of entries) {
+    if (covered.has(toHex(hit.recordId))) continue;
     if (includeCurrent) added.push(hit);
     else lacking.add(hit.compartment.category).add(categoryOf(parseRecordResource(record)));
   }

@@ -53,6 +53,9 @@ const MONTHS_MAX = 4;
 /** Lists the months of a record that has several. A header's slots can be tested for a month, but not listed. */
 const MONTHS_KEYWORD = 'filed:';
 
+export const hasSeveralMonths = ({ keywords }: OpenedRecord): boolean =>
+  keywords.some(({ keyword }) => keyword.startsWith(MONTHS_KEYWORD));
+
 export class Filing {
   readonly #connection: Connection;
   readonly #keyrings: Keyrings;

@@ -111,6 +111,21 @@ describe('chart.share', () => {
     ]);
   });
 
+  it('adds no month for a current entry that is filed in a shared month too', async () => {
+    const { network, chart, terms, read } = await setUp();
+    const first = await chart.create(allergy('Latex'));
+    wait(network, 20 * DAY_MS);
+    await chart.update(first, allergy('Natural rubber'));
+    const expiresAtMs = network.timeMs + DAY_MS;
+    const share = await chart.share({ ...terms, expiresAtMs, months: [NOVEMBER], includeCurrent: true });
+    expect(await read(share, { months: [NOVEMBER] })).toEqual(['Natural rubber']);
+    expect((await chart.shares())[0]?.terms?.scope).toEqual([
+      { categories: ['allergy'], months: [NOVEMBER] },
+    ]);
+    const { hits } = await chart.records.find({ categories: ['allergy'] }, {});
+    expect(hits[0]?.compartment.period).toBe('2026-12');
+  });
+
   it('refuses bad input before it writes anything', async () => {
     const { network, chart, terms } = await setUp();
     const { height } = network;
